@@ -13,6 +13,7 @@ using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Logging;
 using Synod.Hosting.Metrics;
+using Synod.Hosting.Security;
 using Synod.Hosting.Threads;
 using Synod.KeyValue;
 using Synod.KeyValue.Watches;
@@ -41,6 +42,7 @@ public sealed class NodeHost : IAsyncDisposable
     private readonly ILogger _log;
     private readonly TaskCompletionSource<string> _faulted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ActorThreads _threads;
+    private readonly NodeTls _tls = new();
     private IDataFiles? _files;
     private HttpHost? _http;
     private IPeerLinks? _peers;
@@ -159,6 +161,7 @@ public sealed class NodeHost : IAsyncDisposable
         {
             await _peers.DisposeAsync().ConfigureAwait(false);
         }
+        _tls.Dispose();
         _metrics?.Dispose();
         _registerMetrics?.Dispose();
         _roundTrips?.Dispose();
@@ -169,6 +172,7 @@ public sealed class NodeHost : IAsyncDisposable
     private async Task StartAsync(CancellationToken cancellationToken)
     {
         GroupOptions.Validate(_options.Groups);
+        _tls.Load(_options, _log);
         var clusterId = ClusterIdentity.IdOf(_options);
         var members = ClusterIdentity.MembersOf(_options);
         var self = members.Single(member => member.Name == _options.Name).Id;
@@ -187,7 +191,7 @@ public sealed class NodeHost : IAsyncDisposable
         _http = new HttpHost(HttpOptions(memory, clients), _loggers);
         var options = memory.Limit(NodeOptions(clusterId, self, members, directory.Record, clients));
         var observer = new LogObserver(_loggers.CreateLogger("Synod.Engine"), members, Fault);
-        var links = PeerTransport.Choose(_options, options, memory);
+        var links = _tls.Secure(PeerTransport.Choose(_options, options, memory));
         _peers = PeerTransport.Open(links, _linksThread is null ? _threads.WakeCore : _linksThread.Wake, _loggers);
         var journal = memory.Limit(new JournalOptions
         {
@@ -219,6 +223,7 @@ public sealed class NodeHost : IAsyncDisposable
         _roundTrips = new RoundTripSampler(_node.Node);
         _metrics = new NodeMetrics(_node, observer, _http.MeterScope);
         _registerMetrics = _registers is null ? null : new RegisterMetrics(_registers.Node, _http.MeterScope);
+        _tls.Measure(_http.MeterScope);
         var hosted = new HostedNode(_node, _http, observer, _peers, _roundTrips)
         {
             Options = _options,
@@ -291,6 +296,7 @@ public sealed class NodeHost : IAsyncDisposable
     {
         ListenUrls = [.. _options.ListenClientUrls.Select(url => url.ToString())],
         MetricsUrls = [.. _options.ListenMetricsUrls.Select(url => url.ToString())],
+        Tls = _tls.Clients,
         ConnectionsMax = clients.ConnectionsMax,
         StreamsPerConnectionMax = _options.StreamsPerConnectionMax ?? HttpHostOptions.StreamsPerConnectionLimit,
         UnreadBytesMax = memory.UnreadBytesMax,

@@ -6,6 +6,7 @@ using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 using Synod.Storage.Memory;
 using Synod.Transport.Memory;
+using Synod.Transport.Tls;
 
 namespace Synod.Hosting;
 
@@ -43,6 +44,12 @@ public sealed record NodeHostOptions
     /// use keys.
     /// </summary>
     public string? PeerKeysDirectory { get; init; }
+
+    /// <summary>The certificates for client addresses with TLS, or null.</summary>
+    public TlsSettings? ClientTls { get; init; }
+
+    /// <summary>The certificates for peer addresses with <c>https:</c>, or null.</summary>
+    public TlsSettings? PeerTls { get; init; }
 
     /// <summary>All initial members, including this one, in order of their names.</summary>
     public required IReadOnlyList<ClusterMember> InitialCluster { get; init; }

@@ -13,6 +13,9 @@ namespace Synod.Transport;
 /// <param name="Port">1 to 65535.</param>
 public readonly record struct PeerAddress(string Host, int Port)
 {
+    /// <summary>Whether the peer listens with TLS. Its certificate must name the host.</summary>
+    public bool IsTls { get; init; }
+
     /// <summary>
     /// Reads <c>host:port</c>, <c>1.2.3.4:port</c> or <c>[::1]:port</c>. Returns false for any other text.
     /// </summary>

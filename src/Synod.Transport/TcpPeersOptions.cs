@@ -3,6 +3,7 @@ using Synod.Contracts;
 using Synod.Contracts.Frames;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
+using Synod.Transport.Tls;
 
 namespace Synod.Transport;
 
@@ -32,6 +33,12 @@ public sealed record TcpPeersOptions : PeerLinkOptions
     /// <summary>On Linux, a connection ends if sent bytes stay unacknowledged for this time.</summary>
     public TimeSpan UserTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The certificates for links with TLS; null for none. The caller disposes them.</summary>
+    public TlsEndpoint? Tls { get; init; }
+
+    /// <summary>Whether incoming connections must use TLS, with a certificate from a trusted authority.</summary>
+    public bool ListensWithTls { get; init; }
+
     /// <summary>The clock for all timeouts and waits.</summary>
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
@@ -45,6 +52,10 @@ public sealed record TcpPeersOptions : PeerLinkOptions
         if (ProblemOf(Members.Keys) is { } wrongMembers)
         {
             return wrongMembers;
+        }
+        if (ListensWithTls && Tls?.Settings.AuthorityFile is null)
+        {
+            return "TLS between members needs a certificate and a trusted authority";
         }
         return ReceiveBufferBytes >= FrameCodec.HeaderBytes && ConnectTimeout > TimeSpan.Zero
             ? null

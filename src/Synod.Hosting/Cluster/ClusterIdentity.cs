@@ -18,7 +18,7 @@ public static class ClusterIdentity
         foreach (var member in options.InitialCluster)
         {
             Add(member.Name);
-            Add(member.PeerUrl.ToString());
+            Add((member.PeerUrl with { IsTls = false }).ToString()); // A cluster keeps its id when it turns TLS on.
         }
         return hash == 0 ? 1 : hash;
 

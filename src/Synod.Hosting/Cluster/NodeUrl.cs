@@ -6,7 +6,7 @@ using System.Net.Sockets;
 namespace Synod.Hosting.Cluster;
 
 /// <summary>
-/// An address: <c>http://host:port</c>, or a socket file for clients on the same machine. Peers can also use
+/// An address: <c>http://host:port</c>, <c>https://host:port</c>, or a socket file for local clients. Peers can also use
 /// <c>zmq+tcp://host:port</c> and <c>zmq+ipc://path</c>, which select ZeroMQ.
 /// </summary>
 /// <param name="Host">An IP address or a host name; empty for a socket file.</param>
@@ -15,12 +15,16 @@ public sealed record NodeUrl(string Host, int Port)
 {
     private const string Example = "http://127.0.0.1:2379";
     private const string HttpScheme = "http://";
+    private const string HttpsScheme = "https://";
     private const string SocketFileScheme = "unix://";
     private const string ZeroMqScheme = "zmq+tcp://";
     private const string ZeroMqFileScheme = "zmq+ipc://";
 
     /// <summary>Whether peers use ZeroMQ at this address.</summary>
     public bool IsZeroMq { get; private init; }
+
+    /// <summary>Whether connections to this address use TLS.</summary>
+    public bool IsTls { get; init; }
 
     /// <summary>The path of the socket file, or null.</summary>
     public string? SocketFile { get; private init; }
@@ -84,7 +88,10 @@ public sealed record NodeUrl(string Host, int Port)
         {
             return false;
         }
-        url = new NodeUrl(uri!.IdnHost.Trim('[', ']').ToLowerInvariant(), uri.Port);
+        url = new NodeUrl(uri!.IdnHost.Trim('[', ']').ToLowerInvariant(), uri.Port)
+        {
+            IsTls = uri.Scheme == Uri.UriSchemeHttps,
+        };
         return true;
     }
 
@@ -109,7 +116,7 @@ public sealed record NodeUrl(string Host, int Port)
         {
             return (IsZeroMq ? ZeroMqFileScheme : SocketFileScheme) + SocketFile;
         }
-        var scheme = IsZeroMq ? ZeroMqScheme : HttpScheme;
+        var scheme = IsZeroMq ? ZeroMqScheme : IsTls ? HttpsScheme : HttpScheme;
         var host = Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]" : Host;
         return string.Create(CultureInfo.InvariantCulture, $"{scheme}{host}:{Port}");
     }
@@ -120,13 +127,9 @@ public sealed record NodeUrl(string Host, int Port)
         {
             return $"\"{text}\" is not a URL such as {Example}";
         }
-        if (uri.Scheme == Uri.UriSchemeHttps)
+        if (uri.Scheme != Uri.UriSchemeHttp && uri.Scheme != Uri.UriSchemeHttps)
         {
-            return $"\"{text}\" needs TLS, which is not supported yet; use http:";
-        }
-        if (uri.Scheme != Uri.UriSchemeHttp)
-        {
-            return $"\"{text}\" has the scheme {uri.Scheme}; only http: is supported";
+            return $"\"{text}\" has the scheme {uri.Scheme}; only http: and https: are supported";
         }
         if (uri.PathAndQuery is not "/" || uri.Fragment.Length > 0 || uri.UserInfo.Length > 0 || text.EndsWith('/'))
         {
@@ -141,6 +144,6 @@ public sealed record NodeUrl(string Host, int Port)
     private static bool HasPort(string text)
     {
         var colon = text.LastIndexOf(':');
-        return colon > "http:".Length && colon > text.LastIndexOf(']') && colon < text.Length - 1;
+        return colon > text.IndexOf(':', StringComparison.Ordinal) && colon > text.LastIndexOf(']') && colon < text.Length - 1;
     }
 }

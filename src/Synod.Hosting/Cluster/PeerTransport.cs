@@ -45,8 +45,9 @@ internal static class PeerTransport
         Incarnation = 1,
         Identity = node.Identity,
         Members = node.Members.Zip(host.InitialCluster).ToDictionary(
-            pair => pair.First.Id, pair => new PeerAddress(pair.Second.PeerUrl.Host, pair.Second.PeerUrl.Port)),
+            pair => pair.First.Id, pair => PeerAddressOf(pair.Second.PeerUrl)),
         Listen = [new IPEndPoint(AddressOf(host.ListenPeerUrl), host.ListenPeerUrl.Port)],
+        ListensWithTls = host.ListenPeerUrl.IsTls,
     };
 
     private static ZeroMqPeersOptions OverZeroMq(NodeHostOptions host, NodeOptions node) => new()
@@ -62,6 +63,8 @@ internal static class PeerTransport
             ? PeerKeyDirectory.Read(directory, host.Name, node.Members)
             : null,
     };
+
+    private static PeerAddress PeerAddressOf(NodeUrl url) => new(url.Host, url.Port) { IsTls = url.IsTls };
 
     private static IPAddress AddressOf(NodeUrl url) =>
         url.Host == "localhost" ? IPAddress.Loopback : IPAddress.Parse(url.Host);

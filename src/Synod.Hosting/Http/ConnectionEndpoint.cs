@@ -1,30 +1,28 @@
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Http;
 
 /// <summary>The addresses of an <see cref="IConnectionApi"/>.</summary>
 public sealed class ConnectionEndpoint
 {
-    private readonly List<ListenOptions> _listening = [];
+    private readonly List<ListenAddress> _listening = [];
 
-    internal ConnectionEndpoint(IConnectionApi api, KestrelServerOptions kestrel)
+    internal ConnectionEndpoint(IConnectionApi api, KestrelServerOptions kestrel, TlsEndpoint? tls)
     {
         Api = api;
         foreach (var url in api.ListenUrls)
         {
             // The API never calls the next delegate, which would be the HTTP server.
             _listening.Add(KestrelSetup.Listen(
-                kestrel, url, api.Scheme, listen => listen.Use(_ => connection => api.ServeAsync(connection))));
+                kestrel, url, api.Scheme, tls, listen => listen.Use(_ => connection => api.ServeAsync(connection))));
         }
     }
 
     /// <summary>Where the API is served.</summary>
-    public IReadOnlyList<string> Addresses => [.. _listening.Select(listen => listen.SocketPath is { } path
-        ? "unix://" + path
-        : $"{Api.Scheme}://{listen.ToString()!.Split("://", 2)[^1]}")];
+    public IReadOnlyList<string> Addresses => [.. _listening.Select(static address => address.Url)];
 
     internal IConnectionApi Api { get; }
 
-    /// <summary>The same addresses as Kestrel lists them.</summary>
-    internal IEnumerable<string> AddressesInKestrel => _listening.Select(listen => listen.ToString()!);
+    internal IReadOnlyList<ListenAddress> Listening => _listening;
 }

@@ -1,13 +1,13 @@
 using System.Diagnostics.Metrics;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Synod.Hosting.Http.InProcess;
 using Synod.Hosting.Metrics;
+using Synod.Hosting.Security;
 
 namespace Synod.Hosting.Http;
 
@@ -30,6 +30,7 @@ public sealed class HttpHost : IAsyncDisposable
     private readonly KestrelServer _server;
     private readonly List<IHttpApi> _apis = [];
     private readonly List<ConnectionEndpoint> _endpoints = [];
+    private readonly List<ListenAddress> _addresses;
     private MetricsListener? _metricsListener;
     private Task? _stopped;
 
@@ -46,7 +47,7 @@ public sealed class HttpHost : IAsyncDisposable
         Time = time ?? TimeProvider.System;
         _log = loggers.CreateLogger("Synod.Hosting");
         _kestrelLoggers = new KestrelLoggers(loggers);
-        var kestrel = KestrelSetup.OptionsFor(options);
+        var kestrel = KestrelSetup.OptionsFor(options, out _addresses);
         var clients = new ClientConnections(options.ConnectionsMax, Time, _log);
         _sockets = new SocketConnectionContextFactory(
             new SocketConnectionFactoryOptions
@@ -88,7 +89,7 @@ public sealed class HttpHost : IAsyncDisposable
     /// <exception cref="NodeStartException">An address is malformed.</exception>
     public ConnectionEndpoint Add(IConnectionApi api)
     {
-        var endpoint = new ConnectionEndpoint(api, _server.Options);
+        var endpoint = new ConnectionEndpoint(api, _server.Options, _options.Tls);
         _endpoints.Add(endpoint);
         return endpoint;
     }
@@ -113,13 +114,12 @@ public sealed class HttpHost : IAsyncDisposable
             if (urls.Count > 0) // Kestrel without addresses would listen on port 5000.
             {
                 await _server.StartAsync(new HttpApplication(_apis, pages), cancellationToken).ConfigureAwait(false);
-                Addresses = [.. _server.Features.Get<IServerAddressesFeature>()!.Addresses.Except(
-                    _endpoints.SelectMany(endpoint => endpoint.AddressesInKestrel))];
+                Addresses = [.. _addresses.Select(static address => address.Url)];
             }
             if (_options.MetricsUrls.Count > 0)
             {
                 (use, urls) = ("metrics", _options.MetricsUrls);
-                _metricsListener = new MetricsListener(urls, pages, _kestrelLoggers);
+                _metricsListener = new MetricsListener(urls, _options.Tls, pages, _kestrelLoggers);
                 await _metricsListener.StartAsync(cancellationToken).ConfigureAwait(false);
                 MetricsAddresses = _metricsListener.Addresses;
             }
@@ -128,15 +128,12 @@ public sealed class HttpHost : IAsyncDisposable
         {
             throw ListenProblem.Of(use, string.Join(", ", urls), e);
         }
-        foreach (var address in Addresses)
+        foreach (var address in _addresses.Concat(_endpoints.SelectMany(static endpoint => endpoint.Listening)))
         {
-            _log.Serving(address);
-        }
-        foreach (var endpoint in _endpoints)
-        {
-            foreach (var address in endpoint.Addresses)
+            _log.Serving(address.Url);
+            if (!address.IsTls)
             {
-                _log.Serving(address);
+                NodeTls.WarnIfExposed(address.Url, _log);
             }
         }
         foreach (var address in MetricsAddresses)

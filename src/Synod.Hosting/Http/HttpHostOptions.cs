@@ -1,3 +1,5 @@
+using Synod.Transport.Tls;
+
 namespace Synod.Hosting.Http;
 
 /// <summary>Addresses and limits of an <see cref="HttpHost"/>.</summary>
@@ -14,6 +16,12 @@ public sealed record HttpHostOptions
     /// host without addresses serves only this process.
     /// </summary>
     public IReadOnlyList<string> ListenUrls { get; init; } = ["http://127.0.0.1:2379"];
+
+    /// <summary>
+    /// The certificates for addresses whose scheme has an additional <c>s</c>, such as <c>https:</c> and
+    /// <c>rediss:</c>. The caller disposes them.
+    /// </summary>
+    public TlsEndpoint? Tls { get; init; }
 
     /// <summary>Additional addresses that serve only the pages for monitoring, in the same form.</summary>
     public IReadOnlyList<string> MetricsUrls { get; init; } = [];

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Http;
 
@@ -31,7 +32,7 @@ internal static class KestrelSetup
 
     /// <summary>Translates the host's options into Kestrel's.</summary>
     /// <exception cref="NodeStartException">An address is malformed.</exception>
-    public static KestrelServerOptions OptionsFor(HttpHostOptions options)
+    public static KestrelServerOptions OptionsFor(HttpHostOptions options, out List<ListenAddress> addresses)
     {
         var kestrel = new KestrelServerOptions
         {
@@ -54,13 +55,14 @@ internal static class KestrelSetup
         http2.InitialStreamWindowSize = Math.Min(StreamWindowBytes, UnreadBytesPerConnection(options));
         http2.KeepAlivePingDelay = PingAfter;
         http2.KeepAlivePingTimeout = PingAnswer;
+        addresses = [];
         foreach (var url in options.ListenUrls)
         {
-            _ = Listen(kestrel, url, Uri.UriSchemeHttp, listen =>
+            addresses.Add(Listen(kestrel, url, Uri.UriSchemeHttp, options.Tls, listen =>
             {
                 listen.Protocols = HttpProtocols.Http1AndHttp2;
                 listen.Use(PrefaceDetection.Middleware);
-            });
+            }));
         }
         return kestrel;
     }
@@ -73,12 +75,14 @@ internal static class KestrelSetup
     /// <param name="kestrel">The options of a server that is not started.</param>
     /// <param name="url">The address.</param>
     /// <param name="scheme">The scheme that the address must have, unless it is a socket file.</param>
+    /// <param name="tls">The certificates, which are used if the scheme has an additional <c>s</c>.</param>
     /// <param name="configure">Sets what is served there.</param>
     /// <exception cref="NodeStartException">The address is malformed.</exception>
-    public static ListenOptions Listen(
-        KestrelServerOptions kestrel, string url, string scheme, Action<ListenOptions> configure)
+    public static ListenAddress Listen(
+        KestrelServerOptions kestrel, string url, string scheme, TlsEndpoint? tls, Action<ListenOptions> configure)
     {
-        ListenOptions? result = null;
+        ListenAddress? result = null;
+        var isTls = url.StartsWith(scheme + "s:", StringComparison.Ordinal);
         if (url.StartsWith(SocketFileScheme, StringComparison.Ordinal) && url.Length > SocketFileScheme.Length)
         {
             kestrel.ListenUnixSocket(Path.GetFullPath(url[SocketFileScheme.Length..]), Configure);
@@ -90,9 +94,13 @@ internal static class KestrelSetup
             throw new NodeStartException($"'{url}' is not an address to listen on; write it like "
                 + (scheme == Uri.UriSchemeHttp ? "http://127.0.0.1:2379" : $"{scheme}://127.0.0.1:6379"));
         }
-        if (uri.Scheme != scheme)
+        if (isTls && tls is null)
         {
-            throw new NodeStartException($"'{url}': only {scheme}: is supported, there is no TLS yet");
+            throw new NodeStartException($"'{url}' uses TLS and needs --certs, or --cert-file and --key-file");
+        }
+        if (!isTls && uri.Scheme != scheme)
+        {
+            throw new NodeStartException($"'{url}': only {scheme}: and {scheme}s: are supported");
         }
         if (uri.Host == "localhost" && uri.Port != 0)
         {
@@ -114,7 +122,11 @@ internal static class KestrelSetup
 
         void Configure(ListenOptions listen)
         {
-            result = listen;
+            result = new ListenAddress(listen, scheme, isTls);
+            if (isTls)
+            {
+                listen.Use(next => new TlsMiddleware(tls!, scheme == Uri.UriSchemeHttp, next).ServeAsync);
+            }
             configure(listen);
         }
     }

@@ -1,11 +1,11 @@
 using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Http;
 
@@ -26,16 +26,19 @@ internal sealed class MetricsListener : IHttpApplication<HttpContext>, IDisposab
 
     private readonly Dictionary<string, PlainPage> _pages;
     private readonly KestrelServer _server;
+    private readonly List<ListenAddress> _addresses;
 
     /// <param name="urls">Where to listen.</param>
+    /// <param name="tls">The certificates for addresses with <c>https:</c>.</param>
     /// <param name="pages">All pages of the host, by path.</param>
     /// <param name="loggers">Where to log.</param>
     /// <exception cref="NodeStartException">An address is malformed.</exception>
     public MetricsListener(
-        IReadOnlyList<string> urls, IReadOnlyDictionary<string, PlainPage> pages, ILoggerFactory loggers)
+        IReadOnlyList<string> urls, TlsEndpoint? tls, IReadOnlyDictionary<string, PlainPage> pages,
+        ILoggerFactory loggers)
     {
         _pages = pages.Where(page => page.Value.IsForMonitoring).ToDictionary(StringComparer.Ordinal);
-        var kestrel = KestrelSetup.OptionsFor(new HttpHostOptions { ListenUrls = urls });
+        var kestrel = KestrelSetup.OptionsFor(new HttpHostOptions { ListenUrls = urls, Tls = tls }, out _addresses);
         kestrel.Limits.MaxConcurrentConnections = ConnectionsMax;
         kestrel.Limits.KeepAliveTimeout = IdleConnection;
         _server = new KestrelServer(
@@ -45,7 +48,7 @@ internal sealed class MetricsListener : IHttpApplication<HttpContext>, IDisposab
     }
 
     /// <summary>The addresses on which it listens. Port 0 is replaced by the selected port.</summary>
-    public IReadOnlyList<string> Addresses => [.. _server.Features.Get<IServerAddressesFeature>()!.Addresses];
+    public IReadOnlyList<string> Addresses => [.. _addresses.Select(static address => address.Url)];
 
     /// <summary>Starts to listen.</summary>
     public Task StartAsync(CancellationToken cancellationToken) => _server.StartAsync(this, cancellationToken);

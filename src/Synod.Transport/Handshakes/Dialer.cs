@@ -79,6 +79,7 @@ internal sealed class Dialer(
     private async Task<(Connection? Connection, string Failure)> TryAsync(IPEndPoint endPoint, CancellationToken stop)
     {
         Socket? socket = null;
+        PeerSocket? secured = null;
         var isTransfer = false;
         var phase = "while connecting";
         try
@@ -100,17 +101,23 @@ internal sealed class Dialer(
             phase = "during the handshake";
             using var handshakeLimit = new CancellationTokenSource(options.HandshakeTimeout, options.Clock);
             using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(handshakeLimit.Token, stop);
-            var hello = await HandshakeAsync(socket, cancellation.Token).ConfigureAwait(false);
+            secured = await PeerSocket.OpenAsync(socket, lane.Peer.Address, options, cancellation.Token)
+                .ConfigureAwait(false);
+            var hello = await HandshakeAsync(secured, cancellation.Token).ConfigureAwait(false);
             if (hello is not { } agreed)
             {
                 return (null, "");
             }
             isTransfer = true;
-            return (lane.Attach(socket, agreed), "");
+            return (lane.Attach(secured, agreed), "");
         }
         catch (SocketException problem)
         {
             return (null, CloseReasons.Of(problem.SocketErrorCode));
+        }
+        catch (Exception problem) when (PeerSocket.IsTlsFailure(problem))
+        {
+            return (null, CloseReasons.OfTls(problem));
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
@@ -120,6 +127,7 @@ internal sealed class Dialer(
         {
             if (!isTransfer)
             {
+                secured?.Dispose();
                 socket?.Dispose();
             }
         }
@@ -128,7 +136,7 @@ internal sealed class Dialer(
     /// <summary>
     /// Sends Hello, receives Hello, sends Welcome. Returns null if either node refuses; the refusal is then logged.
     /// </summary>
-    private async Task<Hello?> HandshakeAsync(Socket socket, CancellationToken cancellation)
+    private async Task<Hello?> HandshakeAsync(PeerSocket socket, CancellationToken cancellation)
     {
         var hello = HandshakeCodec.Write(admission.HelloTo(lane.Peer.Id, (byte)lane.Which));
         await HandshakeStream.WriteAsync(socket, hello, cancellation).ConfigureAwait(false);

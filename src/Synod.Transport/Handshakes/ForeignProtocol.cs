@@ -16,7 +16,7 @@ internal static class ForeignProtocol
         }
         if (bytes[0] == TlsHandshakeRecord)
         {
-            return "a TLS handshake (the peer port does not support TLS)";
+            return "a TLS handshake (--listen-peer-urls of this node has http:, not https:)";
         }
         if (StartsLikeOneOf(bytes, "GET ", "POST", "HEAD", "PUT ", "OPTI", "DELE", "CONN", "PRI "))
         {

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Synod.Contracts.Frames;
+using Synod.Transport.Links;
 
 namespace Synod.Transport.Handshakes;
 
@@ -24,7 +25,7 @@ internal static class HandshakeStream
     /// <summary>The most bytes that are read from a refused node before its connection is closed.</summary>
     private const int LingerBytesMax = 64 * 1024;
 
-    public static async ValueTask<HandshakeRead> ReadAsync(Socket socket, CancellationToken cancellation)
+    public static async ValueTask<HandshakeRead> ReadAsync(PeerSocket socket, CancellationToken cancellation)
     {
         var buffer = new byte[HandshakeCodec.MessageBytesMax];
         var filled = 0;
@@ -37,7 +38,7 @@ internal static class HandshakeStream
                 return new HandshakeRead(answer, message, buffer.AsMemory(0, filled));
             }
             var read = await socket.ReceiveAsync(
-                buffer.AsMemory(filled, needed - filled), SocketFlags.None, cancellation).ConfigureAwait(false);
+                buffer.AsMemory(filled, needed - filled), cancellation).ConfigureAwait(false);
             if (read == 0)
             {
                 return new HandshakeRead(HandshakeDecoding.Incomplete, default, buffer.AsMemory(0, filled));
@@ -47,11 +48,11 @@ internal static class HandshakeStream
     }
 
     public static async ValueTask WriteAsync(
-        Socket socket, ReadOnlyMemory<byte> message, CancellationToken cancellation)
+        PeerSocket socket, ReadOnlyMemory<byte> message, CancellationToken cancellation)
     {
         while (!message.IsEmpty)
         {
-            var sent = await socket.SendAsync(message, SocketFlags.None, cancellation).ConfigureAwait(false);
+            var sent = await socket.SendAsync(message, cancellation).ConfigureAwait(false);
             message = message[sent..];
         }
     }
@@ -60,17 +61,17 @@ internal static class HandshakeStream
     /// Sends the refusal, then reads until the other node closes the connection. Closing a socket with unread bytes
     /// would reset the connection, and the other node could lose the reason.
     /// </summary>
-    public static async ValueTask RefuseAsync(Socket socket, string reason, TcpPeersOptions options)
+    public static async ValueTask RefuseAsync(PeerSocket socket, string reason, TcpPeersOptions options)
     {
         using var limit = new CancellationTokenSource(options.LingerTimeout, options.Clock);
         try
         {
             await WriteAsync(socket, HandshakeCodec.WriteRefusal(reason), limit.Token).ConfigureAwait(false);
-            socket.Shutdown(SocketShutdown.Send);
+            socket.Raw.Shutdown(SocketShutdown.Send);
             var discarded = new byte[HandshakeCodec.MessageBytesMax];
             for (var total = 0; total < LingerBytesMax;)
             {
-                var read = await socket.ReceiveAsync(discarded, SocketFlags.None, limit.Token).ConfigureAwait(false);
+                var read = await socket.ReceiveAsync(discarded, limit.Token).ConfigureAwait(false);
                 if (read == 0)
                 {
                     return;
@@ -79,7 +80,7 @@ internal static class HandshakeStream
             }
         }
         catch (Exception problem)
-            when (problem is SocketException or OperationCanceledException or ObjectDisposedException)
+            when (problem is SocketException or OperationCanceledException || PeerSocket.IsTlsFailure(problem))
         {
             // The other node is gone or does not read, so it does not get the reason. This node has logged it.
         }

@@ -31,25 +31,36 @@ internal sealed class InboundHandshake
     /// <summary>
     /// Returns true if the socket now belongs to a lane, and false if the caller of this method must close it.
     /// </summary>
-    public async Task<bool> ReceiveAsync(Socket socket, CancellationToken stop)
+    public async Task<bool> ReceiveAsync(Socket accepted, CancellationToken stop)
     {
-        SocketSetup.Prepare(socket, _options, _log);
+        SocketSetup.Prepare(accepted, _options, _log);
         using var limit = new CancellationTokenSource(_options.HandshakeTimeout, _options.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stop);
+        PeerSocket? socket = null;
+        var isAttached = false;
         try
         {
-            return await HandshakeAsync(socket, either.Token).ConfigureAwait(false);
+            socket = await PeerSocket.AcceptAsync(accepted, _options, either.Token).ConfigureAwait(false);
+            isAttached = socket is not null && await HandshakeAsync(socket, either.Token).ConfigureAwait(false);
+            return isAttached;
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
             var reason = $"the handshake was not finished within {_options.HandshakeTimeout.TotalSeconds:0.###} s";
             var refusal = new HandshakeRefusal(RefusalKind.TimedOut, reason);
-            await RefuseAsync(socket, UnknownCaller, refusal).ConfigureAwait(false);
+            await RefuseAsync(socket ??= new PeerSocket(accepted, null), UnknownCaller, refusal).ConfigureAwait(false);
             return false;
+        }
+        finally
+        {
+            if (!isAttached)
+            {
+                socket?.Dispose();
+            }
         }
     }
 
-    private async Task<bool> HandshakeAsync(Socket socket, CancellationToken cancellation)
+    private async Task<bool> HandshakeAsync(PeerSocket socket, CancellationToken cancellation)
     {
         var first = await HandshakeStream.ReadAsync(socket, cancellation).ConfigureAwait(false);
         if (first.Decoding == HandshakeDecoding.Foreign)
@@ -91,13 +102,13 @@ internal sealed class InboundHandshake
         return true;
     }
 
-    private async ValueTask RefuseAsync(Socket socket, string caller, HandshakeRefusal refusal)
+    private async ValueTask RefuseAsync(PeerSocket socket, string caller, HandshakeRefusal refusal)
     {
         LogRefusal(socket, caller, refusal);
         await HandshakeStream.RefuseAsync(socket, refusal.Reason, _options).ConfigureAwait(false);
     }
 
-    private void LogRefusal(Socket socket, string caller, HandshakeRefusal refusal)
+    private void LogRefusal(PeerSocket socket, string caller, HandshakeRefusal refusal)
     {
         if (!_refusalLines[(int)refusal.Kind].MayWrite(out var suppressed))
         {

@@ -124,7 +124,7 @@ internal sealed class Listener(
         {
             isTransfer = await handshake.ReceiveAsync(caller, stop).ConfigureAwait(false);
         }
-        catch (Exception problem) when (problem is SocketException or ObjectDisposedException)
+        catch (Exception problem) when (problem is SocketException || PeerSocket.IsTlsFailure(problem))
         {
             // The other end disconnected during the handshake, or this node closed the socket to make room.
             log.CallerLeft(problem.Message);

@@ -10,6 +10,9 @@ internal static class CloseReasons
     public const string Goodbye = "the peer shut down normally";
     public const string Stopping = "this node is stopping";
 
+    public static string OfTls(Exception failure) =>
+        failure.InnerException is SocketException cause ? Of(cause.SocketErrorCode) : failure.Message.TrimEnd('.');
+
     public static string Of(SocketError error) => error switch
     {
         SocketError.ConnectionReset or SocketError.Shutdown => "reset by the peer",

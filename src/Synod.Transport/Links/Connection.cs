@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Synod.Contracts;
 using Synod.Contracts.Frames;
 
@@ -29,7 +28,7 @@ internal sealed class Connection : IDisposable
     private readonly Lock _gate = new();
     private readonly Lane _lane;
     private readonly LinkEnvironment _environment;
-    private readonly Socket _socket;
+    private readonly PeerSocket _socket;
     private readonly Sender _sender;
     private readonly Receiver _receiver;
     private readonly TaskCompletionSource<ConnectionEnd> _ended =
@@ -40,14 +39,14 @@ internal sealed class Connection : IDisposable
     private volatile State _state = State.Open;
     private ITimer? _linger;
 
-    public Connection(Lane lane, LinkEnvironment environment, Socket socket)
+    public Connection(Lane lane, LinkEnvironment environment, PeerSocket socket)
     {
         _lane = lane;
         _environment = environment;
         _socket = socket;
         Remote = socket.RemoteEndPoint;
         var options = environment.Options;
-        socket.Blocking = false;
+        socket.Raw.Blocking = socket.Tls is not null; // A stream needs this mode. It is only used asynchronously.
         _sender = new Sender(this, socket, lane.Meter, options.SendBytesMax(lane.Which), options.HoldBytesMax);
         _receiver = new Receiver(this, socket, options.ReceiveBufferBytes, options.FrameBytesMax);
     }

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Synod.Contracts;
 using Synod.Contracts.Frames;
 using Synod.Paxos;
@@ -45,7 +44,7 @@ internal sealed class Lane(Peer peer, PeerLane which, LinkEnvironment environmen
     /// Makes a socket whose handshake is complete the connection of this lane. It replaces the earlier connection.
     /// Returns null and closes the socket if the lane accepts no connection any more.
     /// </summary>
-    public Connection? Attach(Socket socket, in Hello hello)
+    public Connection? Attach(PeerSocket socket, in Hello hello)
     {
         Connection connection;
         lock (_gate)

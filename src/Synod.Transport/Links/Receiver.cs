@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Net.Sockets;
 using Synod.Contracts.Frames;
 using Synod.Contracts.Messages;
@@ -18,6 +19,7 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
 
     private readonly Connection _connection;
     private readonly Socket _socket;
+    private readonly SslStream? _tls;
 
     // The argument true turns off the capture of the execution context. No code here needs the context, and the capture
     // costs time at every operation.
@@ -36,10 +38,10 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
     private volatile bool _isDiscarding;
     private bool _hasDiscardBlock;
 
-    public Receiver(Connection connection, Socket socket, int blockBytes, int frameBytesMax)
+    public Receiver(Connection connection, PeerSocket socket, int blockBytes, int frameBytesMax)
     {
         _connection = connection;
-        _socket = socket;
+        (_socket, _tls) = (socket.Raw, socket.Tls);
         _frameBytesMax = frameBytesMax;
         _blockBytes = blockBytes;
         _block = ByteBlocks.NewBlock(blockBytes);
@@ -67,15 +69,16 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
 
     private void Run()
     {
+        if (_tls is not null)
+        {
+            _ = RunAsync(_tls);
+            return;
+        }
         do
         {
-            if (!_isDiscarding && _connection.TryPark(this))
+            if (!TryBeginRead())
             {
                 return;
-            }
-            if (_isDiscarding)
-            {
-                MakeRoomToDiscard();
             }
             try
             {
@@ -101,13 +104,48 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
         while (TakeCompletion());
     }
 
-    /// <summary>Processes one completed read. Returns false if the connection has ended.</summary>
-    private bool TakeCompletion()
+    private async Task RunAsync(SslStream tls)
     {
-        var bytes = _operation.BytesTransferred;
-        if (_operation.SocketError != SocketError.Success || bytes == 0)
+        try
         {
-            var error = _operation.SocketError;
+            while (TryBeginRead())
+            {
+                var free = _large?.AsMemory(_largeFilled) ?? _block.AsMemory(_to);
+                if (!Take(await tls.ReadAsync(free).ConfigureAwait(false), SocketError.Success))
+                {
+                    return;
+                }
+            }
+        }
+#pragma warning disable CA1031 // The task is not awaited. Every failure must end the connection, which logs it.
+        catch (Exception problem)
+#pragma warning restore CA1031
+        {
+            _connection.Close(CloseReasons.OfTls(problem));
+        }
+    }
+
+    /// <summary>Returns false if the receiver is suspended instead.</summary>
+    private bool TryBeginRead()
+    {
+        if (!_isDiscarding && _connection.TryPark(this))
+        {
+            return false;
+        }
+        if (_isDiscarding)
+        {
+            MakeRoomToDiscard();
+        }
+        return true;
+    }
+
+    private bool TakeCompletion() => Take(_operation.BytesTransferred, _operation.SocketError);
+
+    /// <summary>Processes one completed read. Returns false if the connection has ended.</summary>
+    private bool Take(int bytes, SocketError error)
+    {
+        if (error != SocketError.Success || bytes == 0)
+        {
             _connection.Close(error == SocketError.Success ? CloseReasons.EndOfStream : CloseReasons.Of(error));
             return false;
         }

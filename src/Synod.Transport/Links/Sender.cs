@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Net.Sockets;
 using Synod.Contracts.Frames;
 using Synod.Paxos;
@@ -24,6 +25,7 @@ internal sealed class Sender : IThreadPoolWorkItem, IDisposable
     private readonly Lock _gate = new();
     private readonly Connection _connection;
     private readonly Socket _socket;
+    private readonly SslStream? _tls;
     private readonly LaneMeter _meter;
 
     // The argument true turns off the capture of the execution context. No code here needs the context, and the capture
@@ -40,10 +42,10 @@ internal sealed class Sender : IThreadPoolWorkItem, IDisposable
     private bool _isSending;
     private bool _isFinishing;
 
-    public Sender(Connection connection, Socket socket, LaneMeter meter, int bytesMax, int holdBytesMax)
+    public Sender(Connection connection, PeerSocket socket, LaneMeter meter, int bytesMax, int holdBytesMax)
     {
         _connection = connection;
-        _socket = socket;
+        (_socket, _tls) = (socket.Raw, socket.Tls);
         _meter = meter;
         _bytesMax = bytesMax;
         _holdBytesMax = holdBytesMax;
@@ -130,6 +132,11 @@ internal sealed class Sender : IThreadPoolWorkItem, IDisposable
     /// </summary>
     private void Pump()
     {
+        if (_tls is not null)
+        {
+            _ = PumpAsync(_tls);
+            return;
+        }
         try
         {
             for (var round = 0; round < RoundsMax; round++)
@@ -161,6 +168,30 @@ internal sealed class Sender : IThreadPoolWorkItem, IDisposable
         catch (SocketException problem)
         {
             _connection.Close(CloseReasons.Of(problem.SocketErrorCode));
+        }
+    }
+
+    /// <summary>The same over TLS. A write completes on the calling thread if the kernel has room.</summary>
+    private async Task PumpAsync(SslStream tls)
+    {
+        try
+        {
+            for (var round = 0; round < RoundsMax; round++)
+            {
+                if (!TakeFilled())
+                {
+                    return;
+                }
+                await tls.WriteAsync(_sending.AsMemory(0, _sendingTo)).ConfigureAwait(false);
+                Advance(_sendingTo);
+            }
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
+#pragma warning disable CA1031 // The task is not awaited. Every failure must end the connection, which logs it.
+        catch (Exception problem)
+#pragma warning restore CA1031
+        {
+            _connection.Close(CloseReasons.OfTls(problem));
         }
     }
 

@@ -1,0 +1,72 @@
+using System.IO.Pipelines;
+using System.Net.Security;
+using Microsoft.AspNetCore.Connections;
+using Synod.Engine.Requests;
+using Synod.Transport.Tls;
+
+namespace Synod.Hosting.Http;
+
+/// <summary>
+/// Puts TLS below any client protocol. If certificates name users, the connection gets its <see cref="Caller"/> as a
+/// feature.
+/// </summary>
+internal sealed class TlsMiddleware(TlsEndpoint tls, bool isHttp, ConnectionDelegate next)
+{
+    /// <summary>The most bytes in one TLS record.</summary>
+    private const int RecordBytes = 16 * 1024;
+
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>gRPC clients offer only HTTP/2. Browsers get HTTP/1.1, which the WebSocket gateway needs.</summary>
+    private static readonly SslApplicationProtocol[] s_http =
+        [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2];
+
+    public async Task ServeAsync(ConnectionContext connection)
+    {
+        using var secured = await HandshakeAsync(connection).ConfigureAwait(false);
+        if (secured is null)
+        {
+            return;
+        }
+        connection.Features.Set(secured);
+        if (tls.Settings.NamesUsers && secured.CommonName is { } user)
+        {
+            connection.Features.Set(new Caller(user));
+        }
+        var encrypted = connection.Transport;
+        var decrypted = connection.Transport = new Pipes(
+            PipeReader.Create(secured.Stream, new(bufferSize: RecordBytes, leaveOpen: true, useZeroByteReads: true)),
+            PipeWriter.Create(secured.Stream, new(minimumBufferSize: RecordBytes, leaveOpen: true)));
+        try
+        {
+            await next(connection).ConfigureAwait(false);
+            await decrypted.Output.CompleteAsync().ConfigureAwait(false);
+        }
+        catch (IOException)
+        {
+            // The client has disconnected, or has sent a record that cannot be decrypted.
+            connection.Abort();
+        }
+        finally
+        {
+            connection.Transport = encrypted;
+        }
+    }
+
+    private async Task<TlsConnection?> HandshakeAsync(ConnectionContext connection)
+    {
+        using var timeout = new CancellationTokenSource(HandshakeTimeout);
+        try
+        {
+            return await tls.AcceptClientAsync(
+                new TransportStream(connection.Transport), connection.RemoteEndPoint, isHttp ? s_http : null,
+                connection.Abort, timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            return null; // The client disconnected, as a port probe does, or was silent for too long.
+        }
+    }
+
+    private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+}

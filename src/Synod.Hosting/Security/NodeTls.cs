@@ -1,0 +1,73 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Synod.Contracts;
+using Synod.Transport;
+using Synod.Transport.Tls;
+
+namespace Synod.Hosting.Security;
+
+/// <summary>The certificates of a node, for its clients and for its peers.</summary>
+internal sealed class NodeTls : IDisposable
+{
+    private TlsEndpoint? _peers;
+    private Meter? _meter;
+
+    public TlsEndpoint? Clients { get; private set; }
+
+    /// <summary>Warns if other machines can reach an address whose traffic is not encrypted.</summary>
+    public static void WarnIfExposed(string plainUrl, ILogger log)
+    {
+        if (Uri.TryCreate(plainUrl, UriKind.Absolute, out var uri) && uri is { Port: > 0, IsLoopback: false })
+        {
+            log.Unencrypted(plainUrl);
+        }
+    }
+
+    /// <exception cref="NodeStartException">A file is missing or malformed.</exception>
+    public void Load(NodeHostOptions options, ILogger log)
+    {
+        if (options.PeerTls?.AuthorityFile is null
+            && (options.ListenPeerUrl.IsTls || options.InitialCluster.Any(static member => member.PeerUrl.IsTls)))
+        {
+            throw new NodeStartException(
+                "a peer URL with https: needs --certs, or --peer-cert-file, --peer-key-file and --peer-trusted-ca-file");
+        }
+        if (options is { ListenPeerUrl.IsTls: false, PeerKeysDirectory: null, PeersInMemory: null })
+        {
+            WarnIfExposed(options.ListenPeerUrl.ToString(), log);
+        }
+        try
+        {
+            Clients = options.ClientTls is { } clients ? new TlsEndpoint(clients, TimeProvider.System, log) : null;
+            _peers = options.PeerTls is { } peers ? new TlsEndpoint(peers, TimeProvider.System, log) : null;
+        }
+        catch (TlsFileException e)
+        {
+            throw new NodeStartException(e.Message, e);
+        }
+    }
+
+    /// <summary>Gives the certificates to peer links over TCP.</summary>
+    public PeerLinkOptions Secure(PeerLinkOptions links) =>
+        links is TcpPeersOptions tcp ? tcp with { Tls = _peers } : links;
+
+    /// <summary>Publishes when the first certificate of this node expires.</summary>
+    public void Measure(object scope)
+    {
+        var endpoints = new[] { Clients, _peers }.OfType<TlsEndpoint>().ToArray();
+        if (endpoints.Length > 0)
+        {
+            _meter = new Meter(new MeterOptions("Synod.Hosting") { Scope = scope });
+            _meter.CreateObservableGauge(
+                "synod.tls.certificate.expiry.seconds", () => endpoints.Min(each => each.Expiry).ToUnixTimeSeconds(),
+                description: "When the first certificate of this node expires, in seconds since 1970.");
+        }
+    }
+
+    public void Dispose()
+    {
+        _meter?.Dispose();
+        Clients?.Dispose();
+        _peers?.Dispose();
+    }
+}

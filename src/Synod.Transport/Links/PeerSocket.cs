@@ -1,0 +1,69 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Synod.Transport.Tls;
+
+namespace Synod.Transport.Links;
+
+/// <summary>A connected socket, with or without TLS. The peer handshake and the frames are the same on both.</summary>
+internal sealed class PeerSocket(Socket raw, TlsConnection? tls) : IDisposable
+{
+    public Socket Raw => raw;
+
+    /// <summary>The decrypted bytes; null without TLS.</summary>
+    public SslStream? Tls => tls?.Stream;
+
+    public EndPoint? RemoteEndPoint => raw.RemoteEndPoint;
+
+    /// <summary>Secures a connection that this node has opened, if the address asks for TLS.</summary>
+    /// <exception cref="AuthenticationException">The TLS handshake failed.</exception>
+    public static async Task<PeerSocket> OpenAsync(
+        Socket socket, PeerAddress address, TcpPeersOptions options, CancellationToken cancellation)
+    {
+        if (!address.IsTls)
+        {
+            return new PeerSocket(socket, null);
+        }
+        var endpoint = options.Tls ?? throw new AuthenticationException("it uses TLS; set --peer-cert-file here");
+        return new PeerSocket(socket, await endpoint
+            .ConnectAsync(new NetworkStream(socket), address.Host, socket.Dispose, cancellation).ConfigureAwait(false));
+    }
+
+    /// <summary>Secures an accepted connection, if this node listens with TLS. Returns null if it is refused.</summary>
+    public static async Task<PeerSocket?> AcceptAsync(
+        Socket socket, TcpPeersOptions options, CancellationToken cancellation)
+    {
+        if (!options.ListensWithTls)
+        {
+            return new PeerSocket(socket, null);
+        }
+        var secured = await options.Tls!
+            .AcceptMemberAsync(new NetworkStream(socket), socket.RemoteEndPoint, socket.Dispose, cancellation)
+            .ConfigureAwait(false);
+        return secured is null ? null : new PeerSocket(socket, secured);
+    }
+
+    /// <summary>Whether an exception of <see cref="Tls"/> means that the connection has ended.</summary>
+    public static bool IsTlsFailure(Exception e) =>
+        e is IOException or AuthenticationException or ObjectDisposedException;
+
+    public ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellation) =>
+        Tls?.ReadAsync(buffer, cancellation) ?? raw.ReceiveAsync(buffer, cancellation);
+
+    public async ValueTask<int> SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    {
+        if (Tls is null)
+        {
+            return await raw.SendAsync(bytes, cancellation).ConfigureAwait(false);
+        }
+        await Tls.WriteAsync(bytes, cancellation).ConfigureAwait(false);
+        return bytes.Length;
+    }
+
+    public void Dispose()
+    {
+        raw.Dispose();
+        tls?.Dispose();
+    }
+}

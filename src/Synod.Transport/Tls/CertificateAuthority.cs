@@ -1,0 +1,184 @@
+using System.Net;
+using System.Numerics;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Synod.Transport.Tls;
+
+/// <summary>
+/// A small authority for one cluster, in one directory: <c>ca.crt</c>, <c>ca.key</c>, the revocation list
+/// <c>ca.crl</c>, and <c>NAME.crt</c> with <c>NAME.key</c> for each member and user. All keys are ECDSA P-256.
+/// </summary>
+/// <param name="directory">The directory.</param>
+public sealed class CertificateAuthority(string directory)
+{
+    private const string OwnName = "ca";
+    private const int SerialBytes = 16;
+    private const int NameCharactersMax = 64;
+
+    /// <summary>Certificates begin this much before their creation, because the clocks of machines differ.</summary>
+    private static readonly TimeSpan ClockSkew = TimeSpan.FromHours(1);
+
+    /// <summary>The certificate of the authority.</summary>
+    public string AuthorityFile => CertificateFileOf(OwnName);
+
+    /// <summary>The list of revoked certificates.</summary>
+    public string RevocationFile => Path.Combine(directory, OwnName + ".crl");
+
+    /// <summary>The certificate of a member or user.</summary>
+    public string CertificateFileOf(string name) => Path.Combine(directory, name + ".crt");
+
+    /// <summary>The private key of a member or user.</summary>
+    public string KeyFileOf(string name) => Path.Combine(directory, name + ".key");
+
+    /// <summary>The settings of mutual TLS for a member, with users named by their certificates.</summary>
+    public TlsSettings SettingsOf(string member) => new()
+    {
+        CertificateFile = CertificateFileOf(member),
+        KeyFile = KeyFileOf(member),
+        AuthorityFile = AuthorityFile,
+        RevocationFile = RevocationFile,
+        NamesUsers = true,
+    };
+
+    /// <summary>Creates the authority and its empty revocation list.</summary>
+    /// <exception cref="IOException">The directory has an authority already.</exception>
+    public void Create(DateTimeOffset now, TimeSpan validity)
+    {
+        if (File.Exists(AuthorityFile) || File.Exists(KeyFileOf(OwnName)))
+        {
+            throw new IOException($"{directory} has an authority already; use another directory for a new one");
+        }
+        Directory.CreateDirectory(directory);
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = RequestFor($"Synod authority {RandomNumberGenerator.GetHexString(8)}", key, isAuthority: true);
+        using var authority = request.CreateSelfSigned(now - ClockSkew, now + validity);
+        Store(OwnName, authority, key);
+        Store(new CertificateRevocationListBuilder(), BigInteger.One, authority, now);
+    }
+
+    /// <summary>Issues a certificate with a new key. Earlier certificates of the name stay valid.</summary>
+    /// <param name="name">The name of the member or user.</param>
+    /// <param name="hosts">The host names and IP addresses of a member; empty for a user.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="validity">How long the certificate is valid. It never outlasts the authority.</param>
+    /// <exception cref="ArgumentException">The name or a host is invalid.</exception>
+    public void Issue(string name, IReadOnlyCollection<string> hosts, DateTimeOffset now, TimeSpan validity)
+    {
+        ArgumentNullException.ThrowIfNull(hosts);
+        var history = HistoryFileOf(name);
+        using var authority = Load();
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = RequestFor(name, key, isAuthority: false);
+        OidCollection usages = [new Oid(CertificateRules.ClientUsage)];
+        if (hosts.Count > 0)
+        {
+            usages.Add(new Oid(CertificateRules.ServerUsage));
+            request.CertificateExtensions.Add(AlternativeNames(hosts));
+        }
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+            authority, includeKeyIdentifier: true, includeIssuerAndSerial: false));
+        using var certificate = request.Create(
+            authority, now - ClockSkew, now + validity < authority.NotAfter ? now + validity : authority.NotAfter,
+            RandomNumberGenerator.GetBytes(SerialBytes));
+        Directory.CreateDirectory(Path.GetDirectoryName(history)!);
+        File.AppendAllLines(history, [certificate.SerialNumber]);
+        Store(name, certificate, key);
+    }
+
+    /// <summary>Revokes all certificates that were issued for a name so far.</summary>
+    /// <exception cref="IOException">No certificate was issued for the name.</exception>
+    public void Revoke(string name, DateTimeOffset now)
+    {
+        var history = HistoryFileOf(name);
+        using var authority = Load();
+        var serials = File.Exists(history)
+            ? File.ReadAllLines(history)
+            : throw new IOException($"the authority in {directory} has issued no certificate for {name}");
+        var list = CertificateRevocationListBuilder.LoadPem(File.ReadAllText(RevocationFile), out var number);
+        foreach (var serial in serials.Select(Convert.FromHexString))
+        {
+            list.RemoveEntry(serial);
+            list.AddEntry(serial, now);
+        }
+        Store(list, number + 1, authority, now);
+    }
+
+    private static CertificateRequest RequestFor(string name, ECDsa key, bool isAuthority)
+    {
+        var subject = new X500DistinguishedNameBuilder();
+        subject.AddCommonName(name);
+        var request = new CertificateRequest(subject.Build(), key, HashAlgorithmName.SHA256);
+        var usage = isAuthority
+            ? X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign
+            : X509KeyUsageFlags.DigitalSignature;
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isAuthority, false, 0, critical: true));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(usage, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        return request;
+    }
+
+    private static X509Extension AlternativeNames(IEnumerable<string> hosts)
+    {
+        var names = new SubjectAlternativeNameBuilder();
+        foreach (var host in hosts)
+        {
+            if (IPAddress.TryParse(host, out var address))
+            {
+                names.AddIpAddress(address);
+            }
+            else
+            {
+                names.AddDnsName(Uri.CheckHostName(host is ['*', '.', .. var domain] ? domain : host)
+                    is UriHostNameType.Dns
+                    ? host
+                    : throw new ArgumentException($"\"{host}\" is neither a host name nor an IP address"));
+            }
+        }
+        return names.Build();
+    }
+
+    /// <summary>Replaces a file in one step, because a running node can read it at any time.</summary>
+    private static void Write(string path, string pem, bool isSecret)
+    {
+        var temporary = path + ".new";
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (isSecret && !OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+        File.Delete(temporary);
+        using (var writer = new StreamWriter(temporary, options))
+        {
+            writer.WriteLine(pem);
+        }
+        File.Move(temporary, path, overwrite: true);
+    }
+
+    /// <summary>The file with the serial numbers of all certificates of a name.</summary>
+    private string HistoryFileOf(string name) =>
+        name is [not '.', ..] and { Length: <= NameCharactersMax }
+        && !name.Equals(OwnName, StringComparison.OrdinalIgnoreCase)
+        && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or '@')
+            ? Path.Combine(directory, "issued", name)
+            : throw new ArgumentException(
+                $"\"{name}\" is invalid: a name has up to {NameCharactersMax} letters, digits and - _ . @, and is not ca");
+
+    private X509Certificate2 Load() => File.Exists(KeyFileOf(OwnName))
+        ? X509Certificate2.CreateFromPemFile(AuthorityFile, KeyFileOf(OwnName))
+        : throw new IOException($"{KeyFileOf(OwnName)} is missing; create an authority with synod certs init");
+
+    private void Store(string name, X509Certificate2 certificate, ECDsa key)
+    {
+        Write(KeyFileOf(name), key.ExportPkcs8PrivateKeyPem(), isSecret: true);
+        Write(CertificateFileOf(name), certificate.ExportCertificatePem(), isSecret: false);
+    }
+
+    private void Store(
+        CertificateRevocationListBuilder list, BigInteger number, X509Certificate2 authority, DateTimeOffset now)
+    {
+        var signed = list.Build(authority, number, authority.NotAfter, HashAlgorithmName.SHA256, null, now - ClockSkew);
+        Write(RevocationFile, PemEncoding.WriteString("X509 CRL", signed), isSecret: false);
+    }
+}

@@ -1,0 +1,37 @@
+using System.Net.Security;
+
+namespace Synod.Transport.Tls;
+
+/// <summary>One connection of a <see cref="TlsEndpoint"/>.</summary>
+public sealed class TlsConnection : IDisposable
+{
+    private readonly TlsEndpoint _endpoint;
+
+    internal TlsConnection(TlsEndpoint endpoint, Stream transport, Action abort)
+    {
+        _endpoint = endpoint;
+        Stream = new SslStream(transport);
+        Abort = abort;
+    }
+
+    /// <summary>The decrypted bytes.</summary>
+    public SslStream Stream { get; }
+
+    /// <summary>The common name in the verified certificate of the other end; null if there is none.</summary>
+    public string? CommonName { get; internal set; }
+
+    internal Action Abort { get; }
+
+    /// <summary>The certificate of the other end and those of its authorities.</summary>
+    internal (string Issuer, string Serial)[] Chain { get; set; } = [];
+
+    /// <summary>Why the certificate of the other end was refused.</summary>
+    internal string? Refusal { get; set; }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _endpoint.Forget(this);
+        Stream.Dispose();
+    }
+}

@@ -1,0 +1,190 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Logging;
+using Synod.Transport.Links;
+
+namespace Synod.Transport.Tls;
+
+/// <summary>
+/// Performs TLS handshakes with the current content of its files. It closes open connections whose certificate is
+/// revoked.
+/// </summary>
+public sealed class TlsEndpoint : IDisposable
+{
+    private static readonly TimeSpan ReloadInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RefusalLineInterval = TimeSpan.FromSeconds(10);
+
+    private readonly ConcurrentDictionary<TlsConnection, bool> _open = new();
+    private readonly TlsCertificates _certificates;
+    private readonly LogRateLimiter _refusalLines;
+    private readonly ILogger _log;
+    private readonly ITimer _reloads;
+
+    /// <summary>Reads the files.</summary>
+    /// <exception cref="TlsFileException">A file is missing or malformed.</exception>
+    public TlsEndpoint(TlsSettings settings, TimeProvider clock, ILogger log)
+    {
+        ArgumentNullException.ThrowIfNull(clock);
+        Settings = settings;
+        _log = log;
+        _certificates = new TlsCertificates(settings, log);
+        _refusalLines = new LogRateLimiter(clock, RefusalLineInterval);
+        _reloads = clock.CreateTimer(_ => Reload(), null, ReloadInterval, ReloadInterval);
+    }
+
+    private delegate string? Rule(X509Certificate2 certificate, TlsSettings settings);
+
+    /// <summary>The files and the rules.</summary>
+    public TlsSettings Settings { get; }
+
+    /// <summary>When this node's current certificate expires.</summary>
+    public DateTimeOffset Expiry => _certificates.Current.Inbound.TargetCertificate.NotAfter;
+
+    /// <summary>Performs the handshake with a client.</summary>
+    /// <param name="transport">The encrypted bytes.</param>
+    /// <param name="remote">The address of the client, for the log.</param>
+    /// <param name="protocols">The application protocols in order of preference; null for no negotiation.</param>
+    /// <param name="abort">Closes the transport when the client's certificate is revoked later.</param>
+    /// <param name="cancellation">Ends the handshake.</param>
+    /// <returns>Null if the client is refused. The reason is logged.</returns>
+    /// <exception cref="IOException">The client has closed the connection.</exception>
+    public Task<TlsConnection?> AcceptClientAsync(
+        Stream transport, EndPoint? remote, IEnumerable<SslApplicationProtocol>? protocols, Action abort,
+        CancellationToken cancellation) =>
+        AcceptAsync(new(this, transport, abort), remote, protocols, CertificateRules.CheckClient, cancellation);
+
+    /// <inheritdoc/>
+    public void Dispose() => _reloads.Dispose();
+
+    internal Task<TlsConnection?> AcceptMemberAsync(
+        Stream transport, EndPoint? remote, Action abort, CancellationToken cancellation) =>
+        AcceptAsync(new(this, transport, abort), remote, null, CertificateRules.CheckMember, cancellation);
+
+    /// <exception cref="AuthenticationException">The handshake failed; the message has the reason.</exception>
+    internal Task<TlsConnection> ConnectAsync(
+        Stream transport, string host, Action abort, CancellationToken cancellation)
+    {
+        var files = _certificates.Current;
+        var connection = new TlsConnection(this, transport, abort);
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = host,
+            ClientCertificateContext = files.Outbound,
+            CertificateChainPolicy = PolicyOf(files, CertificateRules.ServerUsage),
+            RemoteCertificateValidationCallback = Validation(connection, files, rule: null),
+            EnabledSslProtocols = Settings.Versions,
+            CipherSuitesPolicy = Settings.CipherSuites,
+            AllowRenegotiation = false,
+            AllowTlsResume = false,
+        };
+        return OpenAsync(connection, connection.Stream.AuthenticateAsClientAsync(options, cancellation));
+    }
+
+    internal void Forget(TlsConnection connection) => _open.TryRemove(connection, out _);
+
+    private static X509ChainPolicy PolicyOf(TlsFiles files, string usage)
+    {
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            // Otherwise a stranger's certificate could make this node download from any address.
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = true,
+            ApplicationPolicy = { new Oid(usage) },
+        };
+        policy.CustomTrustStore.AddRange(files.Authorities);
+        return policy;
+    }
+
+    private async Task<TlsConnection?> AcceptAsync(
+        TlsConnection connection, EndPoint? remote, IEnumerable<SslApplicationProtocol>? protocols, Rule rule,
+        CancellationToken cancellation)
+    {
+        var files = _certificates.Current;
+        var isMutual = Settings.AuthorityFile is not null;
+        var options = new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = files.Inbound,
+            ClientCertificateRequired = isMutual,
+            CertificateChainPolicy = PolicyOf(files, CertificateRules.ClientUsage),
+            RemoteCertificateValidationCallback = isMutual ? Validation(connection, files, rule) : null,
+            ApplicationProtocols = protocols?.ToList(),
+            EnabledSslProtocols = Settings.Versions,
+            CipherSuitesPolicy = Settings.CipherSuites,
+            AllowTlsResume = false, // A resumed session does not show the intermediate certificates again.
+        };
+        try
+        {
+            return await OpenAsync(connection, connection.Stream.AuthenticateAsServerAsync(options, cancellation))
+                .ConfigureAwait(false);
+        }
+        catch (AuthenticationException refusal)
+        {
+            if (_refusalLines.MayWrite(out var suppressed))
+            {
+                _log.RefusedTls(remote, refusal.Message, suppressed);
+            }
+            return null;
+        }
+    }
+
+    private async Task<TlsConnection> OpenAsync(TlsConnection connection, Task handshake)
+    {
+        try
+        {
+            await handshake.ConfigureAwait(false);
+            _open[connection] = true;
+            return connection;
+        }
+        catch (Exception e)
+        {
+            connection.Dispose();
+            if (e is IOException or OperationCanceledException or ObjectDisposedException)
+            {
+                throw;
+            }
+            // A stranger chooses the bytes that are parsed here. No exception from them may stop the node.
+            throw new AuthenticationException(
+                connection.Refusal ?? $"the TLS handshake failed: {e.GetBaseException().Message.TrimEnd('.')}", e);
+        }
+    }
+
+    private RemoteCertificateValidationCallback Validation(TlsConnection connection, TlsFiles files, Rule? rule) =>
+        (_, presented, chain, errors) =>
+        {
+            if (presented is not X509Certificate2 certificate || chain is null)
+            {
+                connection.Refusal = "it has no certificate";
+                return false;
+            }
+            connection.CommonName = CertificateRules.CommonNameOf(certificate);
+            connection.Chain = [.. chain.ChainElements.Select(
+                static link => (link.Certificate.IssuerName.Name, link.Certificate.SerialNumber))];
+            var problem = CertificateRules.CheckChain(chain, errors)
+                ?? (connection.Chain.Any(files.Revoked.Contains) ? "is revoked" : rule?.Invoke(certificate, Settings));
+            connection.Refusal = problem is null ? null : $"its certificate {problem}";
+            return problem is null;
+        };
+
+    private void Reload()
+    {
+        _certificates.Reload();
+        if (Settings.RevocationFile is null)
+        {
+            return;
+        }
+        Predicate<(string, string)> isRevoked = _certificates.Current.Revoked.Contains;
+        foreach (var (connection, _) in _open)
+        {
+            if (Array.Exists(connection.Chain, isRevoked) && _open.TryRemove(connection, out _))
+            {
+                _log.Revoked(connection.CommonName);
+                connection.Abort();
+            }
+        }
+    }
+}
