@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Synod.Api.ZeroMq.Connections;
@@ -8,6 +9,7 @@ using Synod.Api.ZeroMq.Requests;
 using Synod.Api.ZeroMq.Updates;
 using Synod.Hosting;
 using Synod.Hosting.Http;
+using Synod.Hosting.Security;
 using Synod.KeyValue;
 using Synod.Paxos;
 using Synod.Protocol.ZeroMq;
@@ -53,6 +55,7 @@ public sealed class ZeroMqApi : IConnectionApi
         _options = options;
         _time = time ?? TimeProvider.System;
         _log = loggers.CreateLogger("Synod.Api.ZeroMq");
+        Authenticator = new Authenticator(node, new AuthenticationOptions(), _time, _log);
         _received = new ByteBudget(options.ReceivedBytesMax);
         _unsent = new ByteBudget(options.UnsentBytesMax);
         var calls = new StoreCalls(node, options.RequestBytesMax);
@@ -91,7 +94,7 @@ public sealed class ZeroMqApi : IConnectionApi
             ReceivedBytesMax = node.Memory.RequestsBytesMax,
             UnsentBytesMax = node.Memory.WatchBacklogsBytesMax,
         };
-        return new ZeroMqApi(node.Node, options, loggers, node.Http.MeterScope);
+        return new ZeroMqApi(node.Node, options, loggers, node.Http.MeterScope) { Authenticator = node.Authenticator };
     }
 
     /// <inheritdoc/>
@@ -99,6 +102,8 @@ public sealed class ZeroMqApi : IConnectionApi
 
     /// <inheritdoc/>
     public IReadOnlyList<string> ListenUrls => _options.ListenUrls;
+
+    private Authenticator Authenticator { get; init; }
 
     /// <inheritdoc/>
     public async Task ServeAsync(ConnectionContext connection)
@@ -123,6 +128,10 @@ public sealed class ZeroMqApi : IConnectionApi
             _log.ConnectionFailed(connection.ConnectionId, e);
             throw;
         }
+        finally
+        {
+            await closed.CancelAsync().ConfigureAwait(false); // A login can still wait after a timeout.
+        }
     }
 
     /// <summary>Closes all connections, so that clients use another server.</summary>
@@ -137,7 +146,11 @@ public sealed class ZeroMqApi : IConnectionApi
     {
         var transport = connection.Transport;
         using var handshakeParser = new MessageParser(SubscriptionBytesMax, 1, _received);
-        var (wantsUpdates, problem) = await Handshake.RunAsync(transport, handshakeParser, closed)
+        var address = (connection.RemoteEndPoint as IPEndPoint)?.Address;
+        var (wantsUpdates, caller, problem) = await Handshake
+            .RunAsync(
+                transport, handshakeParser,
+                (name, password) => Authenticator.LogInAsync(name, password, address, closed), closed)
             .WaitAsync(HandshakeTimeout, _time, closed).ConfigureAwait(false);
         if (problem is not null)
         {
@@ -146,12 +159,15 @@ public sealed class ZeroMqApi : IConnectionApi
         else if (!wantsUpdates)
         {
             using var parser = new MessageParser(_options.RequestBytesMax, _options.RequestFramesMax, _received);
-            var requests = new RequestConnection(_commands, _options, _received, _unsent, transport.Output, _time);
+            var requests = new RequestConnection(_commands, _options, _received, _unsent, transport.Output, _time)
+            {
+                Caller = caller,
+            };
             await requests.RunAsync(transport.Input, parser, closed).ConfigureAwait(false);
         }
         else
         {
-            var updates = new UpdateConnection(_node, _options, _unsent, transport.Output, _time);
+            var updates = new UpdateConnection(_node, _options, _unsent, transport.Output, _time) { Caller = caller };
             _updates[updates] = true;
             try
             {

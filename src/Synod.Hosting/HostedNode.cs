@@ -4,6 +4,7 @@ using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Logging;
 using Synod.Hosting.Metrics;
+using Synod.Hosting.Security;
 using Synod.KeyValue;
 using Synod.Paxos;
 using Synod.Registers;
@@ -39,6 +40,9 @@ public sealed class HostedNode
 
     /// <summary>The HTTP server that the APIs share.</summary>
     public HttpHost Http { get; }
+
+    /// <summary>Checks passwords and tokens.</summary>
+    public required Authenticator Authenticator { get; init; }
 
     /// <summary>The node's settings.</summary>
     public required NodeHostOptions Options { get; init; }

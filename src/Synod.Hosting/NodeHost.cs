@@ -227,6 +227,7 @@ public sealed class NodeHost : IAsyncDisposable
         var hosted = new HostedNode(_node, _http, observer, _peers, _roundTrips)
         {
             Options = _options,
+            Authenticator = new Authenticator(_node, _options.Authentication, _http.Time, _log),
             Memory = memory,
             Clients = clients,
             Registers = _registers?.Node,

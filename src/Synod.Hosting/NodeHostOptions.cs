@@ -1,5 +1,6 @@
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
+using Synod.Hosting.Security;
 using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Watches;
 using Synod.Storage.Disks;
@@ -50,6 +51,9 @@ public sealed record NodeHostOptions
 
     /// <summary>The certificates for peer addresses with <c>https:</c>, or null.</summary>
     public TlsSettings? PeerTls { get; init; }
+
+    /// <summary>The settings of passwords and tokens.</summary>
+    public AuthenticationOptions Authentication { get; init; } = new();
 
     /// <summary>All initial members, including this one, in order of their names.</summary>
     public required IReadOnlyList<ClusterMember> InitialCluster { get; init; }

@@ -1,5 +1,6 @@
 using Synod.Engine;
 using Synod.Engine.Requests;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Requests;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
@@ -20,6 +21,9 @@ public interface INode
 
     /// <summary>The members of the cluster.</summary>
     IReadOnlyList<Member> Members { get; }
+
+    /// <summary>The users and roles that this node has applied. The cluster can have newer ones.</summary>
+    AccessState Access { get; }
 
     /// <summary>Submits a write.</summary>
     void Submit(WriteRequest request);

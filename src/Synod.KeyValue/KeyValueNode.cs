@@ -1,5 +1,6 @@
 using Synod.Engine;
 using Synod.Engine.Apply;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Requests;
 using Synod.KeyValue.Watches;
@@ -52,6 +53,9 @@ public sealed class KeyValueNode : INode
     /// <inheritdoc/>
     public IReadOnlyList<Member> Members => Node.Members;
 
+    /// <inheritdoc/>
+    public AccessState Access => _service.Access;
+
     /// <summary>The watch hub, for metrics; null before the node has started.</summary>
     public WatchHub? Watches => _service.Hub;
 
@@ -59,7 +63,11 @@ public sealed class KeyValueNode : INode
     public StoreFigures Figures => _service.Figures;
 
     /// <inheritdoc/>
-    public void Submit(WriteRequest request) => Node.Submit(request);
+    public void Submit(WriteRequest request)
+    {
+        request.NameCaller();
+        Node.Submit(request);
+    }
 
     /// <inheritdoc/>
     public void Submit(ReadRequest request) => Node.Submit(request);

@@ -1,11 +1,13 @@
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Requests;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Archives;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Leases;
+using Synod.KeyValue.Requests;
 using Synod.KeyValue.Watches;
 using Synod.Paxos;
 
@@ -41,6 +43,9 @@ internal sealed class KeyValueService : StateMachineService
     /// <summary>The readers of snapshots; null before the node has started.</summary>
     public SnapshotReaders? Readers { get; private set; }
 
+    /// <summary>The users and roles. Any thread may read them.</summary>
+    public AccessState Access => Volatile.Read(ref _store)?.Access ?? AccessState.Initial;
+
     /// <summary>The counters of the store, for metrics.</summary>
     public StoreFigures Figures { get; } = new();
 
@@ -55,10 +60,10 @@ internal sealed class KeyValueService : StateMachineService
     {
         _host = host;
         _leases = new LeaseKeeper(host);
-        _compactor = new AutoCompactor(_options.Compaction, host.Submit);
+        _compactor = new AutoCompactor(_options.Compaction, SubmitAsRoot);
         var name = _options.Members.First(member => member.Id == _options.Self).Name;
         _quota = new StoreQuota(
-            _options.StoreBytesMax, Member.PublicIdOf(_options.ClusterId, name), host.Submit,
+            _options.StoreBytesMax, Member.PublicIdOf(_options.ClusterId, name), SubmitAsRoot,
             revision => _observer?.CompactedForQuota(revision));
         Readers = new SnapshotReaders(_options, host);
         Use((OrderedStore)state);
@@ -119,6 +124,13 @@ internal sealed class KeyValueService : StateMachineService
     {
         Readers?.Stop(failure);
         Hub?.Stop();
+    }
+
+    private void SubmitAsRoot(WriteRequest request)
+    {
+        request.Caller = Access.IsEnabled ? new Caller(AccessState.Root) : Caller.Anonymous;
+        request.NameCaller();
+        _host.Submit(request);
     }
 
     private void Use(OrderedStore store)

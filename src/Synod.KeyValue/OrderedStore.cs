@@ -130,6 +130,7 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
     {
         _space.Reclaim(ReclaimedPerCommand);
         var error = CommandValidation.ValidateForApply(command);
+        error = error == StoreError.None ? Authorize(command) : error;
         error = error == StoreError.None ? _space.Alarms.Validate(command) : error;
         StoreOutcome? outcome = null;
         if (error == StoreError.None)
@@ -260,6 +261,9 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
             case CommandKind.Compact:
                 error = _space.Compact(reader.Compact());
                 return error == StoreError.None && wantOutcome ? new CompactOutcome(_space.Revision) : null;
+            case CommandKind.Access:
+                error = _space.ChangeAccess(reader.Access());
+                return error == StoreError.None && wantOutcome ? new AccessOutcome(_space.Revision) : null;
             case CommandKind.AlarmRaise:
                 return CarryOutAlarm(CommandKind.AlarmRaise, reader.Alarm(), wantOutcome, out error);
             case CommandKind.AlarmClear:

@@ -81,4 +81,49 @@ public enum StoreError
 
     /// <summary>There are <see cref="AlarmLimits.AlarmsMax"/> alarms.</summary>
     TooManyAlarms = 33,
+
+    /// <summary>The caller may not run the command.</summary>
+    NotAllowed = 40,
+
+    /// <summary>The command has no user, but authentication is on.</summary>
+    NotAuthenticated = 41,
+
+    /// <summary>The caller's password has changed, or its user was deleted.</summary>
+    BadCredentials = 42,
+
+    /// <summary>A new user has no name.</summary>
+    UserNameEmpty = 43,
+
+    /// <summary>A new role has no name.</summary>
+    RoleNameEmpty = 44,
+
+    /// <summary>A user with this name already exists.</summary>
+    UserExists = 45,
+
+    /// <summary>The user does not exist.</summary>
+    UserNotFound = 46,
+
+    /// <summary>A role with this name already exists.</summary>
+    RoleExists = 47,
+
+    /// <summary>The role does not exist.</summary>
+    RoleNotFound = 48,
+
+    /// <summary>The user does not have the role.</summary>
+    RoleNotGranted = 49,
+
+    /// <summary>The role has no permission for exactly this interval.</summary>
+    KeysNotGranted = 50,
+
+    /// <summary>Authentication cannot be enabled without the user root.</summary>
+    RootUserMissing = 51,
+
+    /// <summary>Authentication cannot be enabled unless the user root has the role root.</summary>
+    RootRoleMissing = 52,
+
+    /// <summary>The change would lock root out, or it grants an empty interval.</summary>
+    InvalidAccessChange = 53,
+
+    /// <summary>There are too many users, roles, or permissions of a role.</summary>
+    AccessTableFull = 54,
 }

@@ -13,6 +13,10 @@ internal static class ProtocolCommands
 
     private static ReadOnlySpan<byte> ReadyName => "\u0005READY"u8;
 
+    private static ReadOnlySpan<byte> HelloName => "\u0005HELLO"u8;
+
+    private static ReadOnlySpan<byte> InitiateName => "\u0008INITIATE"u8;
+
     private static ReadOnlySpan<byte> ErrorName => "\u0005ERROR"u8;
 
     private static ReadOnlySpan<byte> PingName => "\u0004PING"u8;
@@ -27,6 +31,22 @@ internal static class ProtocolCommands
             .. ReadyName, (byte)SocketType.Length, .. Encoding.ASCII.GetBytes(SocketType), 0, 0, 0, (byte)socketType.Length,
             .. Encoding.ASCII.GetBytes(socketType),
         ]);
+
+    /// <summary>The command that accepts the password of the mechanism PLAIN.</summary>
+    public static byte[] Welcome() => Command("\u0007WELCOME"u8);
+
+    /// <summary>The name and the password in HELLO; null if the message is not a valid HELLO.</summary>
+    public static (string Name, string Password)? CredentialsOf(Message message)
+    {
+        if (!message.IsCommand || message.Count == 0 || !message[0].Span.StartsWith(HelloName))
+        {
+            return null;
+        }
+        return message[0].Span[HelloName.Length..] is [var nameBytes, .. var rest] && nameBytes < rest.Length
+            && rest[nameBytes..] is [var passwordBytes, .. var password] && passwordBytes == password.Length
+            ? (Encoding.UTF8.GetString(rest[..nameBytes]), Encoding.UTF8.GetString(password))
+            : null;
+    }
 
     /// <summary>The command that refuses the peer, with a reason of at most 255 characters.</summary>
     public static byte[] Error(string reason) =>
@@ -71,14 +91,15 @@ internal static class ProtocolCommands
         return true;
     }
 
-    /// <summary>The type of the socket that sent READY; null if the message is not READY.</summary>
+    /// <summary>The type of the socket that sent READY or INITIATE; null for other messages.</summary>
     public static string? SocketTypeOf(Message message)
     {
-        if (!message.IsCommand || message.Count == 0 || !message[0].Span.StartsWith(ReadyName))
+        if (!message.IsCommand || message.Count == 0
+            || !(message[0].Span.StartsWith(ReadyName) || message[0].Span.StartsWith(InitiateName)))
         {
             return null;
         }
-        var properties = message[0].Span[ReadyName.Length..];
+        var properties = message[0].Span[(1 + message[0].Span[0])..];
         while (properties.Length > 0 && properties.Length >= 1 + properties[0] + sizeof(uint))
         {
             var name = Encoding.ASCII.GetString(properties.Slice(1, properties[0]));

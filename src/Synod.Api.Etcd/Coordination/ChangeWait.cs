@@ -70,6 +70,8 @@ internal sealed class ChangeWait(INode node, bool deletesOnly) : WatchStream
             // Progress is not requested.
         }
 
+        public override void Refused(Failure failure) => wait.Refused(failure);
+
         public override void End(WatchEnding ending, long compactedRevision)
         {
             switch (ending)

@@ -3,6 +3,7 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Leases;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
+using Synod.Engine.Requests;
 using Synod.KeyValue;
 using Synod.Protocol.Etcd;
 
@@ -26,28 +27,30 @@ internal sealed class CoordinationMethods : IDisposable
         _time = time;
         var leases = new LeaseService(identity, time);
         var renewals = new LeaseRenewals(node, time);
-        var access = new StoreAccess(node);
-        var times = new TimeToLiveReader(node, access, identity, time);
-        var queue = new OwnershipQueue(access, renewals, time);
-        var locks = new LockService(access, queue, identity);
-        var elections = new ElectionService(queue, identity);
         All =
         [
             Unary(LeaseService.Name, "LeaseGrant", leases.Grant),
             Unary(LeaseService.Name, "LeaseRevoke", leases.Revoke),
             new KeepAliveMethod(leader, renewals, identity, options, _closing.Token),
-            Waiting(LeaseService.Name, "LeaseTimeToLive", LeaseTimeToLiveRequest.Parser, times.TimeToLiveAsync),
+            Waiting(LeaseService.Name, "LeaseTimeToLive", LeaseTimeToLiveRequest.Parser,
+                caller => Times(caller).TimeToLiveAsync),
             Unary(LeaseService.Name, "LeaseLeases", leases.Leases),
-            Waiting(LockService.Name, "Lock", LockRequest.Parser, locks.LockAsync, waitsForOthers: true),
-            Waiting(LockService.Name, "Unlock", UnlockRequest.Parser, locks.UnlockAsync),
+            Waiting(LockService.Name, "Lock", LockRequest.Parser, caller => Locks(caller).LockAsync,
+                waitsForOthers: true),
+            Waiting(LockService.Name, "Unlock", UnlockRequest.Parser, caller => Locks(caller).UnlockAsync),
             Waiting(
-                    ElectionService.Name, "Campaign", CampaignRequest.Parser, elections.CampaignAsync,
-                    waitsForOthers: true),
-            Waiting(ElectionService.Name, "Proclaim", ProclaimRequest.Parser, elections.ProclaimAsync),
-            Waiting(ElectionService.Name, "Leader", LeaderRequest.Parser, elections.LeaderAsync),
-            new ObserveMethod(leader, access, queue, identity, options, _closing.Token),
-            Waiting(ElectionService.Name, "Resign", ResignRequest.Parser, elections.ResignAsync),
+                ElectionService.Name, "Campaign", CampaignRequest.Parser, caller => Elections(caller).CampaignAsync,
+                waitsForOthers: true),
+            Waiting(ElectionService.Name, "Proclaim", ProclaimRequest.Parser, caller => Elections(caller).ProclaimAsync),
+            Waiting(ElectionService.Name, "Leader", LeaderRequest.Parser, caller => Elections(caller).LeaderAsync),
+            new ObserveMethod(leader, Queue, identity, options, _closing.Token),
+            Waiting(ElectionService.Name, "Resign", ResignRequest.Parser, caller => Elections(caller).ResignAsync),
         ];
+
+        OwnershipQueue Queue(Caller caller) => new(new StoreAccess(node, caller), renewals, time);
+        TimeToLiveReader Times(Caller caller) => new(node, new StoreAccess(node, caller), identity, time);
+        LockService Locks(Caller caller) => new(Queue(caller), identity);
+        ElectionService Elections(Caller caller) => new(Queue(caller), identity);
     }
 
     public IReadOnlyList<GrpcMethod> All { get; }
@@ -66,13 +69,13 @@ internal sealed class CoordinationMethods : IDisposable
         new(service, name, _node, _leader, _options, _time, begin, waitsForOthers);
 
     private UnaryMethod Waiting<T>(
-        string service, string name, MessageParser<T> parser, Func<T, CancellationToken, Task<IMessage>> work,
-        bool waitsForOthers = false)
+        string service, string name, MessageParser<T> parser,
+        Func<Caller, Func<T, CancellationToken, Task<IMessage>>> workOf, bool waitsForOthers = false)
         where T : class, IMessage<T> =>
         Unary(
             service, name,
             (message, answer, out refusal) => RequestParser.Parse(parser, message, out refusal) is { } request
-                ? new WaitingCall(cancelled => work(request, cancelled), answer, _closing.Token)
+                ? new WaitingCall((call, cancelled) => workOf(call.Caller)(request, cancelled), answer, _closing.Token)
                 : null,
             waitsForOthers);
 }

@@ -8,7 +8,7 @@ using Synod.Protocol.Etcd;
 namespace Synod.Api.Etcd.Coordination;
 
 /// <summary>Implements the service <c>Lock</c>.</summary>
-internal sealed class LockService(StoreAccess access, OwnershipQueue queue, ApiIdentity identity)
+internal sealed class LockService(OwnershipQueue queue, ApiIdentity identity)
 {
     public const string Name = "v3lockpb.Lock";
 
@@ -28,7 +28,7 @@ internal sealed class LockService(StoreAccess access, OwnershipQueue queue, ApiI
 
     public async Task<IMessage> UnlockAsync(UnlockRequest request, CancellationToken cancelled)
     {
-        var outcome = await access.WriteAsync<DeleteOutcome>(
+        var outcome = await queue.Store.WriteAsync<DeleteOutcome>(
             writer => writer.DeleteRange(new DeleteOperation { Key = request.Key.Span })).ConfigureAwait(false);
         return new UnlockResponse { Header = identity.Now.Header(outcome.Revision) };
     }

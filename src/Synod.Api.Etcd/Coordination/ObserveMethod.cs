@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
+using Synod.Engine.Requests;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Coordination;
@@ -12,7 +13,7 @@ namespace Synod.Api.Etcd.Coordination;
 /// latest state.
 /// </summary>
 internal sealed class ObserveMethod(
-    LeaderRequirement leader, StoreAccess access, OwnershipQueue queue, ApiIdentity identity, EtcdApiOptions options,
+    LeaderRequirement leader, Func<Caller, OwnershipQueue> queueOf, ApiIdentity identity, EtcdApiOptions options,
     CancellationToken closing)
     : GrpcMethod(ElectionService.Name, "Observe", ServerStream)
 {
@@ -38,7 +39,7 @@ internal sealed class ObserveMethod(
             (var request, status) = await ReadRequestAsync(http, context.Incoming, ends.Token).ConfigureAwait(false);
             if (request is not null)
             {
-                await SendChangesAsync(request.Name.Memory, http, context.Answer, ends.Token).ConfigureAwait(false);
+                await SendChangesAsync(request.Name.Memory, http, context, ends.Token).ConfigureAwait(false);
             }
         }
         catch (CallRefusedException refused)
@@ -55,8 +56,9 @@ internal sealed class ObserveMethod(
     }
 
     private async Task SendChangesAsync(
-        ReadOnlyMemory<byte> name, HttpContext http, PooledBuffer answer, CancellationToken ends)
+        ReadOnlyMemory<byte> name, HttpContext http, ApiContext context, CancellationToken ends)
     {
+        var (queue, answer) = (queueOf(context.Caller), context.Answer);
         var sentRevision = 0L;
         while (true)
         {
@@ -70,7 +72,8 @@ internal sealed class ObserveMethod(
                 http.Response.BodyWriter.Append(answer.Written);
                 await http.Response.BodyWriter.FlushAsync(ends).ConfigureAwait(false);
             }
-            await access.WaitForChangeAsync([OwnershipQueue.RangeOf(name.Span)], revision + 1, deletesOnly: false, ends)
+            await queue.Store
+                .WaitForChangeAsync([OwnershipQueue.RangeOf(name.Span)], revision + 1, deletesOnly: false, ends)
                 .ConfigureAwait(false);
         }
     }

@@ -34,6 +34,9 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
     private const int RenewalsPerTtl = 3;
     private const long RenewalSecondsMax = 24 * 3600;
 
+    /// <summary>The store, with the rights of the caller.</summary>
+    public StoreAccess Store => access;
+
     /// <summary>The prefix of all keys in the queue of a name.</summary>
     public static byte[] PrefixOf(ReadOnlySpan<byte> name) => [.. name, (byte)'/'];
 
@@ -95,6 +98,7 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
     public Task<(StoredKeyValue? Owner, long Revision)> OwnerAsync(
         ReadOnlyMemory<byte> name, CancellationToken cancelled) =>
         access.ReadAsync(
+            (rights, _) => rights.MayWatch(RangeOf(name.Span)),
             store => (First(store, name.Span, SortOrder.Ascending, 0), store.CurrentRevision), cancelled);
 
     private async Task<QueueEntry> EnqueueAsync(ReadOnlyMemory<byte> name, long lease, ReadOnlyMemory<byte> value)
@@ -134,6 +138,7 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
             while (true)
             {
                 var (before, found, revision) = await access.ReadAsync(
+                    (rights, _) => rights.MayWatch(RangeOf(name.Span)),
                     store => ReadPosition(store, name.Span, mine), cancelled).ConfigureAwait(false);
                 if (!found)
                 {
@@ -168,7 +173,7 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
         var pause = TimeSpan.Zero;
         while (true)
         {
-            var renewal = await renewals.RenewAsync(lease).ConfigureAwait(false);
+            var renewal = await renewals.RenewAsync(lease, access.Caller).ConfigureAwait(false);
             if (renewal is { Status.IsOk: true, TtlSeconds: 0 })
             {
                 return;

@@ -4,6 +4,7 @@ using Synod.Api.Etcd.Protocol;
 using Synod.Contracts;
 using Synod.Engine.Requests;
 using Synod.KeyValue;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Requests;
@@ -18,8 +19,13 @@ internal delegate void WriteOperation(CommandWriter writer);
 /// Asynchronous access to the node for calls with several steps. Errors of the store keep their text but get the code
 /// "unknown", as in etcd's lock and election services. Failures of the node keep their code.
 /// </summary>
-internal sealed class StoreAccess(INode node)
+internal sealed class StoreAccess(INode node, Caller caller)
 {
+    public Caller Caller => caller;
+
+    /// <summary>Whether all errors of the store keep their codes. Refusals of the caller always do.</summary>
+    public bool KeepsCodes { get; init; }
+
     /// <summary>
     /// Proposes a command and waits until it is applied. It cannot be cancelled, because the caller needs the outcome
     /// to clean up.
@@ -37,7 +43,7 @@ internal sealed class StoreAccess(INode node)
         {
             throw Refused(error);
         }
-        var write = new Write(command);
+        var write = new Write(command) { Caller = caller };
         node.Submit(write);
         var outcome = await write.Outcome.ConfigureAwait(false);
         return outcome switch
@@ -48,10 +54,11 @@ internal sealed class StoreAccess(INode node)
         };
     }
 
-    /// <summary>Runs a linearizable read.</summary>
-    public async Task<T> ReadAsync<T>(Func<OrderedStore, T> read, CancellationToken cancelled)
+    /// <summary>Runs a linearizable read, if the caller has the role root or is allowed.</summary>
+    public async Task<T> ReadAsync<T>(
+        Func<Rights, OrderedStore, bool> isAllowed, Func<OrderedStore, T> read, CancellationToken cancelled)
     {
-        var request = new Read<T>(read);
+        var request = new Read<T>(isAllowed, read) { Caller = caller };
         node.Submit(request);
         return await request.Result.WaitAsync(cancelled).ConfigureAwait(false);
     }
@@ -64,7 +71,7 @@ internal sealed class StoreAccess(INode node)
     public async Task WaitForChangeAsync(
         IReadOnlyList<WatchRange> ranges, long fromRevision, bool deletesOnly, CancellationToken cancelled)
     {
-        var wait = new ChangeWait(node, deletesOnly);
+        var wait = new ChangeWait(node, deletesOnly) { Caller = caller };
         wait.Begin(ranges, fromRevision);
         try
         {
@@ -76,8 +83,10 @@ internal sealed class StoreAccess(INode node)
         }
     }
 
-    private static CallRefusedException Refused(StoreError error) =>
-        new(new GrpcStatus(GrpcCode.Unknown, StoreErrors.StatusOf(error).Message));
+    private CallRefusedException Refused(StoreError error) => new(
+        KeepsCodes || error is StoreError.NotAllowed or StoreError.NotAuthenticated or StoreError.BadCredentials
+            ? StoreErrors.StatusOf(error)
+            : new GrpcStatus(GrpcCode.Unknown, StoreErrors.StatusOf(error).Message));
 
     private sealed class Write(byte[] command) : WriteRequest(command)
     {
@@ -92,11 +101,14 @@ internal sealed class StoreAccess(INode node)
             new CallRefusedException(EtcdErrors.Of(failure)));
     }
 
-    private sealed class Read<T>(Func<OrderedStore, T> read) : ReadRequest(linearizable: true)
+    private sealed class Read<T>(Func<Rights, OrderedStore, bool> isAllowed, Func<OrderedStore, T> read)
+        : ReadRequest(linearizable: true)
     {
         private readonly TaskCompletionSource<T> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task<T> Result => _end.Task;
+
+        protected override bool IsAllowed(Rights rights, OrderedStore store) => isAllowed(rights, store);
 
         public override void Run(OrderedStore store) => _end.SetResult(read(store));
 

@@ -1,6 +1,8 @@
+using System.Net;
 using Google.Protobuf;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
+using Synod.Engine.Requests;
 using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Coordination;
@@ -10,7 +12,7 @@ namespace Synod.Api.Etcd.Coordination;
 /// up.
 /// </summary>
 internal sealed class WaitingCall(
-    Func<CancellationToken, Task<IMessage>> work, PooledBuffer answer, CancellationToken closing)
+    Func<WaitingCall, CancellationToken, Task<IMessage>> work, PooledBuffer answer, CancellationToken closing)
     : IUnaryCall
 {
     private const int Open = 0;
@@ -20,6 +22,12 @@ internal sealed class WaitingCall(
     private readonly TaskCompletionSource<GrpcStatus> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _cancel = CancellationTokenSource.CreateLinkedTokenSource(closing);
     private int _end;
+
+    /// <inheritdoc/>
+    public Caller Caller { get; set; } = Caller.Anonymous;
+
+    /// <summary>The address of the client, if it has one.</summary>
+    public IPAddress? Address { get; set; }
 
     /// <inheritdoc/>
     public ValueTask<GrpcStatus> Ended => new(_ended.Task);
@@ -52,7 +60,7 @@ internal sealed class WaitingCall(
         var status = GrpcStatus.Ok;
         try
         {
-            message = await work(_cancel.Token).ConfigureAwait(false);
+            message = await work(this, _cancel.Token).ConfigureAwait(false);
         }
         catch (CallRefusedException refused)
         {

@@ -12,8 +12,6 @@ namespace Synod.Api.Etcd.Gateway;
 internal sealed class InProcessCall : IHttpResponseBodyFeature, IHttpRequestLifetimeFeature, IRequestBodyPipeFeature,
     IHttpResponseTrailersFeature, IDisposable
 {
-    private const string GatewayToken = "Authorization";
-    private const string Token = "token";
     private const string Timeout = "grpc-timeout";
     private const string MetadataPrefix = "Grpc-Metadata-";
 
@@ -52,6 +50,7 @@ internal sealed class InProcessCall : IHttpResponseBodyFeature, IHttpRequestLife
         features.Set<IHttpRequestLifetimeFeature>(this);
         features.Set<IRequestBodyPipeFeature>(this);
         features.Set<IHttpResponseTrailersFeature>(this);
+        features.Set(outer.Features.Get<IHttpConnectionFeature>());
         Http = new DefaultHttpContext(features);
     }
 
@@ -102,7 +101,7 @@ internal sealed class InProcessCall : IHttpResponseBodyFeature, IHttpRequestLife
     Task IHttpResponseBodyFeature.CompleteAsync() => _answers.Writer.CompleteAsync().AsTask();
 
     /// <summary>
-    /// Converts the HTTP headers that have a meaning in gRPC: token, timeout, and metadata with a prefix.
+    /// Converts the HTTP headers that have a meaning in gRPC: timeout, and metadata with a prefix.
     /// </summary>
     private static HeaderDictionary HeadersOf(HttpRequest request)
     {
@@ -112,10 +111,6 @@ internal sealed class InProcessCall : IHttpResponseBodyFeature, IHttpRequestLife
             if (name.StartsWith(MetadataPrefix, StringComparison.OrdinalIgnoreCase))
             {
                 headers[name[MetadataPrefix.Length..]] = value;
-            }
-            else if (string.Equals(name, GatewayToken, StringComparison.OrdinalIgnoreCase))
-            {
-                headers[Token] = value;
             }
             else if (string.Equals(name, Timeout, StringComparison.OrdinalIgnoreCase)
                 || string.Equals(name, LeaderRequirement.Header, StringComparison.OrdinalIgnoreCase))

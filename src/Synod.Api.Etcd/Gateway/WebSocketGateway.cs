@@ -134,13 +134,9 @@ internal sealed class WebSocketGateway
     private static WebSocketAcceptContext Acceptance(HttpContext http)
     {
         var acceptance = new WebSocketAcceptContext { KeepAliveInterval = PingAfter, KeepAliveTimeout = PingTimeout };
-        if (http.WebSockets.WebSocketRequestedProtocols is [TokenProtocol, ..] protocols)
+        if (http.WebSockets.WebSocketRequestedProtocols is [TokenProtocol, ..])
         {
             acceptance.SubProtocol = TokenProtocol;
-            if (protocols.Count > 1)
-            {
-                http.Request.Headers[HeaderNames.Authorization] = $"{TokenProtocol} {protocols[1]}";
-            }
         }
         return acceptance;
     }

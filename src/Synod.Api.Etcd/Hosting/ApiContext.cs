@@ -1,3 +1,5 @@
+using Synod.Engine.Requests;
+
 namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>
@@ -10,6 +12,9 @@ internal sealed class ApiContext(AnswerBudget answers, AnswerBudget requests)
 {
     /// <summary>A larger buffer is not kept for the next call.</summary>
     private const int KeptAnswerBytesMax = 64 * 1024;
+
+    /// <summary>The caller of the current call.</summary>
+    public Caller Caller { get; set; } = Caller.Anonymous;
 
     /// <summary>Limits the memory of answers.</summary>
     public AnswerBudget Answers => answers;

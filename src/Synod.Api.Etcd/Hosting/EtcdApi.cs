@@ -5,6 +5,7 @@ using Synod.Api.Etcd.Services;
 using Synod.Hosting;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
+using Synod.Hosting.Security;
 using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Hosting;
@@ -31,16 +32,19 @@ public sealed class EtcdApi : IHttpApi
     /// <param name="options">Limits.</param>
     /// <param name="host">The HTTP server.</param>
     public EtcdApi(INode node, EtcdApiOptions options, HttpHost host)
-        : this(node, options, host, null)
+        : this(node, options, host, null, null)
     {
     }
 
-    private EtcdApi(INode node, EtcdApiOptions options, HttpHost host, EtcdMetrics? nodeMetrics)
+    private EtcdApi(
+        INode node, EtcdApiOptions options, HttpHost host, EtcdMetrics? nodeMetrics, Authenticator? authenticator)
     {
         ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(host);
-        _services = new ApiServices(node, options, host, host.Loggers.CreateLogger("Synod.Api.Etcd"));
+        var log = host.Loggers.CreateLogger("Synod.Api.Etcd");
+        authenticator ??= new Authenticator(node, new AuthenticationOptions(), host.Time, log);
+        _services = new ApiServices(node, authenticator, options, host, log);
         _nodeMetrics = nodeMetrics;
     }
 
@@ -80,7 +84,7 @@ public sealed class EtcdApi : IHttpApi
             FaultElsewhere = () => node.Registers?.Fault is null
                 ? null : "REGISTERS STOPPED after a fault, which the log shows; restart this member",
         };
-        return new EtcdApi(node.Node, options, node.Http, new EtcdMetrics(node));
+        return new EtcdApi(node.Node, options, node.Http, new EtcdMetrics(node), node.Authenticator);
     }
 
     /// <inheritdoc/>

@@ -35,6 +35,9 @@ internal abstract class GrpcMethod(string service, string name, string type = Gr
     /// <summary>The path of requests.</summary>
     public string Path { get; } = $"/{service}/{name}";
 
+    /// <summary>Which callers may call the method.</summary>
+    public Audience Audience { get; } = CallAdmission.AudienceOf(service, name);
+
     /// <summary>Whether calls may stay open until other clients do something.</summary>
     public virtual bool WaitsForOthers => false;
 

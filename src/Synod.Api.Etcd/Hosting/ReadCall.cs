@@ -2,6 +2,7 @@ using System.Threading.Tasks.Sources;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Requests;
 using Synod.KeyValue;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Requests;
 
 namespace Synod.Api.Etcd.Hosting;
@@ -41,6 +42,9 @@ internal abstract class ReadCall(bool linearizable, PooledBuffer answer)
 
     /// <inheritdoc/>
     public sealed override void Fail(Failure failure) => _core.End(EtcdErrors.Of(failure));
+
+    /// <summary>Every user may read the state of the cluster. A call that reads keys must check them.</summary>
+    protected override bool IsAllowed(Rights rights, OrderedStore store) => rights.IsUser;
 
     /// <summary>Writes the frame of the answer, or returns an error. The apply actor calls it.</summary>
     protected abstract GrpcStatus Answer(OrderedStore store, PooledBuffer answer);

@@ -15,15 +15,18 @@ internal sealed class RequestDispatcher
     private readonly FrozenSet<string> _services;
     private readonly JsonGateway _gateway;
     private readonly RequestLimits _limits;
+    private readonly CallAdmission _admission;
     private readonly ILogger _logger;
 
     public RequestDispatcher(
-        IReadOnlyList<GrpcMethod> methods, JsonGateway gateway, RequestLimits limits, ILogger logger)
+        IReadOnlyList<GrpcMethod> methods, JsonGateway gateway, RequestLimits limits, CallAdmission admission,
+        ILogger logger)
     {
         _methods = methods.ToFrozenDictionary(method => method.Path, StringComparer.Ordinal);
         _services = methods.Select(method => method.Service).ToFrozenSet(StringComparer.Ordinal);
         _gateway = gateway;
         _limits = limits;
+        _admission = admission;
         _logger = logger;
     }
 
@@ -78,6 +81,14 @@ internal sealed class RequestDispatcher
                 await RefuseAsync(http, route, OpenCalls.Refusal).ConfigureAwait(false);
                 return;
             }
+            var login = await _admission.AdmitAsync(method.Audience, http, route is not null).ConfigureAwait(false);
+            if (login.Failure is { } failure)
+            {
+                code = EtcdErrors.Of(failure).Code;
+                await RefuseAsync(http, route, EtcdErrors.Of(failure)).ConfigureAwait(false);
+                return;
+            }
+            context.Caller = login.Caller;
             var serving = route is null ? method.ServeAsync(http, context) : _gateway.ServeAsync(route, http, context);
             code = (await serving.ConfigureAwait(false)).Code;
         }

@@ -1,4 +1,5 @@
 using System.Threading.Tasks.Sources;
+using Synod.Engine.Requests;
 using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Hosting;
@@ -9,6 +10,9 @@ namespace Synod.Api.Etcd.Hosting;
 /// </summary>
 internal interface IUnaryCall
 {
+    /// <summary>The caller. It is set before the call is submitted.</summary>
+    Caller Caller { get; set; }
+
     /// <summary>Sends the call to the node.</summary>
     void Submit(INode node);
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
+using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Protocol;
 using Synod.KeyValue;
 
@@ -73,6 +74,8 @@ internal sealed class UnaryMethod(
         {
             return Refuse(http, status);
         }
+        call.Caller = context.Caller;
+        (call as WaitingCall)?.Address = http.Connection.RemoteIpAddress;
         call.Submit(node);
         // A call that waits for other clients must end when its own client disconnects. Other calls end soon anyway.
         await using var gone = call.MayWaitLong

@@ -40,7 +40,7 @@ internal sealed class KeepAliveMethod(
         var status = GrpcStatus.Ok;
         try
         {
-            status = await ReadAllAsync(http.Request.BodyReader, pending.Writer, context.Incoming, ends.Token)
+            status = await ReadAllAsync(http.Request.BodyReader, pending.Writer, context, ends.Token)
                 .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
@@ -61,7 +61,7 @@ internal sealed class KeepAliveMethod(
     }
 
     private async Task<GrpcStatus> ReadAllAsync(
-        PipeReader reader, ChannelWriter<PendingRenewal> pending, IncomingBytes incoming, CancellationToken ends)
+        PipeReader reader, ChannelWriter<PendingRenewal> pending, ApiContext context, CancellationToken ends)
     {
         while (true)
         {
@@ -70,9 +70,10 @@ internal sealed class KeepAliveMethod(
             var refusal = GrpcStatus.Ok;
             while (refusal.IsOk && TryTake(ref buffer, read.IsCompleted, out var id, out refusal))
             {
-                await pending.WriteAsync(new PendingRenewal(id, renewals.RenewAsync(id)), ends).ConfigureAwait(false);
+                var renewal = renewals.RenewAsync(id, context.Caller);
+                await pending.WriteAsync(new PendingRenewal(id, renewal), ends).ConfigureAwait(false);
             }
-            if (refusal.IsOk && !incoming.TryHold(buffer.Length))
+            if (refusal.IsOk && !context.Incoming.TryHold(buffer.Length))
             {
                 refusal = EtcdErrors.TooManyRequests;
             }

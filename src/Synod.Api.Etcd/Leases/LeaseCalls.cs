@@ -53,7 +53,8 @@ internal sealed class LeasesCall(PooledBuffer answer, ApiIdentity identity) : Re
     protected override GrpcStatus Answer(OrderedStore store, PooledBuffer answer)
     {
         var list = new LeaseLeasesResponse { Header = identity.Now.Header(store.CurrentRevision) };
-        foreach (var lease in store.Leases())
+        var rights = store.Access.RightsOf(Caller);
+        foreach (var lease in store.Leases().Where(lease => rights.MayReadLease(lease.Id, store)))
         {
             list.Leases.Add(new LeaseStatus { ID = lease.Id });
         }

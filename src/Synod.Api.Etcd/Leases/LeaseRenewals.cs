@@ -1,6 +1,7 @@
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Requests;
+using Synod.Hosting.Security;
 using Synod.KeyValue;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Requests;
@@ -38,6 +39,10 @@ internal sealed class LeaseRenewals(INode node, TimeProvider time)
     private readonly Queue<Waiting> _waiting = new();
     private bool _isRequestPending;
 
+    /// <summary>Renews a lease if the caller may use it.</summary>
+    public Task<Renewal> RenewAsync(long id, Caller caller) =>
+        node.Access.RightsOf(caller).MayWriteAll ? RenewAsync(id) : CheckAndRenewAsync(id, caller);
+
     /// <summary>Renews a lease.</summary>
     public Task<Renewal> RenewAsync(long id)
     {
@@ -57,6 +62,12 @@ internal sealed class LeaseRenewals(INode node, TimeProvider time)
         seconds = renewal.Lease.SecondsLeft(time.GetElapsedTime(renewal.AskedAt));
         return seconds > 0 || renewal.Lease.State != LeaseState.Alive;
     }
+
+    private async Task<Renewal> CheckAndRenewAsync(long id, Caller caller) =>
+        await node.AuthorizeAsync(caller, linearizable: false, (rights, store) => rights.MayUseLease(id, store))
+            .ConfigureAwait(false) is { } refusal
+            ? new Renewal(EtcdErrors.Of(refusal), 0, 0)
+            : await RenewAsync(id).ConfigureAwait(false);
 
     private void Add(Waiting waiting)
     {

@@ -23,6 +23,7 @@ internal sealed class TimeToLiveReader(INode node, StoreAccess access, ApiIdenti
     public async Task<IMessage> TimeToLiveAsync(LeaseTimeToLiveRequest request, CancellationToken cancelled)
     {
         var (lease, keys, revision) = await access.ReadAsync(
+            (rights, store) => request.Keys ? rights.MayReadLease(request.ID, store) : rights.IsUser,
             store => (
                 store.TryGetLease(request.ID, out var found) ? found : default,
                 request.Keys ? store.KeysOfLease(request.ID) : [],

@@ -96,10 +96,6 @@ internal static class EtcdErrors
     public static GrpcStatus AuthNotEnabled =>
         new(GrpcCode.FailedPrecondition, "etcdserver: authentication is not enabled");
 
-    public static GrpcStatus NoUsers => new(
-        GrpcCode.Unimplemented,
-        "etcdserver: Synod has no users and roles yet; keep its ports in a private network");
-
     public static GrpcStatus FixedMembers => new(
         GrpcCode.Unimplemented,
         "etcdserver: Synod cannot change the members of a cluster yet; restore a snapshot into a new cluster instead");
@@ -145,6 +141,9 @@ internal static class EtcdErrors
         Failure.NotServing => ServerStopped,
         Failure.AnswerFailed => AnswerFailed,
         Failure.NotMember => NotMember,
+        Failure.NotAllowed => new(GrpcCode.PermissionDenied, "etcdserver: permission denied"),
+        Failure.NotAuthenticated => Invalid("etcdserver: user name is empty"),
+        Failure.BadCredentials => new(GrpcCode.Unauthenticated, "etcdserver: invalid auth token"),
         _ => new GrpcStatus(GrpcCode.Unknown, $"etcdserver: {failure}"),
     };
 

@@ -1,4 +1,5 @@
 using Synod.Api.Etcd.Hosting;
+using Synod.Engine.Requests;
 using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Protocol;
@@ -29,6 +30,25 @@ internal static class StoreErrors
         StoreError.DoneWithoutAnswer => EtcdErrors.DoneWithoutAnswer,
         StoreError.Corrupt => EtcdErrors.Corrupt,
         StoreError.UnknownAlarm => EtcdErrors.UnknownAlarm,
+        StoreError.NotAllowed => EtcdErrors.Of(Failure.NotAllowed),
+        StoreError.NotAuthenticated => EtcdErrors.Of(Failure.NotAuthenticated),
+        StoreError.BadCredentials => EtcdErrors.Of(Failure.BadCredentials),
+        StoreError.UserNameEmpty => Invalid("user name is empty"),
+        StoreError.RoleNameEmpty => Invalid("role name is empty"),
+        StoreError.UserExists => Unmet("user name already exists"),
+        StoreError.UserNotFound => Unmet("user name not found"),
+        StoreError.RoleExists => Unmet("role name already exists"),
+        StoreError.RoleNotFound => Unmet("role name not found"),
+        StoreError.RoleNotGranted => Unmet("role is not granted to the user"),
+        StoreError.KeysNotGranted => Unmet("permission is not granted to the role"),
+        StoreError.RootUserMissing => Unmet("root user does not exist"),
+        StoreError.RootRoleMissing => Unmet("root user does not have root role"),
+        StoreError.InvalidAccessChange => Invalid("invalid auth management"),
+        StoreError.AccessTableFull => Unmet("too many users, roles or permissions; delete some first"),
         _ => new(GrpcCode.Unknown, $"etcdserver: {error}"),
     };
+
+    private static GrpcStatus Invalid(string text) => new(GrpcCode.InvalidArgument, "etcdserver: " + text);
+
+    private static GrpcStatus Unmet(string text) => new(GrpcCode.FailedPrecondition, "etcdserver: " + text);
 }

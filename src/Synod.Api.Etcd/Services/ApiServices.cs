@@ -7,6 +7,7 @@ using Synod.Api.Etcd.Metrics;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Watching;
 using Synod.Hosting.Http;
+using Synod.Hosting.Security;
 using Synod.KeyValue;
 using Synod.Protocol.Etcd;
 
@@ -26,7 +27,7 @@ internal sealed class ApiServices : IDisposable
     private readonly ApiMeter _meter;
     private readonly OpenCalls _calls;
 
-    public ApiServices(INode node, EtcdApiOptions options, HttpHost host, ILogger logger)
+    public ApiServices(INode node, Authenticator authenticator, EtcdApiOptions options, HttpHost host, ILogger logger)
     {
         var time = host.Time;
         var answers = new AnswerBudget(options.AnswersBytesMax, options.AnswerBytesMax);
@@ -34,7 +35,7 @@ internal sealed class ApiServices : IDisposable
         var identity = new ApiIdentity(node);
         var kv = new KvService(identity, options);
         var maintenance = new MaintenanceService(node, identity, time, options.StoreQuotaBytes);
-        var auth = new AuthService(identity);
+        var auth = new AuthService(node, authenticator, identity, _closing.Token);
         _leader = new LeaderRequirement(node, options, time);
         _streams = new WatchStreams(node, identity, options, time, logger);
         _coordination = new CoordinationMethods(node, _leader, identity, options, time);
@@ -60,12 +61,7 @@ internal sealed class ApiServices : IDisposable
             Unary(MaintenanceService.Name, "MoveLeader", maintenance.MoveLeader),
             new SnapshotMethod(node, _leader, identity, options, _closing.Token),
             Unary(MaintenanceService.HealthName, "Check", maintenance.Check),
-            Unary(AuthService.Name, "Authenticate", AuthService.Refuse(EtcdErrors.AuthNotEnabled)),
-            Unary(AuthService.Name, "AuthStatus", auth.Status),
-            Unary(AuthService.Name, "UserList", auth.UserList),
-            Unary(AuthService.Name, "RoleList", auth.RoleList),
-            .. AuthService.Missing.Select(
-                name => Unary(AuthService.Name, name, AuthService.Refuse(EtcdErrors.NoUsers))),
+            .. auth.Methods.Select(method => Unary(AuthService.Name, method.Key, method.Value)),
             .. MembershipMethods.Select(
                 name => Unary(ClusterService, name, AuthService.Refuse(EtcdErrors.FixedMembers))),
         ];
@@ -79,7 +75,9 @@ internal sealed class ApiServices : IDisposable
         _meter = new ApiMeter(host.MeterScope, methods, _streams, health, identity);
         _calls = new OpenCalls(options.OpenCallsMax);
         var gateway = new JsonGateway(methods, options, answers, requests, _closing.Token);
-        Requests = new RequestDispatcher(methods, gateway, new RequestLimits(_calls, answers, requests), logger);
+        Requests = new RequestDispatcher(
+            methods, gateway, new RequestLimits(_calls, answers, requests), new CallAdmission(node, authenticator),
+            logger);
 
         UnaryMethod Unary(string service, string name, BeginUnary begin) =>
             new(service, name, node, _leader, options, time, begin);

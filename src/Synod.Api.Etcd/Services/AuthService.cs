@@ -1,25 +1,61 @@
+using System.Buffers.Text;
+using System.Text;
 using Google.Protobuf;
+using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
+using Synod.Engine.Requests;
+using Synod.Hosting.Security;
 using Synod.KeyValue;
+using Synod.KeyValue.Access;
+using Synod.KeyValue.Outcomes;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Services;
 
-/// <summary>
-/// The service <c>Auth</c> of a cluster without users. Clients that have a name and a password ask for a token first.
-/// They continue without one if the error says that authentication is not enabled.
-/// </summary>
-internal sealed class AuthService(ApiIdentity identity)
+/// <summary>The service <c>Auth</c>: logins, users and roles.</summary>
+internal sealed class AuthService(
+    INode node, Authenticator authenticator, ApiIdentity identity, CancellationToken closing)
 {
     public const string Name = "etcdserverpb.Auth";
 
-    /// <summary>Methods that need users and roles.</summary>
-    public static readonly string[] Missing =
-    [
-        "AuthEnable", "UserAdd", "UserGet", "UserDelete", "UserChangePassword", "UserGrantRole", "UserRevokeRole",
-        "RoleAdd", "RoleGet", "RoleDelete", "RoleGrantPermission", "RoleRevokePermission",
-    ];
+    private const int HeaderField = 1;
+
+    public Dictionary<string, BeginUnary> Methods => new()
+    {
+        ["Authenticate"] = Method<AuthenticateRequest>(AuthenticateAsync),
+        ["AuthStatus"] = Read<AuthStatusRequest>(
+            static (_, access) => new AuthStatusResponse { Enabled = access.IsEnabled, AuthRevision = access.Revision },
+            static (_, _, _) => true),
+        ["AuthEnable"] = Change<AuthEnableRequest, AuthEnableResponse>(
+            static _ => new(AccessAction.Enable)),
+        ["AuthDisable"] = Change<AuthDisableRequest, AuthDisableResponse>(
+            static _ => new(AccessAction.Disable)),
+        ["UserAdd"] = Method<AuthUserAddRequest>(AddUserAsync),
+        ["UserChangePassword"] = Method<AuthUserChangePasswordRequest>(ChangePasswordAsync),
+        ["UserList"] = Read<AuthUserListRequest>(
+            static (_, access) => new AuthUserListResponse { Users = { access.Users.Keys } }),
+        ["UserGet"] = Read<AuthUserGetRequest>(
+            AuthMessages.UserOf, static (request, name, user) => user is not null && name == request.Name),
+        ["UserDelete"] = Change<AuthUserDeleteRequest, AuthUserDeleteResponse>(
+            static request => new(AccessAction.DeleteUser) { User = request.Name }),
+        ["UserGrantRole"] = Change<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>(
+            static request => new(AccessAction.GrantRole) { User = request.User, Role = request.Role }),
+        ["UserRevokeRole"] = Change<AuthUserRevokeRoleRequest, AuthUserRevokeRoleResponse>(
+            static request => new(AccessAction.RevokeRole) { User = request.Name, Role = request.Role }),
+        ["RoleList"] = Read<AuthRoleListRequest>(
+            static (_, access) => new AuthRoleListResponse { Roles = { access.Roles.Keys } }),
+        ["RoleGet"] = Read<AuthRoleGetRequest>(
+            AuthMessages.RoleOf, static (request, _, user) => user?.Roles.Contains(request.Role) == true),
+        ["RoleAdd"] = Change<AuthRoleAddRequest, AuthRoleAddResponse>(
+            static request => new(AccessAction.AddRole) { Role = request.Name }),
+        ["RoleDelete"] = Change<AuthRoleDeleteRequest, AuthRoleDeleteResponse>(
+            static request => new(AccessAction.DeleteRole) { Role = request.Role }),
+        ["RoleGrantPermission"] =
+            Change<AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse>(AuthMessages.ChangeOf),
+        ["RoleRevokePermission"] =
+            Change<AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse>(AuthMessages.ChangeOf),
+    };
 
     /// <summary>Creates a method that always fails.</summary>
     public static BeginUnary Refuse(GrpcStatus status) =>
@@ -29,30 +65,93 @@ internal sealed class AuthService(ApiIdentity identity)
             return null;
         };
 
-    /// <summary>Reports that authentication is not enabled.</summary>
-    public IUnaryCall? Status(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal) =>
-        Answer(answer, out refusal, new AuthStatusResponse { Header = identity.Now.Header(0), AuthRevision = 1 });
-
-    /// <summary>Returns an empty list of users.</summary>
-    public IUnaryCall? UserList(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal) =>
-        Answer(answer, out refusal, new AuthUserListResponse { Header = identity.Now.Header(0) });
-
-    /// <summary>Returns an empty list of roles.</summary>
-    public IUnaryCall? RoleList(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal) =>
-        Answer(answer, out refusal, new AuthRoleListResponse { Header = identity.Now.Header(0) });
-
-    private static ConstantCall Answer(PooledBuffer answer, out GrpcStatus refusal, IMessage message)
+    private async Task<IMessage> AuthenticateAsync(AuthenticateRequest request, WaitingCall call, CancellationToken ends)
     {
-        refusal = GrpcStatus.Ok;
-        return new ConstantCall(answer, message);
+        var (caller, refusal) = await authenticator.LogInAsync(request.Name, request.Password, call.Address, ends)
+            .ConfigureAwait(false);
+        if (caller.IsAnonymous)
+        {
+            // Clients continue without a token if the error says that authentication is not enabled.
+            throw refusal == Failure.BadCredentials
+                ? AuthMessages.Invalid("authentication failed, invalid user ID or password")
+                : new CallRefusedException(refusal is null ? EtcdErrors.AuthNotEnabled : EtcdErrors.Of(refusal.Value));
+        }
+        var (token, failure) = await authenticator.CreateTokenAsync(caller).ConfigureAwait(false);
+        return failure is null
+            ? WithHeader(new AuthenticateResponse { Token = token }, 0)
+            : throw new CallRefusedException(EtcdErrors.Of(failure.Value));
     }
 
-    private sealed class ConstantCall(PooledBuffer answer, IMessage message) : ReadCall(linearizable: false, answer)
+    private async Task<IMessage> AddUserAsync(AuthUserAddRequest request, WaitingCall call, CancellationToken ends)
     {
-        protected override GrpcStatus Answer(OrderedStore store, PooledBuffer into)
+        var hash = request.Options is { NoPassword: true }
+            ? []
+            : await HashAsync(request.Password, request.HashedPassword, ends).ConfigureAwait(false);
+        return await ChangeAsync<AuthUserAddResponse>(
+            new(AccessAction.AddUser) { User = request.Name, Secret = hash }, call).ConfigureAwait(false);
+    }
+
+    private async Task<IMessage> ChangePasswordAsync(
+        AuthUserChangePasswordRequest request, WaitingCall call, CancellationToken ends)
+    {
+        var hash = await HashAsync(request.Password, request.HashedPassword, ends).ConfigureAwait(false);
+        return await ChangeAsync<AuthUserChangePasswordResponse>(
+            new(AccessAction.ChangePassword) { User = request.Name, Secret = hash }, call).ConfigureAwait(false);
+    }
+
+    /// <summary>Without a password the hash is empty, so that an empty password never logs in.</summary>
+    private async Task<byte[]> HashAsync(string password, string hashed, CancellationToken ends)
+    {
+        if (password.Length > 0)
         {
-            AnswerWriter.Frame(into, message);
-            return GrpcStatus.Ok;
+            return Encoding.UTF8.GetByteCount(password) <= PasswordHasher.PasswordBytesMax
+                ? await authenticator.Passwords.HashAsync(password, ends).ConfigureAwait(false)
+                : throw AuthMessages.Invalid($"a password has at most {PasswordHasher.PasswordBytesMax} bytes");
         }
+        var hash = Base64.IsValid(hashed) ? Convert.FromBase64String(hashed) : [];
+        return hashed.Length == 0 || PasswordHasher.IsHash(hash)
+            ? hash
+            : throw AuthMessages.Invalid("the hashed password is not a bcrypt hash in base64");
+    }
+
+    private BeginUnary Method<T>(Func<T, WaitingCall, CancellationToken, Task<IMessage>> work)
+        where T : class, IMessage<T>, new()
+    {
+        var parser = new MessageParser<T>(static () => new T()).WithDiscardUnknownFields(true);
+        return (message, answer, out refusal) => RequestParser.Parse(parser, message, out refusal) is { } request
+            ? new WaitingCall((call, ends) => work(request, call, ends), answer, closing)
+            : null;
+    }
+
+    /// <param name="answer">Creates the answer without its header.</param>
+    /// <param name="isAllowed">Decides by the name and the user of a caller without the role root.</param>
+    private BeginUnary Read<T>(Func<T, AccessState, IMessage> answer, Func<T, string, User?, bool>? isAllowed = null)
+        where T : class, IMessage<T>, new() => Method<T>(async (request, call, ends) =>
+        {
+            var name = call.Caller.Name;
+            var (access, revision) = await new StoreAccess(node, call.Caller).ReadAsync(
+                (rights, store) => isAllowed?.Invoke(request, name, rights.IsUser ? store.Access.Users[name] : null)
+                    ?? false,
+                static store => (store.Access, store.CurrentRevision), ends).ConfigureAwait(false);
+            return WithHeader(answer(request, access), revision);
+        });
+
+    private BeginUnary Change<T, TResponse>(Func<T, AccessChange> change)
+        where T : class, IMessage<T>, new()
+        where TResponse : IMessage, new() =>
+        Method<T>((request, call, _) => ChangeAsync<TResponse>(change(request), call));
+
+    private async Task<IMessage> ChangeAsync<TResponse>(AccessChange change, WaitingCall call)
+        where TResponse : IMessage, new()
+    {
+        var outcome = await new StoreAccess(node, call.Caller) { KeepsCodes = true }
+            .WriteAsync<AccessOutcome>(writer => writer.Access(change)).ConfigureAwait(false);
+        return WithHeader(new TResponse(), outcome.Revision);
+    }
+
+    private IMessage WithHeader(IMessage response, long revision)
+    {
+        response.Descriptor.Fields[HeaderField].Accessor.SetValue(response, identity.Now.Header(revision));
+        return response;
     }
 }

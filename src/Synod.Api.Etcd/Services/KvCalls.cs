@@ -2,6 +2,7 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Contracts;
 using Synod.KeyValue;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Reads;
 
@@ -22,6 +23,9 @@ internal sealed class ReadTxnCall(
     : ReadCall(linearizable, answer)
 {
     /// <inheritdoc/>
+    protected override bool IsAllowed(Rights rights, OrderedStore store) => rights.MayRun(command.Span, store);
+
+    /// <inheritdoc/>
     protected override GrpcStatus Answer(OrderedStore store, PooledBuffer answer) =>
         KvAnswers.Write(store.ReadTransaction(command.Span), answer, identity.Now);
 }
@@ -35,6 +39,10 @@ internal sealed class RangeCall(byte[] message, bool linearizable, PooledBuffer 
     private const int KeyValuesField = 2;
     private const int MoreField = 3;
     private const int CountField = 4;
+
+    /// <inheritdoc/>
+    protected override bool IsAllowed(Rights rights, OrderedStore store) =>
+        KvRequests.TryReadRange(message, out var query, out _) && rights.MayRead(query.Key, query.RangeEnd);
 
     /// <inheritdoc/>
     protected override GrpcStatus Answer(OrderedStore store, PooledBuffer answer)

@@ -2,6 +2,7 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Requests;
 using Synod.KeyValue;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Requests;
 
 namespace Synod.Api.Etcd.Services;
@@ -13,6 +14,9 @@ internal abstract class MultiStepCall(PooledBuffer answer) : IUnaryCall
 {
     private readonly TaskCompletionSource<GrpcStatus> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _lock = new();
+
+    /// <inheritdoc/>
+    public Caller Caller { get; set; } = Caller.Anonymous;
 
     /// <inheritdoc/>
     public ValueTask<GrpcStatus> Ended => new(_ended.Task);
@@ -71,7 +75,7 @@ internal abstract class MultiStepCall(PooledBuffer answer) : IUnaryCall
     }
 }
 
-/// <summary>A read that can be awaited.</summary>
+/// <summary>A read of the node itself that can be awaited. It checks no rights, so it must not return keys.</summary>
 internal sealed class NodeRead : ReadRequest
 {
     private readonly TaskCompletionSource<GrpcStatus> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -97,4 +101,7 @@ internal sealed class NodeRead : ReadRequest
 
     /// <inheritdoc/>
     public override void Fail(Failure failure) => _ended.TrySetResult(EtcdErrors.Of(failure));
+
+    /// <inheritdoc/>
+    protected override bool IsAllowed(Rights rights, OrderedStore store) => true;
 }

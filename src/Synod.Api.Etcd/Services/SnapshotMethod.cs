@@ -30,7 +30,7 @@ internal sealed class SnapshotMethod(
         var lost = leader.LossFor(http.Request);
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, closing, lost);
         GrpcResponse.Begin(http.Response);
-        var snapshot = new SnapshotQueue();
+        var snapshot = new SnapshotQueue { Caller = context.Caller };
         var status = GrpcStatus.Ok;
         try
         {

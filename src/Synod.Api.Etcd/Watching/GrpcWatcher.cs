@@ -1,5 +1,6 @@
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
+using Synod.Engine.Requests;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Watches;
 using Synod.Protocol.Etcd;
@@ -30,6 +31,7 @@ internal sealed class GrpcWatcher(
     private PooledBuffer? _frame;
     private long _fullBytes;
     private long _waiting;
+    private bool _isCreated;
 
     // The position before the events of the current revision. They are dropped if not all of them fit.
     private long _revision;
@@ -68,8 +70,29 @@ internal sealed class GrpcWatcher(
     public void Count(long bytes) => Interlocked.Add(ref _waiting, bytes);
 
     /// <inheritdoc/>
-    public override void Created(long revision) =>
+    public override void Created(long revision)
+    {
+        _isCreated = true;
         stream.Answer(new WatchResponse { WatchId = id, Created = true }, revision);
+    }
+
+    /// <inheritdoc/>
+    public override void Refused(Failure failure)
+    {
+        var status = EtcdErrors.Of(failure);
+        if (failure != Failure.NotAllowed)
+        {
+            stream.End(status); // The client must log in, and a stream keeps its first token.
+            return;
+        }
+        stream.WatcherEnded(this, new WatchResponse
+        {
+            WatchId = _isCreated ? id : WatchAnswers.NoWatcher,
+            Created = !_isCreated,
+            Canceled = true,
+            CancelReason = $"rpc error: code = {status.Code} desc = {status.Message}",
+        });
+    }
 
     /// <inheritdoc/>
     public override void Take(in EventView e)

@@ -25,7 +25,7 @@ internal sealed class WatchMethod(LeaderRequirement leader, WatchStreams streams
             GrpcResponse.End(http.Response, LeaderRequirement.Refusal, bodyBegun: false);
             return LeaderRequirement.Refusal;
         }
-        var stream = streams.Open();
+        var stream = streams.Open(context.Caller);
         await using var lost = leader.LossFor(http.Request).UnsafeRegister(OnLeaderLost, stream);
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stream.Ending);
         GrpcResponse.Begin(http.Response);

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
+using Synod.Engine.Requests;
 using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Watching;
@@ -46,10 +47,13 @@ internal sealed class WatchStreams : IDisposable
     /// <summary>The bytes of events that wait for clients.</summary>
     public long WaitingBytes => _open.Values.Sum(stream => stream.Outbox.WaitingBytes);
 
-    public GrpcWatchStream Open()
+    public GrpcWatchStream Open(Caller caller)
     {
         var number = Interlocked.Increment(ref _lastNumber);
-        var stream = _open[number] = new GrpcWatchStream(number, _node, _identity, _options, _budget, _logger);
+        var stream = _open[number] = new GrpcWatchStream(number, _node, _identity, _options, _budget, _logger)
+        {
+            Caller = caller,
+        };
         if (_isDisposed)
         {
             stream.End(EtcdErrors.ServerStopped);

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Synod.Api.ZeroMq.Messages;
 using Synod.Api.ZeroMq.Requests;
+using Synod.Engine.Requests;
 using Synod.Protocol.ZeroMq;
 
 namespace Synod.Api.ZeroMq.Connections;
@@ -35,6 +36,9 @@ internal sealed class RequestConnection
             RoomAgain = _room.Set,
         };
     }
+
+    /// <summary>The user that the handshake has identified.</summary>
+    public required Caller Caller { get; init; }
 
     /// <summary>Whether there is room for another answer.</summary>
     public bool HasRoom => _outbox.HasRoom();

@@ -1,29 +1,59 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Synod.Engine.Requests;
+using Synod.Hosting.Security;
 using Synod.Protocol.ZeroMq;
 
 namespace Synod.Api.ZeroMq.Messages;
 
 /// <summary>
-/// The beginning of a connection: greetings, then the types of both sockets. The server waits for the client's type, so
-/// that one address serves requests and updates.
+/// The beginning of a connection: greetings, perhaps a password, then the types of both sockets. The server waits for
+/// the client's mechanism and type, so that one address serves all of them.
 /// </summary>
 internal static class Handshake
 {
+    /// <summary>The status code for wrong credentials (ZeroMQ RFC 27).</summary>
+    private const string AuthenticationFailed = "400";
+
     /// <summary>Does the handshake.</summary>
     /// <param name="transport">The connection.</param>
     /// <param name="parser">The parser that reads the rest of the connection.</param>
+    /// <param name="logIn">Checks a name and a password.</param>
     /// <param name="cancelled">Ends the handshake.</param>
-    /// <returns>Whether the client wants updates and not requests, and null or why it cannot be served.</returns>
-    public static async Task<(bool WantsUpdates, string? Problem)> RunAsync(
-        IDuplexPipe transport, MessageParser parser, CancellationToken cancelled)
+    /// <returns>Whether the client wants updates and not requests, its user, and null or why it is refused.</returns>
+    public static async Task<(bool WantsUpdates, Caller Caller, string? Problem)> RunAsync(
+        IDuplexPipe transport, MessageParser parser, Func<string, string, Task<Login>> logIn,
+        CancellationToken cancelled)
     {
-        await transport.Output.WriteAsync(Greeting.Create(), cancelled).ConfigureAwait(false);
-        if (await ReadGreetingAsync(transport.Input, cancelled).ConfigureAwait(false) is { } problem)
+        var caller = Caller.Anonymous;
+        await SendAsync(Greeting.Create()[..Greeting.VersionLength]).ConfigureAwait(false);
+        var (isPlain, problem) = await ReadGreetingAsync(transport.Input, cancelled).ConfigureAwait(false);
+        await SendAsync(Greeting.Create(isPlain, isServer: true)[Greeting.VersionLength..]).ConfigureAwait(false);
+        if (problem is not null)
         {
-            return (false, problem);
+            return (false, caller, problem);
         }
-        var socketType = await ReadReadyAsync(transport.Input, parser, cancelled).ConfigureAwait(false);
+        if (isPlain)
+        {
+            (caller, var failure) =
+                await ReadAsync(transport.Input, parser, ProtocolCommands.CredentialsOf, cancelled).ConfigureAwait(false)
+                    is var (name, password)
+                ? await logIn(name, password).ConfigureAwait(false)
+                : new Login(caller, Failure.BadCredentials);
+            // ZeroMQ does not connect again after ERROR, so a temporary failure only closes the connection.
+            await SendAsync(failure switch
+            {
+                null => ProtocolCommands.Welcome(),
+                Failure.BadCredentials => ProtocolCommands.Error(AuthenticationFailed),
+                _ => [],
+            }).ConfigureAwait(false);
+            if (failure is not null)
+            {
+                return (false, caller, $"its login has failed: {failure}");
+            }
+        }
+        var socketType = await ReadAsync(transport.Input, parser, ProtocolCommands.SocketTypeOf, cancelled)
+            .ConfigureAwait(false);
         var ownType = socketType switch
         {
             "REQ" or "DEALER" => "ROUTER",
@@ -33,14 +63,17 @@ internal static class Handshake
         if (ownType is null)
         {
             problem = $"its socket has the type {socketType ?? "unknown"}; use REQ or DEALER for requests, and SUB for updates";
-            await transport.Output.WriteAsync(ProtocolCommands.Error(problem), cancelled).ConfigureAwait(false);
-            return (false, problem);
+            await SendAsync(ProtocolCommands.Error(problem)).ConfigureAwait(false);
+            return (false, caller, problem);
         }
-        await transport.Output.WriteAsync(ProtocolCommands.Ready(ownType), cancelled).ConfigureAwait(false);
-        return (ownType == "XPUB", null);
+        await SendAsync(ProtocolCommands.Ready(ownType)).ConfigureAwait(false);
+        return (ownType == "XPUB", caller, null);
+
+        ValueTask<FlushResult> SendAsync(byte[] bytes) => transport.Output.WriteAsync(bytes, cancelled);
     }
 
-    private static async Task<string?> ReadGreetingAsync(PipeReader input, CancellationToken cancelled)
+    private static async Task<(bool IsPlain, string? Problem)> ReadGreetingAsync(
+        PipeReader input, CancellationToken cancelled)
     {
         while (true)
         {
@@ -49,19 +82,20 @@ internal static class Handshake
             if (isForeign || (read.IsCompleted && read.Buffer.Length < Greeting.Length))
             {
                 input.AdvanceTo(read.Buffer.End);
-                return "it does not speak ZMTP 3, the protocol of ZeroMQ 4";
+                return (false, "it does not speak ZMTP 3, the protocol of ZeroMQ 4");
             }
             if (read.Buffer.Length >= Greeting.Length)
             {
                 var greeting = read.Buffer.Slice(0, Greeting.Length).ToArray();
                 input.AdvanceTo(read.Buffer.GetPosition(Greeting.Length));
-                return Greeting.ProblemOf(greeting);
+                return (Greeting.IsPlain(greeting), Greeting.ProblemOf(greeting));
             }
             input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
         }
     }
 
-    private static async Task<string?> ReadReadyAsync(PipeReader input, MessageParser parser, CancellationToken cancelled)
+    private static async Task<T?> ReadAsync<T>(
+        PipeReader input, MessageParser parser, Func<Message, T> parse, CancellationToken cancelled)
     {
         while (!parser.IsFaulty)
         {
@@ -76,7 +110,7 @@ internal static class Handshake
                 {
                     // A hasty client sends requests before it has the answer. They stay in the pipe.
                     input.AdvanceTo(read.Buffer.GetPosition(taken));
-                    return ProtocolCommands.SocketTypeOf(message);
+                    return parse(message);
                 }
             }
             input.AdvanceTo(read.Buffer.End);
@@ -85,6 +119,6 @@ internal static class Handshake
                 break;
             }
         }
-        return null;
+        return default;
     }
 }

@@ -22,15 +22,17 @@ internal sealed class ChangeWait : WatchStream
 
     /// <summary>Waits.</summary>
     /// <param name="node">The node.</param>
+    /// <param name="caller">The client.</param>
     /// <param name="range">The keys.</param>
     /// <param name="afterRevision">Only later changes count.</param>
     /// <param name="deletesOnly">Whether only deletions count.</param>
     /// <param name="timeout">The longest wait.</param>
     /// <param name="time">The clock.</param>
     public static async Task RunAsync(
-        KeyValueNode node, WatchRange range, long afterRevision, bool deletesOnly, TimeSpan timeout, TimeProvider time)
+        KeyValueNode node, Caller caller, WatchRange range, long afterRevision, bool deletesOnly, TimeSpan timeout,
+        TimeProvider time)
     {
-        var wait = new ChangeWait();
+        var wait = new ChangeWait { Caller = caller };
         var waiter = new Waiter(wait, range, afterRevision + 1, deletesOnly);
         // If the node is too busy for this, the wait lasts its time. Otherwise the caller would send more reads.
         node.Submit(new HubCall((hub, store) => hub.Add(waiter, store)));

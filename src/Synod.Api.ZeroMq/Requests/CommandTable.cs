@@ -73,6 +73,10 @@ internal sealed class CommandTable
             // Otherwise the client would wait for longer than it takes to ask another server.
             request.NotDone(Reasons.Retry, "this server reaches no leader now");
         }
+        else if (_node.Access.RightsOf(request.Caller) is { IsUser: false } rights)
+        {
+            request.Fail(rights.Refusal);
+        }
         else
         {
             command.Run(request);

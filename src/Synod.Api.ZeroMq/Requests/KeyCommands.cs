@@ -1,6 +1,7 @@
+using Synod.KeyValue;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Reads;
-using Synod.KeyValue;
+using Synod.KeyValue.Watches;
 using Synod.Protocol.ZeroMq;
 
 namespace Synod.Api.ZeroMq.Requests;
@@ -30,7 +31,14 @@ internal sealed class KeyCommands(StoreCalls calls, ZeroMqApiOptions options)
         return end;
     }
 
-    private void Get(Request request) => calls.Read(request, store =>
+    /// <summary>All keys with a prefix.</summary>
+    public static WatchRange RangeOf(ReadOnlyMemory<byte> prefix)
+    {
+        var end = EndOf(prefix.Span);
+        return end is [0] ? WatchRange.From(prefix) : WatchRange.Below(prefix, end);
+    }
+
+    private void Get(Request request) => calls.Read(request, WatchRange.Single(request[0]), store =>
     {
         if (!request.HasRoomForRead())
         {
@@ -52,7 +60,7 @@ internal sealed class KeyCommands(StoreCalls calls, ZeroMqApiOptions options)
             return;
         }
         limit = Math.Clamp(limit, 1, options.PageKeysMax);
-        calls.Read(request, store => List(request, store, (int)limit, revision));
+        calls.Read(request, RangeOf(request[0]), store => List(request, store, (int)limit, revision));
     }
 
     private void List(Request request, OrderedStore store, int limit, long revision)

@@ -1,4 +1,5 @@
 using Synod.Engine.Requests;
+using Synod.Hosting.Security;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Requests;
@@ -38,8 +39,20 @@ internal sealed class LeaseCommands(StoreCalls calls, TimeProvider time)
     {
         if (TryLease(request, out var lease))
         {
-            calls.Node.Submit(new Renewal(this, request, lease, 0));
+            _ = KeepAsync(request, lease);
         }
+    }
+
+    private async Task KeepAsync(Request request, long lease)
+    {
+        if (!calls.Node.Access.RightsOf(request.Caller).MayWriteAll && await calls.Node
+            .AuthorizeAsync(request.Caller, linearizable: false, (rights, store) => rights.MayUseLease(lease, store))
+            .ConfigureAwait(false) is { } refusal)
+        {
+            request.Fail(refusal);
+            return;
+        }
+        Submit(new Renewal(this, request, lease, 0));
     }
 
     private void Revoke(Request request)

@@ -94,6 +94,7 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
         while (true)
         {
             var (place, revision) = await calls.ReadAsync(
+                request, QueuePlace.RangeOf(request[0].Span),
                 store => (QueuePlace.Read(store, request[0], lease, mode, value), store.CurrentRevision))
                 .ConfigureAwait(false);
             if (place is { Token: > 0, HasValue: false } && !changesValue)
@@ -136,7 +137,8 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
                 return;
             }
             await ChangeWait.RunAsync(
-                calls.Node, place.Blocker, revision, deletesOnly: true, left, time).ConfigureAwait(false);
+                calls.Node, request.Caller, place.Blocker, revision, deletesOnly: true, left, time)
+                    .ConfigureAwait(false);
         }
     }
 
@@ -162,7 +164,7 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
                 writer.Put(new PutOperation { Key = place.Key.Span, Value = value.Span, Lease = lease });
             }
         },
-        request.Client);
+        request);
 
     private async Task ObserveAsync(Request request, long known)
     {
@@ -170,6 +172,7 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
         while (true)
         {
             var (owner, revision) = await calls.ReadAsync(
+                request, QueuePlace.RangeOf(request[0].Span),
                 store => (QueuePlace.OwnerOf(store, request[0].Span), store.CurrentRevision)).ConfigureAwait(false);
             var left = options.WaitMax - time.GetElapsedTime(since);
             if ((owner?.ModRevision ?? 0) != known || left <= TimeSpan.Zero)
@@ -186,7 +189,7 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
                 return;
             }
             await ChangeWait.RunAsync(
-                calls.Node, QueuePlace.RangeOf(request[0].Span), revision, deletesOnly: false, left, time)
+                calls.Node, request.Caller, QueuePlace.RangeOf(request[0].Span), revision, deletesOnly: false, left, time)
                     .ConfigureAwait(false);
         }
     }

@@ -50,6 +50,8 @@ internal static class Reasons
         StoreError.TooManyLeases => (Limit, "there are too many leases"),
         StoreError.NoSpace => (Limit, "the store is full; delete keys, compact, and clear the alarm"),
         StoreError.Corrupt => (Limit, "a member has corrupt data; see the alarms of the cluster"),
+        StoreError.NotAllowed => (Denied, Of(Failure.NotAllowed).Text),
+        StoreError.NotAuthenticated or StoreError.BadCredentials => (Denied, Of(Failure.NotAuthenticated).Text),
         _ => (BadRequest, $"the store refuses the command: {error}"),
     };
 
@@ -61,6 +63,8 @@ internal static class Reasons
         Failure.NoSpace => (false, Retry, "the disk of this server is full"),
         Failure.LimitExceeded => (false, Limit, "a limit of the cluster is reached"),
         Failure.NotAllowed => (false, Denied, "the client may not do this"),
+        Failure.NotAuthenticated or Failure.BadCredentials => (
+            false, Denied, "connect with the mechanism PLAIN, a user name and the current password"),
         Failure.OutcomeForgotten => (
             true, Forgotten, "the session is closed or has forgotten the outcome; only an earlier attempt may have run"),
         Failure.AnswerFailed => (true, Timeout, "the answer could not be made; see the log of the server"),

@@ -20,6 +20,9 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
     /// <summary>The frames between the envelope and the arguments.</summary>
     public const int HeadFrames = 3;
 
+    /// <summary>The user of the connection.</summary>
+    public Caller Caller => connection.Caller;
+
     /// <summary>The number of arguments.</summary>
     public int Count => Math.Max(0, message.Count - envelopeFrames - HeadFrames);
 

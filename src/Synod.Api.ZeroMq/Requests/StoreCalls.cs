@@ -2,9 +2,11 @@ using System.Buffers;
 using Synod.Contracts;
 using Synod.Engine.Requests;
 using Synod.KeyValue;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Requests;
+using Synod.KeyValue.Watches;
 
 namespace Synod.Api.ZeroMq.Requests;
 
@@ -31,12 +33,16 @@ internal sealed class StoreCalls(KeyValueNode node, int requestBytesMax)
             request.Refuse(error);
             return;
         }
-        node.Submit(new ChangeCall(command, request.Answer, request.Fail) { Client = request.Client });
+        node.Submit(new ChangeCall(command, request.Answer, request.Fail)
+        {
+            Client = request.Client,
+            Caller = request.Caller,
+        });
     }
 
     /// <summary>Proposes a change of a request with several steps.</summary>
     /// <exception cref="RequestFailedException">The node could not end it.</exception>
-    public Task<StoreOutcome> ChangeAsync(WriteOperation operation, ClientCommandId? client = null)
+    public Task<StoreOutcome> ChangeAsync(WriteOperation operation, Request request)
     {
         if (TryWrite(operation, out var command) is var error && error != StoreError.None)
         {
@@ -46,22 +52,27 @@ internal sealed class StoreCalls(KeyValueNode node, int requestBytesMax)
         node.Submit(new ChangeCall(
             command, ended.SetResult, failure => ended.SetException(new RequestFailedException(failure)))
         {
-            Client = client,
+            Client = request.Client,
+            Caller = request.Caller,
         });
         return ended.Task;
     }
 
     /// <summary>Runs a linearizable read, which answers the request itself.</summary>
-    public void Read(Request request, Action<OrderedStore> read) => node.Submit(new ReadCall(read, request.Fail));
+    public void Read(Request request, WatchRange keys, Action<OrderedStore> read) =>
+        node.Submit(new ReadCall(keys, read, request.Fail) { Caller = request.Caller });
 
     /// <summary>Runs a linearizable read of a request with several steps.</summary>
     /// <exception cref="RequestFailedException">The node could not end it.</exception>
-    public Task<T> ReadAsync<T>(Func<OrderedStore, T> read)
+    public Task<T> ReadAsync<T>(Request request, WatchRange keys, Func<OrderedStore, T> read)
     {
         var ended = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         node.Submit(new ReadCall(
-            store => ended.SetResult(read(store)),
-            failure => ended.SetException(new RequestFailedException(failure))));
+            keys, store => ended.SetResult(read(store)),
+            failure => ended.SetException(new RequestFailedException(failure)))
+        {
+            Caller = request.Caller,
+        });
         return ended.Task;
     }
 
@@ -99,8 +110,11 @@ internal sealed class StoreCalls(KeyValueNode node, int requestBytesMax)
         public override void Fail(Failure failure) => fail(failure);
     }
 
-    private sealed class ReadCall(Action<OrderedStore> read, Action<Failure> fail) : ReadRequest(linearizable: true)
+    private sealed class ReadCall(WatchRange keys, Action<OrderedStore> read, Action<Failure> fail)
+        : ReadRequest(linearizable: true)
     {
+        protected override bool IsAllowed(Rights rights, OrderedStore store) => rights.MayWatch(keys);
+
         public override void Run(OrderedStore store) => read(store);
 
         public override void Fail(Failure failure) => fail(failure);

@@ -1,5 +1,6 @@
 using Synod.Api.ZeroMq.Messages;
 using Synod.Api.ZeroMq.Requests;
+using Synod.Engine.Requests;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Watches;
 using Synod.Protocol.ZeroMq;
@@ -28,7 +29,8 @@ internal sealed class Subscription : Watcher
     /// <param name="afterRevision">The revision that the client has; 0 for the current one.</param>
     public Subscription(
         UpdateConnection connection, ReadOnlyMemory<byte> topic, ReadOnlyMemory<byte> prefix, long afterRevision)
-        : base(connection, RangeOf(prefix), afterRevision == 0 ? 0 : afterRevision + 1, wantsProgress: false)
+        : base(
+            connection, KeyCommands.RangeOf(prefix), afterRevision == 0 ? 0 : afterRevision + 1, wantsProgress: false)
     {
         _connection = connection;
         _topic = topic;
@@ -105,6 +107,13 @@ internal sealed class Subscription : Watcher
         });
     }
 
+    /// <inheritdoc/>
+    public override void Refused(Failure failure)
+    {
+        _connection.Ended(this);
+        _connection.Refuse(_topic, Reasons.Of(failure).Text);
+    }
+
     /// <summary>Ends the subscription, because the cluster has never reached the client's revision.</summary>
     public void EndUnknown() => EndLost(0, "the cluster does not know the client's revision; it may have lost its data"u8);
 
@@ -135,11 +144,5 @@ internal sealed class Subscription : Watcher
             _last = _revision;
             _revision = 0;
         }
-    }
-
-    private static WatchRange RangeOf(ReadOnlyMemory<byte> prefix)
-    {
-        var end = KeyCommands.EndOf(prefix.Span);
-        return end is [0] ? WatchRange.From(prefix) : WatchRange.Below(prefix, end);
     }
 }

@@ -5,9 +5,10 @@ using Synod.Api.ZeroMq.Connections;
 using Synod.Api.ZeroMq.Messages;
 using Synod.Api.ZeroMq.Requests;
 using Synod.Engine.Requests;
+using Synod.KeyValue;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Requests;
 using Synod.KeyValue.Watches;
-using Synod.KeyValue;
 using Synod.Protocol.ZeroMq;
 
 namespace Synod.Api.ZeroMq.Updates;
@@ -160,6 +161,9 @@ internal sealed class UpdateConnection : WatchStream
     /// <summary>A read that has everything which the cluster has acknowledged.</summary>
     private sealed class Confirmation(Action<OrderedStore> read, Action fail) : ReadRequest(linearizable: true)
     {
+        /// <summary>It reads no key. The hub checks the subscription.</summary>
+        protected override bool IsAllowed(Rights rights, OrderedStore store) => true;
+
         public override void Run(OrderedStore store) => read(store);
 
         public override void Fail(Failure failure) => fail();
@@ -179,7 +183,8 @@ internal sealed class UpdateConnection : WatchStream
         }
     }
 
-    private void Refuse(ReadOnlyMemory<byte> topic, string text)
+    /// <summary>Tells the client why a subscription gets no messages.</summary>
+    public void Refuse(ReadOnlyMemory<byte> topic, string text)
     {
         if (!Outbox.HasRoom())
         {

@@ -38,6 +38,12 @@ public enum Failure
     /// <summary>Not done: the caller may not do this.</summary>
     NotAllowed,
 
+    /// <summary>Not done: the caller is anonymous, but the cluster requires a user.</summary>
+    NotAuthenticated,
+
+    /// <summary>Not done: the caller's password or token is wrong, or no longer valid.</summary>
+    BadCredentials,
+
     /// <summary>
     /// Unknown: the client session does not remember the outcome of this command, or the session is closed. The request
     /// did not run the command, but an earlier attempt may have.

@@ -10,7 +10,7 @@ namespace Synod.Engine.Requests;
 public abstract class NodeRequest
 {
     /// <summary>The caller; the node's <see cref="IAuthorizer"/> decides by it.</summary>
-    public Caller Caller { get; init; } = Caller.Anonymous;
+    public Caller Caller { get; set; } = Caller.Anonymous;
 
     /// <summary>The request has no result.</summary>
     public abstract void Fail(Failure failure);
@@ -21,7 +21,7 @@ public abstract class NodeRequest
 public abstract class CommandRequest(ReadOnlyMemory<byte> command) : NodeRequest
 {
     /// <summary>The bytes of the command.</summary>
-    public ReadOnlyMemory<byte> Command { get; } = command;
+    public ReadOnlyMemory<byte> Command { get; protected set; } = command;
 
     /// <summary>
     /// The client's id of the command, or null. With an id, a retry is answered with a <see cref="KeptOutcome"/> and

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Synod.Hosting.Security;
@@ -9,4 +10,7 @@ internal static partial class SecurityLog
         "{Address} is open to other machines without TLS: data and passwords can be read and changed on the network. "
         + "See docs/security.md, or keep the port in a private network.")]
     public static partial void Unencrypted(this ILogger log, string address);
+
+    [LoggerMessage(LogLevel.Warning, "A login as {User} from {Address} has failed: wrong name or password.")]
+    public static partial void LoginFailed(this ILogger log, string user, IPAddress? address);
 }

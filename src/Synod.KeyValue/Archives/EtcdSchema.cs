@@ -7,17 +7,12 @@ namespace Synod.KeyValue.Archives;
 /// </summary>
 internal static class EtcdSchema
 {
-    public const string Auth = "auth";
     public const string Key = "key";
     public const string Lease = "lease";
     public const string Meta = "meta";
 
-    /// <summary>Buckets that etcd requires. They are empty in a store without users, members and alarms.</summary>
-    public static readonly string[] Empty =
-        ["alarm", Auth, "authRoles", "authUsers", "cluster", "members", "members_removed"];
-
-    /// <summary>In <see cref="Auth"/>: the byte 1 if authentication is enabled.</summary>
-    public static ReadOnlySpan<byte> AuthEnabled => "authEnabled"u8;
+    /// <summary>Buckets that etcd requires. They are empty in a store without members and alarms.</summary>
+    public static readonly string[] Empty = ["alarm", "cluster", "members", "members_removed"];
 
     /// <summary>In <see cref="Meta"/>: the index of the last applied entry.</summary>
     public static ReadOnlySpan<byte> ConsistentIndex => "consistent_index"u8;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Snapshots;
 using Synod.Paxos;
 using Synod.Storage.Bolt;
@@ -30,6 +31,7 @@ internal sealed class EtcdSnapshotCursor
 
     private readonly RevisionCursor _store;
     private readonly (long Id, long TtlSeconds)[] _leases;
+    private readonly AccessState _access;
     private readonly ulong _appliedUpTo;
     private readonly byte[] _key = new byte[EtcdRevision.DeleteBytes];
     private BoltWriter _file = new();
@@ -41,6 +43,7 @@ internal sealed class EtcdSnapshotCursor
     public EtcdSnapshotCursor(OrderedStore store, Slot appliedUpTo)
     {
         _store = store.OpenRevisionCursor();
+        _access = store.Access;
         _leases = [.. _store.Leases];
         // etcd orders leases by the bytes of their ids.
         Array.Sort(_leases, static (left, right) => ((ulong)left.Id).CompareTo((ulong)right.Id));
@@ -100,6 +103,7 @@ internal sealed class EtcdSnapshotCursor
             _file.BeginBucket(name);
             _file.EndBucket();
         }
+        EtcdAccessBuckets.Write(_file, _access);
         _file.BeginBucket(EtcdSchema.Key);
     }
 

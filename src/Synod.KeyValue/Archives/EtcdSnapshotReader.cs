@@ -8,7 +8,7 @@ using Synod.Storage.Bolt;
 namespace Synod.KeyValue.Archives;
 
 /// <summary>
-/// Reads keys, leases and revisions from a database file of etcd. It omits the history, as after a compaction.
+/// Reads keys, leases, users and revisions from a database file of etcd. It omits the history, as after a compaction.
 /// </summary>
 public sealed class EtcdSnapshotReader
 {
@@ -32,15 +32,8 @@ public sealed class EtcdSnapshotReader
         _file = file;
         _keys = Find(EtcdSchema.Key) ?? throw NotOfEtcd();
         file.Visit(Find(EtcdSchema.Meta) ?? throw NotOfEtcd(), TakeMeta);
-        if (Find(EtcdSchema.Auth) is { } auth)
-        {
-            file.Visit(auth, (key, value) => HasPasswords |= key.SequenceEqual(EtcdSchema.AuthEnabled) && value is [1]);
-        }
         State = ReadState();
     }
-
-    /// <summary>Whether authentication was enabled in the etcd cluster. Synod does not support it.</summary>
-    public bool HasPasswords { get; private set; }
 
     /// <summary>The state.</summary>
     public RestorableState State { get; }
@@ -71,6 +64,7 @@ public sealed class EtcdSnapshotReader
                 EtcdMessages.TryReadLease(value, out var id, out var ttl) && import.AddLease(id, ttl), LeaseRefused));
         }
         _file.Visit(_keys, (key, value) => Take(import, Read(key), value));
+        EtcdAccessBuckets.Read(_file, import);
         return new RestorableState(new Slot(_index), import.Finish());
     }
 

@@ -15,6 +15,7 @@ public static class CommandGrowth
             CommandKind.DeleteRange or CommandKind.Compact or CommandKind.LeaseRevoke or CommandKind.LeaseLeader
                 or CommandKind.LeaseCheckpoint or CommandKind.LeaseExpire or CommandKind.FirstFormatRenew
                 or CommandKind.FirstFormatExpire or CommandKind.AlarmRaise or CommandKind.AlarmClear => false,
+            CommandKind.Access => false, // An operator must be able to log in to a full cluster.
             CommandKind.Txn => TxnTakesSpace(ref reader, 1) || reader.IsMalformed,
             _ => true,
         };
@@ -28,7 +29,7 @@ public static class CommandGrowth
     {
         var reader = new CommandReader(command);
         return reader.Begin() is CommandKind.LeaseLeader or CommandKind.LeaseCheckpoint
-            or CommandKind.FirstFormatRenew or CommandKind.AlarmRaise or CommandKind.AlarmClear;
+            or CommandKind.FirstFormatRenew or CommandKind.AlarmRaise or CommandKind.AlarmClear or CommandKind.Access;
     }
 
     private static bool TxnTakesSpace(ref CommandReader reader, int depth)

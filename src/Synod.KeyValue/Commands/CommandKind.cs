@@ -52,4 +52,10 @@ public enum CommandKind : byte
 
     /// <summary>Ends expired leases. Only leaders propose it.</summary>
     LeaseExpire = 14,
+
+    /// <summary>Changes users or roles.</summary>
+    Access = 15,
+
+    /// <summary>Names the caller of the operation that follows. A command without it is anonymous.</summary>
+    Caller = 16,
 }

@@ -1,3 +1,6 @@
+using System.Text;
+using Synod.Engine.Requests;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Reads;
@@ -13,6 +16,8 @@ namespace Synod.KeyValue.Commands;
 public ref struct CommandReader(ReadOnlySpan<byte> command)
 {
     private ReadOnlySpan<byte> _rest = command;
+    private ReadOnlySpan<byte> _callerName;
+    private long _passwordStamp;
 
     /// <summary>Whether the bytes read so far are malformed.</summary>
     public bool IsMalformed { get; private set; }
@@ -20,13 +25,25 @@ public ref struct CommandReader(ReadOnlySpan<byte> command)
     /// <summary>Whether all bytes have been read.</summary>
     public readonly bool IsAtEnd => _rest.IsEmpty;
 
-    /// <summary>Reads the version byte and the kind of the operation.</summary>
+    /// <summary>The caller of the command. <see cref="Begin"/> reads it.</summary>
+    public readonly Caller Caller => _callerName.IsEmpty
+        ? Caller.Anonymous
+        : new Caller(Encoding.UTF8.GetString(_callerName)) { PasswordStamp = (ulong)_passwordStamp };
+
+    /// <summary>Reads the version byte, the caller and the kind of the operation.</summary>
     public CommandKind Begin()
     {
         if (Byte() != CommandFormat.Version)
         {
             return Malformed();
         }
+        var kind = Kind();
+        if (kind != CommandKind.Caller)
+        {
+            return kind;
+        }
+        _callerName = Bytes();
+        _passwordStamp = Number();
         return Kind();
     }
 
@@ -166,6 +183,15 @@ public ref struct CommandReader(ReadOnlySpan<byte> command)
 
     /// <summary>Reads the alarm that is raised or cleared.</summary>
     public Alarm Alarm() => new(Variable(), (AlarmKind)Byte());
+
+    /// <summary>Reads a change of users or roles. The result is a copy.</summary>
+    public AccessChange Access() => new((AccessAction)Byte())
+    {
+        User = Encoding.UTF8.GetString(Bytes()),
+        Role = Encoding.UTF8.GetString(Bytes()),
+        Secret = Bytes().ToArray(),
+        Grant = new KeyGrant((AccessMode)Byte(), Bytes().ToArray(), Bytes().ToArray()),
+    };
 
     private CommandKind Malformed()
     {

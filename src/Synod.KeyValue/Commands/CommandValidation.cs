@@ -1,4 +1,5 @@
 using Synod.Contracts.Memory;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Reads;
@@ -60,6 +61,7 @@ public static class CommandValidation
             CommandKind.FirstFormatRenew => LeaseIds(ref reader),
             CommandKind.FirstFormatExpire => FirstFormatExpire(ref reader),
             CommandKind.AlarmRaise or CommandKind.AlarmClear => AlarmOf(reader.Alarm()),
+            CommandKind.Access => AccessRules.Validate(reader.Access()),
             _ => StoreError.Malformed,
         };
         return reader.IsMalformed || (!reader.IsAtEnd && error == StoreError.None) ? StoreError.Malformed : error;

@@ -1,4 +1,7 @@
 using System.Buffers;
+using System.Text;
+using Synod.Engine.Requests;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Reads;
@@ -14,6 +17,20 @@ namespace Synod.KeyValue.Commands;
 /// <param name="output">Receives the bytes.</param>
 public readonly ref struct CommandWriter(IBufferWriter<byte> output)
 {
+    /// <summary>Adds the caller to an anonymous command, so that every replica can decide about its rights.</summary>
+    public static ReadOnlyMemory<byte> WithCaller(ReadOnlySpan<byte> command, Caller caller)
+    {
+        var name = Encoding.UTF8.GetBytes(caller.Name);
+        var named = new ArrayBufferWriter<byte>(command.Length + 1 + name.Length + (2 * CommandFormat.NumberBytesMax));
+        var writer = new CommandWriter(named);
+        writer.Begin();
+        writer.Byte((byte)CommandKind.Caller);
+        writer.Bytes(name);
+        writer.Number((long)caller.PasswordStamp);
+        named.Write(command[1..]);
+        return named.WrittenMemory;
+    }
+
     /// <summary>Begins the command.</summary>
     public void Begin() => Byte(CommandFormat.Version);
 
@@ -195,6 +212,19 @@ public readonly ref struct CommandWriter(IBufferWriter<byte> output)
 
     /// <summary>Writes a command that clears an alarm.</summary>
     public void AlarmClear(Alarm alarm) => Alarm(CommandKind.AlarmClear, alarm);
+
+    /// <summary>Writes a change of users or roles.</summary>
+    public void Access(AccessChange change)
+    {
+        Byte((byte)CommandKind.Access);
+        Byte((byte)change.Action);
+        Bytes(Encoding.UTF8.GetBytes(change.User));
+        Bytes(Encoding.UTF8.GetBytes(change.Role));
+        Bytes(change.Secret.Span);
+        Byte((byte)change.Grant.Mode);
+        Bytes(change.Grant.Key.Span);
+        Bytes(change.Grant.RangeEnd.Span);
+    }
 
     private void Alarm(CommandKind kind, Alarm alarm)
     {

@@ -1,3 +1,4 @@
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Versions;
@@ -125,6 +126,24 @@ internal sealed class LeaseRunner(KeySpace space)
     {
         var number = _leases.Find(id);
         return number != 0 && _leases[number].GrantedIn <= seen ? number : 0;
+    }
+
+    /// <summary>Whether a set has all keys of a lease. A lease that does not exist has no keys.</summary>
+    public bool AreKeysIn(long id, KeySet set)
+    {
+        _keys.Clear();
+        if (_leases.Find(id) is var number and not 0)
+        {
+            _leases.ListKeys(number, _keys);
+        }
+        foreach (var version in _keys.All)
+        {
+            if (!set.Covers(new KeyInterval(space.KeyOf(version), default)))
+            {
+                return false;
+            }
+        }
+        return true;
     }
 
     /// <summary>Deletes the keys that are attached to a lease, in key order.</summary>

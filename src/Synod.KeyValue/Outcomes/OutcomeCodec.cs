@@ -20,6 +20,7 @@ internal static class OutcomeCodec
     private const byte LeaseRevoke = 8;
     private const byte LeaseUpkeep = 9;
     private const byte Alarms = 10;
+    private const byte Access = 11;
 
     public static void Write(ByteWriter into, StoreOutcome outcome)
     {
@@ -71,6 +72,9 @@ internal static class OutcomeCodec
                     into.U8((byte)alarm.Kind);
                 }
                 break;
+            case AccessOutcome:
+                Begin(into, Access, outcome);
+                break;
             default:
                 Begin(into, outcome is CompactOutcome ? Compact : LeaseRevoke, outcome);
                 break;
@@ -113,6 +117,8 @@ internal static class OutcomeCodec
                     alarms.Add(new Alarm(reader.U64(), (AlarmKind)reader.U8()));
                 }
                 return new AlarmOutcome(revision, alarms);
+            case Access:
+                return new AccessOutcome(revision);
             case Compact:
                 return new CompactOutcome(revision);
             case LeaseRevoke:

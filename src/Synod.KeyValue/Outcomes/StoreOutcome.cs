@@ -79,3 +79,6 @@ public sealed class TxnOutcome(long revision, bool succeeded, IReadOnlyList<Stor
 
 /// <summary>A compaction was executed.</summary>
 public sealed class CompactOutcome(long revision) : StoreOutcome(revision);
+
+/// <summary>Users or roles were changed.</summary>
+public sealed class AccessOutcome(long revision) : StoreOutcome(revision);

@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Engine.Requests;
 using Synod.KeyValue.Archives;
 
@@ -7,9 +6,9 @@ namespace Synod.KeyValue.Requests;
 /// <summary>
 /// Reads one consistent snapshot of all keys and leases in etcd's format. The node pins the state when it accepts the
 /// request. Then the apply actor provides slices between commands, as long as the reader accepts them. The request ends
-/// with the last <see cref="Take"/>, or with <see cref="NodeRequest.Fail"/>.
+/// with the last <see cref="Take"/>, or with <see cref="NodeRequest.Fail"/>. It needs the role root.
 /// </summary>
-public abstract class SnapshotStream() : QueryRequest(linearizable: false)
+public abstract class SnapshotStream() : ReadRequest(linearizable: false)
 {
     /// <summary>The readers of the node. The node sets this property when it accepts the request.</summary>
     internal SnapshotReaders? Readers { get; set; }
@@ -24,7 +23,7 @@ public abstract class SnapshotStream() : QueryRequest(linearizable: false)
     public abstract bool IsAbandoned { get; }
 
     /// <inheritdoc/>
-    public sealed override void Run(IStateMachine state) => Readers!.Add(this, (OrderedStore)state);
+    public sealed override void Run(OrderedStore store) => Readers!.Add(this, store);
 
     /// <summary>Called once before the first slice, when the state is pinned.</summary>
     public abstract void Begin(long revision);

@@ -1,5 +1,7 @@
 using Synod.Contracts;
 using Synod.Engine.Requests;
+using Synod.KeyValue.Access;
+using Synod.KeyValue.Commands;
 
 namespace Synod.KeyValue.Requests;
 
@@ -14,6 +16,15 @@ public abstract class WriteRequest(ReadOnlyMemory<byte> command) : CommandReques
     /// <param name="outcome">The outcome.</param>
     /// <param name="store">The store right after the command. It can be read during the call.</param>
     public abstract void Applied(Outcome outcome, OrderedStore store);
+
+    /// <summary>Writes the caller into the command. The node calls it once, when it accepts the request.</summary>
+    internal void NameCaller()
+    {
+        if (!Caller.IsAnonymous)
+        {
+            Command = CommandWriter.WithCaller(Command.Span, Caller);
+        }
+    }
 }
 
 /// <summary>A read of the key-value store. It runs on the apply actor.</summary>
@@ -24,9 +35,26 @@ public abstract class WriteRequest(ReadOnlyMemory<byte> command) : CommandReques
 public abstract class ReadRequest(bool linearizable) : QueryRequest(linearizable)
 {
     /// <inheritdoc/>
-    public sealed override void Run(IStateMachine state) => Run((OrderedStore)state);
+    public sealed override void Run(IStateMachine state)
+    {
+        var store = (OrderedStore)state;
+        var rights = store.Access.RightsOf(Caller);
+        if (rights.IsRoot || IsAllowed(rights, store))
+        {
+            Run(store);
+        }
+        else
+        {
+            Fail(rights.Refusal);
+        }
+    }
 
     /// <summary>Called when the store is recent enough for the read.</summary>
     /// <param name="store">The store. It can be read during the call.</param>
     public abstract void Run(OrderedStore store);
+
+    /// <summary>Whether a caller without the role root may make this read. By default it may not.</summary>
+    /// <param name="rights">The rights of the caller in the state that would be read.</param>
+    /// <param name="store">The store. It can be read during the call.</param>
+    protected virtual bool IsAllowed(Rights rights, OrderedStore store) => false;
 }

@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Contracts.Index;
 using Synod.Contracts.Messages;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Versions;
@@ -27,6 +28,11 @@ internal enum StoreSlice : byte
     /// The alarms, in order. Without alarms there is no such slice, so the bytes equal those of older versions.
     /// </summary>
     Alarms = 5,
+
+    /// <summary>
+    /// The revision of users and roles, and commands that create them. A store that never had any has no such slice.
+    /// </summary>
+    Access = 6,
 }
 
 /// <summary>
@@ -46,6 +52,8 @@ public sealed class StoreCursor : ISnapshotCursor
     private readonly Ballot _leaseLeader;
     private readonly LeaseRecord[] _leases;
     private readonly Alarm[] _alarms;
+    private readonly AccessState _access;
+    private readonly IEnumerator<AccessChange> _accessChanges;
     private readonly long _endOfEvents;
     private readonly ulong _effectSum;
     private StoreSlice _next = StoreSlice.Head;
@@ -63,6 +71,8 @@ public sealed class StoreCursor : ISnapshotCursor
         _leaseLeader = space.Leases.Leader;
         _leases = new LeaseRecord[space.Leases.Count];
         _alarms = space.Alarms.All;
+        _access = space.Access;
+        _accessChanges = _access.ToChanges().GetEnumerator();
         var all = space.Leases.All;
         for (var at = 0; at < all.Length; at++)
         {
@@ -80,6 +90,8 @@ public sealed class StoreCursor : ISnapshotCursor
 
     /// <summary>The number of leases, keys, events and alarms written so far.</summary>
     public long Written { get; private set; }
+
+    private bool HasAccess => _access.Revision != AccessState.Initial.Revision;
 
     /// <summary>Writes the next slice.</summary>
     /// <param name="into">Receives the slice.</param>
@@ -113,10 +125,13 @@ public sealed class StoreCursor : ISnapshotCursor
                     return true;
                 }
                 _next = StoreSlice.Alarms;
-                return _alarms.Length > 0;
-            default:
+                return _alarms.Length > 0 || HasAccess;
+            case StoreSlice.Alarms:
                 WriteAlarms(into);
-                return false;
+                _next = StoreSlice.Access;
+                return HasAccess;
+            default:
+                return WriteAccess(into, bytesMax);
         }
     }
 
@@ -158,6 +173,20 @@ public sealed class StoreCursor : ISnapshotCursor
             into.U8((byte)alarm.Kind);
             Written++;
         }
+    }
+
+    private bool WriteAccess(ByteWriter into, int bytesMax)
+    {
+        into.U64(_access.Revision);
+        while (_accessChanges.MoveNext())
+        {
+            into.Bytes(_accessChanges.Current.ToCommand());
+            if (into.Length >= bytesMax)
+            {
+                return true;
+            }
+        }
+        return false;
     }
 
     private bool WriteKeys(ByteWriter into, int bytesMax)

@@ -1,4 +1,5 @@
 using Synod.Contracts.Memory;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Versions;
@@ -79,6 +80,9 @@ public sealed class StoreImport
     /// <returns>False if the record is invalid.</returns>
     public bool Delete(long modRevision, ReadOnlySpan<byte> key) =>
         modRevision <= _space.Revision && _space.ImportDelete(modRevision, key);
+
+    /// <summary>Changes users or roles.</summary>
+    public StoreError Change(AccessChange change) => _space.ChangeAccess(change);
 
     /// <summary>Returns the store. All records must have been added.</summary>
     public OrderedStore Finish()

@@ -1,7 +1,9 @@
 using Synod.Contracts;
 using Synod.Contracts.Memory;
 using Synod.Contracts.Messages;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
+using Synod.KeyValue.Commands;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Versions;
 using Synod.Paxos;
@@ -32,7 +34,7 @@ public sealed class StoreInstaller(bool isFirstFormat = false) : ISnapshotBuilde
         var reader = new ByteReader(slice);
         var kind = (StoreSlice)reader.U8();
         var inOrder = kind == StoreSlice.Head ? _last == 0 : _last != 0 && kind >= _last;
-        if (!inOrder || kind > StoreSlice.Alarms)
+        if (!inOrder || kind > StoreSlice.Access)
         {
             return "its slices are out of order, or of a kind that this version of Synod does not know";
         }
@@ -43,7 +45,8 @@ public sealed class StoreInstaller(bool isFirstFormat = false) : ISnapshotBuilde
             StoreSlice.Leases => TakeLeases(ref reader, slice),
             StoreSlice.Keys => TakeKeys(ref reader),
             StoreSlice.Events => TakeEvents(ref reader),
-            _ => TakeAlarms(ref reader),
+            StoreSlice.Alarms => TakeAlarms(ref reader),
+            _ => TakeAccess(ref reader),
         };
         return taken && !reader.IsBad && reader.IsAtEnd ? null : "a slice of the store is malformed";
     }
@@ -54,7 +57,7 @@ public sealed class StoreInstaller(bool isFirstFormat = false) : ISnapshotBuilde
     /// </summary>
     public OrderedStore? Finish()
     {
-        return _last is StoreSlice.Events or StoreSlice.Alarms && _space.EndInstall() ? new OrderedStore(_space) : null;
+        return _last >= StoreSlice.Events && _space.EndInstall() ? new OrderedStore(_space) : null;
     }
 
     IStateMachine? ISnapshotBuilder.Finish() => Finish();
@@ -143,6 +146,23 @@ public sealed class StoreInstaller(bool isFirstFormat = false) : ISnapshotBuilde
             }
             Taken++;
         }
+        return true;
+    }
+
+    private bool TakeAccess(ref ByteReader reader)
+    {
+        var revision = reader.U64();
+        var access = _space.Access;
+        while (!reader.IsAtEnd)
+        {
+            var command = new CommandReader(reader.Bytes().Span);
+            if (command.Begin() != CommandKind.Access
+                || AccessRules.Apply(ref access, command.Access()) != StoreError.None || command.IsMalformed)
+            {
+                return false;
+            }
+        }
+        _space.Access = access with { Revision = revision };
         return true;
     }
 

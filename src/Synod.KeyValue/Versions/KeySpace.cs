@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Synod.Contracts.Index;
 using Synod.Contracts.Memory;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Leases;
@@ -38,6 +39,12 @@ internal sealed partial class KeySpace
     public LeaseTable Leases { get; }
 
     public AlarmTable Alarms { get; } = new();
+
+    public AccessState Access
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = AccessState.Initial;
 
     public KeyIndex Index => _index;
 
@@ -209,6 +216,20 @@ internal sealed partial class KeySpace
         hash.Add(alarm.Member);
         hash.Add((ulong)alarm.Kind);
         _effectSum = hash.Sum;
+    }
+
+    /// <summary>Applies a change of users or roles, and mixes it into the hash.</summary>
+    public StoreError ChangeAccess(AccessChange change)
+    {
+        var access = Access;
+        var error = AccessRules.Apply(ref access, change);
+        if (error == StoreError.None)
+        {
+            var hash = new EffectHash(_effectSum);
+            hash.Add(change.ToCommand());
+            (Access, _effectSum) = (access, hash.Sum);
+        }
+        return error;
     }
 
     private bool DeleteAt(KeyPosition position, VersionList? deleted)

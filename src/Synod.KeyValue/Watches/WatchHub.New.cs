@@ -1,3 +1,4 @@
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Reads;
 
 namespace Synod.KeyValue.Watches;
@@ -7,9 +8,11 @@ public sealed partial class WatchHub
 {
     private readonly List<Watcher> _found = [];
     private readonly List<Watcher> _run = [];
+    private AccessState? _checkedAccess;
 
     private bool GiveNew(OrderedStore store)
     {
+        RemoveRefused(store.Access);
         if (_given == store.CurrentRevision)
         {
             return false;
@@ -30,6 +33,32 @@ public sealed partial class WatchHub
         _given = isAll ? store.CurrentRevision : sink.Revision;
         EndRun();
         return !isAll;
+    }
+
+    /// <summary>Checks all watchers after a change of users or roles, before any later event is sent.</summary>
+    private void RemoveRefused(AccessState access)
+    {
+        if (ReferenceEquals(access, _checkedAccess))
+        {
+            return;
+        }
+        _checkedAccess = access;
+        for (var index = _all.Count - 1; index >= 0; index--)
+        {
+            TryRefuse(_all[index], access);
+        }
+    }
+
+    private bool TryRefuse(Watcher watcher, AccessState access)
+    {
+        var rights = access.RightsOf(watcher.Stream.Caller);
+        if (rights.MayWatch(watcher.Range))
+        {
+            return false;
+        }
+        Remove(watcher);
+        watcher.Refused(rights.Refusal);
+        return true;
     }
 
     private void TakeNew(in EventView e)

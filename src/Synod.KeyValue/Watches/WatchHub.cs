@@ -60,6 +60,10 @@ public sealed partial class WatchHub
     public void Add(Watcher watcher, OrderedStore store)
     {
         Check.That(watcher.State == WatcherState.Gone && !watcher.Range.IsEmpty && watcher.StartRevision >= 0);
+        if (TryRefuse(watcher, store.Access))
+        {
+            return;
+        }
         watcher.Created(store.CurrentRevision);
         if (_all.Count >= _limits.WatchersMax)
         {

@@ -1,3 +1,5 @@
+using Synod.Engine.Requests;
+
 namespace Synod.KeyValue.Watches;
 
 /// <summary>
@@ -7,6 +9,9 @@ namespace Synod.KeyValue.Watches;
 public abstract class WatchStream
 {
     private readonly List<Watcher> _watchers = [];
+
+    /// <summary>The client. Each watcher lasts only as long as the client may read its keys.</summary>
+    public Caller Caller { get; init; } = Caller.Anonymous;
 
     /// <summary>The number of watchers of the stream that are behind.</summary>
     internal int Behind { get; set; }

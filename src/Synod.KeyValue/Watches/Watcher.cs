@@ -1,3 +1,4 @@
+using Synod.Engine.Requests;
 using Synod.KeyValue.Reads;
 using Synod.Paxos;
 
@@ -17,6 +18,9 @@ public enum WatchEnding
 
     /// <summary>The node stops.</summary>
     Stopped,
+
+    /// <summary>The client may not read the keys.</summary>
+    NotAllowed,
 }
 
 /// <summary>
@@ -77,6 +81,12 @@ public abstract class Watcher(WatchStream stream, WatchRange range, long startRe
     /// <param name="ending">The reason.</param>
     /// <param name="compactedRevision">The lowest revision that can still be watched.</param>
     public abstract void End(WatchEnding ending, long compactedRevision);
+
+    /// <summary>
+    /// Called instead of <see cref="Created"/> if the client may not read the keys, or later when it loses this right.
+    /// The watcher gets no further calls.
+    /// </summary>
+    public virtual void Refused(Failure failure) => End(WatchEnding.NotAllowed, 0);
 
     /// <summary>The first revision that the watcher has not received, if it is behind or starts later.</summary>
     internal long Next { get; set; }

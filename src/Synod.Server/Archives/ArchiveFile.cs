@@ -69,7 +69,7 @@ internal static class ArchiveFile
         }
         var reader = new EtcdSnapshotReader(
             new BoltFile((offset, into) => ReadExactly(handle, offset, into), database));
-        return new SavedSnapshot("etcd", reader.State, length, reader.Checksum(), hasHash, reader.HasPasswords);
+        return new SavedSnapshot("etcd", reader.State, length, reader.Checksum(), hasHash);
     }
 
     private static SavedSnapshot ReadChunks(string file, SafeFileHandle handle, long length)
@@ -90,7 +90,7 @@ internal static class ArchiveFile
             : new SavedSnapshot(
                 "synod", archive.State(), length, System.Buffers.Binary.
                 BinaryPrimitives.ReadUInt32BigEndian(hash),
-                HasHash: true, HasPasswords: false);
+                HasHash: true);
     }
 
     private static byte[] HashOf(SafeFileHandle handle, long length, SnapshotArchive? archive)

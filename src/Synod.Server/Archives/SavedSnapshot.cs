@@ -23,9 +23,8 @@ internal enum HashRule
 /// <param name="Length">The size of the file in bytes.</param>
 /// <param name="Checksum">A short checksum of the contents; for etcd's format the one that etcdctl shows.</param>
 /// <param name="HasHash">Whether the file ends with its SHA-256.</param>
-/// <param name="HasPasswords">Whether the etcd that saved it required a password.</param>
 internal sealed record SavedSnapshot(
-    string Format, RestorableState State, long Length, uint Checksum, bool HasHash, bool HasPasswords)
+    string Format, RestorableState State, long Length, uint Checksum, bool HasHash)
 {
     private static readonly string[] s_headings =
         ["FORMAT", "HASH", "REVISION", "TOTAL KEYS", "LEASES", "TOTAL SIZE", "SHA-256"];

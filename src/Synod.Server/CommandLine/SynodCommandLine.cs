@@ -90,6 +90,7 @@ internal static class SynodCommandLine
         root.Add(RegisterCommand.Build());
         root.Add(ObjectsCommand.Build());
         root.Add(KeysCommand.Build());
+        root.Add(CertsCommand.Build());
         root.Add(LearnCommand.Build());
         foreach (var client in new[]
         {

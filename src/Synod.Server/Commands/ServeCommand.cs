@@ -78,6 +78,7 @@ internal static class ServeCommand
     {
         Description = setting.Description,
         HelpName = setting.ValueName,
+        Arity = setting.ValueName == ServeSetting.Switch ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
     };
 
     private static Task<int> RunAsync(
@@ -88,7 +89,7 @@ internal static class ServeCommand
         {
             // A boolean flag of etcd can be given without a value.
             if (parsed.GetResult(option) is OptionResult { Implicit: false }
-                && (parsed.GetValue(option) ?? (EtcdSettings.Names.Contains(name) ? "" : null)) is { } text)
+                && (parsed.GetValue(option) ?? (EtcdSettings.Names.Contains(name) ? "" : "true")) is { } text)
             {
                 flags[name] = text;
             }

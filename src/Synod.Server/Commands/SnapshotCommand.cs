@@ -123,12 +123,6 @@ internal static class SnapshotCommand
                 parsed.GetRequiredValue(file), parsed.GetValue(ignoreHash) ? HashRule.Ignored : HashRule.Required);
             var revision = snapshot.State.Revision + parsed.GetValue(skip);
             ArchiveRestore.Run(snapshot.State, serve.Node, parsed.GetValue(skip));
-            if (snapshot.HasPasswords)
-            {
-                parsed.InvocationConfiguration.Error.WriteLine(
-                    "synod: warning: this etcd required a password. Synod has no users and roles: "
-                    + "every client that can connect can read and write.");
-            }
             parsed.InvocationConfiguration.Output.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
                 $"{serve.Node.DataDirectory} is member {serve.Node.Name} of a new cluster, at revision {revision}, ")

@@ -10,9 +10,7 @@ internal static class EtcdSettings
     /// <summary>The prefix of etcd's variables.</summary>
     public const string VariablePrefix = "ETCD_";
 
-    private const string NoTls = "there is no TLS yet; remove it, and restrict access to the ports or use a TLS proxy";
-    private const string NoAuthentication =
-        "there is no authentication yet; remove it, and restrict access to the client port";
+    private const string NoAutoTls = "self-signed certificates identify no node; use synod certs and --certs instead";
     private const string NoDiscovery = "there is no discovery; remove it and list all members in --initial-cluster";
 
     /// <summary>
@@ -47,10 +45,10 @@ internal static class EtcdSettings
         "enable-distributed-tracing", "distributed-tracing-address", "distributed-tracing-service-name",
         "distributed-tracing-instance-id", "distributed-tracing-sampling-rate",
 
-        // Details of TLS, authentication and discovery; the settings that enable these are refused below.
-        "cipher-suites", "tls-min-version", "tls-max-version", "self-signed-cert-validity",
+        // Details of TLS that Synod does not need, and of discovery, which is refused below.
+        "client-cert-file", "client-key-file", "self-signed-cert-validity",
         "peer-skip-client-san-verification",
-        "auth-token-ttl", "bcrypt-cost", "discovery-fallback", "discovery-proxy", "discovery-srv-name",
+        "discovery-fallback", "discovery-proxy", "discovery-srv-name",
         "discovery-dial-timeout",
         "discovery-request-timeout", "discovery-keepalive-time", "discovery-keepalive-timeout",
         "discovery-insecure-transport",
@@ -80,16 +78,8 @@ internal static class EtcdSettings
     /// </summary>
     private static readonly RefusedSetting[] s_refused =
     [
-        new("cert-file", "", NoTls), new("key-file", "", NoTls), new("client-cert-auth", "false", NoTls),
-        new("client-cert-file", "", NoTls), new("client-key-file", "", NoTls), new("client-crl-file", "", NoTls),
-        new("client-cert-allowed-hostname", "", NoTls), new("trusted-ca-file", "", NoTls),
-        new("auto-tls", "false", NoTls),
-        new("peer-cert-file", "", NoTls), new("peer-key-file", "", NoTls), new("peer-client-cert-auth", "false", NoTls),
-        new("peer-client-cert-file", "", NoTls), new("peer-client-key-file", "", NoTls),
-        new("peer-crl-file", "", NoTls),
-        new("peer-cert-allowed-cn", "", NoTls), new("peer-cert-allowed-hostname", "", NoTls),
-        new("peer-trusted-ca-file", "", NoTls), new("peer-auto-tls", "false", NoTls),
-        new("auth-token", "simple", NoAuthentication),
+        new("auto-tls", "false", NoAutoTls), new("peer-auto-tls", "false", NoAutoTls),
+        new("auth-token", "simple", "there are no JWT tokens; remove it, because every member accepts Synod's tokens"),
         new("host-whitelist", "*",
             "host names of requests are not checked; remove it, and restrict access to the client port"),
         new("discovery", "", NoDiscovery), new("discovery-srv", "", NoDiscovery),

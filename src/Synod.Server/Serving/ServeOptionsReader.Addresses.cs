@@ -63,9 +63,13 @@ internal sealed partial class ServeOptionsReader
         {
             // ZeroMQ writes ipc: for socket files.
             var trimmed = text.Trim().Replace("ipc://", "unix://", StringComparison.Ordinal);
+            // ZeroMQ has no TLS.
+            var plain = setting == ServeSettings.ListenZeroMqUrls
+                ? trimmed
+                : trimmed.Replace(scheme.Replace(":", "s:", StringComparison.Ordinal), scheme, StringComparison.Ordinal);
             var isValid = NodeUrl.TryParseSocketFile(trimmed, out var url)
-                || (trimmed.StartsWith(scheme, StringComparison.Ordinal)
-                    && NodeUrl.TryParse($"http://{trimmed[scheme.Length..]}", out url, out _));
+                || (plain.StartsWith(scheme, StringComparison.Ordinal)
+                    && NodeUrl.TryParse($"http://{plain[scheme.Length..]}", out url, out _));
             if (isValid && url!.IsBindable)
             {
                 urls.Add(trimmed);

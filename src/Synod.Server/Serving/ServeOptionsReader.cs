@@ -42,7 +42,7 @@ internal sealed partial class ServeOptionsReader
     public static ServeOptions? Read(SettingSources sources, out IReadOnlyList<string> errors)
     {
         var reader = new ServeOptionsReader(sources);
-        var options = reader.Read();
+        var options = new SecurityReader(sources, reader.Refuse).AddTo(reader.Read());
         errors = reader._errors;
         return errors.Count == 0 ? options : null;
     }

@@ -9,6 +9,9 @@ internal sealed record ServeSetting(string Name, string ValueName, string Descri
     /// <summary>The prefix of Synod's variables.</summary>
     public const string VariablePrefix = "SYNOD_";
 
+    /// <summary>The <see cref="ValueName"/> of a setting whose flag means true without a value.</summary>
+    public const string Switch = "true|false";
+
     /// <summary>The name of its environment variable.</summary>
     public string Variable => VariableOf(Name);
 
@@ -117,6 +120,7 @@ internal static class ServeSettings
         {
             OlderName = "experimental-watch-progress-notify-interval",
         },
+        .. SecuritySettings.All,
         new(Level, "debug|info|warn|error", "The lowest level to log. [default: info]"),
         new(Format, "text|json", "The format of log lines. [default: text]"),
     ];

@@ -16,6 +16,14 @@ internal static class SettingsFile
         ["peer-transport-security"] = "peer-",
     };
 
+    /// <summary>Settings in these sections whose flags have other names.</summary>
+    private static readonly Dictionary<string, string> s_renamed = new(StringComparer.Ordinal)
+    {
+        ["allowed-hostname"] = SecuritySettings.ClientAllowedHosts,
+        ["peer-allowed-hostname"] = SecuritySettings.PeerAllowedHosts,
+        ["peer-allowed-cn"] = SecuritySettings.PeerAllowedNames,
+    };
+
     /// <summary>Reads the text of a file.</summary>
     /// <returns>Names and values. A value is null if it is neither a text, a number nor a list of texts.</returns>
     /// <exception cref="FormatException">
@@ -51,7 +59,7 @@ internal static class SettingsFile
     private static string? TextOf(JsonElement value) => value.ValueKind switch
     {
         JsonValueKind.String => value.GetString(),
-        JsonValueKind.Number => value.GetRawText(),
+        JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => value.GetRawText(),
         JsonValueKind.Array when value.EnumerateArray().All(item => item.ValueKind == JsonValueKind.String) =>
             string.Join(',', value.EnumerateArray().Select(item => item.GetString())),
         _ => null,
@@ -79,6 +87,7 @@ internal static class SettingsFile
         foreach (var (key, value) in mapping.Children)
         {
             var name = prefix + (key as YamlScalarNode)?.Value;
+            name = s_renamed.GetValueOrDefault(name, name);
             if (!isSection && value is YamlMappingNode section && s_sections.TryGetValue(name, out var inner))
             {
                 foreach (var setting in SettingsIn(section, inner, isSection: true))

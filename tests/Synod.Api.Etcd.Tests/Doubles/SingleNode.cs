@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using Synod.Engine;
 using Synod.Engine.Requests;
 using Synod.KeyValue;
+using Synod.KeyValue.Access;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Requests;
@@ -38,6 +39,8 @@ public sealed class SingleNode : INode, IDisposable
     }
 
     public NodeStatus Status { get; private set; }
+
+    public AccessState Access => _store.Access;
 
     public ulong ClusterId => 0xcafe0123456789ab;
 

@@ -1,0 +1,86 @@
+using Microsoft.AspNetCore.Http;
+using Synod.Engine.Requests;
+using Synod.Hosting.Security;
+using Synod.KeyValue;
+
+namespace Synod.Api.Etcd.Hosting;
+
+/// <summary>Which callers may call a method while authentication is on.</summary>
+internal enum Audience
+{
+    /// <summary>Callers with the role root, according to the leader.</summary>
+    Root,
+
+    /// <summary>Callers with the role root, according to this member. Such calls work without a quorum.</summary>
+    LocalRoot,
+
+    /// <summary>All users. The store then checks the keys and leases of each request.</summary>
+    Users,
+
+    /// <summary>All clients. Their tokens are ignored, because a client logs in again with its expired token.</summary>
+    Everyone,
+}
+
+/// <summary>Identifies the caller of each gRPC and JSON call, and checks that it may call the method.</summary>
+internal sealed class CallAdmission(INode node, Authenticator authenticator)
+{
+    private const string Bearer = "Bearer";
+
+    /// <summary>A method that is not listed needs the role root.</summary>
+    public static Audience AudienceOf(string service, string method) => (service, method) switch
+    {
+        ("grpc.health.v1.Health", _) or ("etcdserverpb.Auth", "Authenticate" or "AuthStatus") => Audience.Everyone,
+        ("etcdserverpb.KV" or "etcdserverpb.Watch" or "etcdserverpb.Lease", _)
+            or ("v3lockpb.Lock" or "v3electionpb.Election", _)
+            or ("etcdserverpb.Auth", "UserGet" or "RoleGet")
+            or ("etcdserverpb.Cluster", "MemberList")
+            or ("etcdserverpb.Maintenance", "Status" or "Alarm") => Audience.Users,
+        ("etcdserverpb.Maintenance", _) => Audience.LocalRoot,
+        _ => Audience.Root,
+    };
+
+    public ValueTask<Login> AdmitAsync(Audience audience, HttpContext http, bool isGateway)
+    {
+        if (audience == Audience.Everyone)
+        {
+            return new(new Login(Caller.Anonymous));
+        }
+        var token = TokenOf(http.Request.Headers, isGateway);
+        var caller = http.Features.Get<Caller>() ?? Caller.Anonymous;
+        return token is null && audience != Audience.Root && node.Access.RightsOf(caller).IsRoot
+            ? new(new Login(caller))
+            : AdmitAsync(audience, token, caller);
+    }
+
+    private static string? TokenOf(IHeaderDictionary headers, bool isGateway)
+    {
+        var token = (string?)headers[isGateway ? "Grpc-Metadata-Token" : "token"] ?? (string?)headers.Authorization;
+        if (token is null && isGateway
+            && headers.GetCommaSeparatedValues("Sec-WebSocket-Protocol") is [Bearer, var ofBrowser, ..])
+        {
+            return ofBrowser;
+        }
+        return string.IsNullOrEmpty(token) ? null
+            : token.StartsWith(Bearer + " ", StringComparison.OrdinalIgnoreCase) ? token[(Bearer.Length + 1)..]
+            : token;
+    }
+
+    private async ValueTask<Login> AdmitAsync(Audience audience, string? token, Caller ofCertificate)
+    {
+        var login = token is null
+            ? new Login(ofCertificate)
+            : await authenticator.IdentifyAsync(token).ConfigureAwait(false);
+        if (login.Failure is not null)
+        {
+            return login;
+        }
+        if (audience == Audience.Root && await authenticator.CatchUpAsync().ConfigureAwait(false) is { } failure)
+        {
+            return login with { Failure = failure };
+        }
+        var rights = node.Access.RightsOf(login.Caller);
+        return rights.IsRoot || (rights.IsUser && audience == Audience.Users)
+            ? login
+            : login with { Failure = rights.Refusal };
+    }
+}

@@ -1,0 +1,17 @@
+namespace Synod.Hosting.Security;
+
+/// <summary>The settings of logins on one node.</summary>
+public sealed record AuthenticationOptions
+{
+    /// <summary>The lowest <see cref="BcryptCost"/>.</summary>
+    public const int BcryptCostMin = 4;
+
+    /// <summary>The highest <see cref="BcryptCost"/>. One hash then takes about a minute.</summary>
+    public const int BcryptCostMax = 20;
+
+    /// <summary>The cost of new password hashes. Each step doubles the time.</summary>
+    public int BcryptCost { get; init; } = 10;
+
+    /// <summary>A token expires after this time without use.</summary>
+    public TimeSpan TokenTimeToLive { get; init; } = TimeSpan.FromMinutes(5);
+}

@@ -1,0 +1,135 @@
+using System.Net;
+using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
+using Synod.Contracts;
+using Synod.Engine.Requests;
+using Synod.KeyValue;
+using Synod.KeyValue.Access;
+using Synod.KeyValue.Requests;
+using Synod.Paxos;
+
+namespace Synod.Hosting.Security;
+
+/// <summary>The result of checking a password or a token.</summary>
+/// <param name="Caller">The caller. It is anonymous after a failure, and if the cluster needs no authentication.</param>
+/// <param name="Failure">Why the client is refused, or null.</param>
+public readonly record struct Login(Caller Caller, Failure? Failure = null);
+
+/// <summary>
+/// Finds the caller behind a password or a token, for all APIs of a node. <see cref="Rights"/> decides what the caller
+/// may do.
+/// </summary>
+public sealed class Authenticator(INode node, AuthenticationOptions options, TimeProvider time, ILogger log)
+{
+    /// <summary>Longer names and passwords are refused at once, so that waiting logins use little memory.</summary>
+    private const int CredentialCharactersMax = 1024;
+
+    private readonly Tokens _tokens = new(options.TokenTimeToLive, time);
+    private readonly LoginThrottle _throttle = new(time);
+    private volatile bool _hasCaughtUp;
+
+    /// <summary>Hashes new passwords.</summary>
+    public PasswordHasher Passwords { get; } = new(options.BcryptCost);
+
+    /// <summary>The users and roles that this node has applied.</summary>
+    public AccessState Access => node.Access;
+
+    /// <summary>
+    /// Whether <see cref="CatchUpAsync"/> has succeeded since the start. Before that, <see cref="Access"/> can be of any
+    /// age. So data outside the key-value store must not be served.
+    /// </summary>
+    public bool HasCaughtUp => _hasCaughtUp;
+
+    /// <summary>Waits until this node has all acknowledged changes of users and roles.</summary>
+    /// <returns>Null, or why that is not possible now.</returns>
+    public async Task<Failure?> CatchUpAsync()
+    {
+        var failure = await node.AuthorizeAsync(Caller.Anonymous, linearizable: true, static (_, _) => true)
+            .ConfigureAwait(false);
+        if (failure is null)
+        {
+            _hasCaughtUp = true;
+        }
+        return failure;
+    }
+
+    /// <summary>Checks a password. A wrong one is answered after a delay that grows.</summary>
+    /// <param name="name">The name of the user.</param>
+    /// <param name="password">The password.</param>
+    /// <param name="address">The address of the client; null if it has none.</param>
+    /// <param name="cancellation">Ends the wait for earlier logins.</param>
+    public async Task<Login> LogInAsync(string name, string password, IPAddress? address, CancellationToken cancellation)
+    {
+        if (name is not { Length: <= CredentialCharactersMax } || password is not { Length: <= CredentialCharactersMax })
+        {
+            return new Login(Caller.Anonymous, Failure.BadCredentials);
+        }
+        // Without a leader the local users count, so that an operator can save a snapshot of the last member.
+        var failure = node.Status.Leader == NodeId.None && Access.IsEnabled
+            ? null
+            : await CatchUpAsync().ConfigureAwait(false);
+        if (failure is not null || !Access.IsEnabled)
+        {
+            return new Login(Caller.Anonymous, failure);
+        }
+        var user = Access.Users.GetValueOrDefault(name);
+        if (await _throttle
+            .AttemptAsync(address, name, () => Passwords.VerifyAsync(user, password, cancellation), cancellation)
+            .ConfigureAwait(false))
+        {
+            return new Login(new Caller(name) { PasswordStamp = user!.PasswordStamp });
+        }
+        log.LoginFailed(user is null ? "an unknown user" : name, address); // An unknown name can be a password.
+        return new Login(Caller.Anonymous, Failure.BadCredentials);
+    }
+
+    /// <summary>Creates a token that every member accepts. The first one also creates the key of the cluster.</summary>
+    /// <param name="caller">A caller that has logged in.</param>
+    public async Task<(string Token, Failure? Failure)> CreateTokenAsync(Caller caller)
+    {
+        if (Access.TokenKey.IsEmpty)
+        {
+            var secret = RandomNumberGenerator.GetBytes(HMACSHA256.HashSizeInBytes);
+            var proposal = new KeyProposal(secret) { Caller = new Caller(AccessState.Root) };
+            node.Submit(proposal);
+            if (await proposal.Ended.Task.ConfigureAwait(false) is { } failure)
+            {
+                return ("", failure);
+            }
+        }
+        return (_tokens.Sign(caller, Access.TokenKey), null);
+    }
+
+    /// <summary>Finds the caller of a token. It completes at once for a valid one.</summary>
+    public async ValueTask<Login> IdentifyAsync(string token)
+    {
+        ArgumentNullException.ThrowIfNull(token);
+        var caller = CallerOf(token);
+        Failure? failure = null;
+        if (caller is null && Tokens.LooksLikeOne(token))
+        {
+            // The token can come from a member that is ahead of this one.
+            failure = await CatchUpAsync().ConfigureAwait(false);
+            caller = CallerOf(token);
+        }
+        return caller is not null
+            ? new Login(caller)
+            : new Login(Caller.Anonymous, Access.IsEnabled ? failure ?? Failure.BadCredentials : null);
+    }
+
+    private Caller? CallerOf(string token)
+    {
+        var access = Access;
+        return _tokens.Verify(token, access.TokenKey) is { } caller && access.RightsOf(caller).IsUser ? caller : null;
+    }
+
+    private sealed class KeyProposal(byte[] key)
+        : WriteRequest(new AccessChange(AccessAction.SetTokenKey) { Secret = key }.ToCommand())
+    {
+        public TaskCompletionSource<Failure?> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override void Applied(Outcome outcome, OrderedStore store) => Ended.SetResult(null);
+
+        public override void Fail(Failure failure) => Ended.SetResult(failure);
+    }
+}

@@ -1,0 +1,108 @@
+using System.Collections.Immutable;
+using Synod.Engine.Requests;
+using Synod.Paxos;
+
+namespace Synod.KeyValue.Access;
+
+/// <summary>A user.</summary>
+public sealed class User
+{
+    private readonly Lazy<Rights> _rights;
+
+    internal User(ReadOnlyMemory<byte> passwordHash, ImmutableSortedSet<string> roles, AccessState state)
+    {
+        PasswordHash = passwordHash;
+        PasswordStamp = Fnv1a.Of(passwordHash.Span, Fnv1a.Start) | 1;
+        Roles = roles;
+        var grants = roles.Where(state.Roles.ContainsKey).Select(role => state.Roles[role]).ToArray();
+        _rights = roles.Contains(AccessState.Root) ? new(Rights.OfRoot) : Merge(grants);
+    }
+
+    /// <summary>The bcrypt hash of the password; empty for a user that only a certificate can name.</summary>
+    public ReadOnlyMemory<byte> PasswordHash { get; }
+
+    /// <summary>See <see cref="Caller.PasswordStamp"/>. Each hash has a random salt, so each has another stamp.</summary>
+    public ulong PasswordStamp { get; }
+
+    /// <summary>The names of the user's roles.</summary>
+    public ImmutableSortedSet<string> Roles { get; }
+
+    internal Rights Rights => _rights.Value;
+
+    /// <summary>Merges at the first use, so that the change of a role with many users is short.</summary>
+    private static Lazy<Rights> Merge(ImmutableSortedSet<KeyGrant>[] grants) =>
+        new(() => new Rights([.. grants.SelectMany(static role => role)]));
+}
+
+/// <summary>
+/// The users and roles of a cluster at one position of the log. An object never changes, so any thread can use it.
+/// </summary>
+public sealed record AccessState
+{
+    /// <summary>The role that allows everything, and the user that has it whenever authentication is on.</summary>
+    public const string Root = "root";
+
+    private AccessState()
+    {
+    }
+
+    /// <summary>The state of a new cluster.</summary>
+    public static AccessState Initial { get; } = new();
+
+    /// <summary>Whether callers must be users.</summary>
+    public bool IsEnabled { get; internal init; }
+
+    /// <summary>Grows with each change.</summary>
+    public ulong Revision { get; internal init; } = 1;
+
+    /// <summary>The secret that signs tokens. It is empty until the first login after authentication is enabled.</summary>
+    public ReadOnlyMemory<byte> TokenKey { get; internal init; }
+
+    /// <summary>The users by name.</summary>
+    public ImmutableSortedDictionary<string, User> Users { get; internal init; } =
+        ImmutableSortedDictionary.Create<string, User>(StringComparer.Ordinal);
+
+    /// <summary>The permissions of the roles by name.</summary>
+    public ImmutableSortedDictionary<string, ImmutableSortedSet<KeyGrant>> Roles { get; internal init; } =
+        ImmutableSortedDictionary.Create<string, ImmutableSortedSet<KeyGrant>>(StringComparer.Ordinal);
+
+    /// <summary>What a caller may do.</summary>
+    public Rights RightsOf(Caller caller)
+    {
+        if (!IsEnabled)
+        {
+            return Rights.OfRoot;
+        }
+        if (caller.IsAnonymous)
+        {
+            return Rights.OfAnonymous;
+        }
+        Users.TryGetValue(caller.Name, out var user);
+        return caller.PasswordStamp != 0 && caller.PasswordStamp != user?.PasswordStamp
+            ? Rights.OfOldPassword
+            : user?.Rights ?? Rights.OfUnknownName;
+    }
+
+    /// <summary>Changes that lead from the initial state to this one, except for the revision.</summary>
+    internal IEnumerable<AccessChange> ToChanges()
+    {
+        foreach (var (role, grants) in Roles)
+        {
+            yield return new(AccessAction.AddRole) { Role = role };
+            foreach (var grant in grants)
+            {
+                yield return new(AccessAction.GrantKeys) { Role = role, Grant = grant };
+            }
+        }
+        foreach (var (name, user) in Users)
+        {
+            yield return new(AccessAction.AddUser) { User = name, Secret = user.PasswordHash };
+            foreach (var role in user.Roles)
+            {
+                yield return new(AccessAction.GrantRole) { User = name, Role = role };
+            }
+        }
+        yield return new(IsEnabled ? AccessAction.Enable : AccessAction.Disable);
+        yield return new(AccessAction.SetTokenKey) { Secret = TokenKey };
+    }
+}

@@ -1,0 +1,120 @@
+using Synod.Engine.Requests;
+using Synod.KeyValue.Commands;
+using Synod.KeyValue.Reads;
+using Synod.KeyValue.Watches;
+
+namespace Synod.KeyValue.Access;
+
+/// <summary>
+/// What one caller may do. This class makes the decisions for all APIs. An object never changes, so any thread can use
+/// it. <see cref="AccessState.RightsOf"/> finds the rights of a caller.
+/// </summary>
+public sealed class Rights
+{
+    private readonly KeySet _readable;
+    private readonly KeySet _writable;
+
+    internal Rights(IReadOnlyList<KeyGrant> grants)
+    {
+        _readable = new KeySet(grants.Where(static grant => grant.Mode != AccessMode.Write));
+        _writable = new KeySet(grants.Where(static grant => grant.Mode != AccessMode.Read));
+    }
+
+    /// <summary>Whether everything is allowed: the caller has the role root, or authentication is off.</summary>
+    public bool IsRoot { get; private init; }
+
+    /// <summary>Whether the caller is a known user, or authentication is off.</summary>
+    public bool IsUser { get; private init; } = true;
+
+    /// <summary>The failure of a request that these rights do not allow.</summary>
+    public Failure Refusal { get; private init; } = Failure.NotAllowed;
+
+    /// <summary>Whether the caller may read every key.</summary>
+    public bool MayReadAll => IsRoot || _readable.IsEverything;
+
+    /// <summary>Whether the caller may change every key.</summary>
+    public bool MayWriteAll => IsRoot || _writable.IsEverything;
+
+    internal static Rights OfRoot { get; } = new([]) { IsRoot = true };
+
+    internal static Rights OfAnonymous { get; } = new([]) { IsUser = false, Refusal = Failure.NotAuthenticated };
+
+    internal static Rights OfOldPassword { get; } = new([]) { IsUser = false, Refusal = Failure.BadCredentials };
+
+    internal static Rights OfUnknownName { get; } = new([]) { IsUser = false };
+
+    /// <summary>Whether the caller may read a key, or all keys of an interval; see <see cref="KeyInterval"/>.</summary>
+    public bool MayRead(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd = default) =>
+        IsRoot || _readable.Covers(new KeyInterval(key, rangeEnd));
+
+    /// <summary>Whether the caller may read and watch all keys of a range.</summary>
+    public bool MayWatch(in WatchRange range) => MayRead(range.First.Span, range.IsOpen ? [0] : range.End.Span);
+
+    /// <summary>Whether the caller may change a key, or all keys of an interval.</summary>
+    public bool MayWrite(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd = default) =>
+        IsRoot || _writable.Covers(new KeyInterval(key, rangeEnd));
+
+    /// <summary>Whether the caller may see a lease with its keys: it may read all of them.</summary>
+    public bool MayReadLease(long id, OrderedStore store) =>
+        MayReadAll || (IsUser && store.AreKeysOfLeaseIn(id, _readable));
+
+    /// <summary>Whether the caller may renew or revoke a lease, or attach a key: it may change all its keys.</summary>
+    public bool MayUseLease(long id, OrderedStore store) =>
+        MayWriteAll || (IsUser && store.AreKeysOfLeaseIn(id, _writable));
+
+    /// <summary>
+    /// Whether the caller may run a valid command. A transaction needs the rights for all branches at all levels.
+    /// </summary>
+    public bool MayRun(ReadOnlySpan<byte> command, OrderedStore store)
+    {
+        if (IsRoot)
+        {
+            return true;
+        }
+        var reader = new CommandReader(command);
+        var kind = reader.Begin();
+        // Only leaders propose these commands. No API creates them.
+        return kind is CommandKind.LeaseLeader or CommandKind.LeaseCheckpoint or CommandKind.LeaseExpire
+            || (IsUser && MayRun(kind, ref reader, store));
+    }
+
+    private bool MayRun(CommandKind kind, ref CommandReader reader, OrderedStore store)
+    {
+        switch (kind)
+        {
+            case CommandKind.Range:
+                var range = reader.Range();
+                return MayRead(range.Key, range.RangeEnd);
+            case CommandKind.Put:
+                var put = reader.Put();
+                return MayWrite(put.Key) && (!put.WantPrevious || MayRead(put.Key))
+                    && (put.Lease == 0 || MayUseLease(put.Lease, store));
+            case CommandKind.DeleteRange:
+                var delete = reader.DeleteRange();
+                return MayWrite(delete.Key, delete.RangeEnd)
+                    && (!delete.WantPrevious || MayRead(delete.Key, delete.RangeEnd));
+            case CommandKind.Txn:
+                return MayRunTransaction(ref reader, store);
+            case CommandKind.LeaseRevoke:
+                return MayUseLease(reader.LeaseRevoke(), store);
+            default:
+                return kind == CommandKind.LeaseGrant;
+        }
+    }
+
+    private bool MayRunTransaction(ref CommandReader reader, OrderedStore store)
+    {
+        var shape = reader.Txn();
+        var isAllowed = true;
+        for (var index = 0; isAllowed && index < shape.Comparisons; index++)
+        {
+            var comparison = reader.Compare();
+            isAllowed = MayRead(comparison.Key, comparison.RangeEnd);
+        }
+        for (var index = 0; isAllowed && index < shape.Success + shape.Failure; index++)
+        {
+            isAllowed = MayRun(reader.Kind(), ref reader, store);
+        }
+        return isAllowed;
+    }
+}

@@ -1,0 +1,35 @@
+using Synod.Engine.Requests;
+using Synod.KeyValue.Access;
+using Synod.KeyValue.Commands;
+
+namespace Synod.KeyValue;
+
+/// <content>Users and roles.</content>
+public sealed partial class OrderedStore
+{
+    /// <summary>The users and roles. Unlike the rest of the store, any thread may read this property.</summary>
+    public AccessState Access => _space.Access;
+
+    internal bool AreKeysOfLeaseIn(long id, KeySet keys) => _leases.AreKeysIn(id, keys);
+
+    /// <summary>
+    /// Decides about a valid command at its position in the log. The member that received it may not have known the
+    /// latest users and roles.
+    /// </summary>
+    private StoreError Authorize(ReadOnlySpan<byte> command)
+    {
+        if (!Access.IsEnabled)
+        {
+            return StoreError.None;
+        }
+        var reader = new CommandReader(command);
+        reader.Begin();
+        var rights = Access.RightsOf(reader.Caller);
+        return rights.MayRun(command, this) ? StoreError.None : rights.Refusal switch
+        {
+            Failure.NotAuthenticated => StoreError.NotAuthenticated,
+            Failure.BadCredentials => StoreError.BadCredentials,
+            _ => StoreError.NotAllowed,
+        };
+    }
+}

@@ -1,0 +1,116 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using Synod.Server.CommandLine;
+using Synod.Transport.Tls;
+
+namespace Synod.Server.Commands;
+
+/// <summary><c>synod certs</c>: a small certificate authority for one cluster.</summary>
+internal sealed class CertsCommand
+{
+    private const int AuthorityDays = 3650;
+    private const int CertificateDays = 730;
+
+    private const string Examples = """
+        Examples:
+          synod certs init
+          synod certs member n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3,n3.example.org
+          synod certs user root alice
+
+          Copy ca.crt, ca.crl and the member's own two files to each member. Keep ca.key elsewhere. Then:
+            synod serve --name n1 --certs certs --listen-client-urls https://10.0.0.1:2379 ...
+            synod get a --endpoints https://10.0.0.1:2379 --cacert certs/ca.crt --cert certs/root.crt --key certs/root.key
+        """;
+
+    private static readonly string[] s_loopback = ["localhost", "127.0.0.1", "::1"];
+
+    private readonly Option<string> _directory = new("--directory")
+    {
+        Description = "Where the authority and the certificates are stored.",
+        DefaultValueFactory = _ => "certs",
+    };
+
+    /// <summary>Does the work for one name, and returns the line that reports it.</summary>
+    private delegate string Work(CertificateAuthority authority, string name, TimeSpan validity);
+
+    public static Command Build()
+    {
+        var certs = new CertsCommand();
+        var command = new Command("certs", "Create and revoke the TLS certificates of a cluster.")
+        {
+            certs.Create("init", "Create the authority.", names: null, AuthorityDays, Init),
+            certs.Create(
+                "member", "Issue or renew certificates of members.",
+                "NAME=HOST,HOST for each member. The loopback addresses are always included.", CertificateDays, Member),
+            certs.Create(
+                "user", "Issue or renew certificates of clients.", "The names of the users.", CertificateDays,
+                static (authority, name, validity) => Issue(authority, name, [], validity)),
+            certs.Create("revoke", "Revoke all certificates of members or users.", "Their names.", days: null, Revoke),
+        };
+        HelpWithExamples.AddTo(command, Examples);
+        return command;
+    }
+
+    private static string Init(CertificateAuthority authority, string name, TimeSpan validity)
+    {
+        authority.Create(DateTimeOffset.UtcNow, validity);
+        return $"created {authority.AuthorityFile}; keep ca.key secret and away from the members";
+    }
+
+    private static string Member(CertificateAuthority authority, string entry, TimeSpan validity)
+    {
+        var parts = entry.Split('=', 2);
+        var hosts = parts is [_, var list] ? list.Split(',') : [];
+        return Issue(authority, parts[0], [.. hosts.Union(s_loopback)], validity);
+    }
+
+    private static string Issue(CertificateAuthority authority, string name, string[] hosts, TimeSpan validity)
+    {
+        authority.Issue(name, hosts, DateTimeOffset.UtcNow, validity);
+        return $"{name}: created {authority.CertificateFileOf(name)} and {authority.KeyFileOf(name)}";
+    }
+
+    private static string Revoke(CertificateAuthority authority, string name, TimeSpan validity)
+    {
+        authority.Revoke(name, DateTimeOffset.UtcNow);
+        return $"{name}: revoked; copy {authority.RevocationFile} to every member";
+    }
+
+    private Command Create(string verb, string description, string? names, int? days, Work work)
+    {
+        var command = new Command(verb, description) { _directory };
+        var subjects = new Argument<string[]>("names") { Description = names, Arity = ArgumentArity.OneOrMore };
+        var validity = new Option<ushort>("--days")
+        {
+            Description = "How many days the certificate is valid.",
+            DefaultValueFactory = _ => (ushort)(days ?? 0),
+        };
+        if (names is not null)
+        {
+            command.Add(subjects);
+        }
+        if (days is not null)
+        {
+            command.Add(validity);
+        }
+        command.SetAction(parsed =>
+        {
+            var authority = new CertificateAuthority(parsed.GetRequiredValue(_directory));
+            try
+            {
+                foreach (var name in names is null ? [""] : parsed.GetRequiredValue(subjects))
+                {
+                    parsed.InvocationConfiguration.Output.WriteLine(
+                        work(authority, name, TimeSpan.FromDays(parsed.GetValue(validity))));
+                }
+                return SynodCommandLine.ExitCodeDone;
+            }
+            catch (Exception e)
+                when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+            {
+                throw new UserErrorException(e.Message, SynodCommandLine.ExitCodeFailure);
+            }
+        });
+        return command;
+    }
+}
