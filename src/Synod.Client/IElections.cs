@@ -15,7 +15,9 @@ public interface IElections
     /// <exception cref="SynodException">No server answered in time.</exception>
     Task<KeyEntry?> GetLeaderAsync(string name, CancellationToken cancellationToken = default);
 
-    /// <summary>Returns the present leader, and each new leader and each new value from then on.</summary>
+    /// <summary>
+    /// Returns the present leader, then new leaders and values. A leader that resigns at once may be skipped.
+    /// </summary>
     /// <exception cref="SynodException">No server answered in time.</exception>
     IAsyncEnumerable<KeyEntry> ObserveAsync(string name, CancellationToken cancellationToken = default);
 }

@@ -6,8 +6,8 @@ namespace Synod.Client;
 public interface ILeaderElected
 {
     /// <summary>
-    /// Does the work. If it returns, it is not repeated while this instance runs; if it throws, an instance starts it
-    /// again.
+    /// Does the work. If it returns, it is not repeated while this instance leads; the next leader runs it again.
+    /// If it throws, this instance resigns.
     /// </summary>
     /// <param name="leadership">
     /// The leadership of this instance. Send its <see cref="IHeldLock.FencingToken"/> with each request to what the

@@ -4,10 +4,11 @@ namespace Synod.Client;
 public interface ILeases
 {
     /// <summary>
-    /// Creates a lease. This process renews it through any server that answers, until the lease is disposed.
+    /// Creates a lease. This process renews it through any server that answers, until the lease or the client is
+    /// disposed.
     /// </summary>
     /// <param name="timeToLive">
-    /// How long the keys stay after this process has died; whole seconds, at least one.
+    /// How long the keys stay after this process has died; whole seconds, from one second to 30 days.
     /// </param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="SynodException">No server answered in time.</exception>

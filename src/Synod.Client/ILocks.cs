@@ -3,7 +3,10 @@ namespace Synod.Client;
 /// <summary>Locks between processes. Waiting clients get a lock in the order of their requests.</summary>
 public interface ILocks
 {
-    /// <summary>Waits for a lock. It survives the death of any minority of the servers.</summary>
+    /// <summary>
+    /// Waits for a lock. It survives the death of any minority of the servers. It is not reentrant: a second call of
+    /// the holder waits too.
+    /// </summary>
     /// <param name="name">The name of the lock, for example <c>orders/42</c>.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The lock. Dispose it to unlock.</returns>
@@ -24,13 +27,14 @@ public interface IHeldLock : IAsyncDisposable
 
     /// <summary>
     /// Cancelled when the lock is lost, for example because no server was reachable for too long. Stop working then. It
-    /// is cancelled before another client gets the lock, unless this process was suspended.
+    /// is cancelled before another client gets the lock, unless this process was suspended. If a client deletes the
+    /// key of the lock, it is cancelled shortly afterwards. Unlocking cancels it too.
     /// </summary>
     CancellationToken Lost { get; }
 
     /// <summary>
     /// A number that grows with each holder. Send it with each request to what the lock protects, and let that refuse
-    /// smaller numbers than it has seen.
+    /// smaller numbers than it has seen. For keys of the cluster use <see cref="KeyTransaction.IfHeld"/>.
     /// </summary>
     long FencingToken { get; }
 }

@@ -32,8 +32,12 @@ public readonly record struct KeyRange
     /// <summary>
     /// The keys from <paramref name="from"/> to before <paramref name="to"/>, in the order of their bytes.
     /// </summary>
-    public static KeyRange Between(string from, string to) =>
-        new(ByteString.CopyFromUtf8(from), ByteString.CopyFromUtf8(to));
+    /// <exception cref="ArgumentException"><paramref name="to"/> is empty.</exception>
+    public static KeyRange Between(string from, string to)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(to); // For the servers, an empty end selects the first key.
+        return new KeyRange(from is "" ? Zero : ByteString.CopyFromUtf8(from), ByteString.CopyFromUtf8(to));
+    }
 
     /// <summary>All keys that begin with the prefix. An empty prefix selects every key.</summary>
     public static KeyRange Prefix(string prefix)

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Synod.Client.Coordination;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Client;
@@ -34,6 +35,15 @@ public sealed class KeyTransaction
         Target = Compare.Types.CompareTarget.Value,
         Value = ByteString.CopyFrom(value.Bytes.Span),
     });
+
+    /// <summary>
+    /// This process must still have a lock or a leadership. The servers check it, so a holder that was suspended cannot
+    /// overwrite the changes of the next one.
+    /// </summary>
+    /// <exception cref="ArgumentException">The lock does not come from a <see cref="SynodClient"/>.</exception>
+    public KeyTransaction IfHeld(IHeldLock held) => held is Ownership ownership
+        ? ownership.Place.Require(this)
+        : throw new ArgumentException("The lock does not come from a SynodClient.", nameof(held));
 
     /// <summary>Writes a key.</summary>
     /// <param name="key">The key.</param>

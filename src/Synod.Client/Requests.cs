@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using Google.Protobuf;
 using Grpc.Core;
 using Synod.Client.Etcd;
 using Synod.Client.Hosting;
@@ -14,11 +13,19 @@ namespace Synod.Client;
 /// </summary>
 internal sealed class Requests(EtcdClient client, SynodClientOptions options)
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan RetryDelayMax = TimeSpan.FromMilliseconds(250);
-
     /// <summary>A server that hangs must not take the whole time of a read.</summary>
     private const int AttemptsPerTimeout = 3;
+
+    /// <summary>A late attempt still gets this part of the timeout. With less, its outcome is often unknown.</summary>
+    private const double AttemptShareMin = 0.1;
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan RetryDelayMax = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>If a server cancels a watch for one of these reasons, a new watch can continue it.</summary>
+    private static readonly string[] TransientReasons = ["too slow", "too many requests", "stopped", "timed out"];
+
+    private volatile bool _isClosed;
 
     public TimeSpan Timeout => options.RequestTimeout;
 
@@ -43,17 +50,15 @@ internal sealed class Requests(EtcdClient client, SynodClientOptions options)
     /// <exception cref="EtcdException">No server answered in time, or the request was refused.</exception>
     public Task<T> TryReadAsync<T>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> method, CancellationToken cancellation) =>
-        RepeatAsync(
-            () => client.CallAnyAsync(method, isChange: false, cancellation, Timeout / AttemptsPerTimeout),
-            IsServerFailure, cancellation);
+        RepeatAsync(method, isChange: false, Timeout / AttemptsPerTimeout, static e => e.IsServerFailure, cancellation);
 
     /// <summary>Makes a change at most once.</summary>
     /// <exception cref="EtcdException">The change was not made, or this is not known.</exception>
     public Task<T> ChangeAsync<T>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> method, CancellationToken cancellation) =>
         RepeatAsync(
-            () => client.CallAnyAsync(method, isChange: true, cancellation, Timeout),
-            static e => e.Outcome == RequestOutcome.NotDone && IsServerFailure(e), cancellation);
+            method, isChange: true, Timeout, static e => e.Outcome == RequestOutcome.NotDone && e.IsServerFailure,
+            cancellation);
 
     /// <summary>Makes a change that can run several times with the same effect.</summary>
     /// <exception cref="EtcdException">The change was refused, or no server answered in time.</exception>
@@ -61,27 +66,41 @@ internal sealed class Requests(EtcdClient client, SynodClientOptions options)
         Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> method, CancellationToken cancellation,
         Action? outcomeUnknown = null) =>
         RepeatAsync(
-            () => client.CallAnyAsync(method, isChange: true, cancellation, Timeout / AttemptsPerTimeout),
+            method, isChange: true, Timeout / AttemptsPerTimeout,
             e =>
             {
                 if (e.Outcome == RequestOutcome.Unknown)
                 {
                     outcomeUnknown?.Invoke();
                 }
-                return IsServerFailure(e);
+                return e.IsServerFailure;
             },
             cancellation);
 
+    /// <summary>Removes a key or a lease that would also expire by itself.</summary>
+    /// <returns>Whether a server confirmed it.</returns>
+    public async Task<bool> TryCleanUpAsync<T>(
+        Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> method, CancellationToken cancellation)
+    {
+        try
+        {
+            await ChangeRepeatedlyAsync(method, cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception e) when (e is EtcdException or ObjectDisposedException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>
     /// Watches a range until it is cancelled. When a server fails, the watch continues at another one, without a gap
-    /// and without a repetition.
+    /// and without a repetition. If the store no longer has the next changes, a last response reports the compaction.
     /// </summary>
     /// <param name="range">The keys.</param>
     /// <param name="from">The first revision; 0 for changes from now on.</param>
     /// <param name="cancellation">Ends the watch.</param>
-    /// <exception cref="SynodException">
-    /// The watch could not begin in time, or the store no longer has the changes from this revision.
-    /// </exception>
+    /// <exception cref="SynodException">The watch could not begin in time, or a server refused it.</exception>
     public async IAsyncEnumerable<WatchResponse> WatchAsync(
         KeyRange range, long from, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -96,15 +115,21 @@ internal sealed class Requests(EtcdClient client, SynodClientOptions options)
         };
         for (var delay = RetryDelay; ; delay = Longer(delay))
         {
+            cancellation.ThrowIfCancellationRequested();
             var responses = client.WatchAsync(next, cancellation).GetAsyncEnumerator(cancellation);
             await using (responses.ConfigureAwait(false))
             {
                 while (await NextAsync(responses, () => isEstablished || Stopwatch.GetElapsedTime(began) < Timeout)
                     .ConfigureAwait(false) is { } response)
                 {
+                    if (response.CompactRevision > 0)
+                    {
+                        yield return response;
+                        yield break;
+                    }
                     if (response.Canceled)
                     {
-                        ThrowIfCompacted(response, next.StartRevision);
+                        ThrowUnlessTransient(response.CancelReason);
                         break;
                     }
                     (isEstablished, delay) = (true, RetryDelay);
@@ -116,36 +141,36 @@ internal sealed class Requests(EtcdClient client, SynodClientOptions options)
         }
     }
 
+    /// <summary>Refuses further requests. The owner then closes the connections, which ends the open ones.</summary>
+    public void Close() => _isClosed = true;
+
     /// <summary>The exception for applications.</summary>
-    public SynodException Translate(EtcdException failure) => new(Explained(failure), failure)
-    {
-        IsOutcomeUnknown = failure.Outcome == RequestOutcome.Unknown,
-    };
+    public Exception Translate(EtcdException failure) => _isClosed
+        ? Closed()
+        : new SynodException(Explained(failure), failure)
+        {
+            IsOutcomeUnknown = failure.Outcome == RequestOutcome.Unknown,
+        };
 
     /// <summary>The result for applications.</summary>
     public ChangeResult ResultOf(EtcdException failure) => failure.Outcome == RequestOutcome.NotDone
         ? new NotDone(Explained(failure))
         : new OutcomeUnknown(Explained(failure));
 
-    private static bool IsServerFailure(EtcdException failure) =>
-        failure.Status is StatusCode.Unavailable or StatusCode.DeadlineExceeded
-        || (failure.Status == StatusCode.ResourceExhausted
-            && failure.Message.Contains("too many requests", StringComparison.Ordinal));
+    private static ObjectDisposedException Closed() => new(typeof(SynodClient).FullName);
 
     private static TimeSpan Longer(TimeSpan delay) => delay * 2 < RetryDelayMax ? delay * 2 : RetryDelayMax;
 
-    private static void ThrowIfCompacted(WatchResponse response, long revision)
+    private static void ThrowUnlessTransient(string reason)
     {
-        if (response.CompactRevision > 0)
+        if (!TransientReasons.Any(transient => reason.Contains(transient, StringComparison.Ordinal)))
         {
-            throw new SynodException(
-                $"the store no longer has the changes from revision {revision}, only from {response.CompactRevision}; "
-                + "read the keys again and watch from the next revision");
+            throw new SynodException("the server ended the watch: " + reason);
         }
     }
 
     private string Explained(EtcdException failure) =>
-        IsServerFailure(failure) && options.Explain() is { } reason ? $"{failure.Message}; {reason}" : failure.Message;
+        failure.IsServerFailure && options.Explain() is { } reason ? $"{failure.Message}; {reason}" : failure.Message;
 
     /// <summary>The next response; null if the watch must begin again.</summary>
     private async Task<WatchResponse?> NextAsync(IAsyncEnumerator<WatchResponse> responses, Func<bool> mayRetry)
@@ -156,20 +181,29 @@ internal sealed class Requests(EtcdClient client, SynodClientOptions options)
         }
         catch (EtcdException e)
         {
-            return IsServerFailure(e) && mayRetry() ? null : throw Translate(e);
+            return e.IsServerFailure && mayRetry() ? null : throw Translate(e);
+        }
+        catch (ObjectDisposedException)
+        {
+            return _isClosed ? throw Closed() : null;
         }
     }
 
     private async Task<T> RepeatAsync<T>(
-        Func<Task<T>> call, Func<EtcdException, bool> mayRepeat, CancellationToken cancellation)
+        Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> method, bool isChange, TimeSpan attemptMax,
+        Func<EtcdException, bool> mayRepeat, CancellationToken cancellation)
     {
         using var activity = ClientMetrics.StartRequest();
         var began = Stopwatch.GetTimestamp();
+        TimeSpan Limit() => TimeSpan.FromTicks(Math.Clamp(
+            (Timeout - Stopwatch.GetElapsedTime(began)).Ticks, (Timeout * AttemptShareMin).Ticks, attemptMax.Ticks));
         for (var delay = RetryDelay; ; delay = Longer(delay))
         {
+            cancellation.ThrowIfCancellationRequested();
+            ObjectDisposedException.ThrowIf(_isClosed, typeof(SynodClient));
             try
             {
-                var answer = await call().ConfigureAwait(false);
+                var answer = await client.CallAnyAsync(method, isChange, cancellation, Limit).ConfigureAwait(false);
                 ClientMetrics.RecordRequest(began, "done");
                 return answer;
             }

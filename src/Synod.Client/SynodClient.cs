@@ -9,11 +9,11 @@ namespace Synod.Client;
 /// A client of a cluster of Synod or etcd: keys, leases, locks, elections, barriers and groups. One client serves a
 /// whole process, from any thread. It connects with its first request.
 /// </summary>
-public sealed class SynodClient : IAsyncDisposable
+public sealed class SynodClient : IAsyncDisposable, IDisposable
 {
     private readonly EtcdClient _etcd;
-    private readonly SharedLeases _leases;
-    private Task? _disposed;
+    private readonly LeaseStore _leases;
+    private readonly Lazy<Task> _disposed;
 
     /// <summary>Creates a client with the default settings.</summary>
     /// <param name="endpoints">The servers; see <see cref="SynodClientOptions.Endpoints"/>.</param>
@@ -25,23 +25,30 @@ public sealed class SynodClient : IAsyncDisposable
 
     /// <summary>Creates a client.</summary>
     /// <exception cref="FormatException">An endpoint is malformed.</exception>
+    /// <exception cref="ArgumentException">A time is out of range.</exception>
     public SynodClient(SynodClientOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
+        if (SynodClientOptions.ProblemOf(options.RequestTimeout, options.TimeToLive) is { } problem)
+        {
+            throw new ArgumentException(problem, nameof(options));
+        }
         _etcd = new EtcdClient(EtcdEndpoints.Parse(options.Endpoints), options.RequestTimeout, options.Connections)
         {
             RequiresLeader = true,
         };
         var requests = Requests = new Requests(_etcd, options);
-        _leases = new SharedLeases(requests, options.TimeToLive);
+        _disposed = new Lazy<Task>(CloseAsync);
+        _leases = new LeaseStore(requests);
+        var places = new Places(requests, new SharedLeases(_leases, options.TimeToLive));
         var keys = new KeyStore(requests);
-        Queue = new OwnershipQueue(requests, _leases);
+        Queue = new OwnershipQueue(requests, keys, places);
         Keys = keys;
-        Leases = new LeaseStore(requests);
+        Leases = _leases;
         Locks = new LockStore(Queue);
-        Elections = new ElectionStore(requests, Queue);
-        Barriers = new BarrierStore(requests, _leases);
-        Groups = new GroupStore(requests, _leases, keys);
+        Elections = new ElectionStore(keys, Queue);
+        Barriers = new BarrierStore(keys, places);
+        Groups = new GroupStore(keys, places);
     }
 
     /// <summary>Reads, changes and watches keys.</summary>
@@ -68,12 +75,19 @@ public sealed class SynodClient : IAsyncDisposable
     /// <summary>The queues behind locks and elections.</summary>
     internal OwnershipQueue Queue { get; }
 
-    /// <summary>Gives up all locks, elections and memberships of this client, and closes its connections.</summary>
-    public ValueTask DisposeAsync() => new(_disposed ??= CloseAsync());
+    /// <summary>
+    /// Gives up all leases, locks, elections and memberships of this client, and closes its connections. A change that
+    /// was sent ends as <see cref="OutcomeUnknown"/>. Other calls throw <see cref="ObjectDisposedException"/>.
+    /// </summary>
+    public ValueTask DisposeAsync() => new(_disposed.Value);
+
+    /// <inheritdoc cref="DisposeAsync"/>
+    public void Dispose() => _disposed.Value.GetAwaiter().GetResult();
 
     private async Task CloseAsync()
     {
         await _leases.DisposeAsync().ConfigureAwait(false);
+        Requests.Close();
         _etcd.Dispose();
     }
 }

@@ -1,8 +1,13 @@
+using Synod.Client.Leases;
+
 namespace Synod.Client;
 
 /// <summary>The settings of a <see cref="SynodClient"/>.</summary>
 public sealed class SynodClientOptions
 {
+    /// <summary>A longer time is a mistake: .NET reads the setting <c>10</c> as ten days.</summary>
+    private static readonly TimeSpan TimeMax = TimeSpan.FromHours(12);
+
     /// <summary>
     /// The servers, comma-separated: <c>http://host:port</c> or <c>host:port</c>. Servers of Synod and of etcd work. If
     /// one does not answer, the next one is used.
@@ -23,4 +28,13 @@ public sealed class SynodClientOptions
 
     /// <summary>Explains why no server answers, if the client knows; otherwise null.</summary>
     internal Func<string?> Explain { get; init; } = static () => null;
+
+    /// <summary>Names a time that is out of range, in one line; null if there is none.</summary>
+    internal static string? ProblemOf(TimeSpan requestTimeout, TimeSpan timeToLive) =>
+        ProblemOf(nameof(RequestTimeout), requestTimeout, TimeSpan.FromMilliseconds(1))
+        ?? ProblemOf(nameof(TimeToLive), timeToLive, LeaseStore.TimeToLiveMin);
+
+    private static string? ProblemOf(string setting, TimeSpan time, TimeSpan least) => time < least || time > TimeMax
+        ? $"{setting} is {time}, but must be from {least} to {TimeMax}; ten seconds are written 00:00:10"
+        : null;
 }

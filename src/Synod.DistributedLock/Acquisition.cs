@@ -12,21 +12,9 @@ internal sealed class Acquisition(SynodClient client, string key, OwnershipMode 
     public async ValueTask<IDistributedSynchronizationHandle?> TryAsync(
         TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var waits = timeout != TimeSpan.Zero;
-        if (waits)
-        {
-            limit.CancelAfter(timeout);
-        }
-        try
-        {
-            var held = await client.Queue.EnterAsync(key, default, mode, waits, limit.Token).ConfigureAwait(false);
-            return held is null ? null : new Handle(held);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            return null;
-        }
+        var held = await client.Queue.TryEnterAsync(key, default, mode, timeout, cancellationToken)
+            .ConfigureAwait(false);
+        return held is null ? null : new Handle(held);
     }
 
     public async ValueTask<IDistributedSynchronizationHandle> AcquireAsync(

@@ -6,9 +6,38 @@ namespace Synod.DistributedLock;
 /// <summary>A lock that this process has.</summary>
 internal sealed class Handle(IHeldLock held) : IDistributedSynchronizationHandle
 {
-    public CancellationToken HandleLostToken => held.Lost;
+    private readonly Lock _gate = new();
+    private CancellationTokenSource? _lost;
+    private CancellationTokenRegistration _forwarding;
+    private bool _isDisposed;
 
-    public void Dispose() => held.DisposeAsync().AsTask().GetAwaiter().GetResult();
+    /// <summary>In the DistributedLock family, unlocking does not cancel this token.</summary>
+    public CancellationToken HandleLostToken
+    {
+        get
+        {
+            lock (_gate)
+            {
+                ObjectDisposedException.ThrowIf(_isDisposed, this);
+                if (_lost is null)
+                {
+                    _lost = new CancellationTokenSource();
+                    _forwarding = held.Lost.Register(_lost.Cancel);
+                }
+                return _lost.Token;
+            }
+        }
+    }
 
-    public ValueTask DisposeAsync() => held.DisposeAsync();
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    public ValueTask DisposeAsync()
+    {
+        lock (_gate)
+        {
+            _isDisposed = true;
+            _forwarding.Unregister();
+        }
+        return held.DisposeAsync();
+    }
 }

@@ -17,6 +17,9 @@ public sealed class SynodSynchronizationProvider(SynodClient client, string pref
         new ReaderWriterLock(client, prefix, name);
 
     /// <inheritdoc/>
-    public IDistributedSemaphore CreateSemaphore(string name, int maxCount) =>
-        new Semaphore(client, prefix, name, maxCount);
+    public IDistributedSemaphore CreateSemaphore(string name, int maxCount)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(maxCount, 1);
+        return new Semaphore(client, prefix, name, maxCount);
+    }
 }

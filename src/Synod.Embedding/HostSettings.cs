@@ -16,6 +16,10 @@ internal static class HostSettings
         {
             throw new NodeStartException("the node has no name: set Name");
         }
+        if (options.StoreBytesMax < 0)
+        {
+            throw new NodeStartException("StoreBytesMax is negative: set a number of bytes, or 0 for the default");
+        }
         var members = options.Members.Select(member => new ClusterMember(member.Key, UrlOf(member.Key, member.Value)))
             .OrderBy(static member => member.Name, StringComparer.Ordinal).ToList();
         var isAlone = members.Count == 0;

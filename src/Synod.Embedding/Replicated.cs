@@ -3,6 +3,7 @@ using Synod.Client;
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Requests;
+using Synod.Paxos;
 
 namespace Synod;
 
@@ -33,8 +34,9 @@ public sealed class Replicated<T>
     public async Task<ChangeResult> ExecuteAsync(
         ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
     {
-        var failure = await RetryAsync(
-            machine =>
+        var (done, failure) = await RetryAsync(
+            command,
+            static (machine, command) =>
             {
                 var execution = new Execution(command);
                 machine.Submit(execution);
@@ -42,9 +44,9 @@ public sealed class Replicated<T>
             },
             MayRetryCommand, cancellationToken)
                 .ConfigureAwait(false);
-        return failure.Done ?? (IsUnknown(failure.Failure!.Value)
-            ? new OutcomeUnknown(ReasonOf(failure.Failure.Value))
-            : new NotDone(ReasonOf(failure.Failure.Value)));
+        return done ?? (IsNotDone(failure!.Value)
+            ? new NotDone(ReasonOf(failure.Value))
+            : new OutcomeUnknown(ReasonOf(failure.Value)));
     }
 
     /// <summary>Reads the state, with every command that was done before this call.</summary>
@@ -59,7 +61,8 @@ public sealed class Replicated<T>
     {
         ArgumentNullException.ThrowIfNull(read);
         var (done, failure) = await RetryAsync(
-            machine =>
+            read,
+            static (machine, read) =>
             {
                 var reading = new Reading<TResult>(read);
                 machine.Submit(reading);
@@ -70,8 +73,8 @@ public sealed class Replicated<T>
         return failure is null ? done! : throw new SynodException(ReasonOf(failure.Value));
     }
 
-    private static bool IsUnknown(Failure failure) =>
-        failure is Failure.TimedOut or Failure.Stopped or Failure.OutcomeForgotten;
+    private static bool IsNotDone(Failure failure) => MayRetryCommand(failure)
+        || failure is Failure.NotServing or Failure.NoSpace or Failure.LimitExceeded or Failure.NotAllowed;
 
     private static bool MayRetryCommand(Failure failure) =>
         failure is Failure.NoLeader or Failure.NotMember or Failure.TooManyRequests;
@@ -90,21 +93,34 @@ public sealed class Replicated<T>
             Failure.TimedOut => $"the state machine {_name} did not answer in time",
             Failure.NoSpace => $"the disk of the node {_node.Name} is full",
             Failure.LimitExceeded => "the command is too long",
-            Failure.AnswerFailed => $"the command was applied, but its outcome could not be read",
+            Failure.AnswerFailed => "the command was applied, but its outcome could not be read",
             _ => $"the state machine {_name} is not running",
         };
 
-    private async Task<(TDone? Done, Failure? Failure)> RetryAsync<TDone>(
-        Func<StateMachineNode, Task<(TDone? Done, Failure? Failure)>> submit, Func<Failure, bool> mayRetry,
-        CancellationToken cancellationToken)
+    private async Task<(TDone? Done, Failure? Failure)> RetryAsync<TInput, TDone>(
+        TInput input, Func<StateMachineNode, TInput, Task<(TDone? Done, Failure? Failure)>> submit,
+        Func<Failure, bool> mayRetry, CancellationToken cancellationToken)
     {
         var began = Stopwatch.GetTimestamp();
         while (true)
         {
-            var result = (Done: default(TDone), Failure: (Failure?)Failure.NotServing);
-            if (Machine is { } machine)
+            cancellationToken.ThrowIfCancellationRequested();
+            (TDone? Done, Failure? Failure) result;
+            try
             {
-                result = await submit(machine).WaitAsync(cancellationToken).ConfigureAwait(false);
+                var rest = _timeout - Stopwatch.GetElapsedTime(began);
+                result = Machine switch
+                {
+                    null => (default, Failure.NotServing),
+                    // The request waits here. Inside the node, its outcome would be unknown at the timeout.
+                    { Fault: null } machine when machine.Status.Leader == NodeId.None => (default, Failure.NoLeader),
+                    var machine => await submit(machine, input)
+                        .WaitAsync(rest > RetryDelay ? rest : RetryDelay, cancellationToken).ConfigureAwait(false),
+                };
+            }
+            catch (TimeoutException)
+            {
+                return (default, Failure.TimedOut);
             }
             if (result.Failure is not { } failure || !mayRetry(failure) || Machine?.Fault is not null
                 || Stopwatch.GetElapsedTime(began) + RetryDelay > _timeout)

@@ -11,7 +11,7 @@ namespace Synod;
 /// A member of a cluster inside this process: replicated keys, locks, elections and state machines. Requests need no
 /// connection. The node never ends the process; if it stops because of a fault, <see cref="Problem"/> has the reason.
 /// </summary>
-public sealed class SynodNode : IAsyncDisposable
+public sealed class SynodNode : IAsyncDisposable, IDisposable
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(1);
 
@@ -23,6 +23,10 @@ public sealed class SynodNode : IAsyncDisposable
 
     internal SynodNode(SynodNodeOptions options, ILoggerFactory? loggers)
     {
+        if (SynodClientOptions.ProblemOf(options.RequestTimeout, options.TimeToLive) is { } problem)
+        {
+            throw new NodeStartException(problem);
+        }
         _options = options;
         _loggers = loggers ?? NullLoggerFactory.Instance;
         Client = new SynodClient(new SynodClientOptions
@@ -66,6 +70,13 @@ public sealed class SynodNode : IAsyncDisposable
             return host.HasLeader ? null : NoLeader(host);
         }
     }
+
+    /// <summary>Why a state machine of the application has stopped; null if all of them run.</summary>
+    internal string? StateMachineProblem => (
+        from machine in _options.StateMachines
+        let fault = _host?.Group(machine.Name).Fault
+        where fault is not null
+        select $"the state machine {machine.Name} has stopped: {fault}").FirstOrDefault();
 
     internal NodeHost? Host => _host;
 
@@ -118,6 +129,9 @@ public sealed class SynodNode : IAsyncDisposable
         }
         return new ValueTask(_stopped);
     }
+
+    /// <inheritdoc cref="DisposeAsync"/>
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     /// <summary>Starts the node without waiting for others.</summary>
     /// <exception cref="NodeStartException">The node cannot start. The message is one line.</exception>

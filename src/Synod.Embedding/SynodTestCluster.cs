@@ -81,13 +81,18 @@ public sealed class SynodTestCluster : IAsyncDisposable
     /// <summary>Stops a node. The others go on if they are a majority.</summary>
     public Task StopAsync(int index) => _nodes[index].DisposeAsync().AsTask();
 
-    /// <summary>Starts a stopped node again, with its data, and waits until it serves requests.</summary>
+    /// <summary>
+    /// Starts a node again, with its data. If a majority runs then, it waits until the node serves requests.
+    /// </summary>
     public async Task RestartAsync(int index, CancellationToken cancellationToken = default)
     {
         await StopAsync(index).ConfigureAwait(false);
         _nodes[index] = _create(index);
         await _nodes[index].OpenAsync(cancellationToken).ConfigureAwait(false);
-        await _nodes[index].WaitUntilServingAsync(cancellationToken).ConfigureAwait(false);
+        if (_nodes.Count(static node => node.Host is not null) > _nodes.Length / 2)
+        {
+            await _nodes[index].WaitUntilServingAsync(cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <inheritdoc/>

@@ -12,9 +12,10 @@ namespace Synod.Orleans;
 /// <param name="keys">The keys of the table.</param>
 /// <param name="startTimeout">How long a silo waits for the cluster when it starts.</param>
 /// <param name="log">Where the table logs.</param>
+/// <param name="self">The silo of this process; null in a client.</param>
 /// <param name="stopping">Cancelled when the silo begins to stop.</param>
 internal sealed class MembershipTable(
-    SynodClient client, TableKeys keys, TimeSpan startTimeout, ILogger<MembershipTable> log,
+    SynodClient client, TableKeys keys, TimeSpan startTimeout, ILogger<MembershipTable> log, SiloAddress? self,
     CancellationToken stopping) : IMembershipTable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
@@ -154,12 +155,14 @@ internal sealed class MembershipTable(
             .IfRevision(keys.Version, TableKeys.RevisionOf(version.VersionEtag)).IfRevision(row, revision)
             .Put(keys.Version, version.Version.ToString(CultureInfo.InvariantCulture))
             .Put(row, SiloRecord.Encode(entry));
+        // Orleans tells the other silos about a successful write. A vote against one of them must really be stored.
+        var isOwn = entry.SiloAddress.Equals(self);
         try
         {
-            return _isAbandoned
+            return (isOwn && _isAbandoned)
                 || IsDone(await client.Keys.CommitAsync(change, cancellationToken).ConfigureAwait(false));
         }
-        catch (SynodException e) when (MayAbandon(e))
+        catch (SynodException e) when (isOwn && MayAbandon(e))
         {
             return true;
         }

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Messaging;
+using Orleans.Runtime;
 using Synod.Client;
 using Synod.Orleans;
 
@@ -48,6 +49,6 @@ public static class SynodClusteringExtensions
             "UseSynodClustering needs a cluster: call Services.AddSynodNode() or Services.AddSynodClient(...)."),
         new TableKeys(prefix, provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId),
         provider.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value.MaxJoinAttemptTime,
-        provider.GetRequiredService<ILogger<MembershipTable>>(),
+        provider.GetRequiredService<ILogger<MembershipTable>>(), provider.GetService<ILocalSiloDetails>()?.SiloAddress,
         provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None);
 }

@@ -50,6 +50,21 @@ public sealed class SynchronizationTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_free_lock_is_taken_however_short_the_timeout_is() =>
+        Assert.NotNull(await On(0).CreateLock("job").TryAcquireAsync(TimeSpan.FromTicks(1)));
+
+    [Fact]
+    public async Task A_handle_is_lost_with_its_key_but_not_by_unlocking()
+    {
+        var (released, deleted) = (await On(0).AcquireLockAsync("one"), await On(0).AcquireLockAsync("other"));
+        var token = released.HandleLostToken;
+        await released.DisposeAsync();
+        (await _cluster.Client.Keys.DeleteAsync(Client.KeyRange.All)).EnsureDone();
+        await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Patience, deleted.HandleLostToken));
+        Assert.False(token.IsCancellationRequested);
+    }
+
+    [Fact]
     public async Task A_semaphore_has_as_many_holders_as_it_allows()
     {
         var (holders, most) = (0, 0);

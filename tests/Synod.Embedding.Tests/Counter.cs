@@ -8,6 +8,9 @@ namespace Synod.Embedding.Tests;
 /// <summary>A state machine that adds numbers, and throws at a negative one as a state machine should not.</summary>
 internal sealed class Counter : IStateMachine
 {
+    /// <summary>The outcome of a command that reaches this total cannot be encoded.</summary>
+    public const long Unencodable = long.MaxValue;
+
     public long Total { get; private set; }
 
     public Slot DurableUpTo => Slot.Zero;
@@ -36,7 +39,8 @@ internal sealed class Counter : IStateMachine
 
     private sealed class Sum(long total) : Outcome
     {
-        public override ReadOnlyMemory<byte> ToBytes() => Add(total);
+        public override ReadOnlyMemory<byte> ToBytes() =>
+            total == Unencodable ? throw new InvalidOperationException("a bug of the application") : Add(total);
     }
 
     private sealed class Cursor(long total) : ISnapshotCursor

@@ -48,6 +48,36 @@ public sealed class StateMachineTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_applied_command_without_an_answer_is_not_reported_as_not_done()
+    {
+        var counter = _cluster.Nodes[0].StateMachine<Counter>("counter");
+        Assert.IsType<OutcomeUnknown>(await counter.ExecuteAsync(Counter.Add(Counter.Unencodable)));
+        Assert.Equal(Counter.Unencodable, await counter.ReadAsync(state => state.Total));
+    }
+
+    [Fact]
+    public async Task A_command_that_is_cancelled_before_the_call_is_not_applied()
+    {
+        var counter = _cluster.Nodes[0].StateMachine<Counter>("counter");
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => counter.ExecuteAsync(Counter.Add(5), new CancellationToken(canceled: true)));
+        (await counter.ExecuteAsync(Counter.Add(1))).EnsureDone();
+        Assert.Equal(1, await counter.ReadAsync(state => state.Total));
+    }
+
+    [Fact]
+    public async Task A_member_with_another_order_of_state_machines_does_not_mix_them_up()
+    {
+        await using var cluster = await SynodTestCluster.StartAsync(configure: static options =>
+        {
+            string[] names = options.Name == "n3" ? ["other", "counter"] : ["counter", "other"];
+            options.AddStateMachine<Counter>(names[0]).AddStateMachine<Counter>(names[1]);
+            options.RequestTimeout = TimeSpan.FromSeconds(2);
+        });
+        Assert.IsNotType<Done>(await cluster.Nodes[2].StateMachine<Counter>("other").ExecuteAsync(Counter.Add(1)));
+    }
+
+    [Fact]
     public void An_unknown_state_machine_is_one_line() => Assert.Contains(
         "The node has no state machine typo", Assert.Throws<ArgumentException>(
             () => _cluster.Nodes[0].StateMachine<Counter>("typo")).Message, StringComparison.Ordinal);

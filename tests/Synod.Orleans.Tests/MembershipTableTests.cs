@@ -174,8 +174,8 @@ public sealed class MembershipTableTests : IAsyncLifetime
     public async Task A_silo_that_stops_after_the_majority_does_not_wait_for_it()
     {
         using var stopping = new CancellationTokenSource();
-        var table = Table(0, stopping: stopping.Token);
         var entry = NewSilo();
+        var table = Table(0, self: entry.SiloAddress, stopping: stopping.Token);
         await InsertAsync(entry);
         var data = await table.ReadAllAsync();
         await _cluster.StopAsync(1);
@@ -185,6 +185,8 @@ public sealed class MembershipTableTests : IAsyncLifetime
         Assert.Equal(data.Version, (await table.ReadAllAsync()).Version);
         entry.Status = SiloStatus.Dead;
         Assert.True(await table.UpdateRowAsync(entry, data.Members[0].Item2, data.Version.Next()));
+        await Assert.ThrowsAsync<SynodException>(
+            () => table.UpdateRowAsync(NewSilo(SiloStatus.Dead), "1", data.Version.Next())); // Another silo.
     }
 
     private async Task InsertAsync(params MembershipEntry[] entries)
@@ -196,9 +198,10 @@ public sealed class MembershipTableTests : IAsyncLifetime
         }
     }
 
-    private MembershipTable Table(int node, string clusterId = "shop", CancellationToken stopping = default) => new(
+    private MembershipTable Table(
+        int node, string clusterId = "shop", SiloAddress? self = null, CancellationToken stopping = default) => new(
         _cluster.Nodes[node].Client, new TableKeys("orleans/", clusterId), StartTimeout,
-        NullLogger<MembershipTable>.Instance, stopping);
+        NullLogger<MembershipTable>.Instance, self, stopping);
 
     private MembershipEntry NewSilo(SiloStatus status = SiloStatus.Active) => new()
     {

@@ -12,34 +12,52 @@ internal sealed class ConfigurationFollower(
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(
-        (configuration as IConfigurationRoot)?.Providers.OfType<SynodConfigurationProvider>()
-            .Select(provider => FollowAsync(provider, stoppingToken)) ?? []);
+    private IEnumerable<SynodConfigurationProvider> Providers =>
+        (configuration as IConfigurationRoot)?.Providers.OfType<SynodConfigurationProvider>() ?? [];
+
+    /// <summary>Waits for one read if there is no copy. Otherwise the first requests would see no values.</summary>
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(Providers.Where(static provider => !provider.HasValues)
+            .Select(provider => UpdateAsync(provider, SnapshotsOf(provider, cancellationToken).Take(1))))
+            .ConfigureAwait(false);
+        await base.StartAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        Task.WhenAll(Providers.Select(provider => FollowAsync(provider, stoppingToken)));
+
+    private IAsyncEnumerable<KeySnapshot> SnapshotsOf(SynodConfigurationProvider provider, CancellationToken ended) =>
+        ((KeyStore)client.Keys).FollowAsync(KeyRange.Prefix(provider.Prefix), ended);
 
     private async Task FollowAsync(SynodConfigurationProvider provider, CancellationToken stoppingToken)
     {
-        while (!stoppingToken.IsCancellationRequested)
+        try
         {
-            try
+            while (true)
             {
-                var snapshots = ((KeyStore)client.Keys).FollowAsync(KeyRange.Prefix(provider.Prefix), stoppingToken);
-                await foreach (var snapshot in snapshots.ConfigureAwait(false))
-                {
-                    if (provider.Update(snapshot) is { } problem)
-                    {
-                        log.CopyNotWritten(provider.CopyPath, problem);
-                    }
-                }
+                await UpdateAsync(provider, SnapshotsOf(provider, stoppingToken)).ConfigureAwait(false);
+                await Task.Delay(RetryDelay, stoppingToken).ConfigureAwait(false);
             }
-            catch (OperationCanceledException)
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // The application stops.
+        }
+    }
+
+    private async Task UpdateAsync(SynodConfigurationProvider provider, IAsyncEnumerable<KeySnapshot> snapshots)
+    {
+        try
+        {
+            await foreach (var snapshot in snapshots.ConfigureAwait(false))
             {
-                return;
+                provider.Update(snapshot, log);
             }
-            catch (SynodException e)
-            {
-                log.ConfigurationUnreadable(provider.Prefix, e.Message);
-                await Task.Delay(RetryDelay, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+        }
+        catch (SynodException e)
+        {
+            log.ConfigurationUnreadable(provider.Prefix, e.Message);
         }
     }
 }

@@ -9,16 +9,19 @@ public static class SynodConfigurationBuilderExtensions
 {
     /// <summary>
     /// Adds all keys with a prefix: <c>config/Shop/Limit</c> becomes <c>Shop:Limit</c>. Changes arrive while the
-    /// application runs. The client or node of the application reads them, so they need a moment at the first start.
-    /// From then on a start has the last values at once, also without a majority of the servers.
+    /// application runs. The first start waits for them, for one request timeout at most. Later starts have the last
+    /// values at once, also without a majority of the servers. If an <c>IOptionsMonitor</c> in use refuses a change,
+    /// the error is logged and the last good values stay.
     /// </summary>
     /// <param name="builder">The configuration.</param>
     /// <param name="prefix">The prefix.</param>
-    /// <param name="copyPath">The file for the last values.</param>
+    /// <param name="copyPath">The file for the last values; by default one for each prefix.</param>
     public static IConfigurationBuilder AddSynod(
-        this IConfigurationBuilder builder, string prefix = "config/", string copyPath = "synod-configuration.json")
+        this IConfigurationBuilder builder, string prefix = "config/", string? copyPath = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(prefix);
+        copyPath ??= $"synod-{Uri.EscapeDataString(prefix.TrimEnd('/'))}.json";
         return builder.Add(new SynodConfigurationSource(prefix, copyPath));
     }
 }

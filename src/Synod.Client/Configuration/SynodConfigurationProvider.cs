@@ -1,5 +1,7 @@
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
+using Synod.Client.Hosting;
 
 namespace Synod.Client.Configuration;
 
@@ -11,9 +13,6 @@ internal sealed class SynodConfigurationProvider(string prefix, string copyPath)
 {
     /// <summary>The prefix of the keys.</summary>
     public string Prefix => prefix;
-
-    /// <summary>The file with the last values.</summary>
-    public string CopyPath => copyPath;
 
     /// <summary>Whether there are values, present ones or those of the copy.</summary>
     public bool HasValues { get; private set; }
@@ -35,9 +34,8 @@ internal sealed class SynodConfigurationProvider(string prefix, string copyPath)
         }
     }
 
-    /// <summary>Replaces all values and tells the application.</summary>
-    /// <returns>Null, or why the copy was not written.</returns>
-    public string? Update(KeySnapshot snapshot)
+    /// <summary>Replaces all values. If the application refuses them, the last good ones return.</summary>
+    public void Update(KeySnapshot snapshot, ILogger log)
     {
         var data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
         foreach (var entry in snapshot.Entries)
@@ -45,30 +43,63 @@ internal sealed class SynodConfigurationProvider(string prefix, string copyPath)
             var name = entry.Key[prefix.Length..];
             data[name.Replace("/", ConfigurationPath.KeyDelimiter, StringComparison.Ordinal)] = entry.Value.ToString();
         }
-        Data = data;
+        var good = Data;
         HasValues = true;
-        OnReload();
-        return Save(data);
+        if (Publish(data) is { } refusal)
+        {
+            log.ConfigurationRefused(prefix, Publish(good) ?? refusal);
+            return;
+        }
+        try
+        {
+            Save(data);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            log.CopyNotWritten(copyPath, e.Message);
+        }
+    }
+
+    /// <summary>
+    /// Tells the application, which binds and validates its options now. Its exception must not escape: one wrong value
+    /// would stop all instances at once.
+    /// </summary>
+    private AggregateException? Publish(IDictionary<string, string?> data)
+    {
+        Data = data;
+        try
+        {
+            OnReload();
+            return null;
+        }
+        catch (AggregateException e)
+        {
+            return e.Flatten();
+        }
     }
 
     /// <summary>Replaces the copy. After a crash there is a complete old or new one.</summary>
-    private string? Save(Dictionary<string, string?> data)
+    private void Save(Dictionary<string, string?> data)
     {
+        Directory.CreateDirectory(Path.GetDirectoryName(copyPath)!);
+        var temporary = $"{copyPath}.{Guid.NewGuid():N}"; // Instances can share their working directory.
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite; // The values may be secrets.
+        }
         try
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(copyPath)!);
-            var temporary = copyPath + ".new";
-            using (var file = new FileStream(temporary, FileMode.Create))
+            using (var file = new FileStream(temporary, options))
             {
                 JsonSerializer.Serialize(file, data);
                 file.Flush(flushToDisk: true);
             }
             File.Move(temporary, copyPath, overwrite: true);
-            return null;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        finally
         {
-            return e.Message;
+            File.Delete(temporary);
         }
     }
 }

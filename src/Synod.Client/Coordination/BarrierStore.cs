@@ -1,5 +1,4 @@
-using Synod.Client.Leases;
-using Synod.Protocol.Etcd;
+using Synod.Client.Keys;
 
 namespace Synod.Client.Coordination;
 
@@ -7,57 +6,46 @@ namespace Synod.Client.Coordination;
 /// Barriers: each participant creates a key and counts the keys of the others. It counts from the revision of its own
 /// key on, so it also sees those that have already left again.
 /// </summary>
-internal sealed class BarrierStore(Requests requests, SharedLeases leases) : IBarriers
+internal sealed class BarrierStore(KeyStore keys, Places places) : IBarriers
 {
-    private long _created;
-
     public async Task ArriveAsync(string name, int participants, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(participants, 1);
-        var place = await LeasedKeys.PutAsync(
-            requests, leases, name, lease => $"{name}/{lease.Id:x}-{Interlocked.Increment(ref _created)}", default,
-            cancellationToken).ConfigureAwait(false);
-        try
+        for (var isComplete = false; !isComplete;)
         {
-            await AllAsync(place, participants, cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            _ = place.Lease.ReleaseAsync(place.Key, place.MayReturn);
+            var place = await places.AddAsync(name, "", default, cancellationToken).ConfigureAwait(false);
+            try
+            {
+                isComplete = await WaitForAllAsync(place, participants, cancellationToken).ConfigureAwait(false);
+            }
+            finally
+            {
+                place.Abandon();
+            }
         }
     }
 
-    private async Task AllAsync(Place place, int participants, CancellationToken cancellation)
+    /// <returns>False if the key of this participant was deleted first, so that the others do not count it.</returns>
+    private async Task<bool> WaitForAllAsync(Place place, int participants, CancellationToken cancellation)
     {
-        var range = KeyRange.Prefix(place.Name + "/");
-        var request = new RangeRequest
-        {
-            Key = range.Key,
-            RangeEnd = range.RangeEnd,
-            Revision = place.Revision,
-            KeysOnly = true,
-        };
-        var answer = await requests.ReadAsync(
-            (invoker, options) => new KV.KVClient(invoker).RangeAsync(request, options), cancellation)
-                .ConfigureAwait(false);
-        var present = answer.Kvs.Select(static pair => pair.Key).ToHashSet();
+        var range = Places.RangeOf(place.Name);
+        var snapshot = await keys.ListAsync(range, place.Revision, cancellation).ConfigureAwait(false);
+        var present = snapshot.Entries.Where(entry => Places.BelongsTo(place.Name, entry))
+            .Select(static entry => entry.Key).ToHashSet(StringComparer.Ordinal);
         if (present.Count >= participants)
         {
-            return;
+            return true;
         }
-        var responses = requests.WatchAsync(range, place.Revision + 1, cancellation);
-        await foreach (var response in responses.ConfigureAwait(false))
+        await foreach (var change in keys.WatchAsync(range, place.Revision + 1, cancellation).ConfigureAwait(false))
         {
-            foreach (var change in response.Events)
+            _ = change.Entry is { } entry && Places.BelongsTo(place.Name, entry)
+                ? present.Add(change.Key)
+                : present.Remove(change.Key);
+            if (present.Count >= participants || !present.Contains(place.Key))
             {
-                _ = change.Type == Event.Types.EventType.Delete
-                    ? present.Remove(change.Kv.Key)
-                    : present.Add(change.Kv.Key);
-                if (present.Count >= participants)
-                {
-                    return;
-                }
+                break;
             }
         }
+        return present.Count >= participants;
     }
 }

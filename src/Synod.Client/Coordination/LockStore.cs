@@ -4,8 +4,9 @@ namespace Synod.Client.Coordination;
 internal sealed class LockStore(OwnershipQueue queue) : ILocks
 {
     public async Task<IHeldLock> AcquireAsync(string name, CancellationToken cancellationToken = default) =>
-        (await queue.EnterAsync(name, default, waits: true, cancellationToken).ConfigureAwait(false))!;
+        await queue.EnterAsync(name, default, cancellationToken).ConfigureAwait(false);
 
     public async Task<IHeldLock?> TryAcquireAsync(string name, CancellationToken cancellationToken = default) =>
-        await queue.EnterAsync(name, default, waits: false, cancellationToken).ConfigureAwait(false);
+        await queue.TryEnterAsync(name, default, OwnershipMode.Exclusive, TimeSpan.Zero, cancellationToken)
+            .ConfigureAwait(false);
 }

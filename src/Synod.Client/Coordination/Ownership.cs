@@ -1,19 +1,32 @@
-using Synod.Client.Etcd;
-using Synod.Protocol.Etcd;
+using Synod.Client.Keys;
 
 namespace Synod.Client.Coordination;
 
-/// <summary>A lock or a leadership that this process has.</summary>
-internal sealed class Ownership(Requests requests, Place place) : ILeadership
+/// <summary>A lock, a leadership or a membership that this process has.</summary>
+internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
 {
-    private readonly Lock _gate = new();
-    private Task? _released;
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    private bool _isWatched;
+
+    public Place Place => place;
 
     /// <inheritdoc/>
     public string Name => place.Name;
 
     /// <inheritdoc/>
-    public CancellationToken Lost => place.Lease.Lost;
+    public CancellationToken Lost
+    {
+        get
+        {
+            // Only a holder that uses the token pays for the watch.
+            if (!Interlocked.Exchange(ref _isWatched, true))
+            {
+                _ = WatchKeyAsync();
+            }
+            return place.Lost;
+        }
+    }
 
     /// <inheritdoc/>
     public long FencingToken => place.Revision;
@@ -21,35 +34,32 @@ internal sealed class Ownership(Requests requests, Place place) : ILeadership
     /// <inheritdoc/>
     public async Task<ChangeResult> ProclaimAsync(StoredValue value, CancellationToken cancellationToken = default)
     {
-        var request = new KeyTransaction()
-            .If(place.Key, new Compare
-            {
-                Target = Compare.Types.CompareTarget.Create,
-                CreateRevision = place.Revision,
-            })
-            .Put(place.Key, value, place.Lease).ToRequest();
-        try
-        {
-            var answer = await requests.ChangeAsync(
-                (invoker, options) => new KV.KVClient(invoker).TxnAsync(request, options), cancellationToken)
-                    .ConfigureAwait(false);
-            return answer.Succeeded
-                ? new Done(answer.Header.Revision)
-                : new NotDone($"this process no longer owns {Name}") { IsConflict = true };
-        }
-        catch (EtcdException e)
-        {
-            return requests.ResultOf(e);
-        }
+        var change = new KeyTransaction().IfHeld(this).Put(place.Key, value, place.Lease);
+        var result = await keys.CommitAsync(change, cancellationToken).ConfigureAwait(false);
+        return result is NotDone { IsConflict: true } conflict
+            ? conflict with { Reason = $"this process no longer owns {Name}" }
+            : result;
     }
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => place.DisposeAsync();
+
+    /// <summary>Another client can delete or replace the key while the lease goes on.</summary>
+    private async Task WatchKeyAsync()
     {
-        lock (_gate)
+        while (!place.Lost.IsCancellationRequested)
         {
-            _released ??= place.Lease.ReleaseAsync(place.Key, place.MayReturn);
+            try
+            {
+                await keys.FollowAsync(place.Key, place.Lost)
+                    .FirstAsync(snapshot => !place.Is(snapshot.Entries.SingleOrDefault())).ConfigureAwait(false);
+                place.MarkLost();
+            }
+            catch (Exception e) when (e is SynodException || place.Lost.IsCancellationRequested)
+            {
+                // If the servers stay unreachable, the lease ends.
+                await Task.Delay(RetryDelay, place.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
-        return new ValueTask(_released);
     }
 }

@@ -34,12 +34,12 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
 
     public Task<T> CallAsync<T>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> method, CancellationToken cancellation,
-        TimeSpan? limit = null) =>
+        TimeSpan? limit = null, bool requiresLeader = false) =>
         TranslateAsync(
             async () =>
             {
                 var options = new CallOptions(
-                    deadline: DateTime.UtcNow + (limit ?? timeout), cancellationToken: cancellation);
+                    requiresLeader ? s_requiresLeader : null, DateTime.UtcNow + (limit ?? timeout), cancellation);
                 using var call = method(_channel.CreateCallInvoker(), options);
                 return await call.ConfigureAwait(false);
             },
@@ -95,6 +95,12 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
             cancellation.ThrowIfCancellationRequested();
             throw Translate(exception.Status);
         }
+        catch (Exception exception) when (exception is IOException or OperationCanceledException)
+        {
+            // A write to a stream can fail before the call has a status.
+            cancellation.ThrowIfCancellationRequested();
+            throw Translate(new Status(StatusCode.Unavailable, "", exception));
+        }
     }
 
     private EtcdException Translate(Status status)
@@ -137,6 +143,9 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
     private static RequestOutcome OutcomeOf(Status status) => status.StatusCode switch
     {
         StatusCode.Unavailable when status.Detail == "etcdserver: no leader" => RequestOutcome.NotDone,
+        StatusCode.Unavailable when status.Detail.Contains("not part of a cluster", StringComparison.Ordinal) =>
+            RequestOutcome.NotDone,
+        _ when status.Detail.Contains("was carried out", StringComparison.Ordinal) => RequestOutcome.Unknown,
         StatusCode.Cancelled or StatusCode.Unknown or StatusCode.DeadlineExceeded or StatusCode.Internal
             or StatusCode.Unavailable or StatusCode.DataLoss => RequestOutcome.Unknown,
         _ => RequestOutcome.NotDone,

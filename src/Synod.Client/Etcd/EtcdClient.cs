@@ -38,7 +38,7 @@ internal sealed class EtcdClient : IDisposable
     }
 
     /// <summary>
-    /// Whether watches end when their server loses the leader, so that they continue at another server.
+    /// Whether a server without a leader refuses requests and ends watches, so that they continue at another server.
     /// </summary>
     public bool RequiresLeader { get; init; }
 
@@ -149,9 +149,9 @@ internal sealed class EtcdClient : IDisposable
         create = create.Clone();
         var failures = new List<EtcdException>();
         var created = false;
-        for (var attempt = 0; ; attempt++)
+        for (var index = _preferred; ; index = (index + 1) % _channels.Length)
         {
-            var responses = _channels[(_preferred + attempt) % _channels.Length]
+            var responses = _channels[index]
                 .WatchAsync(create, RequiresLeader, cancellation).GetAsyncEnumerator(cancellation);
             await using (responses.ConfigureAwait(false))
             {
@@ -227,16 +227,18 @@ internal sealed class EtcdClient : IDisposable
     /// <param name="method">Starts the call.</param>
     /// <param name="isChange">Whether the call may change something, so that it must not run twice.</param>
     /// <param name="cancellation">Ends the call.</param>
-    /// <param name="timeout">The time limit for one endpoint; null for that of the client.</param>
+    /// <param name="timeout">Returns the time limit for the next endpoint; null for that of the client.</param>
     public Task<T> CallAnyAsync<T>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> method, bool isChange, CancellationToken cancellation,
-        TimeSpan? timeout = null) =>
-        TryAllAsync(channel => channel.CallAsync(method, cancellation, timeout), isChange);
+        Func<TimeSpan>? timeout = null) =>
+        TryAllAsync(channel => channel.CallAsync(method, cancellation, timeout?.Invoke(), RequiresLeader), isChange);
 
     private static SocketsHttpHandler CreateConnections() => new()
     {
         UseProxy = false,
         ConnectTimeout = ConnectTimeout,
+        // Otherwise watches could use all streams of the connection and block the renewals of leases.
+        EnableMultipleHttp2Connections = true,
         // A watch can be silent for hours. Pings detect a server that is down.
         KeepAlivePingDelay = PingDelay,
         KeepAlivePingTimeout = PingDelay,
@@ -256,17 +258,19 @@ internal sealed class EtcdClient : IDisposable
                 _preferred = index;
                 return answer;
             }
-            catch (EtcdException exception) when (ShouldTryNext(exception, isChange))
+            catch (EtcdException exception) when (exception.IsServerFailure)
             {
+                // The next request avoids this endpoint, also if this one cannot be repeated.
+                Interlocked.CompareExchange(ref _preferred, (index + 1) % _channels.Length, index);
+                if (isChange && exception.Outcome == RequestOutcome.Unknown)
+                {
+                    throw;
+                }
                 failures.Add(exception);
             }
         }
         throw Combine(failures);
     }
-
-    private static bool ShouldTryNext(EtcdException exception, bool isChange) =>
-        exception.Status is StatusCode.Unavailable or StatusCode.DeadlineExceeded
-        && (!isChange || exception.Outcome == RequestOutcome.NotDone);
 
     private static EtcdException Combine(List<EtcdException> failures)
     {

@@ -28,4 +28,10 @@ internal sealed class EtcdException : Exception
 
     /// <summary>Whether a change may have been made.</summary>
     public RequestOutcome Outcome { get; }
+
+    /// <summary>Whether the server is the cause, so that another server or a later attempt may succeed.</summary>
+    public bool IsServerFailure => Status is StatusCode.Unavailable or StatusCode.DeadlineExceeded
+        || (Status == StatusCode.ResourceExhausted
+            && (Message.Contains("too many requests", StringComparison.Ordinal)
+                || Message.Contains("too many open calls", StringComparison.Ordinal)));
 }

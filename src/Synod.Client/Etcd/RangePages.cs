@@ -40,7 +40,8 @@ internal static class RangePages
             {
                 page = await read(next).ConfigureAwait(false);
             }
-            catch (EtcdException exception) when (exception.Status == StatusCode.ResourceExhausted && next.Limit > 1)
+            catch (EtcdException exception) when (
+                exception is { Status: StatusCode.ResourceExhausted, IsServerFailure: false } && next.Limit > 1)
             {
                 keys = next.Limit / 2;
                 continue;

@@ -20,4 +20,11 @@ internal static partial class ClientLog
 
     [LoggerMessage(5, LogLevel.Warning, "The copy {Path} of the configuration cannot be written: {Reason}")]
     public static partial void CopyNotWritten(this ILogger log, string path, string reason);
+
+    [LoggerMessage(
+        6, LogLevel.Error, "The configuration below {Prefix} is invalid; the last values stay until it is corrected")]
+    public static partial void ConfigurationRefused(this ILogger log, string prefix, Exception e);
+
+    [LoggerMessage(7, LogLevel.Warning, "The election for {Name} waits for the cluster: {Reason}")]
+    public static partial void ElectionWaits(this ILogger log, string name, string reason);
 }

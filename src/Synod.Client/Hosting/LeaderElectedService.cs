@@ -22,39 +22,47 @@ internal sealed class LeaderElectedService<T>(
         {
             try
             {
-                await LeadAsync(stoppingToken).ConfigureAwait(false);
+                var leadership = await client.Elections.CampaignAsync(name, Environment.MachineName, stoppingToken)
+                    .ConfigureAwait(false);
+                // Disposed after the work has ended, so the next instance does not start before.
+                await using (leadership.ConfigureAwait(false))
+                {
+                    await LeadAsync(leadership, stoppingToken).ConfigureAwait(false);
+                }
             }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+            catch (Exception) when (stoppingToken.IsCancellationRequested)
             {
                 return;
             }
-            catch (OperationCanceledException)
+            catch (SynodException e)
             {
-                log.LeadershipLost(name);
+                log.ElectionWaits(name, e.Message);
             }
-#pragma warning disable CA1031 // The work starts again, here or on another instance.
-            catch (Exception e)
-#pragma warning restore CA1031
-            {
-                log.LeaderFailed(name, e);
-                await Task.Delay(RetryDelay, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            await Task.Delay(RetryDelay, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task LeadAsync(CancellationToken stoppingToken)
+    private async Task LeadAsync(ILeadership leadership, CancellationToken stoppingToken)
     {
-        // Disposed after the work has ended, so the next instance does not start before.
-        var leadership = await client.Elections.CampaignAsync(name, Environment.MachineName, stoppingToken)
-            .ConfigureAwait(false);
-        await using var resigning = leadership.ConfigureAwait(false);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, leadership.Lost);
         log.Leads(name, leadership.FencingToken);
-        var scope = scopes.CreateAsyncScope();
-        await using (scope.ConfigureAwait(false))
+        try
         {
-            await scope.ServiceProvider.GetRequiredService<T>().RunAsync(leadership, ended.Token).ConfigureAwait(false);
+            var scope = scopes.CreateAsyncScope();
+            await using (scope.ConfigureAwait(false))
+            {
+                await scope.ServiceProvider.GetRequiredService<T>().RunAsync(leadership, ended.Token)
+                    .ConfigureAwait(false);
+            }
+            await Task.Delay(Timeout.InfiniteTimeSpan, ended.Token).ConfigureAwait(false);
         }
-        await Task.Delay(Timeout.InfiniteTimeSpan, ended.Token).ConfigureAwait(false);
+        catch (OperationCanceledException) when (leadership.Lost.IsCancellationRequested)
+        {
+            log.LeadershipLost(name);
+        }
+        catch (Exception e) when (e is not OperationCanceledException || !stoppingToken.IsCancellationRequested)
+        {
+            log.LeaderFailed(name, e);
+        }
     }
 }

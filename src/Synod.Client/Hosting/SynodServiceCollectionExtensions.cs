@@ -31,6 +31,10 @@ public static class SynodServiceCollectionExtensions
         this IServiceCollection services, Action<SynodClientOptions> configure)
     {
         services.Configure(configure);
+        if (!services.TryChooseSynod(nameof(AddSynodClient)))
+        {
+            return services;
+        }
         services.AddHealthChecks().AddCheck<SynodHealthCheck>("synod");
         return services.AddSynodParts(static provider =>
             new SynodClient(provider.GetRequiredService<IOptions<SynodClientOptions>>().Value));
@@ -47,8 +51,25 @@ public static class SynodServiceCollectionExtensions
     {
         services.TryAddScoped<T>();
         return services.AddSingleton<IHostedService>(provider => new LeaderElectedService<T>(
-            name ?? typeof(T).FullName!, provider.GetRequiredService<SynodClient>(),
+            name ?? typeof(T).ToString(), // The full name of a generic type changes with the versions of assemblies.
+            provider.GetService<SynodClient>() ?? throw new InvalidOperationException(
+                "AddLeaderElected needs a cluster: call AddSynodNode() or AddSynodClient(...)."),
             provider.GetRequiredService<IServiceScopeFactory>(), provider.GetRequiredService<ILogger<T>>()));
+    }
+
+    /// <summary>Records which method provides the client; false if that method was called before.</summary>
+    /// <exception cref="InvalidOperationException">Another method provides it.</exception>
+    internal static bool TryChooseSynod(this IServiceCollection services, string method)
+    {
+        var registered = services.FirstOrDefault(static service => service.ServiceType == typeof(ClientSource));
+        if (registered?.ImplementationInstance is not ClientSource source)
+        {
+            services.AddSingleton(new ClientSource(method));
+            return true;
+        }
+        return source.Method == method ? false : throw new InvalidOperationException(
+            $"{source.Method} and {method} both provide IKeys and ILocks. Call one of them, and use "
+            + "new SynodClient(...) for a second cluster.");
     }
 
     /// <summary>Adds a client and its parts.</summary>
@@ -62,4 +83,6 @@ public static class SynodServiceCollectionExtensions
             .AddSingleton(static provider => provider.GetRequiredService<SynodClient>().Barriers)
             .AddSingleton(static provider => provider.GetRequiredService<SynodClient>().Groups)
             .AddHostedService<ConfigurationFollower>();
+
+    private sealed record ClientSource(string Method);
 }

@@ -17,11 +17,14 @@ internal sealed class KeyStore(Requests requests) : IKeys
         return answer.Kvs.Count == 0 ? null : KeyEntry.Of(answer.Kvs[0]);
     }
 
-    public async Task<KeySnapshot> ListAsync(KeyRange range, CancellationToken cancellationToken = default)
+    public Task<KeySnapshot> ListAsync(KeyRange range, CancellationToken cancellationToken = default) =>
+        ListAsync(range, 0, cancellationToken);
+
+    /// <summary>Reads a range at a revision; 0 stands for the present one.</summary>
+    public async Task<KeySnapshot> ListAsync(KeyRange range, long revision, CancellationToken cancellationToken)
     {
         var entries = new List<KeyEntry>();
-        long revision = 0;
-        var request = new RangeRequest { Key = range.Key, RangeEnd = range.RangeEnd };
+        var request = new RangeRequest { Key = range.Key, RangeEnd = range.RangeEnd, Revision = revision };
         try
         {
             var pages = RangePages.ReadAsync(
@@ -74,48 +77,54 @@ internal sealed class KeyStore(Requests requests) : IKeys
             cancellationToken).ConfigureAwait(false);
     }
 
-    public async IAsyncEnumerable<KeyChange> WatchAsync(
-        KeyRange range, long fromRevision = 0, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<KeyChange> WatchAsync(
+        KeyRange range, long fromRevision = 0, CancellationToken cancellationToken = default)
     {
-        var responses = requests.WatchAsync(range, fromRevision, cancellationToken);
-        await foreach (var response in responses.ConfigureAwait(false))
-        {
-            foreach (var change in response.Events)
-            {
-                yield return KeyChange.Of(change);
-            }
-        }
+        ArgumentOutOfRangeException.ThrowIfNegative(fromRevision);
+        return requests.WatchAsync(range, fromRevision, cancellationToken).SelectMany(
+            static response => response.CompactRevision == 0 ? ChangesOf(response) : throw new SynodException(
+                $"the store no longer has the changes before revision {response.CompactRevision}; "
+                + "read the keys again and watch from the next revision"));
     }
+
+    /// <summary>Watches a range. The sequence ends if changes are missing; the caller then reads again.</summary>
+    /// <exception cref="SynodException">The watch could not begin in time.</exception>
+    public IAsyncEnumerable<KeyChange> WatchUntilCompactedAsync(
+        KeyRange range, long fromRevision, CancellationToken cancellationToken) =>
+        requests.WatchAsync(range, fromRevision, cancellationToken).SelectMany(ChangesOf);
 
     /// <summary>Returns all keys of a range, and again after each change.</summary>
     /// <exception cref="SynodException">No server answered in time.</exception>
     public async IAsyncEnumerable<KeySnapshot> FollowAsync(
         KeyRange range, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var snapshot = await ListAsync(range, cancellationToken).ConfigureAwait(false);
-        yield return snapshot;
-        var entries = new SortedDictionary<string, KeyEntry>(
-            snapshot.Entries.ToDictionary(static entry => entry.Key), StringComparer.Ordinal);
-        var changes = requests.WatchAsync(range, snapshot.Revision + 1, cancellationToken);
-        await foreach (var response in changes.ConfigureAwait(false))
+        while (true) // A compaction ends the watch.
         {
-            foreach (var change in response.Events.Select(KeyChange.Of))
+            var snapshot = await ListAsync(range, cancellationToken).ConfigureAwait(false);
+            yield return snapshot;
+            var entries = new SortedDictionary<string, KeyEntry>(StringComparer.Ordinal);
+            foreach (var entry in snapshot.Entries)
             {
-                if (change.Entry is null)
+                entries[entry.Key] = entry; // Keys that are not UTF-8 can have the same text.
+            }
+            var responses = requests.WatchAsync(range, snapshot.Revision + 1, cancellationToken)
+                .Where(static response => response.Events.Count > 0);
+            await foreach (var response in responses.ConfigureAwait(false))
+            {
+                foreach (var change in ChangesOf(response))
                 {
                     entries.Remove(change.Key);
+                    if (change.Entry is { } entry)
+                    {
+                        entries.Add(change.Key, entry);
+                    }
                 }
-                else
-                {
-                    entries[change.Key] = change.Entry;
-                }
-            }
-            if (response.Events.Count > 0)
-            {
-                yield return new KeySnapshot(response.Header.Revision, [.. entries.Values]);
+                yield return new KeySnapshot(response.Events[^1].Kv.ModRevision, [.. entries.Values]);
             }
         }
     }
+
+    private static IEnumerable<KeyChange> ChangesOf(WatchResponse response) => response.Events.Select(KeyChange.Of);
 
     private static NotDone ConflictOf(TxnRequest request, TxnResponse answer)
     {

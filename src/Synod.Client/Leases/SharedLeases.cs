@@ -1,45 +1,47 @@
 namespace Synod.Client.Leases;
 
 /// <summary>
-/// The lease that all locks, elections and memberships of a client share, so that a thousand locks need one renewal.
+/// The lease that all locks, elections and barriers of a client share, so that a thousand locks need one renewal.
 /// When it is lost, the next lock creates another one.
 /// </summary>
-internal sealed class SharedLeases(Requests requests, TimeSpan timeToLive) : IAsyncDisposable
+internal sealed class SharedLeases(LeaseStore store, TimeSpan timeToLive)
 {
-    private readonly SemaphoreSlim _gate = new(1);
-    private readonly List<RenewedLease> _leases = [];
-    private bool _isDisposed;
+    private readonly Lock _gate = new();
+    private Task<SharedLease>? _current;
 
     /// <summary>Returns a lease for a new key, and counts the key.</summary>
+    /// <param name="isAlone">Whether the key needs a lease of its own.</param>
+    /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="SynodException">No server answered in time.</exception>
-    public async Task<RenewedLease> UseAsync(CancellationToken cancellation)
+    public async Task<SharedLease> UseAsync(bool isAlone, CancellationToken cancellation)
     {
-        await _gate.WaitAsync(cancellation).ConfigureAwait(false);
-        try
+        while (true)
         {
-            ObjectDisposedException.ThrowIf(_isDisposed, typeof(SynodClient));
-            _leases.RemoveAll(static lease => lease.Lost.IsCancellationRequested);
-            var lease = _leases.Find(static lease => lease.IsUsable);
-            if (lease is null)
+            cancellation.ThrowIfCancellationRequested();
+            var lease = await (isAlone ? GrantAsync(cancellation) : CurrentAsync().WaitAsync(cancellation))
+                .ConfigureAwait(false);
+            if (lease.TryUse())
             {
-                lease = await RenewedLease.GrantAsync(requests, timeToLive, cancellation).ConfigureAwait(false);
-                _leases.Add(lease);
+                if (isAlone)
+                {
+                    lease.Retire();
+                }
+                return lease;
             }
-            lease.Use();
-            return lease;
-        }
-        finally
-        {
-            _gate.Release();
         }
     }
 
-    /// <summary>Ends all leases, and with them all locks.</summary>
-    public async ValueTask DisposeAsync()
+    /// <summary>All callers wait for one grant. Otherwise their timeouts would add up during an outage.</summary>
+    private Task<SharedLease> CurrentAsync()
     {
-        await _gate.WaitAsync().ConfigureAwait(false);
-        _isDisposed = true;
-        _gate.Release();
-        await Task.WhenAll(_leases.Select(static lease => lease.DisposeAsync().AsTask())).ConfigureAwait(false);
+        lock (_gate)
+        {
+            var isUsable = _current is { } grant
+                && (!grant.IsCompleted || (grant.IsCompletedSuccessfully && grant.Result.IsUsable));
+            return isUsable ? _current! : _current = GrantAsync(CancellationToken.None);
+        }
     }
+
+    private async Task<SharedLease> GrantAsync(CancellationToken cancellation) =>
+        new(await store.GrantAsync(timeToLive, cancellation).ConfigureAwait(false));
 }

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
-using Grpc.Core;
 using Microsoft.Extensions.Caching.Distributed;
 using Synod.Client;
 using Synod.Client.Etcd;
+using Synod.Client.Leases;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Caching;
@@ -19,6 +19,9 @@ internal sealed class ClusterCache(SynodClient client, string prefix) : IDistrib
     /// Each value begins with the end of its absolute expiration in ticks, and 1 if the expiration slides.
     /// </summary>
     private const int HeaderBytes = 9;
+
+    /// <summary>An entry that lives longer gets no lease, because the servers limit the time to live.</summary>
+    private static readonly TimeSpan LeaseTimeMax = TimeSpan.FromDays(100 * 365);
 
     public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
 
@@ -47,8 +50,8 @@ internal sealed class ClusterCache(SynodClient client, string prefix) : IDistrib
 
     public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
 
-    public async Task RemoveAsync(string key, CancellationToken token = default) =>
-        (await client.Keys.DeleteAsync(prefix + key, token).ConfigureAwait(false)).EnsureDone();
+    public Task RemoveAsync(string key, CancellationToken token = default) => ReplaceAsync(
+        key, new RequestOp { RequestDeleteRange = new() { Key = KeyRange.One(prefix + key).Key } }, token);
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
         SetAsync(key, value, options).GetAwaiter().GetResult();
@@ -58,29 +61,36 @@ internal sealed class ClusterCache(SynodClient client, string prefix) : IDistrib
     {
         ArgumentNullException.ThrowIfNull(options);
         var now = DateTime.UtcNow;
-        var end = options.AbsoluteExpiration?.UtcDateTime
-            ?? (options.AbsoluteExpirationRelativeToNow is { } relative ? now + relative : DateTime.MaxValue);
+        var end = options.AbsoluteExpiration?.UtcDateTime ?? DateTime.MaxValue;
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(end, now, nameof(options.AbsoluteExpiration));
+        end = options.AbsoluteExpirationRelativeToNow is { } relative && relative < end - now ? now + relative : end;
         var toLive = options.SlidingExpiration is { } sliding && sliding < end - now ? sliding : end - now;
-        var lease = end == DateTime.MaxValue && options.SlidingExpiration is null
+        var lease = toLive > LeaseTimeMax
             ? 0
-            : await GrantAsync(toLive, token).ConfigureAwait(false);
+            : (await client.Requests.GrantAsync(toLive, token).ConfigureAwait(false)).Answer.ID;
         var bytes = new byte[HeaderBytes + value.Length];
         BinaryPrimitives.WriteInt64LittleEndian(bytes, end.Ticks);
         bytes[HeaderBytes - 1] = (byte)(options.SlidingExpiration is null ? 0 : 1);
         value.CopyTo(bytes, HeaderBytes);
-        (await client.Keys.PutAsync(prefix + key, bytes, new LeaseReference(lease), token).ConfigureAwait(false))
-            .EnsureDone();
+        await ReplaceAsync(key, new RequestOp { RequestPut = KeyTransaction.PutOf(prefix + key, bytes, lease) }, token)
+            .ConfigureAwait(false);
     }
 
-    private async Task<long> GrantAsync(TimeSpan toLive, CancellationToken token)
+    /// <summary>
+    /// Changes an entry and ends its previous lease. Otherwise a busy entry would use up the leases of the cluster.
+    /// </summary>
+    private async Task ReplaceAsync(string key, RequestOp change, CancellationToken token)
     {
-        var request = new LeaseGrantRequest { TTL = Math.Max(1, (long)Math.Ceiling(toLive.TotalSeconds)) };
+        var read = new RequestOp { RequestRange = new() { Key = KeyRange.One(prefix + key).Key } };
+        var request = new TxnRequest { Success = { read, change } };
         try
         {
-            var answer = await client.Requests.ChangeRepeatedlyAsync(
-                (invoker, options) => new Lease.LeaseClient(invoker).LeaseGrantAsync(request, options), token)
-                    .ConfigureAwait(false);
-            return answer.ID;
+            var answer = await client.Requests.ChangeAsync(
+                (invoker, options) => new KV.KVClient(invoker).TxnAsync(request, options), token).ConfigureAwait(false);
+            if (answer.Responses[0].ResponseRange.Kvs is [{ Lease: not 0 } previous])
+            {
+                await client.Requests.TryRevokeAsync(previous.Lease, token).ConfigureAwait(false);
+            }
         }
         catch (EtcdException e)
         {
@@ -98,15 +108,5 @@ internal sealed class ClusterCache(SynodClient client, string prefix) : IDistrib
         {
             // The entry may expire earlier. A cache can always lose entries.
         }
-    }
-
-    /// <summary>A lease that this process does not renew by itself.</summary>
-    private sealed class LeaseReference(long id) : ILease
-    {
-        public long Id => id;
-
-        public CancellationToken Lost => default;
-
-        public ValueTask DisposeAsync() => default;
     }
 }

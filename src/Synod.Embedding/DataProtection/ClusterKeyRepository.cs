@@ -13,7 +13,8 @@ internal sealed class ClusterKeyRepository(IKeys keys, string prefix) : IXmlRepo
         [.. keys.ListAsync(KeyRange.Prefix(prefix)).GetAwaiter().GetResult().Entries
             .Select(static entry => XElement.Parse(entry.Value.ToString()))];
 
+    /// <summary>The name can be empty or used twice, and a replaced key would make its data unreadable.</summary>
     public void StoreElement(XElement element, string friendlyName) =>
-        keys.PutAsync(prefix + friendlyName, element.ToString(SaveOptions.DisableFormatting)).GetAwaiter().GetResult()
-            .EnsureDone();
+        keys.PutAsync($"{prefix}{friendlyName}.{Guid.NewGuid():N}", element.ToString(SaveOptions.DisableFormatting))
+            .GetAwaiter().GetResult().EnsureDone();
 }

@@ -13,7 +13,8 @@ public sealed class SynodNodeBuilder
 
     /// <summary>
     /// Adds a state machine that all members replicate, and a <see cref="Replicated{T}"/> that services can ask for.
-    /// Register the same ones in the same order on every member, and new ones at the end.
+    /// Register the same ones in the same order on every member, and new ones at the end. With several of one type,
+    /// a service names the one that it needs: <c>[FromKeyedServices("name")]</c>.
     /// </summary>
     /// <typeparam name="T">The state machine.</typeparam>
     /// <param name="name">Its name: letters, digits, <c>-</c> and <c>_</c>.</param>
@@ -21,7 +22,13 @@ public sealed class SynodNodeBuilder
         where T : class, IStateMachine, new()
     {
         Services.Configure<SynodNodeOptions>(options => options.AddStateMachine<T>(name));
-        Services.AddSingleton(provider => provider.GetRequiredService<SynodNode>().StateMachine<T>(name));
+        var isFirst = Services.All(static service => service.ServiceType != typeof(Replicated<T>));
+        Services.AddKeyedSingleton(
+            name, (provider, _) => provider.GetRequiredService<SynodNode>().StateMachine<T>(name));
+        Services.AddSingleton(provider => isFirst
+            ? provider.GetRequiredKeyedService<Replicated<T>>(name)
+            : throw new InvalidOperationException(
+                $"Several state machines are a {typeof(T).Name}. Name one: [FromKeyedServices(\"{name}\")]."));
         return this;
     }
 }

@@ -22,12 +22,22 @@ public static class SynodNodeServiceCollectionExtensions
     public static SynodNodeBuilder AddSynodNode(
         this IServiceCollection services, Action<SynodNodeOptions>? configure = null)
     {
-        services.AddOptions<SynodNodeOptions>().BindConfiguration(Section).Configure(configure ?? (static _ => { }));
+        if (services.TryChooseSynod(nameof(AddSynodNode)))
+        {
+            AddServices(services);
+        }
+        return new SynodNodeBuilder(services.Configure(configure ?? (static _ => { })));
+    }
+
+    private static void AddServices(IServiceCollection services)
+    {
+        // A misspelled "Members" would make each instance a cluster of its own, and each would grant the same lock.
+        services.AddOptions<SynodNodeOptions>()
+            .BindConfiguration(Section, static binder => binder.ErrorOnUnknownConfiguration = true);
         services.AddSingleton(static provider => new SynodNode(
             provider.GetRequiredService<IOptions<SynodNodeOptions>>().Value, provider.GetService<ILoggerFactory>()));
         services.AddHostedService<NodeService>();
         services.AddSynodParts(static provider => provider.GetRequiredService<SynodNode>().Client);
         services.AddHealthChecks().AddCheck<NodeHealthCheck>("synod");
-        return new SynodNodeBuilder(services);
     }
 }

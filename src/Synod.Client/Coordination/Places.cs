@@ -1,0 +1,59 @@
+using Synod.Client.Leases;
+
+namespace Synod.Client.Coordination;
+
+/// <summary>Creates and recognizes the keys of locks, elections, barriers and groups.</summary>
+internal sealed class Places(Requests requests, SharedLeases leases)
+{
+    private long _created;
+
+    /// <summary>The range that contains the places of a name.</summary>
+    public static KeyRange RangeOf(string name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        return KeyRange.Prefix(name + "/");
+    }
+
+    /// <summary>
+    /// Whether a key in the range of a name is one of its places. A key without a lease is data of the application. A
+    /// key with a further slash belongs to another name: <c>orders/42</c> is below <c>orders</c>.
+    /// </summary>
+    public static bool BelongsTo(string name, KeyEntry entry) =>
+        entry.LeaseId != 0 && !entry.Key.AsSpan(name.Length + 1).Contains('/');
+
+    /// <summary>Creates a place with a new key.</summary>
+    /// <exception cref="SynodException">No server answered in time.</exception>
+    public Task<Place> AddAsync(string name, string ending, StoredValue value, CancellationToken cancellation) =>
+        CreateAsync(
+            name, lease => $"{lease:x}-{Interlocked.Increment(ref _created)}{ending}", isAlone: false, value,
+            cancellation);
+
+    /// <summary>Creates a place with a given key. A lease of its own tells it from earlier and later ones.</summary>
+    /// <exception cref="SynodException">No server answered in time.</exception>
+    public Task<Place> ReplaceAsync(string name, string member, StoredValue value, CancellationToken cancellation) =>
+        CreateAsync(name, _ => member, isAlone: true, value, cancellation);
+
+    private async Task<Place> CreateAsync(
+        string name, Func<long, string> keyOf, bool isAlone, StoredValue value, CancellationToken cancellation)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        while (true)
+        {
+            var shared = await leases.UseAsync(isAlone, cancellation).ConfigureAwait(false);
+            var place = new Place(requests, shared, name, $"{name}/{keyOf(shared.Lease.Id)}", value);
+            try
+            {
+                if (await place.Created.WaitAsync(cancellation).ConfigureAwait(false))
+                {
+                    return place;
+                }
+            }
+            catch
+            {
+                place.Abandon();
+                throw;
+            }
+            place.Abandon();
+        }
+    }
+}

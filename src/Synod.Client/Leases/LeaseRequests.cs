@@ -1,0 +1,41 @@
+using System.Diagnostics;
+using Synod.Client.Etcd;
+using Synod.Protocol.Etcd;
+
+namespace Synod.Client.Leases;
+
+/// <summary>Creates and ends leases.</summary>
+internal static class LeaseRequests
+{
+    /// <summary>Creates a lease. Each attempt has a new id; a lease whose answer was lost expires unused.</summary>
+    /// <returns>The answer, and the <see cref="Stopwatch"/> timestamp of the attempt that got it.</returns>
+    /// <exception cref="SynodException">No server answered in time.</exception>
+    public static async Task<(LeaseGrantResponse Answer, long Sent)> GrantAsync(
+        this Requests requests, TimeSpan timeToLive, CancellationToken cancellation)
+    {
+        var seconds = (long)Math.Ceiling(timeToLive.TotalSeconds);
+        long sent = 0;
+        try
+        {
+            var answer = await requests.ChangeRepeatedlyAsync(
+                (invoker, options) =>
+                {
+                    sent = Stopwatch.GetTimestamp();
+                    var id = Random.Shared.NextInt64(1, long.MaxValue);
+                    return new Lease.LeaseClient(invoker).LeaseGrantAsync(new() { ID = id, TTL = seconds }, options);
+                },
+                cancellation).ConfigureAwait(false);
+            return (answer, sent);
+        }
+        catch (EtcdException e)
+        {
+            throw requests.Translate(e);
+        }
+    }
+
+    /// <summary>Ends a lease. After a failure the lease is gone already, or it expires by itself.</summary>
+    public static Task<bool> TryRevokeAsync(this Requests requests, long id, CancellationToken cancellation) =>
+        requests.TryCleanUpAsync(
+            (invoker, options) => new Lease.LeaseClient(invoker).LeaseRevokeAsync(new() { ID = id }, options),
+            cancellation);
+}

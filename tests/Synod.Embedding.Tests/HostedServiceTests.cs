@@ -1,0 +1,174 @@
+using System.Xml.Linq;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Synod.Client;
+using Synod.DataProtection;
+using Synod.DependencyInjection;
+using Synod.Protocol.Etcd;
+using Synod.Storage.Memory;
+
+namespace Synod.Embedding.Tests;
+
+/// <summary>One instance of an application with wrong settings, wrong values or failing code.</summary>
+public sealed class HostedServiceTests : IDisposable
+{
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("synod-app-");
+    private readonly HostApplicationBuilder _builder = Host.CreateEmptyApplicationBuilder(null);
+    private readonly LoggedExceptions _logged = new();
+    private readonly SynodNodeBuilder _node;
+    private IHost? _host;
+
+    public HostedServiceTests()
+    {
+        _builder.Logging.AddProvider(_logged);
+        _node = _builder.Services.AddSynodNode(static options => options.Files = new MemoryMedium());
+    }
+
+    private string CopyPath => Path.Combine(_directory.FullName, "copy.json");
+
+    public void Dispose()
+    {
+        _host?.Dispose();
+        _logged.Dispose();
+        _directory.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task A_value_that_the_application_refuses_stops_nothing_and_the_last_good_one_stays()
+    {
+        _builder.Configuration.AddSynod(copyPath: CopyPath);
+        _builder.Services.AddOptions<ShopOptions>().BindConfiguration("Shop");
+        await StartAsync();
+        var shop = Get<IOptionsMonitor<ShopOptions>>();
+        (await Get<IKeys>().PutAsync("config/Shop/Limit", "10")).EnsureDone();
+        await Waiting.UntilAsync(() => Task.FromResult(shop.CurrentValue.Limit == 10));
+        (await Get<IKeys>().PutAsync("config/Shop/Limit", "ten")).EnsureDone();
+        await _logged.WaitForAsync("Shop:Limit");
+        Assert.Equal(10, shop.CurrentValue.Limit);
+        Assert.Equal("10", new ConfigurationBuilder().AddSynod(copyPath: CopyPath).Build()["Shop:Limit"]);
+        (await Get<IKeys>().PutAsync("config/Shop/Limit", "20")).EnsureDone();
+        await Waiting.UntilAsync(() => Task.FromResult(shop.CurrentValue.Limit == 20));
+        await _host!.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_new_instance_has_the_configuration_when_it_has_started()
+    {
+        await StartAsync();
+        (await Get<IKeys>().PutAsync("config/Limit", "10")).EnsureDone();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration.AddSynod(copyPath: CopyPath);
+        builder.Services.AddSynodParts(_ => Get<SynodClient>());
+        using var instance = builder.Build();
+        await instance.StartAsync();
+        Assert.Equal("10", builder.Configuration["Limit"]);
+        await instance.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_timeout_inside_elected_work_is_logged_as_its_failure()
+    {
+        _builder.Services.AddLeaderElected<TimingOut>();
+        await StartAsync();
+        await _logged.WaitForAsync("the web service did not answer");
+    }
+
+    [Theory]
+    [InlineData("Member:n1", "http://127.0.0.1:1", "Member")] // Each instance would be a cluster of its own.
+    [InlineData("TimeToLive", "00:00:00", "TimeToLive")]
+    [InlineData("RequestTimeout", "00:00:00", "RequestTimeout")]
+    [InlineData("TimeToLive", "10", "00:00:10")] // .NET reads this as ten days.
+    [InlineData("StoreBytesMax", "-1", "StoreBytesMax")]
+    public async Task A_wrong_setting_is_named_at_the_start(string name, string value, string expected)
+    {
+        _builder.Configuration["Synod:" + name] = value;
+        var error = await Assert.ThrowsAnyAsync<Exception>(StartAsync);
+        Assert.Contains(expected, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_can_be_added_twice_but_not_beside_a_client()
+    {
+        _builder.Services.AddSynodNode(static options => options.Name = "second");
+        Assert.Throws<InvalidOperationException>(() => _builder.Services.AddSynodClient("127.0.0.1:1"));
+        await StartAsync();
+        Assert.Equal("second", Get<SynodNode>().Name);
+        Assert.Single((await Get<HealthCheckService>().CheckHealthAsync()).Entries);
+    }
+
+    [Fact]
+    public async Task A_container_can_dispose_a_client_synchronously()
+    {
+        var services = new ServiceCollection().AddSynodClient("127.0.0.1:1").BuildServiceProvider();
+        var keys = services.GetRequiredService<IKeys>();
+        services.Dispose();
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => keys.GetAsync("key"));
+    }
+
+    [Fact]
+    public async Task State_machines_of_one_type_are_told_apart_by_their_names()
+    {
+        _node.AddStateMachine<Counter>("one").AddStateMachine<Counter>("other");
+        await StartAsync();
+        Assert.Throws<InvalidOperationException>(Get<Replicated<Counter>>);
+        var one = _host!.Services.GetRequiredKeyedService<Replicated<Counter>>("one");
+        (await one.ExecuteAsync(Counter.Add(5))).EnsureDone();
+        Assert.Equal(5, await Get<SynodNode>().StateMachine<Counter>("one").ReadAsync(counter => counter.Total));
+    }
+
+    [Fact]
+    public async Task The_health_check_names_a_state_machine_that_has_stopped()
+    {
+        _node.AddStateMachine<Counter>("counter");
+        await StartAsync();
+        await Get<Replicated<Counter>>().ExecuteAsync(Counter.Add(-1));
+        await Waiting.UntilAsync(async () => (await Get<HealthCheckService>().CheckHealthAsync()).Entries["synod"]
+            .Description?.Contains("counter has stopped", StringComparison.Ordinal) == true);
+    }
+
+    [Fact]
+    public async Task Replaced_and_removed_cache_entries_leave_no_leases()
+    {
+        _builder.Services.AddSynodCache();
+        await StartAsync();
+        foreach (var key in new[] { "kept", "kept", "removed" })
+        {
+            await Get<IDistributedCache>().SetAsync(key, [1], new() { SlidingExpiration = TimeSpan.FromDays(1) });
+        }
+        await Get<IDistributedCache>().RemoveAsync("removed");
+        var all = await Get<SynodClient>().Requests.ReadAsync(
+            (invoker, options) => new Lease.LeaseClient(invoker).LeaseLeasesAsync(new(), options), default);
+        Assert.Equal((await Get<IKeys>().GetAsync("cache/kept"))!.LeaseId, Assert.Single(all.Leases).ID);
+    }
+
+    [Fact]
+    public async Task Keys_of_data_protection_with_the_same_name_are_all_kept()
+    {
+        await StartAsync();
+        var repository = new ClusterKeyRepository(Get<IKeys>(), "keys/");
+        repository.StoreElement(new XElement("one"), "");
+        repository.StoreElement(new XElement("other"), "");
+        Assert.Equal(2, repository.GetAllElements().Count);
+    }
+
+    private Task StartAsync() => (_host = _builder.Build()).StartAsync();
+
+    private T Get<T>()
+        where T : notnull => _host!.Services.GetRequiredService<T>();
+
+    private sealed class ShopOptions
+    {
+        public int Limit { get; set; }
+    }
+
+    private sealed class TimingOut : ILeaderElected
+    {
+        public Task RunAsync(ILeadership leadership, CancellationToken stoppingToken) =>
+            throw new TaskCanceledException("the web service did not answer");
+    }
+}

@@ -1,0 +1,73 @@
+using Synod.Client;
+
+namespace Synod.Embedding.Tests;
+
+/// <summary>Locks, groups and barriers among other keys, and the ways in which an ownership ends.</summary>
+public sealed class OwnershipTests : FaultyClientTests
+{
+    [Fact]
+    public async Task A_holder_whose_key_is_deleted_learns_it_and_keeps_its_other_locks()
+    {
+        var (held, other) = (await Healthy.Locks.AcquireAsync("orders/42"), await Healthy.Locks.AcquireAsync("job"));
+        Assert.False(held.Lost.IsCancellationRequested);
+        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("orders/"))).EnsureDone();
+        await Waiting.UntilAsync(() => Task.FromResult(held.Lost.IsCancellationRequested));
+        Assert.False(other.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Unlocking_cancels_the_token_of_the_lock()
+    {
+        var held = await Healthy.Locks.AcquireAsync("job");
+        await held.DisposeAsync();
+        Assert.True(held.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Data_below_the_name_of_a_lock_does_not_hold_it()
+    {
+        (await Healthy.Keys.PutAsync("orders/42/status", "paid")).EnsureDone();
+        Assert.Null(await Healthy.Elections.GetLeaderAsync("orders/42"));
+        Assert.NotNull(await Healthy.Locks.TryAcquireAsync("orders/42"));
+    }
+
+    [Fact]
+    public async Task A_group_contains_neither_data_nor_the_members_of_groups_below_it()
+    {
+        (await Healthy.Keys.PutAsync("web/title", "Shop")).EnsureDone();
+        await Healthy.Groups.JoinAsync("web/europe", "n2", "");
+        await Healthy.Groups.JoinAsync("web", "n1", "");
+        Assert.Equal("n1", Assert.Single(await Healthy.Groups.ListAsync("web")).Key);
+    }
+
+    [Fact]
+    public async Task A_barrier_counts_only_its_own_participants()
+    {
+        (await Healthy.Keys.PutAsync("phase/title", "import")).EnsureDone();
+        await Healthy.Locks.AcquireAsync("phase/1");
+        var waits = new TaskCompletionSource();
+        var client = Connect(
+            call => call.Method == "Watch" && waits.TrySetResult() ? call.HangAsync() : call.PassAsync());
+        Assert.Same(waits.Task, await Task.WhenAny(waits.Task, client.Barriers.ArriveAsync("phase", 2)));
+    }
+
+    [Fact]
+    public async Task Only_the_present_holder_makes_a_change_that_requires_the_lock()
+    {
+        var old = await Healthy.Locks.AcquireAsync("job");
+        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("job/"))).EnsureDone();
+        var next = await Healthy.Locks.AcquireAsync("job");
+        Assert.IsType<Done>(await Healthy.Keys.CommitAsync(new KeyTransaction().IfHeld(next).Put("key", "next")));
+        Assert.IsType<NotDone>(await Healthy.Keys.CommitAsync(new KeyTransaction().IfHeld(old).Put("key", "old")));
+    }
+
+    [Fact]
+    public async Task A_replaced_member_learns_it_and_does_not_remove_its_successor()
+    {
+        var old = await Healthy.Groups.JoinAsync("web", "n1", "old");
+        await Healthy.Groups.JoinAsync("web", "n1", "new");
+        await Waiting.UntilAsync(() => Task.FromResult(old.Lost.IsCancellationRequested));
+        await old.DisposeAsync();
+        Assert.Equal("new", Assert.Single(await Healthy.Groups.ListAsync("web")).Value.ToString());
+    }
+}
