@@ -25,6 +25,9 @@ public abstract record PeerLinkOptions
     /// <summary>The highest feature level that this node supports. Peers see it in the handshake.</summary>
     public uint FeatureLevel { get; init; } = 1;
 
+    /// <summary>Answers the body of an Inquiry. Any thread calls it; it must not block or throw.</summary>
+    public Func<byte[], byte[]> AnswerInquiry { get; init; } = static _ => [];
+
     /// <summary>The largest frame in bytes, without its header. It must be equal on all members.</summary>
     public int FrameBytesMax { get; init; } = FrameCodec.PayloadBytesMaxDefault;
 

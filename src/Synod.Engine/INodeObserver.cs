@@ -21,6 +21,11 @@ public interface INodeObserver
     /// </summary>
     void ClusterBootstrap(string what);
 
+    /// <summary>The node has learned of a newer member list.</summary>
+    void MembersChanged(MemberList list)
+    {
+    }
+
     /// <summary>A peer was refused because its data directory is not the one that the cluster knows.</summary>
     void IdentityRefused(NodeId peer, string why);
 

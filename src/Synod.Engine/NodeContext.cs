@@ -3,6 +3,7 @@ using Synod.Engine.Apply;
 using Synod.Engine.Core;
 using Synod.Engine.Divergence;
 using Synod.Engine.LeaderQueries;
+using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.Paxos;
 
@@ -31,6 +32,9 @@ internal sealed record NodeContext(
 
     /// <summary>The queues between clients and actors.</summary>
     public NodeQueues Queues { get; } = new(Options, Wakes);
+
+    /// <summary>What the core actor publishes about the members.</summary>
+    public MemberBoard Members { get; } = new(Wakes.Core);
 }
 
 /// <summary>
@@ -40,6 +44,7 @@ internal sealed class NodeQueues(NodeOptions options, NodeWakes wakes)
 {
     private const int LeaderQueriesMax = 16384;
     private const int LeadershipTransfersMax = 4;
+    private const int MemberChangesMax = 8;
     private const int BatchesMax = 1024;
     private const int EffectSumsMax = 64;
 
@@ -54,6 +59,9 @@ internal sealed class NodeQueues(NodeOptions options, NodeWakes wakes)
 
     /// <summary>From operators to the core: the member that should lead.</summary>
     public Mailbox<NodeId> LeadershipTransfers { get; } = new(LeadershipTransfersMax, wakes.Core);
+
+    /// <summary>From operators to the core: changes of the members.</summary>
+    public Mailbox<MemberChangeRequest> MemberChanges { get; } = new(MemberChangesMax, wakes.Core);
 
     /// <summary>From clients to the apply actor: reads of this node's present state.</summary>
     public Mailbox<QueryRequest> Direct { get; } = new(options.WaitingReadsMax, wakes.Apply);

@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.Engine.Snapshots;
 using Synod.Paxos;
@@ -10,7 +11,16 @@ namespace Synod.Engine;
 /// <param name="Id">Its number. Names are in ordinal order, and the first has number 1.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="PeerUrls">The addresses for other members.</param>
-public sealed record InitialMember(NodeId Id, string Name, IReadOnlyList<string> PeerUrls);
+public sealed record InitialMember(NodeId Id, string Name, IReadOnlyList<string> PeerUrls)
+{
+    /// <summary>The id that clients see; null to derive it from the cluster and the name.</summary>
+    public ulong? PublicId { get; init; }
+
+    /// <summary>This member as a voter of a cluster, without a data directory.</summary>
+    public MemberEntry ToEntry(ulong clusterId) => new(
+        Id, PublicId ?? Member.PublicIdOf(clusterId, Name), Name, PeerUrls.Count > 0 ? PeerUrls[0] : "",
+        MemberRole.Voter);
+}
 
 /// <summary>Identity and limits of a node.</summary>
 public record NodeOptions
@@ -30,7 +40,9 @@ public record NodeOptions
     /// <summary>Decides which requests a caller may make; null allows all of them.</summary>
     public IAuthorizer? Authorizer { get; init; }
 
-    /// <summary>All members of the first configuration, in order of their numbers.</summary>
+    /// <summary>
+    /// The members that found the cluster, in order of their numbers. A member list in the data directory replaces them.
+    /// </summary>
     public required IReadOnlyList<InitialMember> Members { get; init; }
 
     /// <summary>The addresses for clients.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Synod.Engine.Membership;
 using Synod.Paxos;
 
 namespace Synod.Engine;
@@ -32,6 +33,12 @@ public sealed record NodeStatus(
 public sealed record Member(
     NodeId Id, ulong PublicId, string Name, IReadOnlyList<string> PeerUrls, IReadOnlyList<string> ClientUrls)
 {
+    /// <summary>Whether the member counts in no quorum.</summary>
+    public bool IsLearner { get; init; }
+
+    /// <summary>What the member's version of Synod understands.</summary>
+    public FeatureLevel Level { get; init; } = MemberAnnouncement.OwnLevel;
+
     /// <summary>The id of a member that clients see: a hash of cluster and name (FNV-1a), never 0.</summary>
     public static ulong PublicIdOf(ulong clusterId, string name)
     {

@@ -1,9 +1,11 @@
 using Synod.Contracts;
 using Synod.Engine.Apply;
 using Synod.Engine.Log;
+using Synod.Engine.Membership;
 using Synod.Engine.Snapshots;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
+using Synod.Storage.Identity;
 using Synod.Storage.Journals;
 using Synod.Storage.Recovery;
 using Synod.Storage.Snapshots;
@@ -25,11 +27,10 @@ internal sealed class NodeStorage
     private readonly SnapshotBoard _snapshots;
     private readonly SnapshotRecovery _snapshotRecovery;
     private readonly LogRecovery _recovery;
-    private readonly Configuration _configuration;
     private ChosenFile? _chosen;
     private long _bytesRecovered;
 
-    public NodeStorage(NodeContext node, JournalOptions options)
+    public NodeStorage(NodeContext node, JournalOptions options, DirectoryRecord directory)
     {
         _node = node;
         _options = options;
@@ -38,11 +39,13 @@ internal sealed class NodeStorage
         _snapshotBoxes = new SnapshotMailboxes(node.Wakes.Journal, node.Wakes.Core);
         _snapshots = new SnapshotBoard(node.Wakes.Core, node.Wakes.Apply);
         _snapshotRecovery = new SnapshotRecovery(node.Options, node.Observer);
-        var voters = node.Options.Members.Select(m => m.Id).ToArray();
-        _configuration = new Configuration(1, voters, QuorumSystem.Majority(voters.Length));
-        _recovery = new LogRecovery(
-            new Replica(node.Options.Self, _configuration, LogHost.Within(options, node.Options.Replica)),
-            new ReplicaOutput(), ApplyRecovered);
+        var first = node.State.Configuration = OwnMembership.FirstOf(node.Options, directory);
+        var replica = new Replica(node.Options.Self, first, LogHost.Within(options, node.Options.Replica));
+        if (directory.Active)
+        {
+            replica.Join(first, directory.Incarnation);
+        }
+        _recovery = new LogRecovery(replica, new ReplicaOutput(), ApplyRecovered);
     }
 
     /// <summary>The journal; null before the start.</summary>
@@ -58,7 +61,7 @@ internal sealed class NodeStorage
         _chosen = new ChosenFile(chosen, _node.Options.Identity);
         _recovery.ChosenStatements = _chosen.Statements;
         _snapshotRecovery.Run(snapshots, _node.State);
-        _recovery.BeginAfter(_node.State.AppliedUpTo);
+        _recovery.BeginAfter(_node.State.AppliedUpTo, _node.State.Configuration);
         Snapshots = new SnapshotFiles(
             snapshots, _snapshotBoxes, _snapshotRecovery.Found, _snapshotRecovery.Damaged,
             new SnapshotScrub(snapshots, (byte)SnapshotChunkKind.End, _node.Options.Snapshots.VerifyEvery));
@@ -83,7 +86,7 @@ internal sealed class NodeStorage
     public ApplyActor StartApplying() => new(
         _node,
         new SnapshotTaker(
-            _node.Options, _configuration, _snapshots, _snapshotBoxes.Pieces, Snapshots!.Newest, _bytesRecovered),
+            _node.Options, _snapshots, _snapshotBoxes.Pieces, Snapshots!.Newest, _bytesRecovered),
         new SnapshotBuilder(_node.Options, _snapshots, _node.State),
         _chosen!);
 

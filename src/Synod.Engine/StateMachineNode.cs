@@ -63,10 +63,10 @@ public sealed class StateMachineNode : IServiceHost
         Check.That(_directory.Record is not null && _directory.Record.Identity == options.Identity);
         _node = new NodeContext(
             options, environment.Peers, environment.Observer, service,
-            new ReplicatedState(options.Group, state) { Members = options.Members },
+            new ReplicatedState(options.Group, state),
             new SplitMix64(environment.Seed), environment.Wakes);
         _queues = _node.Queues;
-        _storage = new NodeStorage(_node, environment.Journal);
+        _storage = new NodeStorage(_node, environment.Journal, _directory.Record!);
         _coreTurn = TurnCore;
         _journalTurn = now => Fault is null ? _storage.Turn(now, _isStopping) : Instant.Never;
         _applyTurn = TurnApply;
@@ -89,7 +89,10 @@ public sealed class StateMachineNode : IServiceHost
     public Configuration Configuration => _host!.Configuration;
 
     /// <summary>The members of the cluster.</summary>
-    public IReadOnlyList<Member> Members => _node.Sessions.Members;
+    public IReadOnlyList<Member> Members => _node.Sessions.MembersOf(Membership.List);
+
+    /// <summary>The member list, for the host and for other groups.</summary>
+    public MemberBoard Membership => _node.Members;
 
     /// <summary>Why the node stopped, or null.</summary>
     public string? Fault => Volatile.Read(ref _fault);
@@ -154,13 +157,11 @@ public sealed class StateMachineNode : IServiceHost
     public RecoveryReportSummary Start(JournalOpening opening, IDisk disk)
     {
         _host = _storage.Start(opening, disk);
-        var bootstrap = new ClusterBootstrap(
-            _node.Options, new DirectoryMembership(_directory, _node.Options.Members), _node.Peers, _node.Observer,
-            StateBeginning.Of(_node.State));
+        var membership = new MembershipExchange(_node, _host, _directory);
+        _core = new CoreActor(_node, _host, membership, _storage.ExchangeSnapshots(_host));
         // A member that was part of the cluster before answers reads of its own state at once, without any other
         // member.
-        _status = _status with { Serving = bootstrap.IsActive };
-        _core = new CoreActor(_node, _host, bootstrap, _storage.ExchangeSnapshots(_host));
+        _status = _status with { Serving = _core.IsServing };
         _node.Sessions.SessionsChanged(_node.State.Sessions);
         _node.Sessions.AppliedUpTo = _node.State.AppliedUpTo.Number;
         _node.State.Service = _node.Service;
@@ -223,6 +224,9 @@ public sealed class StateMachineNode : IServiceHost
 
     /// <summary>Submits a question for the leader.</summary>
     public void Submit(LeaderQuery request) => Post(_queues.LeaderQueries, request);
+
+    /// <summary>Submits a change of the members. Only group 0 takes it; the other groups follow.</summary>
+    public void Submit(MemberChangeRequest request) => Post(_queues.MemberChanges, request);
 
     /// <summary>
     /// Asks another member to lead, if this node leads. <see cref="Status"/> shows whether the member did so. Until
@@ -367,7 +371,7 @@ public sealed class StateMachineNode : IServiceHost
     {
         var host = _host!;
         var applied = new Slot(_node.Sessions.AppliedUpTo);
-        var isServing = _core!.IsActive;
+        var isServing = _core!.IsServing;
         var old = Volatile.Read(ref _status);
         if (old.Leader != host.Leader || old.Ballot != host.Promised || old.ChosenUpTo != host.ChosenUpTo ||
             old.AppliedUpTo != applied || old.Serving != isServing || old.NoSpace != host.NoSpace ||

@@ -34,7 +34,7 @@ internal sealed class GroupHost : IAsyncDisposable
         _links = links;
         _log = loggers.CreateLogger($"Synod.Group.{group.Name}");
         _threads = new ActorThreads(_log, Fault);
-        _files = host.OpenFiles(Path.Combine(host.DataDirectory, "groups", group.Name));
+        _files = host.OpenFiles(DirectoryOf(host, group));
     }
 
     /// <summary>The name of the group.</summary>
@@ -69,6 +69,9 @@ internal sealed class GroupHost : IAsyncDisposable
         }
     }
 
+    public static string DirectoryOf(NodeHostOptions host, GroupOptions group) =>
+        Path.Combine(host.DataDirectory, "groups", group.Name);
+
     /// <summary>Starts the threads.</summary>
     public void Start()
     {
@@ -98,7 +101,7 @@ internal sealed class GroupHost : IAsyncDisposable
     {
         // A group can be added to a cluster that exists, so its directory may be empty.
         var directory =
-            NodeDirectory.Open(_files, host with { ExpectsExistingCluster = false }, node.ClusterId, node.Self);
+            NodeDirectory.Open(_files, host, NodeDirectory.NewRecord(node.ClusterId, node.Self, host.Name));
         var options = memory.Limit(new NodeOptions
         {
             Self = node.Self,

@@ -3,10 +3,12 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Groups;
 using Synod.Engine.Log;
+using Synod.Engine.Membership;
 using Synod.Engine.Snapshots;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
@@ -45,7 +47,9 @@ public sealed class NodeHost : IAsyncDisposable
     private readonly NodeTls _tls = new();
     private IDataFiles? _files;
     private HttpHost? _http;
-    private IPeerLinks? _peers;
+    private PeerLinks? _peers;
+    private MemberDiscovery? _discovery;
+    private GroupOptions? _openingGroup;
     private RoundTripSampler? _roundTrips;
     private NodeMetrics? _metrics;
     private KeyValueNode? _node;
@@ -112,21 +116,32 @@ public sealed class NodeHost : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(loggers);
-        var host = new NodeHost(options, loggers);
-        try
+        // Each repair replaces the directory of one group.
+        for (var repairsLeft = options.Groups.Count + 1; ; repairsLeft--)
         {
-            await host.StartAsync(cancellationToken).ConfigureAwait(false);
-            return host;
-        }
-        catch (Exception e)
-        {
-            await host.StopAsync().ConfigureAwait(false);
-            // The message of each of these exceptions is one line for the operator.
-            if (e is DirectoryRefusedException or JournalRefusedException or PortUnavailableException or ZeroMqException)
+            var host = new NodeHost(options, loggers);
+            try
             {
-                throw new NodeStartException(e.Message, e);
+                await host.StartAsync(cancellationToken).ConfigureAwait(false);
+                return host;
             }
-            throw;
+            catch (Exception e) when (repairsLeft > 0 && options.FilesInMemory is null
+                && e is DirectoryRefusedException { IsDamage: true } or JournalRefusedException { IsDamage: true })
+            {
+                await host.StopAsync().ConfigureAwait(false);
+                await host.RepairAsync(e, cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception e)
+            {
+                await host.StopAsync().ConfigureAwait(false);
+                // The message of each of these exceptions is one line for the operator.
+                if (e is DirectoryRefusedException or JournalRefusedException or PortUnavailableException
+                    or ZeroMqException)
+                {
+                    throw new NodeStartException(e.Message, e);
+                }
+                throw;
+            }
         }
     }
 
@@ -138,8 +153,42 @@ public sealed class NodeHost : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => new(StopAsync());
 
+    private async Task RepairAsync(Exception damage, CancellationToken cancellationToken)
+    {
+        using var tls = new NodeTls();
+        tls.Load(_options, NullLogger.Instance); // The start has logged the warnings.
+        using var files = _options.OpenFiles(_options.DataDirectory);
+        await new ClusterJoin(_options, new ClusterInquiry(_options, tls.Peers), _log)
+            .RepairAsync(files, _openingGroup, damage, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task OpenGroupsAsync(NodeOptions options, MemoryBudget memory, CancellationToken cancellationToken)
+    {
+        // The present voters found a group that is new to the cluster.
+        var voters = Store.Membership.List?.Members.Where(static m => m.IsVoter).Select(ClusterIdentity.ToInitial);
+        options = options with { Members = [.. voters ?? options.Members] };
+        foreach (var group in _options.Groups)
+        {
+            _openingGroup = group;
+            _groups.Add(await GroupHost.OpenAsync(
+                group, _options, options, memory.ShareOf(_options.Groups.Count), _links!, _loggers, cancellationToken)
+                .ConfigureAwait(false));
+            _groups[^1].Node.Membership.Follow(Store.Membership, group.Number);
+        }
+        _openingGroup = null;
+    }
+
     private async Task CloseAsync()
     {
+        if (_isRunning)
+        {
+            await Task.WhenAll(_groups.Select(static group => group.Node).Append(Store)
+                .Select(node => LeadershipTransfer.RunAsync(node, _options.ElectionTimeout))).ConfigureAwait(false);
+        }
+        if (_discovery is not null)
+        {
+            await _discovery.DisposeAsync().ConfigureAwait(false);
+        }
         if (_http is not null)
         {
             await _http.DisposeAsync().ConfigureAwait(false);
@@ -173,12 +222,9 @@ public sealed class NodeHost : IAsyncDisposable
     {
         GroupOptions.Validate(_options.Groups);
         _tls.Load(_options, _log);
-        var clusterId = ClusterIdentity.IdOf(_options);
-        var members = ClusterIdentity.MembersOf(_options);
-        var self = members.Single(member => member.Name == _options.Name).Id;
         var memory = new MemoryBudget(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, _options.QuotaBytes);
         var openFiles = OpenFilesLimit.Read();
-        var clients = ClientLimits.Derive(openFiles, memory.MemoryBytes, members.Count, out var problem)
+        var clients = ClientLimits.Derive(openFiles, memory.MemoryBytes, _options.InitialCluster.Count, out var problem)
             ?? throw new NodeStartException(problem!);
         _files = _options.OpenFiles(_options.DataDirectory);
         ListenProbe.Check("clients", _options.ListenClientUrls);
@@ -187,12 +233,27 @@ public sealed class NodeHost : IAsyncDisposable
             ListenProbe.Check("peers", _options.ListenPeerUrl);
         }
         ListenProbe.Check("metrics", _options.ListenMetricsUrls);
-        var directory = NodeDirectory.Open(_files, _options, clusterId, self);
+        var inquiry = new ClusterInquiry(_options, _tls.Peers);
+        var directory = await new ClusterJoin(_options, inquiry, _log).OpenAsync(_files, cancellationToken)
+            .ConfigureAwait(false);
+        var (clusterId, self) = (directory.Record.ClusterId, directory.Record.Node);
+        var list = MemberListCodec.Read(directory.Record.MemberList);
+        var members = list?.Members.Select(ClusterIdentity.ToInitial).ToList() ?? ClusterIdentity.MembersOf(_options);
+        var own = members.FirstOrDefault(m => m.Id == self) ?? throw new NodeStartException(MemberList.RemovedText);
         _http = new HttpHost(HttpOptions(memory, clients), _loggers);
         var options = memory.Limit(NodeOptions(clusterId, self, members, directory.Record, clients));
         var observer = new LogObserver(_loggers.CreateLogger("Synod.Engine"), members, Fault);
-        var links = _tls.Secure(PeerTransport.Choose(_options, options, memory));
-        _peers = PeerTransport.Open(links, _linksThread is null ? _threads.WakeCore : _linksThread.Wake, _loggers);
+        _discovery = new MemberDiscovery(_options, own with { Name = _options.Name }, inquiry, _log);
+        observer.MemberListChanged += _discovery.Wake;
+        observer.MemberListChanged += () => _registers?.Wake();
+        _peers = new PeerLinks(
+            _options, options, memory, _linksThread is null ? _threads.WakeCore : _linksThread.Wake, _loggers)
+        {
+            Tls = _tls.Peers,
+            AnswerInquiry = _discovery.Answer,
+            Incarnation = directory.Record.Incarnation,
+        };
+        _peers.SetMembers(list is null ? members : _discovery.Reachable(list));
         var journal = memory.Limit(new JournalOptions
         {
             Identity = directory.Record.Identity,
@@ -201,25 +262,21 @@ public sealed class NodeHost : IAsyncDisposable
         _node = new KeyValueNode(
             options,
             new NodeEnvironment(
-                directory.Identity, journal, OpenLinks(options, links.ReceiveBytesMax), observer, RandomSeed(),
+                directory.Identity, journal, OpenLinks(options, _peers.ReceiveBytesMax), observer, RandomSeed(),
                 _threads.Wakes),
             observer);
         var shownId = clusterId.ToString("x", CultureInfo.InvariantCulture); // As etcd's tools print it.
         _log.Starting(_options.Name, self, shownId, _files.Path, ProductVersion.Text);
         LogLimits(memory, clients, openFiles, options);
         await NodeFiles.RecoverAsync(_node.Node, directory, _log, cancellationToken).ConfigureAwait(false);
-        foreach (var group in _options.Groups)
-        {
-            _groups.Add(await GroupHost.OpenAsync(
-                group, _options, options, memory.ShareOf(_options.Groups.Count), _links!, _loggers, cancellationToken)
-                    .ConfigureAwait(false));
-        }
+        await OpenGroupsAsync(options, memory, cancellationToken).ConfigureAwait(false);
         if (_options.Registers is { } registers)
         {
             _registers = await RegisterHost.OpenAsync(
                 registers, directory, _node.Node, memory, _links!, _loggers, cancellationToken).ConfigureAwait(false);
         }
         _peers.Start();
+        _discovery.Start(_node.Node, _peers, Fault);
         _roundTrips = new RoundTripSampler(_node.Node);
         _metrics = new NodeMetrics(_node, observer, _http.MeterScope);
         _registerMetrics = _registers is null ? null : new RegisterMetrics(_registers.Node, _http.MeterScope);
@@ -261,8 +318,7 @@ public sealed class NodeHost : IAsyncDisposable
         {
             return _peers!;
         }
-        _links = new SharedLinks(
-            _peers!, options.Self, options.Members.Select(member => member.Id), bytesMax, _linksThread.Wake);
+        _links = new SharedLinks(_peers!, bytesMax, _linksThread.Wake);
         return _links.Open(0, options.Identity, _threads.WakeCore);
     }
 

@@ -62,9 +62,12 @@ public sealed record NodeHostOptions
     public string InitialClusterToken { get; init; } = "synod-cluster";
 
     /// <summary>
-    /// Whether the cluster exists already. An empty data directory is then an error and not a first start.
+    /// Whether the cluster exists already. With an empty data directory the node then joins it.
     /// </summary>
     public bool ExpectsExistingCluster { get; init; }
+
+    /// <summary>How long a new or damaged node waits for its cluster before its start fails.</summary>
+    public TimeSpan JoinTimeout => ElectionTimeout * 20;
 
     /// <summary>The time between a leader's heartbeats.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(100);

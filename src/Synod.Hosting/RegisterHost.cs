@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Groups;
+using Synod.Engine.Membership;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Logging;
@@ -42,7 +43,8 @@ internal sealed class RegisterHost : IDisposable
     private readonly PumpThread _core;
     private readonly PumpThread _journal;
     private readonly IDataFiles _files;
-    private bool _isConfigured;
+    private readonly DataIdentity _identity;
+    private ulong _configured;
     private bool _isFaultLogged;
     private string? _diskTrouble;
 
@@ -54,6 +56,8 @@ internal sealed class RegisterHost : IDisposable
         _core = new PumpThread("registers", _clock, TurnCore, Faulted);
         _journal = new PumpThread("registers-journal", _clock, now => Node.JournalTurn(now), Faulted);
         _files = directory.OpenBelow("registers");
+        _identity = directory.Record.Identity;
+        log.Membership.RegistersCompleteAt = 0;
     }
 
     /// <summary>The registers.</summary>
@@ -83,6 +87,9 @@ internal sealed class RegisterHost : IDisposable
             throw;
         }
     }
+
+    /// <summary>The member list has changed.</summary>
+    public void Wake() => _core.Wake();
 
     /// <summary>Starts the threads.</summary>
     public void Start()
@@ -144,11 +151,16 @@ internal sealed class RegisterHost : IDisposable
 
     private Instant TurnCore(Instant now)
     {
-        if (!_isConfigured && _log.Status.Serving)
+        var isAdmitted = _log.Status.Serving;
+        if (isAdmitted)
         {
-            _isConfigured = Node.Configure(_log.Configuration);
+            Follow(_log.Membership.List!);
         }
         var next = Node.Turn(now);
+        if (Node.Membership is { IsComplete: true } complete)
+        {
+            _log.Membership.RegistersCompleteAt = complete.Configuration;
+        }
         if (Node.Fault is { } fault && !_isFaultLogged)
         {
             _isFaultLogged = true;
@@ -163,7 +175,18 @@ internal sealed class RegisterHost : IDisposable
                 _logger.RegisterDiskTrouble(_diskTrouble);
             }
         }
-        return _isConfigured ? next : Instant.Min(next, now + AdmissionPollEvery);
+        return isAdmitted || _configured != 0 ? next : Instant.Min(next, now + AdmissionPollEvery);
+    }
+
+    /// <summary>Takes part in a configuration if this incarnation votes in it, or voted in the one before.</summary>
+    private void Follow(MemberList list)
+    {
+        if (list.Voters.Number > _configured && list.Find(_log.Status.Self) is { } own && own.Identity == _identity
+            && (own.IsVoter || list.PreviousVoters?.IncarnationOf(own.Id) == own.Incarnation)
+            && Node.Configure(list.Voters, list.PreviousVoters))
+        {
+            _configured = list.Voters.Number;
+        }
     }
 
     private void Faulted(PumpThread pump, Exception e) => _logger.PumpFaulted(e, pump.Name);

@@ -1,4 +1,5 @@
 using Synod.Engine;
+using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Requests;
@@ -39,6 +40,9 @@ public interface INode
 
     /// <summary>Submits a reader for a consistent snapshot of this node's current state.</summary>
     void Submit(SnapshotStream request);
+
+    /// <summary>Submits a change of the members.</summary>
+    void Submit(MemberChangeRequest request);
 
     /// <summary>
     /// Asks another member to lead, if this node is the leader. This node continues to lead until then. <see

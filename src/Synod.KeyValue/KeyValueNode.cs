@@ -1,5 +1,6 @@
 using Synod.Engine;
 using Synod.Engine.Apply;
+using Synod.Engine.Membership;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Requests;
@@ -74,6 +75,9 @@ public sealed class KeyValueNode : INode
 
     /// <inheritdoc/>
     public void Submit(LeaseRequest request) => Node.Submit(request);
+
+    /// <inheritdoc/>
+    public void Submit(MemberChangeRequest request) => Node.Submit(request);
 
     /// <inheritdoc/>
     public void Submit(WatchHubRequest request)

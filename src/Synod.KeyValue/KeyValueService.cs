@@ -61,9 +61,9 @@ internal sealed class KeyValueService : StateMachineService
         _host = host;
         _leases = new LeaseKeeper(host);
         _compactor = new AutoCompactor(_options.Compaction, SubmitAsRoot);
-        var name = _options.Members.First(member => member.Id == _options.Self).Name;
+        var self = _options.Members.First(member => member.Id == _options.Self).ToEntry(_options.ClusterId);
         _quota = new StoreQuota(
-            _options.StoreBytesMax, Member.PublicIdOf(_options.ClusterId, name), SubmitAsRoot,
+            _options.StoreBytesMax, self.PublicId, SubmitAsRoot,
             revision => _observer?.CompactedForQuota(revision));
         Readers = new SnapshotReaders(_options, host);
         Use((OrderedStore)state);

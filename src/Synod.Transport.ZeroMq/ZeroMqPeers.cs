@@ -21,10 +21,11 @@ public sealed class ZeroMqPeers : IPeerLinks
     private readonly EventQueue<Lane> _events;
     private readonly SocketLoop _loop;
     private readonly LinkContext _context;
-    private readonly Peer[] _peers;
-    private readonly Lane[] _lanes;
+    private readonly HandshakeRules _rules;
     private readonly TransportMeter _meter;
-    private Dialer[] _dialers = [];
+    private readonly List<Dialer> _dialers = [];
+    private volatile Peer[] _peers = [];
+    private volatile Lane[] _lanes = [];
     private Listener? _listener;
     private bool _isDisposed;
 
@@ -55,12 +56,9 @@ public sealed class ZeroMqPeers : IPeerLinks
             Fault = _events.Fault,
         };
         _context = new LinkContext(options, _events, _log, _loop);
-        _peers = [.. options.Members
-            .Where(member => member.Key != options.Self)
-            .OrderBy(member => member.Key)
-            .Select(member => new Peer(member.Key, member.Value, _context))];
-        _lanes = [.. _peers.SelectMany(peer => peer.Lanes)];
-        _meter = new TransportMeter(this, options.Self.ToString(), _lanes);
+        _rules = new HandshakeRules(options, node => Find(node) is not null);
+        UseMembers();
+        _meter = new TransportMeter(this, options.Self.ToString(), () => _lanes);
     }
 
     /// <summary>The addresses of this node with their actual port numbers; empty before <see cref="Start"/>.</summary>
@@ -71,22 +69,30 @@ public sealed class ZeroMqPeers : IPeerLinks
     public void Start()
     {
         Check.That(_listener is null);
-        var rules = new HandshakeRules(_options, [.. _peers.Select(peer => peer.Id)]);
-        if (_options.Keys is { } keys)
+        if (_options.Keys is not null)
         {
-            _ = new KeyCheck(keys, _context);
+            _ = new KeyCheck(_context);
         }
-        _listener = new Listener(rules, _peers, _context);
+        _listener = new Listener(_rules, Find, _context);
         ListensOn = [.. _options.Listen.Select(_listener.Socket.Bind)];
         foreach (var endpoint in ListensOn)
         {
             _log.Listening(endpoint);
         }
-        _dialers = [.. _lanes
-            .Where(lane => lane.PeerId > _options.Self)
-            .Select(lane => new Dialer(lane, rules, _context))];
         _loop.Start();
     }
+
+    /// <summary>
+    /// Replaces the members. The links to members that stay are kept, unless this node must dial another address.
+    /// </summary>
+    /// <param name="members">See <see cref="ZeroMqPeersOptions.Members"/>.</param>
+    /// <param name="keys">The keys of all these members, if the links use keys.</param>
+    public void SetMembers(IReadOnlyDictionary<NodeId, string> members, CurveKeys? keys) => _loop.Do(() =>
+    {
+        _context.Options = _options with { Members = members, Keys = keys };
+        UseMembers();
+        _loop.Wake();
+    });
 
     /// <inheritdoc/>
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame)
@@ -147,11 +153,7 @@ public sealed class ZeroMqPeers : IPeerLinks
     }
 
     /// <inheritdoc/>
-    public void Refuse(NodeId peer, string reason)
-    {
-        Check.That(Find(peer) is not null);
-        _loop.Do(() => Find(peer)!.Refuse(reason));
-    }
+    public void Refuse(NodeId peer, string reason) => _loop.Do(() => Find(peer)?.Refuse(reason));
 
     /// <inheritdoc/>
     public bool IsUp(NodeId peer, PeerLane lane) => Find(peer)?.LaneOf(lane).Current is { IsOpen: true };
@@ -190,6 +192,27 @@ public sealed class ZeroMqPeers : IPeerLinks
         });
         await Task.Run(_loop.Dispose).ConfigureAwait(false);
         _meter.Dispose();
+    }
+
+    private void UseMembers()
+    {
+        var members = _context.Options.Members;
+        var peers = _peers.Where(peer => members.TryGetValue(peer.Id, out var address)
+            && (peer.Id < _options.Self || address == peer.Address)).ToList();
+        foreach (var removed in _peers.Except(peers))
+        {
+            Array.ForEach(removed.Lanes, static lane => lane.Current?.ShutDown());
+            _dialers.FindAll(dialer => dialer.Peer == removed).ForEach(static dialer => dialer.Stop());
+            _dialers.RemoveAll(dialer => dialer.Peer == removed);
+        }
+        foreach (var (id, address) in members.Where(m => m.Key != _options.Self && peers.All(p => p.Id != m.Key)))
+        {
+            var added = new Peer(id, address, _context);
+            peers.Add(added);
+            _dialers.AddRange(id > _options.Self ? added.Lanes.Select(lane => new Dialer(lane, _rules, _context)) : []);
+        }
+        _peers = [.. peers.OrderBy(static peer => peer.Id)];
+        _lanes = [.. _peers.SelectMany(static peer => peer.Lanes)];
     }
 
     private bool SendAll()

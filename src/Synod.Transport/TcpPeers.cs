@@ -20,12 +20,13 @@ public sealed class TcpPeers : IPeerLinks
     private readonly TcpPeersOptions _options;
     private readonly ILogger _log;
     private readonly EventQueue<Lane> _events;
-    private readonly Peer[] _peers;
+    private readonly LinkEnvironment _environment;
     private readonly Admission _admission;
     private readonly Listener _listener;
     private readonly TransportMeter _meter;
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _running = [];
+    private volatile Peer[] _peers = [];
     private volatile bool _isHeld;
     private bool _isStarted;
     private bool _isDisposed;
@@ -49,14 +50,12 @@ public sealed class TcpPeers : IPeerLinks
         _options = options;
         _log = logs.CreateLogger<TcpPeers>();
         _events = new EventQueue<Lane>(wake);
-        var environment = new LinkEnvironment(options, _events, _log);
-        _peers = [.. options.Members
-            .Where(member => member.Key != options.Self)
-            .OrderBy(member => member.Key)
-            .Select(member => new Peer(member.Key, member.Value, environment))];
-        _admission = new Admission(options, _peers);
+        _environment = new LinkEnvironment(options, _events, _log);
+        _admission = new Admission(options, Find);
+        SetMembers(options.Members);
         _listener = new Listener(options, new InboundHandshake(options, _admission, _log), _events, _log);
-        _meter = new TransportMeter(this, options.Self.ToString(), _peers.SelectMany(peer => peer.Lanes.ToArray()));
+        _meter = new TransportMeter(
+            this, options.Self.ToString(), () => _peers.SelectMany(peer => peer.Lanes.ToArray()));
     }
 
     /// <summary>The addresses of this node with their actual port numbers; empty before <see cref="Start"/>.</summary>
@@ -70,13 +69,28 @@ public sealed class TcpPeers : IPeerLinks
         _listener.Bind();
         _isStarted = true;
         _running.Add(_listener.RunAsync(_stop.Token));
-        foreach (var peer in _peers.Where(peer => peer.Id > _options.Self))
+        Dial(_peers);
+    }
+
+    /// <summary>
+    /// Replaces the members. The links to members that stay are kept, unless this node must dial another address. It
+    /// must not run at the same time as itself, <see cref="Start"/> or <see cref="DisposeAsync"/>.
+    /// </summary>
+    public void SetMembers(IReadOnlyDictionary<NodeId, PeerAddress> members)
+    {
+        var kept = Array.FindAll(_peers, peer => members.TryGetValue(peer.Id, out var address)
+            && (peer.Id < _options.Self || address == peer.Address));
+        Peer[] added =
+        [
+            .. members.Where(member => member.Key != _options.Self && kept.All(peer => peer.Id != member.Key))
+                .Select(member => new Peer(member.Key, member.Value, _environment)),
+        ];
+        foreach (var removed in _peers.Except(kept))
         {
-            foreach (var lane in peer.Lanes)
-            {
-                _running.Add(new Dialer(lane, _admission, _options, _events, _log).RunAsync(_stop.Token));
-            }
+            removed.Stop();
         }
+        _peers = [.. kept.Concat(added).OrderBy(static peer => peer.Id)];
+        Dial(_isStarted ? added : []);
     }
 
     /// <inheritdoc/>
@@ -135,11 +149,7 @@ public sealed class TcpPeers : IPeerLinks
     }
 
     /// <inheritdoc/>
-    public void Refuse(NodeId peer, string reason)
-    {
-        Check.That(Find(peer) is not null);
-        Find(peer)!.Refuse(reason);
-    }
+    public void Refuse(NodeId peer, string reason) => Find(peer)?.Refuse(reason);
 
     /// <inheritdoc/>
     public bool IsUp(NodeId peer, PeerLane lane) => Find(peer)?.LaneOf(lane).Current is { IsOpen: true };
@@ -171,10 +181,7 @@ public sealed class TcpPeers : IPeerLinks
         _listener.Dispose();
         foreach (var peer in _peers)
         {
-            foreach (var lane in peer.Lanes)
-            {
-                lane.Stop();
-            }
+            peer.Stop();
         }
         await Task.WhenAll(_running).ConfigureAwait(false);
         _meter.Dispose();
@@ -192,5 +199,14 @@ public sealed class TcpPeers : IPeerLinks
             }
         }
         return null;
+    }
+
+    private void Dial(Peer[] peers)
+    {
+        _running.RemoveAll(static task => task.IsCompletedSuccessfully);
+        foreach (var lane in peers.Where(peer => peer.Id > _options.Self).SelectMany(peer => peer.Lanes.ToArray()))
+        {
+            _running.Add(new Dialer(lane, _admission, _options, _events, _log).RunAsync(_stop.Token));
+        }
     }
 }

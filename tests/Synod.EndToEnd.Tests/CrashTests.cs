@@ -120,10 +120,10 @@ public sealed class CrashTests(ITestOutputHelper output)
         await cluster.WaitUntilServingAsync(stopped, left);
         await cluster.PutEventuallyAsync("after", "x", stopped, left);
         Assert.Equal("x", await cluster.LocalValueAsync(left, "before"));
-        // Its clients must use another member: an empty store would tell them that nothing was ever written.
-        Assert.Equal(1, await wiped.ExitAsync());
         await left.WaitForLineAsync(" WARN ", "refused peer=");
-        await wiped.WaitForLineAsync(" FATAL ", "another data directory on record");
+        // The two others are a quorum, so they give it a new incarnation.
+        await cluster.WaitUntilVotingAsync(wiped);
+        Assert.Equal("x", await cluster.LocalValueAsync(wiped, "before"));
     }
 
     [Fact]

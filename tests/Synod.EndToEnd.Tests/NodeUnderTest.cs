@@ -30,7 +30,7 @@ internal sealed class NodeUnderTest : IAsyncDisposable
         [
             "serve", "--name", name, "--data-dir", DataDirectory, "--listen-client-urls", ClientUrl,
             "--listen-peer-urls",
-            string.Create(CultureInfo.InvariantCulture, $"{_place.PeerScheme}://{_place.PeerHost}:{peerPort}"),
+            PeerUrl,
             "--initial-cluster", cluster, "--stop-with-stdin",
         ];
     }
@@ -44,6 +44,8 @@ internal sealed class NodeUnderTest : IAsyncDisposable
     public int PeerPort { get; }
 
     public string ClientUrl { get; }
+
+    public string PeerUrl => $"{_place.PeerScheme}://{_place.PeerHost}:{PeerPort}";
 
     public Uri Endpoint => new(ClientUrl);
 

@@ -20,8 +20,8 @@ public sealed class RottenFileTests(ITestOutputHelper output)
     private static readonly TimeSpan StalledSync = TimeSpan.FromSeconds(25);
     private static readonly string[] s_identities = ["identity", "identity-copy"];
 
-    /// <summary>What a medium may do, and what the node then says instead of starting.</summary>
-    private static readonly (string What, Func<NodeFiles, Action> Do, string Says)[] s_fatal =
+    /// <summary>What a medium may do, and what the node then says before it is refilled.</summary>
+    private static readonly (string What, Action<NodeFiles> Do, string Says)[] s_fatal =
     [
         ("rot in a sealed segment", files => files.Flip(
             files.Segments[0], files.EndOf(files.Segments[0]) / 2, WriteAlignmentBytes),
@@ -39,10 +39,9 @@ public sealed class RottenFileTests(ITestOutputHelper output)
         ("all of the journal gone", files => files.Remove([.. files.Segments, .. files.Spares, NodeFiles.Mark]),
             "The journal is missing"),
         ("the mark gone", files => files.Remove(NodeFiles.Mark), "The journal's mark file is missing"),
-        ("rot in both copies of the mark", files => files.Flip(NodeFiles.Mark, 8) + files.Flip(
-            NodeFiles.Mark, 4096 + 8),
+        ("rot in both copies of the mark", files => Array.ForEach([8, 4096 + 8], at => files.Flip(NodeFiles.Mark, at)),
             "both of its copies are damaged"),
-        ("rot in both copies of the identity", files => files.Flip("identity", 60) + files.Flip("identity-copy", 60),
+        ("rot in both copies of the identity", files => Array.ForEach(s_identities, name => files.Flip(name, 60)),
             "The identity of the data directory is missing or both of its copies are damaged"),
         ("the identity gone", files => files.Remove(s_identities),
             "The identity of the data directory is missing or both of its copies are damaged"),
@@ -50,7 +49,7 @@ public sealed class RottenFileTests(ITestOutputHelper output)
 
     [Checklist("11")]
     [Fact]
-    public async Task A_node_whose_synced_files_are_rotten_or_gone_says_so_and_takes_no_part()
+    public async Task A_node_whose_synced_files_are_rotten_or_gone_says_so_and_is_refilled()
     {
         await using var cluster = await TestCluster.StartAsync(output, 3);
         var keys = await FillAsync(cluster, count: 70, valueBytes: 1 << 20);
@@ -65,17 +64,17 @@ public sealed class RottenFileTests(ITestOutputHelper output)
         Assert.Equal(2, files.Segments.Count);
         foreach (var (what, damage, says) in s_fatal)
         {
-            var repair = damage(files);
-            var before = files.Summary();
+            damage(files);
             var said = rotten.Log.Length;
             rotten.Start();
-            Assert.True(await rotten.ExitAsync() == 1, what);
+            await cluster.WaitUntilVotingAsync(rotten);
             var line = Assert.Single(
-                rotten.Log[said..].Split('\n'), line => line.Contains("cannot start: ", StringComparison.Ordinal));
+                rotten.Log[said..].Split('\n'), line => line.Contains("to refill it: ", StringComparison.Ordinal));
             Assert.True(line.Contains(says, StringComparison.Ordinal), $"{what}: {line}");
             Assert.DoesNotContain(": ,", line, StringComparison.Ordinal); // a place without a name
-            Assert.Equal(before, files.Summary());
-            repair();
+            Assert.NotNull(await cluster.LocalValueAsync(rotten, keys[^1]));
+            Directory.Delete(Assert.Single(Directory.GetDirectories(rotten.DataDirectory, "damaged-*")), recursive: true);
+            await rotten.TerminateAsync();
         }
         // Damage costs nothing in files that exist twice, are rebuilt or were never synced, even in all of them at
         // once.
@@ -125,7 +124,7 @@ public sealed class RottenFileTests(ITestOutputHelper output)
 
     [Checklist("28")]
     [Fact]
-    public async Task A_rotten_snapshot_is_passed_over_and_without_a_sound_one_the_node_does_not_start()
+    public async Task A_rotten_snapshot_is_passed_over_and_without_a_sound_one_the_node_is_refilled()
     {
         string[] often = ["--snapshot-count", "500"];
         await using var cluster = await TestCluster.StartAsync(output, 3, often);
@@ -145,18 +144,12 @@ public sealed class RottenFileTests(ITestOutputHelper output)
         await rotten.WaitForLineAsync("state restored from a snapshot slot=");
         await cluster.PutEventuallyAsync("after", "x", rotten);
         await MemberSums.WaitUntilEqualAsync(cluster);
-
         await rotten.KillAsync();
         Assert.NotEmpty(files.Snapshots);
-        var repairs = files.Snapshots.Select(name => files.Flip(name, files.EndOf(name) / 3)).ToList();
-        var before = files.Summary();
+        files.Snapshots.ToList().ForEach(name => files.Flip(name, files.EndOf(name) / 3));
         rotten.Start(often);
-        Assert.Equal(1, await rotten.ExitAsync());
-        Assert.True(rotten.HasLine(" ERROR ", "cannot start: The journal begins after slot", "no sound snapshot"));
-        Assert.Equal(before, files.Summary());
-        repairs.ForEach(repair => repair());
-        rotten.Start(often);
-        await cluster.WaitUntilServingAsync(rotten);
+        await cluster.WaitUntilVotingAsync(rotten);
+        Assert.True(rotten.HasLine(" ERROR ", "The journal begins after slot", "no sound snapshot"));
         await MemberSums.WaitUntilEqualAsync(cluster);
     }
 

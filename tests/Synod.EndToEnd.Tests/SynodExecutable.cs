@@ -8,8 +8,9 @@ internal static class SynodExecutable
     /// <summary>The repository's directory.</summary>
     public static string Root { get; } = FindRoot();
 
-    /// <summary>Where it is.</summary>
-    public static Task<string> PathAsync() => Published.Value;
+    /// <summary>Where it is. <c>TESTED_SYNOD</c> names another build, which saves the publishing.</summary>
+    public static Task<string> PathAsync() =>
+        Environment.GetEnvironmentVariable("TESTED_SYNOD") is { } path ? Task.FromResult(path) : Published.Value;
 
     private static async Task<string> PublishAsync()
     {

@@ -60,7 +60,7 @@ internal sealed class TestCluster : IAsyncDisposable
         ];
     }
 
-    public IReadOnlyList<NodeUnderTest> Nodes { get; }
+    public IReadOnlyList<NodeUnderTest> Nodes { get; private set; }
 
     /// <summary>The members as the flag of that name lists them.</summary>
     public string InitialCluster { get; }
@@ -117,6 +117,33 @@ internal sealed class TestCluster : IAsyncDisposable
             await cluster.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>Makes another node, without starting it. With the name of an earlier node it has that one's data.</summary>
+    public async Task<NodeUnderTest> NewNodeAsync(string name, string scheme = "http", int? clientPort = null)
+    {
+        var ports = FreePorts(2);
+        var others = Nodes.Where(node => node.Name != name).ToList();
+        var members = others.Select(node => $"{node.Name}={node.PeerUrl}").Append($"{name}={scheme}://127.0.0.1:{ports[1]}");
+        var added = new NodeUnderTest(
+            await SynodExecutable.PathAsync(), name, _directory, clientPort ?? ports[0], ports[1],
+            string.Join(',', members), NodePlace.Here with { PeerScheme = scheme });
+        Nodes = [.. Nodes, added];
+        return added;
+    }
+
+    /// <summary>Ends a node that is no longer a member.</summary>
+    public async Task ForgetAsync(NodeUnderTest node)
+    {
+        await node.DisposeAsync();
+        Nodes = [.. Nodes.Where(other => other != node)];
+    }
+
+    /// <summary>Waits until a node serves and votes.</summary>
+    public async Task WaitUntilVotingAsync(NodeUnderTest node)
+    {
+        await WaitUntilServingAsync(node);
+        await WaitAsync($"{node.Name} votes", async () => await MetricAsync(node, "etcd_server_is_learner") == 0);
     }
 
     /// <summary>Ports without a listener.</summary>

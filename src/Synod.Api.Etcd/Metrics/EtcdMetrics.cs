@@ -23,7 +23,7 @@ internal sealed class EtcdMetrics : IDisposable
         _meter = new Meter(new MeterOptions("Synod.Engine") { Scope = hosted.Http.MeterScope });
         Server(node, hosted);
         Store(hosted.Node);
-        var peers = node.Members.Where(member => member.Id != node.Status.Self).ToList();
+        var peers = PeersOf(node);
         Peers(
             "etcd_network_peer_sent_bytes_total", "Bytes sent to each peer.", "To",
             peer => hosted.TrafficOf(peer).BytesSent);
@@ -44,7 +44,7 @@ internal sealed class EtcdMetrics : IDisposable
                 "The same writes: a change is committed when the journal has it.", [new("", node.Journal!.SyncTimes)]),
             new(
                 "etcd_network_peer_round_trip_time_seconds", "Round trips to each peer, sampled once a second.",
-                [.. peers.Select(peer => new HistogramSeries($"To=\"{IdOf(peer)}\"", hosted.RoundTripsTo(peer.Id)))]),
+                peers.Select(peer => new HistogramSeries($"To=\"{IdOf(peer)}\"", hosted.RoundTripsTo(peer.Id)))),
         ];
 
         void Peers(string name, string description, string label, Func<NodeId, long> value) =>
@@ -61,11 +61,23 @@ internal sealed class EtcdMetrics : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
 
+    /// <summary>The other members at the time of each enumeration.</summary>
+    private static IEnumerable<Member> PeersOf(StateMachineNode node)
+    {
+        foreach (var peer in node.Members.Where(member => member.Id != node.Status.Self))
+        {
+            yield return peer;
+        }
+    }
+
     private static string IdOf(Member member) => member.PublicId.ToString("x", CultureInfo.InvariantCulture);
 
     private void Server(StateMachineNode node, HostedNode hosted)
     {
         var self = node.Status.Self;
+        Gauge(
+            "etcd_server_is_learner", "1 while this node has no vote.",
+            () => node.Status.Serving && node.Configuration.IsVoter(self) ? 0 : 1);
         Gauge("etcd_server_is_leader", "1 while this node leads.", () => node.Status.Leader == self ? 1 : 0);
         Gauge(
             "etcd_server_has_leader", "1 while this node knows a leader.",

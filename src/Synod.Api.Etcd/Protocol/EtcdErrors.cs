@@ -96,9 +96,8 @@ internal static class EtcdErrors
     public static GrpcStatus AuthNotEnabled =>
         new(GrpcCode.FailedPrecondition, "etcdserver: authentication is not enabled");
 
-    public static GrpcStatus FixedMembers => new(
-        GrpcCode.Unimplemented,
-        "etcdserver: Synod cannot change the members of a cluster yet; restore a snapshot into a new cluster instead");
+    public static GrpcStatus UpgradeIncomplete => new(
+        GrpcCode.FailedPrecondition, "etcdserver: a member runs an older version of Synod; upgrade all members first");
 
     public static GrpcStatus NoDowngrade =>
         new(

@@ -16,10 +16,6 @@ namespace Synod.Api.Etcd.Services;
 /// <summary>Creates and connects all methods and pages of the API.</summary>
 internal sealed class ApiServices : IDisposable
 {
-    private const string ClusterService = "etcdserverpb.Cluster";
-
-    private static readonly string[] MembershipMethods = ["MemberAdd", "MemberRemove", "MemberUpdate", "MemberPromote"];
-
     private readonly LeaderRequirement _leader;
     private readonly WatchStreams _streams;
     private readonly CoordinationMethods _coordination;
@@ -48,7 +44,7 @@ internal sealed class ApiServices : IDisposable
             Unary(KvService.Name, "Txn", kv.Txn),
             Unary(KvService.Name, "Compact", kv.Compact),
             new WatchMethod(_leader, _streams, options),
-            Unary(ClusterService, "MemberList", (message, answer, out refusal) =>
+            Unary(ClusterService.Name, "MemberList", (message, answer, out refusal) =>
                 RequestParser.Parse(MemberListRequest.Parser, message, out refusal) is { } request
                     ? new MemberListCall(node, request.Linearizable, answer, identity)
                     : null),
@@ -62,8 +58,8 @@ internal sealed class ApiServices : IDisposable
             new SnapshotMethod(node, _leader, identity, options, _closing.Token),
             Unary(MaintenanceService.HealthName, "Check", maintenance.Check),
             .. auth.Methods.Select(method => Unary(AuthService.Name, method.Key, method.Value)),
-            .. MembershipMethods.Select(
-                name => Unary(ClusterService, name, AuthService.Refuse(EtcdErrors.FixedMembers))),
+            .. new ClusterService(node, identity, _closing.Token).Changes
+                .Select(method => Unary(ClusterService.Name, method.Key, method.Value)),
         ];
         var health = new HealthPage(node, time, options.FaultElsewhere);
         Pages = new Dictionary<string, PlainPage>(ProbePage.All(node, time), StringComparer.Ordinal)

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
+using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.Hosting.Security;
 using Synod.KeyValue;
@@ -56,14 +57,6 @@ internal sealed class AuthService(
         ["RoleRevokePermission"] =
             Change<AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse>(AuthMessages.ChangeOf),
     };
-
-    /// <summary>Creates a method that always fails.</summary>
-    public static BeginUnary Refuse(GrpcStatus status) =>
-        (ReadOnlySpan<byte> _, PooledBuffer _, out GrpcStatus refusal) =>
-        {
-            refusal = status;
-            return null;
-        };
 
     private async Task<IMessage> AuthenticateAsync(AuthenticateRequest request, WaitingCall call, CancellationToken ends)
     {
@@ -144,6 +137,10 @@ internal sealed class AuthService(
     private async Task<IMessage> ChangeAsync<TResponse>(AccessChange change, WaitingCall call)
         where TResponse : IMessage, new()
     {
+        if (node.Members.Any(static member => member.Level < FeatureLevel.Membership))
+        {
+            throw new CallRefusedException(EtcdErrors.UpgradeIncomplete); // That member would skip the command.
+        }
         var outcome = await new StoreAccess(node, call.Caller) { KeepsCodes = true }
             .WriteAsync<AccessOutcome>(writer => writer.Access(change)).ConfigureAwait(false);
         return WithHeader(new TResponse(), outcome.Revision);

@@ -16,13 +16,7 @@ internal sealed class MemberListCall(INode node, bool linearizable, PooledBuffer
     {
         // The revision in this header is 0, because the members are not part of the store.
         var list = new MemberListResponse { Header = identity.Now.Header(0) };
-        foreach (var member in node.Members)
-        {
-            var shown = new Synod.Protocol.Etcd.Member { ID = member.PublicId, Name = member.Name };
-            shown.PeerURLs.AddRange(member.PeerUrls);
-            shown.ClientURLs.AddRange(member.ClientUrls);
-            list.Members.Add(shown);
-        }
+        list.Members.AddRange(ClusterService.MembersOf(node));
         AnswerWriter.Frame(answer, list);
         return GrpcStatus.Ok;
     }
@@ -49,6 +43,7 @@ internal sealed class StatusCall(INode node, PooledBuffer answer, ApiIdentity id
             RaftIndex = status.ChosenUpTo.Number,
             RaftAppliedIndex = status.AppliedUpTo.Number,
             RaftTerm = status.Ballot.Round,
+            IsLearner = node.Members.Any(member => member.Id == status.Self && member.IsLearner),
             StorageVersion = ProtocolVersion.Storage,
             DowngradeInfo = new DowngradeInfo(), // No downgrade is in progress.
         };

@@ -66,7 +66,7 @@ internal sealed class MoveLeaderCall(ulong target, PooledBuffer answer, ApiIdent
     /// <inheritdoc/>
     protected override async Task<(GrpcStatus, IMessage?)> RunAsync(INode node)
     {
-        var to = node.Members.FirstOrDefault(member => member.PublicId == target)?.Id ?? NodeId.None;
+        var to = node.Members.FirstOrDefault(m => m.PublicId == target && !m.IsLearner)?.Id ?? NodeId.None;
         if (node.Status.Leader != node.Status.Self)
         {
             return (EtcdErrors.NotLeader, null);

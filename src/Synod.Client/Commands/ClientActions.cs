@@ -115,6 +115,10 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
     public Task<int> StatusAsync(bool json, CancellationToken cancellation) =>
         new StatusTable(endpoints, timeout, output, error).PrintAsync(json, cancellation);
 
+    /// <summary>Runs one of the commands <c>synod member</c>.</summary>
+    public Task<int> MemberAsync(Func<MemberActions, Task> action, bool isChange, CancellationToken cancellation) =>
+        GuardedAsync(client => action(new MemberActions(client, output, cancellation)), isChange);
+
     private static void ThrowIfCanceled(WatchResponse answer)
     {
         if (!answer.Canceled)

@@ -29,8 +29,11 @@ public static class HandshakeCodec
     /// <summary>The longest body. The limit is checked before the body is read.</summary>
     public const int BodyBytesMax = 1024;
 
-    /// <summary>The longest message.</summary>
+    /// <summary>The longest message other than an Inquiry.</summary>
     public const int MessageBytesMax = HeaderBytes + BodyBytesMax;
+
+    /// <summary>The longest body of an Inquiry. It has room for the longest member list.</summary>
+    public const int InquiryBytesMax = 64 << 10;
 
     private const int HelloBodyBytes = 44;
     private const int VersionOffset = 8;
@@ -59,6 +62,9 @@ public static class HandshakeCodec
 
     /// <summary>Encodes a Welcome.</summary>
     public static byte[] WriteWelcome() => Write(HandshakeKind.Welcome, []);
+
+    /// <summary>Encodes an Inquiry.</summary>
+    public static byte[] WriteInquiry(ReadOnlySpan<byte> body) => Write(HandshakeKind.Inquiry, body);
 
     /// <summary>
     /// Decodes the message at the start of <paramref name="input"/>. Another protocol is recognised by its first byte.
@@ -89,7 +95,7 @@ public static class HandshakeCodec
             return HandshakeDecoding.UnknownVersion;
         }
         var bodyBytes = BinaryPrimitives.ReadUInt32LittleEndian(input[LengthOffset..]);
-        if (bodyBytes > BodyBytesMax)
+        if (bodyBytes > (kind == HandshakeKind.Inquiry ? InquiryBytesMax : BodyBytesMax))
         {
             return HandshakeDecoding.BadLength;
         }
@@ -125,6 +131,9 @@ public static class HandshakeCodec
                 return HandshakeDecoding.Whole;
             case HandshakeKind.Refusal:
                 message = new HandshakeMessage(kind, default, RefusalText.Read(body));
+                return HandshakeDecoding.Whole;
+            case HandshakeKind.Inquiry:
+                message = new HandshakeMessage(kind, default, null) { Body = body.ToArray() };
                 return HandshakeDecoding.Whole;
             case HandshakeKind.Welcome:
                 message = new HandshakeMessage(kind, default, null);

@@ -17,6 +17,12 @@ public enum HandshakeKind : byte
 
     /// <summary>The dialing node accepts the other's Hello. Frames can follow immediately.</summary>
     Welcome = 3,
+
+    /// <summary>
+    /// Sent instead of a Hello, and answered by another Inquiry; then the connection ends. Nodes use it to find their
+    /// cluster, so the sender need not be a known member.
+    /// </summary>
+    Inquiry = 4,
 }
 
 /// <summary>The contents of a Hello.</summary>
@@ -34,7 +40,11 @@ public readonly record struct Hello(
 /// <param name="Kind">The kind of the message.</param>
 /// <param name="Hello">In a Hello: its contents.</param>
 /// <param name="Reason">In a Refusal: the reason.</param>
-public readonly record struct HandshakeMessage(HandshakeKind Kind, Hello Hello, string? Reason);
+public readonly record struct HandshakeMessage(HandshakeKind Kind, Hello Hello, string? Reason)
+{
+    /// <summary>In an Inquiry: its body, which only the host understands.</summary>
+    public byte[]? Body { get; init; }
+}
 
 /// <summary>The result of decoding a handshake message.</summary>
 public enum HandshakeDecoding

@@ -8,8 +8,8 @@ namespace Synod.Contracts.Frames;
 /// connects, so that they cannot both open a connection for the same lane. All lanes are duplex.
 /// </summary>
 /// <param name="options">This node.</param>
-/// <param name="peers">The other members.</param>
-public sealed class HandshakeRules(PeerLinkOptions options, IReadOnlyList<NodeId> peers)
+/// <param name="isMember">Whether a node is a member at present.</param>
+public sealed class HandshakeRules(PeerLinkOptions options, Func<NodeId, bool> isMember)
 {
     /// <summary>Checks the Hello of an incoming connection. Returns null if it is accepted.</summary>
     public HandshakeRefusal? CheckInbound(in Hello hello)
@@ -31,7 +31,7 @@ public sealed class HandshakeRules(PeerLinkOptions options, IReadOnlyList<NodeId
                 RefusalKind.WrongNode,
                 $"this is {options.Self}, not n{hello.To}; check the peer address of n{hello.To}");
         }
-        if (!peers.Contains(from))
+        if (!isMember(from))
         {
             return new HandshakeRefusal(
                 RefusalKind.UnknownNode,
@@ -76,5 +76,6 @@ public sealed class HandshakeRules(PeerLinkOptions options, IReadOnlyList<NodeId
         ? null
         : new HandshakeRefusal(RefusalKind.WrongCluster, string.Create(CultureInfo.InvariantCulture,
             $"wrong cluster: {options.Self} belongs to cluster {options.ClusterId:x16} and n{hello.From} to "
-            + $"{hello.ClusterId:x16}; check the peer addresses and the cluster token on both nodes"));
+            + $"{hello.ClusterId:x16}; check the peer addresses and the cluster token on both nodes. A node that " +
+            $"joins a running cluster needs --initial-cluster-state existing"));
 }

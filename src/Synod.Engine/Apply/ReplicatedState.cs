@@ -72,10 +72,14 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
     internal bool FitsIntoSnapshot => !IsAhead && DecreeTime is null;
 
     /// <summary>
-    /// Only these nodes can open a session; null for all nodes. Without it, a faulty peer could open so many sessions
-    /// that they do not fit into a snapshot.
+    /// The configuration after the last applied slot. Only its members can open a session, or all nodes if it is null.
+    /// Otherwise a faulty peer could open so many sessions that they do not fit into a snapshot.
     /// </summary>
-    internal IReadOnlyList<InitialMember>? Members { get; init; }
+    internal Configuration? Configuration
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
 
     /// <summary>
     /// Called after a snapshot was installed, also during recovery. Only the simulator and tests use it.
@@ -96,7 +100,10 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
         Check.That(FitsIntoSnapshot); // Otherwise the snapshot would contain effects of later slots.
         return new StateCursor(
             this, new SnapshotHeader(
-                clusterId, group, configuration.Number, configuration.Voters, AppliedUpTo, Machine.EffectSum));
+                clusterId, group, configuration.Number, configuration.Voters, AppliedUpTo, Machine.EffectSum)
+            {
+                Changed = configuration.Number > 1 ? configuration : null,
+            });
     }
 
     /// <summary>Replaces the state with that of a snapshot, which must be newer.</summary>
@@ -106,6 +113,7 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
         AppliedUpTo = snapshot.Header.Slot;
         DecreeTime = snapshot.Header.DecreeTime;
         Sessions = snapshot.Sessions;
+        Configuration = snapshot.Header.Changed ?? Configuration;
         if (snapshot.Machine is { } built)
         {
             (Machine as IDisposable)?.Dispose();
@@ -133,6 +141,11 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
         {
             decree = TakeTime(learned);
         }
+        if (learned.Decree.SuccessorOf(Configuration?.Number ?? 1) is { } next)
+        {
+            Configuration = next;
+            Sessions.KeepMembersOf(next);
+        }
         if (decree.Kind != DecreeKind.Command ||
             !CommandEnvelope.TryRead(decree.Value.Span, out var envelope, out var command))
         {
@@ -141,7 +154,7 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
         if (envelope.Kind == EnvelopeKind.OpenSession)
         {
             var node = new NodeId((uint)Math.Min(envelope.Session, uint.MaxValue));
-            var isMember = Members is null || Members.Any(member => member.Id == node);
+            var isMember = Configuration?.IsMember(node) != false;
             var session = isMember ? Sessions.Open(node, envelope.Sequence, learned.Slot, command) : 0;
             return new AppliedDecree(AppliedKind.SessionOpened, envelope, null, session);
         }

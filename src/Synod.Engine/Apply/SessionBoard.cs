@@ -1,5 +1,6 @@
 using Synod.Engine.Log;
 using Synod.Engine.Membership;
+using Synod.Paxos;
 
 namespace Synod.Engine.Apply;
 
@@ -8,7 +9,7 @@ namespace Synod.Engine.Apply;
 /// </summary>
 internal sealed class SessionBoard(NodeOptions options)
 {
-    private IReadOnlyList<Member> _members = MemberAnnouncement.Members(options, new SessionTable());
+    private volatile MemberAnnouncement[] _announcements = [];
 
     private ulong _session;
     private ulong _nonce;
@@ -39,13 +40,31 @@ internal sealed class SessionBoard(NodeOptions options)
     }
 
     /// <summary>The members as clients see them.</summary>
-    public IReadOnlyList<Member> Members => Volatile.Read(ref _members);
+    public IReadOnlyList<Member> MembersOf(MemberList? list) =>
+    [
+        .. from m in list?.Members ?? options.Members.Select(founder => founder.ToEntry(options.ClusterId))
+           where m.Role != MemberRole.Leaving
+           let announced = Array.Find(_announcements, announcement => announcement.Node == m.Id)
+           let clientUrls = m.Id == options.Self ? options.ClientUrls : announced?.ClientUrls ?? []
+           select new Member(m.Id, m.PublicId, m.Name, [m.PeerUrl], clientUrls)
+           {
+               IsLearner = !m.IsVoter,
+               Level = announced?.Level ?? MemberAnnouncement.OwnLevel,
+           },
+    ];
+
+    /// <summary>The members that have announced a lower level.</summary>
+    public List<NodeId> Below(FeatureLevel level) =>
+        [.. _announcements.Where(announced => announced.Level < level).Select(static announced => announced.Node)];
 
     /// <summary>
     /// Updates the members after a session was opened, because its node may have announced new addresses.
     /// </summary>
-    public void SessionsChanged(SessionTable sessions) =>
-        Volatile.Write(ref _members, MemberAnnouncement.Members(options, sessions));
+    public void SessionsChanged(SessionTable sessions) => _announcements =
+    [
+        .. sessions.Nodes.Select(node => MemberAnnouncement.Read(node, sessions.AnnouncementOf(node)))
+            .OfType<MemberAnnouncement>(),
+    ];
 
     /// <summary>The last slot applied.</summary>
     public ulong AppliedUpTo

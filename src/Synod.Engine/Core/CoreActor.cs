@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Engine.Apply;
@@ -31,8 +32,7 @@ internal sealed class CoreActor
     private readonly SessionBoard _sessions;
     private readonly LogHost _host;
     private readonly IPeers _peers;
-    private readonly ClusterBootstrap _bootstrap;
-    private readonly DivergenceExchange _divergence;
+    private readonly MembershipExchange _membership;
     private readonly DiskSpaceExchange _disks;
     private readonly CommandSender _commands;
     private readonly HeldCommands _held;
@@ -40,13 +40,14 @@ internal sealed class CoreActor
     private readonly ReadBatcher _reads;
     private readonly SnapshotExchange _snapshots;
     private readonly TimeSpan _formingPatience;
+    private DivergenceExchange _divergence;
     private ApplyBatch _batch = new();
     private string? _space;
     private string? _damage;
     private long _decidedBytes;
     private long _readsHandedOn;
 
-    public CoreActor(NodeContext node, LogHost host, ClusterBootstrap bootstrap, SnapshotExchange snapshots)
+    public CoreActor(NodeContext node, LogHost host, MembershipExchange membership, SnapshotExchange snapshots)
     {
         _node = node;
         _options = node.Options;
@@ -54,10 +55,10 @@ internal sealed class CoreActor
         _sessions = node.Sessions;
         _host = host;
         _peers = node.Peers;
-        _bootstrap = bootstrap;
+        _membership = membership;
         _snapshots = snapshots;
-        _divergence = new DivergenceExchange(_options, _queues.EffectSums, _peers, node.State.AppliedUpTo);
         _disks = new DiskSpaceExchange(_options, _peers);
+        UseConfiguration();
         _commands = new CommandSender(
             _options, host, _sessions, node.Draws, MemberAnnouncement.Write(_options.ClientUrls));
         _held = new HeldCommands(_options.RequestTimeout);
@@ -67,10 +68,13 @@ internal sealed class CoreActor
     }
 
     /// <summary>Why the node must stop, or null.</summary>
-    public string? Fault => _host.Fault ?? _bootstrap.Fault ?? _divergence.Fault;
+    public string? Fault => _host.Fault ?? _membership.Own.Fault ?? _divergence.Fault;
 
-    /// <summary>The bootstrap of the cluster is complete.</summary>
-    public bool IsActive => _bootstrap.IsActive;
+    /// <summary>
+    /// Whether the node belongs to the cluster and has applied its own admission. Before that, clients must not see
+    /// its state, which begins empty.
+    /// </summary>
+    public bool IsServing => IsActive && _node.State.Configuration!.Number >= _membership.Own.Incarnation;
 
     /// <summary>Peers that reported a full disk.</summary>
     public IReadOnlyList<NodeId> FullPeers => _disks.FullPeers;
@@ -89,7 +93,9 @@ internal sealed class CoreActor
     /// clients get an answer before they give up.
     /// </summary>
     private TimeSpan Patience =>
-        _bootstrap.IsActive || _formingPatience > _options.RequestTimeout ? _options.RequestTimeout : _formingPatience;
+        IsActive || _formingPatience > _options.RequestTimeout ? _options.RequestTimeout : _formingPatience;
+
+    private bool IsActive => _membership.Own.IsActive;
 
     private bool HasRoom => _host.CanTakeInput && !_commands.IsHeld;
 
@@ -108,12 +114,12 @@ internal sealed class CoreActor
         }
         _commands.IsHeld = IsApplyBehind;
         var more = TakePeerEvents(now);
-        _bootstrap.Turn(now);
+        _membership.Turn(now);
         _divergence.Turn();
         _disks.Turn(now, _host.NoSpace is not null);
         TakeRequests(now);
-        var next = Instant.Min(_bootstrap.Next, _disks.Next);
-        if (_bootstrap.IsActive)
+        var next = Instant.Min(_membership.Own.Next, _disks.Next);
+        if (IsActive)
         {
             next = Instant.Min(next, TurnReplica(now));
         }
@@ -124,6 +130,11 @@ internal sealed class CoreActor
         _reads.Expire(now, Patience, Failure.NoLeader);
         _leaderQueries.Expire(now);
         _host.EndTurn(now);
+        if (Fault is null && _host.TryReconfigure())
+        {
+            UseConfiguration();
+            _membership.Reconfigured();
+        }
         _snapshots.Offer();
         _node.Leadership.Leader = _host.IsLeading ? _host.LeaderBallot : Ballot.None;
         PostBatch(now);
@@ -141,6 +152,7 @@ internal sealed class CoreActor
     public void Stop()
     {
         _commands.Stop();
+        _membership.Stop();
         _held.FailAll(Failure.NotServing);
         _reads.Stop(Failure.NotServing);
         _leaderQueries.Stop();
@@ -166,11 +178,19 @@ internal sealed class CoreActor
     public void Flush(Instant now)
     {
         _host.TakeJournalEvents(now);
-        if (_bootstrap.IsActive && Fault is null)
+        if (IsActive && Fault is null)
         {
             _host.RecordChosen(now);
             _host.EndTurn(now);
         }
+    }
+
+    [MemberNotNull(nameof(_divergence))]
+    private void UseConfiguration()
+    {
+        var configuration = _host.Configuration;
+        _divergence = new DivergenceExchange(_options, configuration, _queues.EffectSums, _peers, _host.ChosenUpTo);
+        _disks.Reconfigure(configuration);
     }
 
     private Instant TurnReplica(Instant now)
@@ -244,7 +264,8 @@ internal sealed class CoreActor
         switch (e.Kind)
         {
             case PeerEventKind.LinkUp:
-                if (_bootstrap.Admit(e.From, e.Identity, e.Lane) && _bootstrap.IsActive)
+                _membership.LinkUp(now, e);
+                if (_membership.Admits(e))
                 {
                     _host.LinkUp(now, e.From);
                 }
@@ -258,6 +279,7 @@ internal sealed class CoreActor
                 if (e.Lane == PeerLane.Control)
                 {
                     _host.LinkDown(now, e.From);
+                    _membership.LinkDown(e.From);
                     _node.Observer.Link(e.From, false, e.Reason);
                 }
                 else if (e.Lane == PeerLane.Bulk)
@@ -276,17 +298,16 @@ internal sealed class CoreActor
         switch (PacketStart.KindOf(e.Frame.Span))
         {
             case PacketKind.Membership:
-                CountUnlessSound(MembershipPacket.TryRead(e.Frame, out _));
-                _bootstrap.Take(e.From, e.Frame);
+                CountUnlessSound(_membership.Take(now, e));
                 break;
+            case var _ when !_membership.Admits(e):
+                break; // If both nodes are members, one of them does not know it yet. The message comes again.
             case PacketKind.EffectSum:
                 CountUnlessSound(_divergence.Take(e.From, e.Frame));
                 break;
             case PacketKind.DiskAlarm:
                 CountUnlessSound(_disks.Take(e.From, e.Frame));
                 break;
-            case var _ when !_bootstrap.IsActive:
-                break; // Other members may vote already. They send the message again.
             case PacketKind.Snapshot:
                 RefuseUnlessSound(_snapshots.Take(now, e.From, e.Frame), e.From, "snapshots");
                 break;

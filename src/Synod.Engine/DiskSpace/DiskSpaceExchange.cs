@@ -16,6 +16,7 @@ internal sealed class DiskSpaceExchange(NodeOptions options, IPeers peers)
     public static readonly TimeSpan TellEvery = TimeSpan.FromSeconds(2);
 
     private readonly ByteWriter _packet = new(16);
+    private IReadOnlyList<NodeId> _members = [.. options.Members.Select(static m => m.Id)];
     private bool _hasNoSpace;
     private int _tellsLeft;
     private Instant _nextTell = Instant.Never;
@@ -54,11 +55,11 @@ internal sealed class DiskSpaceExchange(NodeOptions options, IPeers peers)
         {
             return;
         }
-        foreach (var member in options.Members)
+        foreach (var member in _members)
         {
-            if (member.Id != options.Self)
+            if (member != options.Self)
             {
-                Tell(member.Id);
+                Tell(member);
             }
         }
         _tellsLeft -= hasNoSpace ? 0 : 1;
@@ -82,12 +83,19 @@ internal sealed class DiskSpaceExchange(NodeOptions options, IPeers peers)
     public bool Take(NodeId from, ReadOnlyMemory<byte> packet)
     {
         if (!DiskSpacePacket.TryRead(packet, options.ClusterId, out var hasNoSpace)
-            || !options.Members.Any(m => m.Id == from))
+            || !_members.Contains(from))
         {
             return false;
         }
         Note(from, hasNoSpace);
         return true;
+    }
+
+    /// <summary>Takes the members of a configuration, and forgets the reports of other nodes.</summary>
+    public void Reconfigure(Configuration configuration)
+    {
+        _members = configuration.Members;
+        FullPeers = [.. FullPeers.Intersect(_members)];
     }
 
     private void Note(NodeId peer, bool hasNoSpace)

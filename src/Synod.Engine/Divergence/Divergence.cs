@@ -5,9 +5,10 @@ using Synod.Paxos;
 namespace Synod.Engine.Divergence;
 
 /// <summary>Sends this node's effect sums to the peers, and compares theirs.</summary>
-internal sealed class DivergenceExchange(NodeOptions options, Mailbox<EffectSumAt> own, IPeers peers, Slot begun)
+internal sealed class DivergenceExchange(
+    NodeOptions options, Configuration configuration, Mailbox<EffectSumAt> own, IPeers peers, Slot begun)
 {
-    private readonly DivergenceJudge _judge = new(options.Self, [.. options.Members.Select(m => m.Id)], begun);
+    private readonly DivergenceJudge _judge = new(options.Self, [.. configuration.Voters.Union([options.Self])], begun);
     private readonly ByteWriter _packet = new(64);
 
     /// <summary>Why this node must stop, or null.</summary>
@@ -24,11 +25,11 @@ internal sealed class DivergenceExchange(NodeOptions options, Mailbox<EffectSumA
             }
             _packet.Clear();
             EffectSumPacket.Write(_packet, options.ClusterId, at);
-            foreach (var member in options.Members)
+            foreach (var member in configuration.Members)
             {
-                if (member.Id != options.Self)
+                if (member != options.Self)
                 {
-                    peers.TrySend(member.Id, PeerLane.Control, _packet.Span);
+                    peers.TrySend(member, PeerLane.Control, _packet.Span);
                 }
             }
         }

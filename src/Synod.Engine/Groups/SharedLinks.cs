@@ -57,7 +57,7 @@ public sealed class SharedLinks
     private readonly record struct Change(uint Group, GroupPeers? Opened, NodeId Refused, string Reason);
 
     private readonly long _bytesMax;
-    private readonly Remote[] _remotes;
+    private readonly List<Remote> _remotes = [];
     private readonly Mailbox<Change> _changes;
     private readonly List<GroupPeers> _groups = [];
     private Instant _retryAt = Instant.Never;
@@ -66,17 +66,14 @@ public sealed class SharedLinks
 
     /// <summary>Shares links.</summary>
     /// <param name="links">The links; from now on only this object takes their events.</param>
-    /// <param name="self">This node.</param>
-    /// <param name="members">All members.</param>
     /// <param name="bytesMax">
     /// The most bytes of frames that wait for group 0 on one lane, and for all other groups together.
     /// </param>
     /// <param name="wake">Wakes this actor.</param>
-    public SharedLinks(IPeers links, NodeId self, IEnumerable<NodeId> members, long bytesMax, Action wake)
+    public SharedLinks(IPeers links, long bytesMax, Action wake)
     {
         _bytesMax = bytesMax;
         Links = links;
-        _remotes = [.. members.Where(member => member != self).Select(member => new Remote(member))];
         _changes = new Mailbox<Change>(ChangesMax, wake);
     }
 
@@ -172,7 +169,7 @@ public sealed class SharedLinks
         if (change.Refused == NodeId.None)
         {
             _groups.Remove(group);
-            Array.ForEach(_remotes, remote => remote.RefusedUntil.Remove(number));
+            _remotes.ForEach(remote => remote.RefusedUntil.Remove(number));
         }
     }
 
@@ -195,9 +192,9 @@ public sealed class SharedLinks
     private void Take(Instant now, in PeerEvent e)
     {
         var from = e.From;
-        if (Array.Find(_remotes, r => r.Id == from) is not { } remote)
+        if (_remotes.Find(r => r.Id == from) is not { } remote)
         {
-            return;
+            _remotes.Add(remote = new Remote(from)); // The links admit only members, so this list is limited.
         }
         if (e.Kind == PeerEventKind.Frame)
         {

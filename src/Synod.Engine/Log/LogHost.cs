@@ -53,8 +53,7 @@ public sealed class LogHost
         journal.Spent.TryPost(batch);
         _records = new RecordOutbox(group, replica, output, journal, Counters);
         _readBack = new JournalReadBack(group, replica, output, journal);
-        var incarnation = replica.Configuration.IncarnationOf(replica.Self);
-        _packets = new PacketOutbox(peers, new PacketHeader(group, replica.Configuration.Number, incarnation));
+        _packets = new PacketOutbox(peers, HeaderOf(group));
     }
 
     /// <summary>Limits the options of a replica, so that every command fits into one batch of the journal.</summary>
@@ -169,7 +168,38 @@ public sealed class LogHost
 
     /// <summary>Continues after the slot of a snapshot that was installed.</summary>
     /// <returns>False if the log has come further already.</returns>
-    public bool InstallSnapshot(Instant now, Slot slot) => _replica.InstallSnapshot(now, slot, Output);
+    public bool InstallSnapshot(Instant now, Slot slot, Configuration? configuration = null) =>
+        _replica.InstallSnapshot(now, slot, Output, configuration);
+
+    /// <summary>Whether a member is connected and not far behind.</summary>
+    public bool KeepsUp(NodeId member) => _replica.KeepsUp(member);
+
+    /// <summary>Proposes the next configuration; only a leader can.</summary>
+    public Proposal ProposeConfiguration(Instant now, Configuration next) =>
+        _replica.ProposeConfiguration(now, next, Output);
+
+    /// <summary>See <see cref="Replica.ForceConfiguration"/>.</summary>
+    public void ForceConfiguration(Instant now, Configuration next, Slot after) =>
+        _replica.ForceConfiguration(now, next, after, Output);
+
+    /// <inheritdoc cref="Replica.Join"/>
+    public void Join(Configuration first, uint incarnation)
+    {
+        _replica.Join(first, incarnation);
+        _packets.Header = HeaderOf(_packets.Header.Group);
+    }
+
+    /// <summary>After <see cref="EndTurn"/>: enters the next configuration, if this turn has ended the last.</summary>
+    public bool TryReconfigure()
+    {
+        if (_replica.NextConfiguration is null)
+        {
+            return false;
+        }
+        _replica.Reconfigure();
+        _packets.Header = HeaderOf(_packets.Header.Group);
+        return true;
+    }
 
     /// <summary>The last round trip to a peer.</summary>
     public TimeSpan RoundTripOf(NodeId peer) => _replica.RoundTripOf(peer);
@@ -270,6 +300,8 @@ public sealed class LogHost
         Output.Clear();
         _records.EndTurn();
     }
+
+    private PacketHeader HeaderOf(uint group) => new(group, _replica.Sender.Configuration, _replica.Sender.Incarnation);
 
     private void Persisted(Instant now, in JournalEvent e)
     {

@@ -17,8 +17,7 @@ namespace Synod.Engine.Log;
 public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<LearnedDecree> apply) : IRecordVisitor
 {
     private const string WhatToDo =
-        " A snapshot file is missing or damaged. This node cannot tell what it has applied, so it takes no part; the other"
-        + " members go on without it. Keep a copy of the directory, check the medium, and replace the member.";
+        " A snapshot file is missing or damaged, so this node cannot tell what it has applied.";
     private const byte CarryVersion = 2;
     private const byte CarryVersionWithoutSlot = 1;
 
@@ -48,8 +47,7 @@ public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<Le
         replica.RecoverPromise(promised);
         if (replica.ChosenUpTo < TrimmedUpTo)
         {
-            throw new JournalRefusedException(
-                null,
+            throw JournalRefusedException.Damage(
                 $"The journal begins after slot {TrimmedUpTo}, and no sound snapshot reaches so far (the best one ends at "
                 + $"slot {replica.ChosenUpTo}).{WhatToDo}");
         }
@@ -64,7 +62,7 @@ public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<Le
                 null,
                 $"Record {record.Number} of the journal is sound but not known to this version of Synod. Start the version that wrote it.");
         }
-        Check.That(record.Configuration == replica.Configuration.Number);
+        EnterConfigurationOf(record);
         replica.Recover(state, record.Number, output);
         _last = record.Number;
         if (state.Kind == StateRecordKind.Accepted && IsStatedChosen(state))
@@ -73,8 +71,7 @@ public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<Le
         }
         if (state.Kind is StateRecordKind.ChosenUpTo or StateRecordKind.Jumped && replica.ChosenUpTo < state.Slot)
         {
-            throw new JournalRefusedException(
-                null,
+            throw JournalRefusedException.Damage(
                 $"Record {record.Number} of the journal says that this node had everything up to slot {state.Slot}, "
                 + $"but its snapshots and the journal reach only to slot {replica.ChosenUpTo}.{WhatToDo}");
         }
@@ -94,11 +91,11 @@ public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<Le
     }
 
     /// <summary>The state begins with a snapshot of this slot; zero if there is none.</summary>
-    public void BeginAfter(Slot snapshot)
+    public void BeginAfter(Slot snapshot, Configuration? configuration = null)
     {
         if (snapshot > Slot.Zero)
         {
-            replica.RecoverSnapshot(snapshot);
+            replica.RecoverSnapshot(snapshot, configuration);
         }
     }
 
@@ -118,6 +115,20 @@ public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<Le
 
     /// <summary>The slot up to which the journal may be trimmed, because snapshots cover it.</summary>
     public Slot TrimmedUpTo { get; private set; }
+
+    private void EnterConfigurationOf(in JournalRecord record)
+    {
+        if (record.Configuration == replica.NextConfiguration?.Number)
+        {
+            replica.Reconfigure();
+        }
+        else if (record.Configuration > (replica.NextConfiguration ?? replica.Configuration).Number)
+        {
+            throw JournalRefusedException.Damage(
+                $"Record {record.Number} of the journal belongs to configuration {record.Configuration}, which "
+                + $"neither the snapshots nor the records before it reach.{WhatToDo}");
+        }
+    }
 
     private bool IsStatedChosen(in StateRecord accepted)
     {

@@ -35,6 +35,9 @@ internal sealed class PacketOutbox(IPeers peers, PacketHeader header)
     private readonly Stack<ByteWriter> _pool = new();
     private long _heldBytes;
 
+    /// <summary>The header of new packets. Packets that wait for the disk keep theirs.</summary>
+    public PacketHeader Header { get; set; } = header;
+
     /// <summary>The packets that wait for the disk.</summary>
     public int HeldPackets => _held.Count;
 
@@ -172,7 +175,7 @@ internal sealed class PacketOutbox(IPeers peers, PacketHeader header)
     {
         var packet = _pool.Count > 0 ? _pool.Pop() : new ByteWriter();
         packet.Clear();
-        header.Write(packet);
+        Header.Write(packet);
         return packet;
     }
 }

@@ -49,6 +49,10 @@ public sealed partial class SessionTable
     /// <summary>The sessions of clients.</summary>
     public ClientSessionTable Clients { get; } = new();
 
+    /// <summary>The nodes that have a session.</summary>
+    internal IEnumerable<NodeId> Nodes =>
+        Enumerable.Range(0, _byNode.Length).Where(i => _byNode[i] is not null).Select(static i => new NodeId((uint)i));
+
     /// <summary>Opens a session for a node. It replaces the node's previous session.</summary>
     /// <param name="node">The node.</param>
     /// <param name="nonce">A random number that the node has chosen for this session. If its current session has the
@@ -106,6 +110,15 @@ public sealed partial class SessionTable
     /// <summary>What the node announced when it opened its session; empty if it has none.</summary>
     public ReadOnlyMemory<byte> AnnouncementOf(NodeId node) =>
         node.Number < _byNode.Length && _byNode[node.Number] is { } session ? session.Announcement : default;
+
+    /// <summary>Closes the sessions of nodes that are no longer members.</summary>
+    internal void KeepMembersOf(Configuration configuration)
+    {
+        foreach (var removed in Nodes.Where(node => !configuration.IsMember(node)))
+        {
+            _byNode[removed.Number] = null;
+        }
+    }
 
     private Session? Find(ulong id)
     {

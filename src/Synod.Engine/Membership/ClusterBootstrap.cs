@@ -8,7 +8,7 @@ namespace Synod.Engine.Membership;
 /// <summary>
 /// Prevents a node that lost its disk from voting as if it were new. Before any member votes, every initial member has
 /// durably stored the same list of identities, and knows that all others have. Only the first start needs all members.
-/// From then on, a member with another identity has lost its promises and is refused.
+/// From then on, a member with another identity has lost its promises and needs a new incarnation.
 /// </summary>
 internal sealed class ClusterBootstrap(
     NodeOptions options, IMembershipStore store, IPeers peers, INodeObserver observer, StateBeginning beginning =
@@ -53,7 +53,9 @@ internal sealed class ClusterBootstrap(
         {
             if (IsActive)
             {
-                Tell(peer, lane); // The list proves to the peer that it is refused permanently.
+                // The link stays open, because an empty directory can ask for a new incarnation.
+                Tell(peer, lane);
+                return false;
             }
             Refuse(peer, _held.Count > 0
                 ? "its data directory is not the one this cluster knows: it was wiped or replaced. Put the old directory back, or leave that member stopped"
@@ -118,13 +120,17 @@ internal sealed class ClusterBootstrap(
             return false;
         }
         _denied[place] = true;
+        if (!IsActive && beginning.Slot == Slot.Zero)
+        {
+            return true; // An empty directory waits for the member list, and then asks to be admitted.
+        }
         if (IsActive && _denied.Count(static denies => denies) <= options.Members.Count / 2)
         {
             return false;
         }
-        Fault ??= $"member {options.Members[place].Name} has another data directory on record for this member: this one is "
-            + "new, or a copy from elsewhere, and the promises of the old one are lost. Nothing was answered from it. Put the "
-            + "old data directory back, or leave this member stopped: the others go on while they are a majority";
+        Fault ??= $"member {options.Members[place].Name} has another data directory on record for this member: this "
+            + "one was restored from a snapshot, or comes from another cluster. Start the node with an empty data "
+            + "directory, and the other members refill it";
         return true;
     }
 

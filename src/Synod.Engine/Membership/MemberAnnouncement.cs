@@ -1,14 +1,15 @@
 using System.Text;
 using Synod.Contracts.Messages;
-using Synod.Engine.Log;
+using Synod.Paxos;
 
 namespace Synod.Engine.Membership;
 
-/// <summary>
-/// The addresses for clients that a node announces when it opens its session. They are replicated with the session.
-/// </summary>
-internal static class MemberAnnouncement
+/// <summary>What a node announces about itself when it opens its session. It is replicated with the session.</summary>
+internal sealed record MemberAnnouncement(NodeId Node, IReadOnlyList<string> ClientUrls, FeatureLevel Level)
 {
+    /// <summary>The level of this version of Synod.</summary>
+    public const FeatureLevel OwnLevel = FeatureLevel.Membership;
+
     private const byte Version = 1;
 
     public static ReadOnlyMemory<byte> Write(IReadOnlyList<string> clientUrls)
@@ -18,35 +19,26 @@ internal static class MemberAnnouncement
         writer.U32((uint)clientUrls.Count);
         foreach (var url in clientUrls)
         {
-            writer.Bytes(Encoding.UTF8.GetBytes(url));
+            writer.Text(url);
         }
+        writer.U8((byte)OwnLevel); // Older versions ignore what follows the addresses.
         return writer.Memory;
     }
 
-    /// <summary>
-    /// The members with their last announcements. A member without a readable announcement has no client addresses.
-    /// </summary>
-    public static IReadOnlyList<Member> Members(NodeOptions options, SessionTable sessions) =>
-        [.. options.Members.Select(m => new Member(
-            m.Id, Member.PublicIdOf(options.ClusterId, m.Name), m.Name, m.PeerUrls,
-            m.Id == options.Self ? options.ClientUrls : Read(sessions.AnnouncementOf(m.Id))))];
-
-    private static List<string> Read(ReadOnlyMemory<byte> about)
+    /// <summary>Reads an announcement; null if it is empty or unreadable.</summary>
+    public static MemberAnnouncement? Read(NodeId node, ReadOnlyMemory<byte> about)
     {
-        if (about.IsEmpty)
-        {
-            return [];
-        }
         var r = new ByteReader(about);
-        var urls = new List<string>();
-        if (r.U8() == Version)
+        if (r.U8() != Version)
         {
-            var count = r.U32();
-            for (var i = 0; i < count && !r.IsBad; i++)
-            {
-                urls.Add(Encoding.UTF8.GetString(r.Bytes().Span));
-            }
+            return null;
         }
-        return r.IsBad ? [] : urls;
+        var urls = new List<string>();
+        for (var left = r.U32(); left > 0 && !r.IsBad; left--)
+        {
+            urls.Add(Encoding.UTF8.GetString(r.Bytes().Span));
+        }
+        var level = r.IsAtEnd ? FeatureLevel.Initial : (FeatureLevel)r.U8();
+        return r.IsBad ? null : new MemberAnnouncement(node, urls, level);
     }
 }

@@ -8,7 +8,11 @@ namespace Synod.Engine.Snapshots;
 /// <param name="Slot">The slot of the snapshot.</param>
 /// <param name="Error">Null if a complete state was built; otherwise what is wrong.</param>
 /// <param name="IsDropped">The state was discarded as requested. No earlier report comes after this one.</param>
-internal readonly record struct BuildReport(Slot Slot, string? Error, bool IsDropped = false);
+internal readonly record struct BuildReport(Slot Slot, string? Error, bool IsDropped = false)
+{
+    /// <summary>The configuration in the snapshot; null if it is the first one.</summary>
+    public Configuration? Configuration { get; init; }
+}
 
 /// <summary>What the core actor and the apply actor share about snapshots.</summary>
 internal sealed class SnapshotBoard(Action wakeCore, Action wakeApply)

@@ -73,12 +73,12 @@ internal sealed class SnapshotBuilder(NodeOptions options, SnapshotBoard board, 
         if (piece.Step == SnapshotStep.Last)
         {
             _installer.End();
-            var error = _installer.Error ?? SnapshotRecovery.WrongFor(options, _installer.Header!, _slot);
+            var error = _installer.Error ?? SnapshotRecovery.WrongFor(options, state, _installer.Header!, _slot);
             if (error is not null)
             {
                 Discard();
             }
-            _unposted = new BuildReport(_slot, error);
+            _unposted = new BuildReport(_slot, error) { Configuration = _installer?.Header?.Changed };
         }
     }
 }

@@ -83,7 +83,7 @@ internal sealed class SnapshotExchange
             _target.Built(now, report);
         }
         _target.Turn(now, _host.ChosenUpTo, isHeard);
-        if (_target.Ready is var slot && slot != Slot.Zero && _host.InstallSnapshot(now, slot))
+        if (_target.Ready is var slot && slot != Slot.Zero && _host.InstallSnapshot(now, slot, _target.Configuration))
         {
             _installed = slot;
             batch.Install = slot;

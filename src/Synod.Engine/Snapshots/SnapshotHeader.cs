@@ -47,6 +47,9 @@ public sealed record SnapshotHeader(
     /// </summary>
     public ulong? DecreeTime { get; init; }
 
+    /// <summary>The whole configuration; null if it is the first one.</summary>
+    public Configuration? Changed { get; init; }
+
     /// <summary>
     /// The highest accepted time, more than a hundred thousand years. A higher one could overflow and stop the node.
     /// </summary>
@@ -72,6 +75,10 @@ public sealed record SnapshotHeader(
         }
         into.Slot(Slot);
         into.U64(EffectSum);
+        if (Changed is not null)
+        {
+            into.Bytes(Changed.ToValue().Span);
+        }
     }
 
     internal static SnapshotHeader? Read(ref ByteReader reader, byte version)
@@ -89,7 +96,11 @@ public sealed record SnapshotHeader(
         var slot = reader.Slot();
         ulong? time = version == FirstFormatVersion ? reader.U64() : null;
         var header =
-            new SnapshotHeader(cluster, group, configuration, voters, slot, reader.U64()) { DecreeTime = time };
-        return reader.IsBad || !reader.IsAtEnd || magic != Magic || time > DecreeTimeMax ? null : header;
+            new SnapshotHeader(cluster, group, configuration, voters, slot, reader.U64()) {
+            DecreeTime = time,
+            Changed = configuration > 1 ? Paxos.Configuration.FromValueOrNull(reader.Value()) : null,
+        };
+        return reader.IsBad || !reader.IsAtEnd || magic != Magic || time > DecreeTimeMax
+            || configuration != (header.Changed?.Number ?? 1) ? null : header;
     }
 }

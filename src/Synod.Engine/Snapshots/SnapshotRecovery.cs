@@ -48,11 +48,12 @@ internal sealed class SnapshotRecovery(NodeOptions options, INodeObserver observ
     }
 
     /// <summary>Why an intact snapshot does not belong to this node, or null.</summary>
-    public static string? WrongFor(NodeOptions options, SnapshotHeader header, Slot slot) =>
+    public static string? WrongFor(NodeOptions options, ReplicatedState state, SnapshotHeader header, Slot slot) =>
         header.ClusterId != options.ClusterId ? $"it is of another cluster ({header.ClusterId:x16})"
         : header.Slot != slot ? $"it is of slot {header.Slot}"
         : header.Group != options.Group ? $"it is of group {header.Group}"
-        : header.Voters.SequenceEqual(options.Members.Select(m => m.Id)) ? null
+        : header.Configuration != state.Configuration?.Number ? null
+        : header.Voters.SequenceEqual(state.Configuration.Voters) ? null
         : "it has other members";
 
     private string? Read(
@@ -81,6 +82,6 @@ internal sealed class SnapshotRecovery(NodeOptions options, INodeObserver observ
             return e.Message;
         }
         installer.End();
-        return installer.Error ?? WrongFor(options, installer.Header!, slot);
+        return installer.Error ?? WrongFor(options, state, installer.Header!, slot);
     }
 }

@@ -11,7 +11,7 @@ namespace Synod.Engine.Snapshots;
 /// previous snapshot is still being written.
 /// </summary>
 internal sealed class SnapshotTaker(
-    NodeOptions options, Configuration configuration, SnapshotBoard board, Mailbox<SnapshotPiece> files,
+    NodeOptions options, SnapshotBoard board, Mailbox<SnapshotPiece> files,
     SnapshotFile newest,
     long bytesSinceNewest)
 {
@@ -51,7 +51,7 @@ internal sealed class SnapshotTaker(
     private void Begin(ReplicatedState state)
     {
         board.IsOwnWanted = false;
-        _cursor = state.OpenCursor(options.ClusterId, configuration);
+        _cursor = state.OpenCursor(options.ClusterId, state.Configuration!);
         _trial = _wasTried ? null : new StateInstaller(state.Machine);
         (_offset, _bytesBefore, _bytesSince) = (0, _bytesSince, 0);
     }

@@ -53,6 +53,9 @@ internal sealed class SnapshotTarget(
     /// <summary>The slot of the snapshot that is complete and durable, or zero.</summary>
     public Slot Ready => _isDurable ? _slot : Slot.Zero;
 
+    /// <summary>The configuration in that snapshot; null if it is the first one.</summary>
+    public Configuration? Configuration { get; private set; }
+
     /// <summary>A peer offers a snapshot.</summary>
     public void Offered(Instant now, NodeId from, in SnapshotPacket offer)
     {
@@ -139,7 +142,7 @@ internal sealed class SnapshotTarget(
         }
         else
         {
-            _isBuilt = true;
+            (_isBuilt, Configuration) = (true, report.Configuration);
         }
     }
 

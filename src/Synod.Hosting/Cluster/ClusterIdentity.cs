@@ -1,5 +1,6 @@
 using System.Text;
 using Synod.Engine;
+using Synod.Engine.Membership;
 using Synod.Paxos;
 
 namespace Synod.Hosting.Cluster;
@@ -36,4 +37,7 @@ public static class ClusterIdentity
                 new NodeId((uint)index + 1), member.Name, [member.PeerUrl.ToString()])),
         ];
     }
+
+    internal static InitialMember ToInitial(MemberEntry member) =>
+        new(member.Id, member.Name, [member.PeerUrl]) { PublicId = member.PublicId };
 }

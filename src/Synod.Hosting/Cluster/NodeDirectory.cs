@@ -28,21 +28,22 @@ internal sealed class NodeDirectory
     /// <summary>The content of the identity file.</summary>
     public DirectoryRecord Record => Identity.Record!;
 
-    /// <summary>Opens a data directory. An empty one gets a new identity.</summary>
+    /// <summary>Opens a data directory. An empty one gets the expected record.</summary>
     /// <exception cref="NodeStartException">
-    /// The directory is empty although the cluster should exist already, or it has the data of an etcd.
+    /// The directory has the data of an etcd.
     /// </exception>
     /// <exception cref="DirectoryRefusedException">
     /// The directory is damaged, or belongs to another member or cluster.
     /// </exception>
-    public static NodeDirectory Open(IDataFiles files, NodeHostOptions options, ulong clusterId, NodeId self)
+    public static NodeDirectory Open(IDataFiles files, NodeHostOptions options, DirectoryRecord expected)
     {
         var directory = new NodeDirectory(files, options);
         if (directory.Identity.Record is null)
         {
-            directory.Initialize(options, clusterId, self);
+            RefuseEtcdData(files);
+            directory.Save(expected);
         }
-        directory.Identity.Expect(clusterId, self, options.Name);
+        directory.Identity.Expect(expected.ClusterId, expected.Node, expected.Name);
         if (directory.Identity.NeedsRepair)
         {
             directory.Save(directory.Record);
@@ -66,25 +67,22 @@ internal sealed class NodeDirectory
         }
     }
 
-    private void Initialize(NodeHostOptions options, ulong clusterId, NodeId self)
+    /// <exception cref="NodeStartException">The directory has the data of an etcd.</exception>
+    public static void RefuseEtcdData(IDataFiles files)
     {
-        if (options.ExpectsExistingCluster)
+        if (Directory.Exists(Path.Combine(files.Path, "member")))
         {
             throw new NodeStartException(
-                $"--initial-cluster-state is existing, but {Files.Path} is empty: a node cannot join a running cluster "
-                + "yet, and a member that lost its data cannot return as if it were new");
-        }
-        if (Directory.Exists(Path.Combine(Files.Path, "member")))
-        {
-            throw new NodeStartException(
-                $"{Files.Path} has the data of an etcd, which Synod does not read: move it away, then restore a snapshot "
+                $"{files.Path} has the data of an etcd, which Synod does not read: move it away, then restore a snapshot "
                 + "of that etcd with synod snapshot restore, or start with an empty directory");
         }
-        var identity = new DataIdentity(
-            BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16)));
-        Save(DirectoryRecord.Fresh(identity, clusterId, self, options.Name));
     }
 
+    /// <summary>The record of an empty directory, with a new identity.</summary>
+    public static DirectoryRecord NewRecord(ulong clusterId, NodeId self, string name) => DirectoryRecord.Fresh(
+        new DataIdentity(BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16))), clusterId, self,
+        name);
+
     // The disk replaces a file before its method returns, so the save never has to wait.
-    private void Save(DirectoryRecord record) => Identity.Save(record, static () => Thread.Yield());
+    public void Save(DirectoryRecord record) => Identity.Save(record, static () => Thread.Yield());
 }

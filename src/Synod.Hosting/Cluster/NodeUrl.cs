@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Synod.Transport;
 
 namespace Synod.Hosting.Cluster;
 
@@ -28,6 +29,13 @@ public sealed record NodeUrl(string Host, int Port)
 
     /// <summary>The path of the socket file, or null.</summary>
     public string? SocketFile { get; private init; }
+
+    /// <summary>The address as the TCP links take it.</summary>
+    internal PeerAddress TcpAddress => new(Host, Port) { IsTls = IsTls };
+
+    /// <summary>The address as ZeroMQ writes it.</summary>
+    internal string ZeroMqEndpoint => (this with { IsZeroMq = true }).ToString()["zmq+".Length..]
+        .Replace("//localhost:", "//127.0.0.1:", StringComparison.Ordinal);
 
     /// <summary>
     /// Whether a node can listen on it: the host is an IP address or <c>localhost</c>, or the path is short enough.

@@ -72,6 +72,10 @@ public static class PeerKeyDirectory
         }
     }
 
+    /// <summary>The names of the members that have a public key; none if the file is missing.</summary>
+    internal static ICollection<string> NamesIn(string directory) =>
+        Path.Combine(directory, PublicFile) is var path && File.Exists(path) ? ReadPublic(path).Keys : [];
+
     private static Dictionary<string, string> ReadPublic(string path)
     {
         Dictionary<string, string> keys = [];

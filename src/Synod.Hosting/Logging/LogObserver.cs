@@ -26,6 +26,10 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
     private readonly HashSet<(NodeId Node, ReplicaEventKind Kind)> _logged = [];
     private IReadOnlyList<Alarm> _alarmsRaised = [];
     private string _alarmsLogged = "";
+    private MemberList? _list;
+
+    /// <summary>Raised by the core actor after the node has learned of a newer member list.</summary>
+    public event Action? MemberListChanged;
 
     /// <summary>How often this node began to lead or to follow another leader.</summary>
     public long LeaderChanges => Volatile.Read(ref _leaderChanges);
@@ -63,6 +67,8 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
                 var leader = NameOf(e.Node);
                 log.FollowingLeader(leader, e.Ballot);
                 break;
+            case ReplicaEventKind.LeadershipEndedWithConfiguration:
+                break; // The line about the new members says it.
             case ReplicaEventKind.LeaderLost:
                 log.LeaderLost();
                 break;
@@ -119,6 +125,14 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
 
     /// <inheritdoc/>
     public void ClusterBootstrap(string what) => log.ClusterBootstrap(what);
+
+    /// <inheritdoc/>
+    public void MembersChanged(MemberList list)
+    {
+        _list = list;
+        log.MembersChanged(list.Number, list);
+        MemberListChanged?.Invoke();
+    }
 
     /// <inheritdoc/>
     public void IdentityRefused(NodeId peer, string why)
@@ -235,5 +249,6 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
         }
     }
 
-    private string NameOf(NodeId node) => members.FirstOrDefault(member => member.Id == node)?.Name ?? node.ToString();
+    private string NameOf(NodeId node) => _list?.Find(node)?.ToString()
+        ?? members.FirstOrDefault(member => member.Id == node)?.Name ?? node.ToString();
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Synod.Engine.Membership;
 using Synod.Hosting.Cluster;
 using Synod.Paxos;
 
@@ -198,4 +199,20 @@ internal static partial class NodeLog
 
     [LoggerMessage(LogLevel.Warning, "the {Pump} thread does not stop; the node closes without it")]
     public static partial void PumpDoesNotStop(this ILogger log, string pump);
+
+    [LoggerMessage(LogLevel.Information, "members of configuration {Number}: {Members}")]
+    public static partial void MembersChanged(this ILogger log, ulong number, MemberList members);
+
+    [LoggerMessage(LogLevel.Error, "cannot connect to all members: {Problem}")]
+    public static partial void LinksIncomplete(this ILogger log, string problem);
+
+    [LoggerMessage(LogLevel.Warning, "waiting for the cluster: {Problem}")]
+    public static partial void WaitingForCluster(this ILogger log, string problem);
+
+    [LoggerMessage(LogLevel.Error, "the data directory is damaged; asking the other members to refill it: {Damage}")]
+    public static partial void DamageFound(this ILogger log, string damage);
+
+    [LoggerMessage(
+        LogLevel.Warning, "moved the old files to {Path}; check the disk, and delete them when this node votes again")]
+    public static partial void FilesMovedAside(this ILogger log, string path);
 }

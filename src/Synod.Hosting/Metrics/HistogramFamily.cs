@@ -15,8 +15,8 @@ public sealed record HistogramSeries(string Labels, DurationHistogram Durations)
 /// </summary>
 /// <param name="Name">The name on the page, with its unit.</param>
 /// <param name="Description">One sentence.</param>
-/// <param name="Series">The histograms, with different labels.</param>
-public sealed record HistogramFamily(string Name, string Description, IReadOnlyList<HistogramSeries> Series)
+/// <param name="Series">The histograms, with different labels. They are enumerated for each page.</param>
+public sealed record HistogramFamily(string Name, string Description, IEnumerable<HistogramSeries> Series)
 {
     /// <summary>Writes the family as Prometheus text.</summary>
     public void WriteTo(StringBuilder text)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Paxos;
@@ -13,31 +14,31 @@ internal sealed class RoundTripSampler : IDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly StateMachineNode _node;
-    private readonly Dictionary<NodeId, Samples> _peers;
+    private readonly ConcurrentDictionary<NodeId, Samples> _peers = [];
     private readonly Timer _timer;
 
     /// <summary>Starts to sample.</summary>
     public RoundTripSampler(StateMachineNode node)
     {
         _node = node;
-        var self = node.Status.Self;
-        _peers = node.Members.Where(member => member.Id != self)
-            .ToDictionary(member => member.Id, static _ => new Samples());
         _timer = new Timer(static sampler => ((RoundTripSampler)sampler!).Sample(), this, Interval, Interval);
     }
 
     /// <summary>The round trips to a peer.</summary>
-    public DurationHistogram TimesOf(NodeId peer) => _peers[peer].Times;
+    public DurationHistogram TimesOf(NodeId peer) => SamplesOf(peer).Times;
 
     /// <inheritdoc/>
     public void Dispose() => _timer.Dispose();
 
+    private Samples SamplesOf(NodeId peer) => _peers.GetOrAdd(peer, static _ => new Samples());
+
     private void Sample()
     {
-        foreach (var (peer, samples) in _peers)
+        foreach (var peer in _node.Configuration.Members)
         {
+            var samples = SamplesOf(peer);
             var measured = _node.RoundTripsMeasured(peer);
-            if (measured != samples.Measured)
+            if (measured > 0 && measured != samples.Measured)
             {
                 samples.Measured = measured;
                 samples.Times.Record(_node.RoundTripOf(peer));

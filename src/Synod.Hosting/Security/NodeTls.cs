@@ -1,7 +1,5 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
-using Synod.Contracts;
-using Synod.Transport;
 using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Security;
@@ -9,10 +7,11 @@ namespace Synod.Hosting.Security;
 /// <summary>The certificates of a node, for its clients and for its peers.</summary>
 internal sealed class NodeTls : IDisposable
 {
-    private TlsEndpoint? _peers;
     private Meter? _meter;
 
     public TlsEndpoint? Clients { get; private set; }
+
+    public TlsEndpoint? Peers { get; private set; }
 
     /// <summary>Warns if other machines can reach an address whose traffic is not encrypted.</summary>
     public static void WarnIfExposed(string plainUrl, ILogger log)
@@ -32,14 +31,15 @@ internal sealed class NodeTls : IDisposable
             throw new NodeStartException(
                 "a peer URL with https: needs --certs, or --peer-cert-file, --peer-key-file and --peer-trusted-ca-file");
         }
-        if (options is { ListenPeerUrl.IsTls: false, PeerKeysDirectory: null, PeersInMemory: null })
+        if (options is { ListenPeerUrl.IsTls: false, PeersInMemory: null }
+            and not { ListenPeerUrl.IsZeroMq: true, PeerKeysDirectory: not null })
         {
             WarnIfExposed(options.ListenPeerUrl.ToString(), log);
         }
         try
         {
             Clients = options.ClientTls is { } clients ? new TlsEndpoint(clients, TimeProvider.System, log) : null;
-            _peers = options.PeerTls is { } peers ? new TlsEndpoint(peers, TimeProvider.System, log) : null;
+            Peers = options.PeerTls is { } peers ? new TlsEndpoint(peers, TimeProvider.System, log) : null;
         }
         catch (TlsFileException e)
         {
@@ -47,14 +47,10 @@ internal sealed class NodeTls : IDisposable
         }
     }
 
-    /// <summary>Gives the certificates to peer links over TCP.</summary>
-    public PeerLinkOptions Secure(PeerLinkOptions links) =>
-        links is TcpPeersOptions tcp ? tcp with { Tls = _peers } : links;
-
     /// <summary>Publishes when the first certificate of this node expires.</summary>
     public void Measure(object scope)
     {
-        var endpoints = new[] { Clients, _peers }.OfType<TlsEndpoint>().ToArray();
+        var endpoints = new[] { Clients, Peers }.OfType<TlsEndpoint>().ToArray();
         if (endpoints.Length > 0)
         {
             _meter = new Meter(new MeterOptions("Synod.Hosting") { Scope = scope });
@@ -68,6 +64,6 @@ internal sealed class NodeTls : IDisposable
     {
         _meter?.Dispose();
         Clients?.Dispose();
-        _peers?.Dispose();
+        Peers?.Dispose();
     }
 }

@@ -4,7 +4,8 @@ namespace Synod.Paxos.Multi;
 /// Asks peers for chosen decrees that this replica lacks. One request is open at a time. The next one is sent when the
 /// answer is complete, or when its next decree is overdue.
 /// </summary>
-internal sealed class CatchUpRequests(ReplicaContext context, LogLearner learner, Connectivity connectivity)
+internal sealed class CatchUpRequests(
+    ReplicaContext context, LogLearner learner, Connectivity connectivity, PeersAhead ahead)
 {
     /// <summary>
     /// The most requests in a row without an answer. The last ones are a second apart, which is enough for a peer that
@@ -58,6 +59,7 @@ internal sealed class CatchUpRequests(ReplicaContext context, LogLearner learner
         }
         _isOpen = false;
         var peer = connectivity.PeerThatKnows(_attempts, learner.ChosenUpTo.Next);
+        peer = peer == NodeId.None ? ahead.Pick(_attempts) : peer;
         if (peer == NodeId.None)
         {
             _noPeerSince = Instant.Min(_noPeerSince, context.Now);

@@ -17,7 +17,7 @@ internal sealed class ChosenDispute(ReplicaContext context)
     /// <exception cref="InvariantViolatedException">A quorum of the other members contradicts this replica.</exception>
     public void Add(int place, Slot slot, in Decree own)
     {
-        context.Report(ReplicaEventKind.DecreeContradicted, Ballot.None, context.Voters[place]);
+        context.Report(ReplicaEventKind.DecreeContradicted, Ballot.None, context.Members[place]);
         if (slot < _slot)
         {
             // One vote at a time, and never for a lower slot. Otherwise two members could ask each other without end.
@@ -28,7 +28,7 @@ internal sealed class ChosenDispute(ReplicaContext context)
             (_slot, _against) = (slot, MemberSet.Empty);
             Ask(place, own);
         }
-        _against = _against.With(place);
+        _against = context.Votes(place) ? _against.With(place) : _against;
         Check.That(
             !context.Quorums.IsPhase1Quorum(_against) || !context.Quorums.IsPhase2Quorum(_against),
             "a quorum of the other members has a different decree in a slot that is chosen here. "
@@ -40,15 +40,15 @@ internal sealed class ChosenDispute(ReplicaContext context)
     /// </summary>
     private void Ask(int opponent, in Decree own)
     {
-        for (var place = 0; place < context.Voters.Count; place++)
+        for (var place = 0; place < context.Members.Count; place++)
         {
             if (place == opponent)
             {
-                context.Output.Send(context.Voters[place], new Learn(_slot, own));
+                context.Output.Send(context.Members[place], new Learn(_slot, own));
             }
             else if (place != context.Place)
             {
-                context.Output.Send(context.Voters[place], new CatchUp(_slot, _slot));
+                context.Output.Send(context.Members[place], new CatchUp(_slot, _slot));
             }
         }
     }

@@ -38,26 +38,40 @@ internal struct PeerView
 /// </summary>
 internal sealed partial class Connectivity(ReplicaContext context)
 {
-    private readonly PeerView[] _peers = new PeerView[context.Voters.Count];
-    private readonly TimeSpan[] _roundTrips = new TimeSpan[context.Voters.Count];
-    private readonly long[] _roundTripsMeasured = new long[context.Voters.Count];
+    private readonly PeerView[] _peers = new PeerView[context.Members.Count];
+    private readonly TimeSpan[] _roundTrips = new TimeSpan[context.Members.Count];
+    private readonly long[] _roundTripsMeasured = new long[context.Members.Count];
+    // Other threads read the round trips, also while the replica changes its configuration.
+    private readonly Configuration _configuration = context.Configuration;
     private Heartbeat _lastSent;
+    private bool _isElectable = true;
 
     /// <summary>The ballot of the last leader that this replica heard; none if it was lost.</summary>
     public Ballot Leader { get; private set; }
 
-    /// <summary>Whether the host allows this node to be elected; false while its disk is stalled.</summary>
-    public bool Electable { get; set; } = true;
+    /// <summary>Whether this node may be elected: it is a voter, and its disk is not stalled.</summary>
+    public bool Electable
+    {
+        get => _isElectable && context.Votes(context.Place);
+        set => _isElectable = value;
+    }
 
     public Instant NextHeartbeat { get; private set; }
 
     /// <summary>The round trip time of the last echo of a peer, or zero.</summary>
-    public TimeSpan RoundTripOf(int place) => _roundTrips[place];
+    public TimeSpan RoundTripOf(NodeId peer) =>
+        _configuration.MemberPlaceOf(peer) is var place and >= 0 ? _roundTrips[place] : TimeSpan.Zero;
 
     /// <summary>
     /// How many round trips were measured, so that a reader can tell a new measurement from an old equal one.
     /// </summary>
-    public long RoundTripsMeasured(int place) => Volatile.Read(ref _roundTripsMeasured[place]);
+    public long RoundTripsMeasured(NodeId peer) =>
+        _configuration.MemberPlaceOf(peer) is var place and >= 0 ? Volatile.Read(ref _roundTripsMeasured[place]) : 0;
+
+    /// <summary>Whether a member is connected and lacks at most so many slots that it could still campaign.</summary>
+    public bool KeepsUp(int place, Slot chosenUpTo) =>
+        place == context.Place || (IsConnected(place)
+            && chosenUpTo.Number <= _peers[place].Last.ChosenUpTo.Number + (ulong)context.Options.CampaignLagSlotsMax);
 
     public void Step(int place, in Heartbeat heartbeat)
     {
@@ -85,7 +99,7 @@ internal sealed partial class Connectivity(ReplicaContext context)
     public bool StartsCampaign(int place, in Heartbeat heartbeat)
     {
         ref var peer = ref _peers[place];
-        return peer.IsKnown && heartbeat.Promised.Node == context.Voters[place] &&
+        return peer.IsKnown && heartbeat.Promised.Node == context.Members[place] &&
             heartbeat.Promised > peer.Last.Promised;
     }
 
@@ -130,7 +144,7 @@ internal sealed partial class Connectivity(ReplicaContext context)
     public bool IsQuorumConnected()
     {
         var set = MemberSet.Empty;
-        for (var place = 0; place < _peers.Length; place++)
+        for (var place = 0; place < context.Voters.Count; place++)
         {
             set = IsConnected(place) ? set.With(place) : set;
         }
@@ -165,7 +179,7 @@ internal sealed partial class Connectivity(ReplicaContext context)
                 continue;
             }
             ref var last = ref _peers[place].Last;
-            var leads = last.Leader.Node == context.Voters[place];
+            var leads = last.Leader.Node == context.Members[place];
             if (!last.Leader.IsNone && last.Leader >= promised && last.Leader.Node != context.Self &&
                 (!leads || last.QuorumConnected))
             {
@@ -206,7 +220,7 @@ internal sealed partial class Connectivity(ReplicaContext context)
             if (place != context.Place && IsConnected(place) && _peers[place].Last.ChosenUpTo > chosenUpTo)
             {
                 _peers[place].IsReportIgnored = true;
-                context.Report(ReplicaEventKind.ChosenReportForgotten, Ballot.None, context.Voters[place]);
+                context.Report(ReplicaEventKind.ChosenReportForgotten, Ballot.None, context.Members[place]);
                 count++;
             }
         }
@@ -224,8 +238,7 @@ internal sealed partial class Connectivity(ReplicaContext context)
     public bool IsFitToLead(int place, Slot chosenUpTo)
     {
         ref var last = ref _peers[place].Last;
-        return place != context.Place && IsConnected(place) && last.QuorumConnected && last.Electable &&
-            chosenUpTo.Number <= last.ChosenUpTo.Number + (ulong)context.Options.CampaignLagSlotsMax;
+        return place != context.Place && KeepsUp(place, chosenUpTo) && last.QuorumConnected && last.Electable;
     }
 
     /// <summary>The highest ballot that any peer reports as promised.</summary>
@@ -249,7 +262,7 @@ internal sealed partial class Connectivity(ReplicaContext context)
             var place = (int)((context.Place + 1 + (long)attempt + i) % _peers.Length);
             if (place != context.Place && IsConnected(place) && _peers[place].Last.ChosenUpTo >= slot)
             {
-                return context.Voters[place];
+                return context.Members[place];
             }
         }
         return NodeId.None;
@@ -263,7 +276,7 @@ internal sealed partial class Connectivity(ReplicaContext context)
             if (place != context.Place && IsConnected(place) && !_peers[place].Last.Leader.IsNone &&
                 _peers[place].Last.Leader >= promised && _peers[place].Last.Leader.Node != context.Self)
             {
-                return context.Voters[place];
+                return context.Members[place];
             }
         }
         return NodeId.None;
@@ -282,7 +295,7 @@ internal sealed partial class Connectivity(ReplicaContext context)
         NextHeartbeat = context.Now + context.Options.HeartbeatInterval;
         for (var place = 0; place < _peers.Length; place++)
         {
-            if (place == context.Place)
+            if (context.Members[place] == context.Self)
             {
                 continue;
             }
@@ -292,7 +305,7 @@ internal sealed partial class Connectivity(ReplicaContext context)
                 peer.IsKnown ? peer.Last.SentAt : 0,
                 peer.IsKnown ? context.Now.Nanoseconds - peer.Heard.Nanoseconds : 0,
                 promised, leader, quorumConnected, Electable, chosenUpTo);
-            context.Output.Send(context.Voters[place], _lastSent);
+            context.Output.Send(context.Members[place], _lastSent);
         }
     }
 }

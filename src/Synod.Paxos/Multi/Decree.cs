@@ -25,4 +25,13 @@ public readonly record struct Decree(DecreeKind Kind, Value Value)
 {
     /// <summary>A decree that changes nothing.</summary>
     public static Decree NoOp => new(DecreeKind.NoOp, default);
+
+    /// <summary>
+    /// The configuration that this decree puts in force; null if it changes no members. Only the direct successor
+    /// counts, because a change that was computed from an older configuration would undo later ones.
+    /// </summary>
+    /// <param name="number">The number of the configuration in whose slot the decree is chosen.</param>
+    public Configuration? SuccessorOf(ulong number) =>
+        Kind == DecreeKind.Configuration && Configuration.FromValueOrNull(Value) is { } next
+            && next.Number == number + 1 ? next : null;
 }

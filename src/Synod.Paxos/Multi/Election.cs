@@ -92,7 +92,7 @@ internal sealed class Election(
         connectivity.Step(place, heartbeat);
         _observed = Ballot.Max(_observed, heartbeat.Promised);
         GiveWayTo(heartbeat.Promised); // If its promise is higher, the peer refuses everything that this node proposes.
-        if (heartbeat.Leader.Node == context.Voters[place])
+        if (heartbeat.Leader.Node == context.Members[place])
         {
             Follow(heartbeat.Leader);
         }
@@ -208,6 +208,15 @@ internal sealed class Election(
             _mayCampaignFrom = context.Now + context.Options.ElectionTimeout * 3;
         }
         CampaignIfNeeded(draw);
+    }
+
+    /// <summary>A configuration begins. The previous leader campaigns first, so that it usually stays leader.</summary>
+    public void Prefer(NodeId leader)
+    {
+        if (leader != context.Self && context.Configuration.IsVoter(leader))
+        {
+            _rivalHasUntil = context.Now + context.Options.HeartbeatInterval * 2;
+        }
     }
 
     public void Campaign()

@@ -8,6 +8,7 @@ internal sealed class Leadership(
 {
     private readonly Queue<Value> _pending = new();
     private long _pendingBytes;
+    private bool _hasProposedSuccessor;
     private Instant _quorumLostAt = Instant.Never;
 
     public int PendingCommands => _pending.Count;
@@ -37,6 +38,7 @@ internal sealed class Leadership(
         context.Report(why, proposer.Ballot, context.Self);
         proposer.StepDown();
         reads.Abandon();
+        _hasProposedSuccessor = false;
         _pending.Clear();
         _pendingBytes = 0;
         connectivity.ForgetLeader();
@@ -63,6 +65,10 @@ internal sealed class Leadership(
         {
             return Proposal.NotLeading;
         }
+        if (_hasProposedSuccessor)
+        {
+            return Proposal.Full; // The configuration ends before the next slot.
+        }
         if (_pending.Count == 0 && proposer.WindowIsOpenFor(command.Length))
         {
             proposer.Propose(command);
@@ -76,6 +82,23 @@ internal sealed class Leadership(
         _pendingBytes += command.Length;
         _pending.Enqueue(command);
         return Proposal.Taken;
+    }
+
+    /// <summary>Proposes the next configuration. It does not wait for the window, which may always be full.</summary>
+    public Proposal Propose(Configuration next)
+    {
+        EndIfSuperseded();
+        var decree = new Decree(DecreeKind.Configuration, next.ToValue());
+        var verdict = decree.Value.Length > context.Options.CommandBytesMax ? Proposal.TooLarge
+            : !proposer.IsLeading || next.Number != context.Configuration.Number + 1 ? Proposal.NotLeading
+            : _hasProposedSuccessor ? Proposal.Full
+            : Proposal.Taken;
+        if (verdict == Proposal.Taken)
+        {
+            _hasProposedSuccessor = true;
+            proposer.Append(decree);
+        }
+        return verdict;
     }
 
     /// <summary>Proposes the queued commands for which the window has room.</summary>
@@ -112,6 +135,7 @@ internal sealed class Leadership(
 
     public void Write(StateWriter writer)
     {
+        writer.Write(_hasProposedSuccessor);
         writer.WriteNumber((ulong)_pending.Count);
         foreach (var command in _pending)
         {
@@ -124,6 +148,7 @@ internal sealed class Leadership(
     {
         _pending.Clear();
         _pendingBytes = 0;
+        _hasProposedSuccessor = reader.ReadBool();
         for (var left = reader.ReadCount(); left > 0; left--)
         {
             var command = reader.ReadValue();

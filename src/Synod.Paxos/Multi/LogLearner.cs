@@ -95,7 +95,7 @@ internal sealed partial class LogLearner(ReplicaContext context)
             return; // The number may be nonsense. If it is correct, catch-up delivers the decrees.
         }
         var before = ChosenUpTo;
-        while (ChosenUpTo < upTo && context.Log.IsFilled(ChosenUpTo.Next))
+        while (!context.IsSealed && ChosenUpTo < upTo && context.Log.IsFilled(ChosenUpTo.Next))
         {
             ref var entry = ref context.Log.At(ChosenUpTo.Next);
             if (entry.Ballot != ballot)
@@ -134,7 +134,7 @@ internal sealed partial class LogLearner(ReplicaContext context)
         if (request.First == Slot.Zero)
         {
             // The journal has no record of slot 0.
-            context.Output.Send(peer, new Learn(Slot.Zero, context.Configurations.DecreeOfSlotZero, EndsAnswer: true));
+            context.Output.Send(peer, new Learn(Slot.Zero, context.DecreeOfSlotZero, EndsAnswer: true));
             return;
         }
         if (request.First <= context.Log.Floor)
@@ -169,7 +169,8 @@ internal sealed partial class LogLearner(ReplicaContext context)
             PersistedChosenUpTo = Slot.Max(PersistedChosenUpTo, _unrecordedJump);
             _unrecordedJump = Slot.Zero;
         }
-        if (ChosenUpTo > PersistedChosenUpTo)
+        // The end of a configuration is always recorded. Otherwise recovery could meet records of the next one first.
+        if (ChosenUpTo > PersistedChosenUpTo || context.IsSealed)
         {
             PersistedChosenUpTo = ChosenUpTo;
             context.Output.Persist(new StateRecord(StateRecordKind.ChosenUpTo, default, ChosenUpTo, default));
@@ -188,8 +189,8 @@ internal sealed partial class LogLearner(ReplicaContext context)
         {
             // A chosen prefix counts only as far as the journal holds its decrees (CHECKLIST 28). The record of a jump
             // proves no decree as chosen.
-            while (record.Kind == StateRecordKind.ChosenUpTo && ChosenUpTo < record.Slot &&
-                context.Log.IsFilled(ChosenUpTo.Next))
+            while (record.Kind == StateRecordKind.ChosenUpTo && ChosenUpTo < record.Slot
+                && !context.IsSealed && context.Log.IsFilled(ChosenUpTo.Next))
             {
                 MarkChosen(ChosenUpTo.Next);
             }
@@ -223,6 +224,13 @@ internal sealed partial class LogLearner(ReplicaContext context)
         }
     }
 
+    /// <summary>Discards the decrees after the last slot of a configuration, because its votes are void there.</summary>
+    public void DiscardOpenSlots()
+    {
+        context.Log.DiscardAbove(ChosenUpTo);
+        _highestMarked = ChosenUpTo;
+    }
+
     private bool IsTrimmable(Slot slot)
     {
         var log = context.Log;
@@ -234,7 +242,7 @@ internal sealed partial class LogLearner(ReplicaContext context)
     private void Advance()
     {
         var moved = false;
-        while (ChosenUpTo < context.Log.Top)
+        while (!context.IsSealed && ChosenUpTo < context.Log.Top)
         {
             var next = ChosenUpTo.Next;
             ref var entry = ref context.Log.At(next);
@@ -245,6 +253,7 @@ internal sealed partial class LogLearner(ReplicaContext context)
             ChosenUpTo = next;
             context.Log.Close(next);
             context.Output.Add(new LearnedDecree(next, entry.Decree), entry.Ballot);
+            context.Next = entry.Decree.SuccessorOf(context.Configuration.Number);
             moved = true;
         }
         if (moved)

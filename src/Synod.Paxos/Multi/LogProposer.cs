@@ -204,6 +204,12 @@ internal sealed partial class LogProposer(ReplicaContext context, LogAcceptor ac
     public void Propose(in Value command)
     {
         Check.That(WindowIsOpenFor(command.Length));
+        Append(new Decree(DecreeKind.Command, command));
+    }
+
+    /// <summary>Proposes a decree in the next slot, even if the window is full.</summary>
+    public void Append(in Decree decree)
+    {
         var slot = NextSlot;
         if (slot == learner.ChosenUpTo.Next)
         {
@@ -211,7 +217,7 @@ internal sealed partial class LogProposer(ReplicaContext context, LogAcceptor ac
             _progressAt = context.Now;
         }
         NextSlot = slot.Next;
-        Propose(slot, new Decree(DecreeKind.Command, command));
+        Propose(slot, decree);
     }
 
     /// <summary>Counts this node's own acceptances that have become durable (CHECKLIST 18).</summary>
@@ -245,7 +251,7 @@ internal sealed partial class LogProposer(ReplicaContext context, LogAcceptor ac
                 continue;
             }
             entry.Votes = entry.Votes.With(place);
-            if (context.Configurations.At(slot).Quorums.IsPhase2Quorum(entry.Votes))
+            if (context.Quorums.IsPhase2Quorum(entry.Votes))
             {
                 learner.MarkChosen(slot);
             }
@@ -266,11 +272,11 @@ internal sealed partial class LogProposer(ReplicaContext context, LogAcceptor ac
             return;
         }
         _announced = learner.ChosenUpTo;
-        for (var place = 0; place < context.Voters.Count; place++)
+        for (var place = 0; place < context.Members.Count; place++)
         {
             if (place != context.Place)
             {
-                context.Output.Send(context.Voters[place], new Chosen(Ballot, _announced));
+                context.Output.Send(context.Members[place], new Chosen(Ballot, _announced));
             }
         }
     }
@@ -286,7 +292,7 @@ internal sealed partial class LogProposer(ReplicaContext context, LogAcceptor ac
             context.Now - _progressAt >= context.Options.RetransmitInterval)
         {
             _progressAt = context.Now;
-            for (var place = 0; place < context.Voters.Count; place++)
+            for (var place = 0; place < context.Members.Count; place++)
             {
                 ResendTo(place);
             }
@@ -298,7 +304,7 @@ internal sealed partial class LogProposer(ReplicaContext context, LogAcceptor ac
     /// </summary>
     public void ResendTo(int place)
     {
-        if (Phase == ProposerPhase.Preparing)
+        if (Phase == ProposerPhase.Preparing && context.Votes(place))
         {
             _promises.Send(place);
         }
@@ -313,7 +319,7 @@ internal sealed partial class LogProposer(ReplicaContext context, LogAcceptor ac
             if (entry.Filled && !entry.Chosen && entry.Ballot == Ballot && !entry.Votes.Contains(place))
             {
                 context.Output.Send(
-                    context.Voters[place], new Accept(Ballot, slot, entry.Decree, learner.ChosenUpTo));
+                    context.Members[place], new Accept(Ballot, slot, entry.Decree, learner.ChosenUpTo));
                 sent++;
             }
         }
@@ -335,11 +341,11 @@ internal sealed partial class LogProposer(ReplicaContext context, LogAcceptor ac
         Check.That(answer == Answer.Yes); // This node has promised nothing above its own ballot, or it would not lead.
         _ownVotes.Enqueue(new OwnVote(record, Ballot, slot));
         _announced = learner.ChosenUpTo;
-        for (var place = 0; place < context.Voters.Count; place++)
+        for (var place = 0; place < context.Members.Count; place++)
         {
             if (place != context.Place)
             {
-                context.Output.Send(context.Voters[place], accept);
+                context.Output.Send(context.Members[place], accept);
             }
         }
     }

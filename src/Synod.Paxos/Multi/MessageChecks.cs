@@ -14,9 +14,25 @@ internal sealed class MessageChecks(ReplicaContext context, LogLearner learner, 
 
     /// <summary>Whether the sender is a member, in its current incarnation, and uses this configuration.</summary>
     public bool IsMember(in Sender from) =>
-        from.Node != context.Self && from.Incarnation != 0 &&
-        from.Incarnation == context.Configuration.IncarnationOf(from.Node) &&
-        from.Configuration == context.Configuration.Number;
+        SharesConfiguration(from) && from.Node != context.Self
+        && from.Incarnation == context.Configuration.IncarnationOf(from.Node);
+
+    /// <summary>
+    /// Whether this replica and the sender take part in the same configuration. Otherwise they exchange only chosen
+    /// decrees. This is normal during a change of members, so other messages are dropped without a report.
+    /// </summary>
+    public bool SharesConfiguration(in Sender from) =>
+        from.Configuration == context.Configuration.Number && from.Incarnation != 0
+        && context.Place >= 0 && !context.IsSealed;
+
+    /// <summary>Admits a message about chosen slots from a node outside this replica's configuration.</summary>
+    public bool AdmitAcrossConfigurations(in Sender from, Slot highest) =>
+        !SharesConfiguration(from) && from.Node != context.Self && from.Node != NodeId.None
+        && highest.Number <= Slot.NumberMax;
+
+    /// <summary>Admits an answer that counts in a quorum. Answers of learners are dropped without a report.</summary>
+    public bool AdmitVote(in Sender from, Ballot ballot, Slot highest) =>
+        Admit(from, ballot, highest) && context.Configuration.IsVoter(from.Node);
 
     /// <summary>Admits a message of a member whose ballot and slots are possible. Others are reported.</summary>
     public bool Admit(in Sender from, Ballot ballot, Slot highest) =>
@@ -78,7 +94,10 @@ internal sealed class MessageChecks(ReplicaContext context, LogLearner learner, 
     /// <returns>False.</returns>
     public bool Reject(in Sender from, Ballot ballot)
     {
-        context.Report(ReplicaEventKind.InvalidMessageDropped, ballot, from.Node);
+        if (SharesConfiguration(from))
+        {
+            context.Report(ReplicaEventKind.InvalidMessageDropped, ballot, from.Node);
+        }
         return false;
     }
 

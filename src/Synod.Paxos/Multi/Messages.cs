@@ -2,7 +2,7 @@ namespace Synod.Paxos.Multi;
 
 /// <summary>The sender of a message, as verified by the connection's handshake.</summary>
 /// <param name="Node">The sender.</param>
-/// <param name="Incarnation">The sender's incarnation.</param>
+/// <param name="Incarnation">The sender's incarnation; 0 if it is not a member of its own configuration.</param>
 /// <param name="Configuration">The number of the sender's configuration.</param>
 public readonly record struct Sender(NodeId Node, uint Incarnation, ulong Configuration);
 

@@ -3,7 +3,8 @@ namespace Synod.Paxos.Multi;
 /// <summary>Checks each message of a peer and passes it to the parts of the replica that it concerns.</summary>
 internal sealed class PeerMessages(
     ReplicaContext context, LogAcceptor acceptor, LogLearner learner, LogProposer proposer, Connectivity connectivity,
-    CatchUpRequests catchUp, ReadRounds reads, ReadQuestion question, Leadership leadership, Election election)
+    CatchUpRequests catchUp, ReadRounds reads, ReadQuestion question, Leadership leadership, Election election,
+    PeersAhead ahead)
 {
     private readonly MessageChecks _checks = new(context, learner, election);
     private readonly ChosenDispute _dispute = new(context);
@@ -29,7 +30,7 @@ internal sealed class PeerMessages(
     public void Step(in Sender from, in Promise message)
     {
         var highest = Slot.Max(message.From, Slot.Max(message.Through, message.ChosenUpTo));
-        if (_checks.Admit(from, message.Ballot, highest) && proposer.Awaits(message.Ballot) &&
+        if (_checks.AdmitVote(from, message.Ballot, highest) && proposer.Awaits(message.Ballot) &&
             _checks.Admit(from, message))
         {
             election.Step(context.PlaceOf(from), message);
@@ -68,7 +69,7 @@ internal sealed class PeerMessages(
 
     public void Step(in Sender from, in Accepted message)
     {
-        if (_checks.Admit(from, message.Ballot, Slot.Max(message.First, message.Last)))
+        if (_checks.AdmitVote(from, message.Ballot, Slot.Max(message.First, message.Last)))
         {
             proposer.Step(context.PlaceOf(from), message);
         }
@@ -85,6 +86,13 @@ internal sealed class PeerMessages(
 
     public void Step(in Sender from, in Heartbeat message)
     {
+        if (from.Configuration > context.Configuration.Number
+            && _checks.AdmitAcrossConfigurations(from, message.ChosenUpTo))
+        {
+            ahead.Hear(from.Node, from.Configuration);
+            learner.Know(message.ChosenUpTo);
+            return;
+        }
         if (!_checks.Admit(from, Ballot.Max(message.Promised, message.Leader), message.ChosenUpTo))
         {
             if (_checks.IsMember(from))
@@ -103,7 +111,8 @@ internal sealed class PeerMessages(
 
     public void Step(in Sender from, in CatchUp message)
     {
-        if (_checks.Admit(from, Ballot.None, Slot.Max(message.First, message.Last)))
+        var highest = Slot.Max(message.First, message.Last);
+        if (_checks.AdmitAcrossConfigurations(from, highest) || _checks.Admit(from, Ballot.None, highest))
         {
             learner.Serve(from.Node, message);
         }
@@ -111,11 +120,16 @@ internal sealed class PeerMessages(
 
     public void Step(in Sender from, in Learn message)
     {
-        if (!_checks.Admit(from, Ballot.None, message.Slot) || !_checks.Admit(from, message.Decree))
+        // Of another configuration's decrees only the next one is taken. A later slot may lie after the end of this
+        // configuration, where its members have void decrees.
+        var isNextFromAhead = _checks.AdmitAcrossConfigurations(from, message.Slot) && !context.IsSealed
+            && from.Configuration > context.Configuration.Number && message.Slot == learner.ChosenUpTo.Next;
+        if (!(isNextFromAhead || _checks.Admit(from, Ballot.None, message.Slot))
+            || !_checks.Admit(from, message.Decree))
         {
             return;
         }
-        if (message.Slot == Slot.Zero && message.Decree != context.Configurations.DecreeOfSlotZero)
+        if (message.Slot == Slot.Zero && message.Decree != context.DecreeOfSlotZero)
         {
             _checks.Reject(from, Ballot.None); // The log of another cluster.
             return;
@@ -129,7 +143,10 @@ internal sealed class PeerMessages(
             _dispute.Add(context.PlaceOf(from), message.Slot, context.Log.At(message.Slot).Decree);
         }
         catchUp.HearAnswer(message.Slot, message.EndsAnswer);
-        connectivity.TrustChosenReport(context.PlaceOf(from));
+        if (!isNextFromAhead)
+        {
+            connectivity.TrustChosenReport(context.PlaceOf(from));
+        }
     }
 
     public void Step(in Sender from, in Confirm message)
@@ -150,7 +167,7 @@ internal sealed class PeerMessages(
 
     public void Step(in Sender from, in Confirmed message)
     {
-        if (_checks.Admit(from, message.Ballot, Slot.Zero) && proposer.IsLeading && message.Ballot == proposer.Ballot)
+        if (_checks.AdmitVote(from, message.Ballot, Slot.Zero) && proposer.IsLeading && message.Ballot == proposer.Ballot)
         {
             reads.Confirm(context.PlaceOf(from), message.Round);
         }
@@ -158,7 +175,7 @@ internal sealed class PeerMessages(
 
     public void Step(in Sender from, in ReadIndex message)
     {
-        if (!_checks.Admit(from, message.Ballot, Slot.Zero) || !context.Configuration.IsVoter(message.Asker))
+        if (!_checks.Admit(from, message.Ballot, Slot.Zero) || !context.Configuration.IsMember(message.Asker))
         {
             return;
         }
@@ -196,7 +213,7 @@ internal sealed class PeerMessages(
         {
             question.Step(message);
         }
-        else if (context.Configuration.IsVoter(message.Asker) && message.Asker != from.Node)
+        else if (context.Configuration.IsMember(message.Asker) && message.Asker != from.Node)
         {
             context.Output.Send(message.Asker, message);
         }

@@ -12,6 +12,10 @@ public sealed partial class Replica
     {
         Check.That(now >= _context.Now);
         _context.Now = now;
+        var isFirst = _context.ConfigurationValue == DecreeOfSlotZero.Value;
+        writer.Write(isFirst ? default : _context.ConfigurationValue);
+        writer.Write(_context.Next?.ToValue() ?? default);
+        _ahead.Write(writer);
         writer.Write(_acceptor.Promised);
         writer.Write(SnapshotFloor);
         _learner.Write(writer);
@@ -38,6 +42,13 @@ public sealed partial class Replica
     {
         _context.Now = now;
         _context.PersistedUpTo = persistedUpTo;
+        var configuration = reader.ReadValue() is { Length: > 0 } later ? later : DecreeOfSlotZero.Value;
+        if (configuration != _context.ConfigurationValue)
+        {
+            Enter(Configuration.FromValue(configuration));
+        }
+        _context.Next = reader.ReadValue() is { Length: > 0 } next ? Configuration.FromValue(next) : null;
+        _ahead.Read(ref reader);
         _acceptor.Read(ref reader);
         SnapshotFloor = reader.ReadSlot();
         _learner.Read(ref reader);

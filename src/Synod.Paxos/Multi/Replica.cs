@@ -15,8 +15,8 @@ namespace Synod.Paxos.Multi;
 /// <para>
 /// Every method takes the time of the turn and the turn's output, to which it adds. The <c>Step</c> methods also take
 /// the sender, as verified by the connection's handshake. An impossible message is dropped and reported as
-/// <see cref="ReplicaEventKind.InvalidMessageDropped"/>: one of a node that is not a member, with another incarnation
-/// or configuration, or with an impossible ballot, slot or decree. No message of a single peer makes a step throw.
+/// <see cref="ReplicaEventKind.InvalidMessageDropped"/>: one of a node that is not a member, with another incarnation,
+/// or with an impossible ballot, slot or decree. No message of a single peer makes a step throw.
 /// </para>
 /// <para>
 /// A fault throws <see cref="InvariantViolatedException"/>. The instance must not be used after that.
@@ -29,48 +29,42 @@ public sealed partial class Replica
     private readonly ReplicaContext _context;
     private readonly LogAcceptor _acceptor;
     private readonly LogLearner _learner;
-    private readonly LogProposer _proposer;
-    private readonly Connectivity _connectivity;
-    private readonly CatchUpRequests _catchUp;
     private readonly ReadQuestion _readQuestion;
-    private readonly ReadRounds _readRounds;
-    private readonly Leadership _leadership;
-    private readonly Election _election;
-    private readonly PeerMessages _messages;
+    private readonly PeersAhead _ahead;
+
+    // These parts are replaced with each configuration.
+    private LogProposer _proposer;
+    private Connectivity _connectivity;
+    private CatchUpRequests _catchUp;
+    private ReadRounds _readRounds;
+    private Leadership _leadership;
+    private Election _election;
+    private PeerMessages _messages;
 
     /// <summary>Makes an empty replica. Recover its records, if there are any, before the first step.</summary>
-    /// <param name="self">This node; a voter of the configuration.</param>
+    /// <param name="self">This node. If it joins later, also call <see cref="Join"/>.</param>
     /// <param name="configuration">The configuration of slot 0.</param>
     /// <param name="options">Limits and times.</param>
     /// <exception cref="ArgumentException">The options contradict each other; the message says how.</exception>
-    /// <exception cref="InvariantViolatedException"><paramref name="self"/> is not a voter.</exception>
     public Replica(NodeId self, Configuration configuration, ReplicaOptions options)
     {
         options.Validate();
-        Check.That(configuration.IsVoter(self));
         _context = new ReplicaContext(options, self, configuration);
         _acceptor = new LogAcceptor(_context);
         _learner = new LogLearner(_context);
-        _proposer = new LogProposer(_context, _acceptor, _learner);
-        _connectivity = new Connectivity(_context);
-        _catchUp = new CatchUpRequests(_context, _learner, _connectivity);
         _readQuestion = new ReadQuestion(_context);
-        _readRounds = new ReadRounds(_context, _readQuestion);
-        _leadership = new Leadership(_context, _learner, _proposer, _connectivity, _readRounds);
-        _election = new Election(_context, _acceptor, _learner, _proposer, _connectivity, _leadership);
-        _messages = new PeerMessages(
-            _context, _acceptor, _learner, _proposer, _connectivity, _catchUp, _readRounds, _readQuestion, _leadership,
-            _election);
+        _ahead = new PeersAhead(_context);
+        Enter(configuration);
     }
 
-    /// <summary>This node, one of the voters of <see cref="Configuration"/>.</summary>
+    /// <summary>This node.</summary>
     public NodeId Self => _context.Self;
 
     /// <summary>The current members and their quorum system.</summary>
     public Configuration Configuration => _context.Configuration;
 
     /// <summary>The decree of slot 0: the first configuration. It is the same in every log of the cluster.</summary>
-    public Decree DecreeOfSlotZero => _context.Configurations.DecreeOfSlotZero;
+    public Decree DecreeOfSlotZero => _context.DecreeOfSlotZero;
 
     /// <summary>The highest ballot promised. The promise may not be durable yet; it is never lowered.</summary>
     public Ballot Promised => _acceptor.Promised;
@@ -124,25 +118,28 @@ public sealed partial class Replica
     public void SetElectable(bool electable) => _connectivity.Electable = electable;
 
     /// <summary>The last round trip time that was measured to a peer; zero if there is none.</summary>
-    public TimeSpan RoundTripOf(NodeId peer) =>
-        _context.Configuration.PlaceOf(peer) is var place and >= 0 ? _connectivity.RoundTripOf(place) : TimeSpan.Zero;
+    public TimeSpan RoundTripOf(NodeId peer) => _connectivity.RoundTripOf(peer);
 
     /// <summary>How many round trips to a peer were measured. Any thread may read it.</summary>
-    public long RoundTripsMeasured(NodeId peer) =>
-        _context.Configuration.PlaceOf(peer) is var place and >= 0 ? _connectivity.RoundTripsMeasured(place) : 0;
+    public long RoundTripsMeasured(NodeId peer) => _connectivity.RoundTripsMeasured(peer);
 
     /// <summary>Whether messages to and from a peer arrived within the election timeout.</summary>
     public bool IsConnectedTo(NodeId peer) =>
-        _context.Configuration.PlaceOf(peer) is var place and >= 0 && _connectivity.IsConnected(place);
+        _context.Configuration.MemberPlaceOf(peer) is var place and >= 0 && _connectivity.IsConnected(place);
 
     /// <summary>At a restart, before any record: the state machine starts from a snapshot of this slot.</summary>
-    public void RecoverSnapshot(Slot slot)
+    /// <param name="slot">The last slot of the snapshot.</param>
+    /// <param name="configuration">The configuration after that slot; null if the members have never changed.</param>
+    public void RecoverSnapshot(Slot slot, Configuration? configuration = null)
     {
         Check.That(_context.PersistedUpTo == 0 && ChosenUpTo == Slot.Zero);
-        JumpTo(slot);
+        JumpTo(slot, configuration);
     }
 
-    /// <summary>At a restart: restores one durable record, in the order of the journal.</summary>
+    /// <summary>
+    /// At a restart: restores one durable record, in the order of the journal. If the record was written under
+    /// <see cref="NextConfiguration"/>, call <see cref="Reconfigure"/> first.
+    /// </summary>
     /// <param name="record">The record.</param>
     /// <param name="number">Its number in the journal.</param>
     /// <param name="output">Receives the decrees that the record shows to be chosen.</param>
@@ -151,6 +148,11 @@ public sealed partial class Replica
         _context.Begin(_context.Now, output);
         Check.That(number > _context.PersistedUpTo && IsIdle);
         _context.PersistedUpTo = number;
+        if (_context.IsSealed && record.Kind is StateRecordKind.Accepted or StateRecordKind.Learned)
+        {
+            RecoverPromise(record.Ballot); // The decree is either in the chosen prefix or void.
+            return;
+        }
         _acceptor.Recover(record, number);
         _learner.Recover(record, number);
     }
@@ -166,7 +168,7 @@ public sealed partial class Replica
     /// </summary>
     public void RecoverChosen(Slot slot)
     {
-        if (slot > ChosenUpTo)
+        if (slot > ChosenUpTo && !_context.IsSealed)
         {
             _learner.MarkChosen(slot);
         }
@@ -177,8 +179,12 @@ public sealed partial class Replica
     /// replaces the decrees up to its slot (van Renesse, Altinbuken 2015, "Paxos Made Moderately Complex", §4.3).
     /// Promises and acceptances above it stay.
     /// </summary>
+    /// <param name="now">The time of the turn.</param>
+    /// <param name="slot">The last slot of the snapshot.</param>
+    /// <param name="output">The turn's output.</param>
+    /// <param name="configuration">The configuration after that slot; null if the members have never changed.</param>
     /// <returns>False, and nothing is done, if this replica already knows all slots up to there to be chosen.</returns>
-    public bool InstallSnapshot(Instant now, Slot slot, ReplicaOutput output)
+    public bool InstallSnapshot(Instant now, Slot slot, ReplicaOutput output, Configuration? configuration = null)
     {
         _context.Begin(now, output);
         if (slot <= ChosenUpTo)
@@ -191,7 +197,7 @@ public sealed partial class Replica
             // which. "Chosen up to" under this ballot could then be taken as proof for decrees that were not chosen.
             _leadership.End(ReplicaEventKind.LeadershipLostToHigherBallot);
         }
-        JumpTo(slot);
+        JumpTo(slot, configuration);
         _learner.PersistPrefix();
         _leadership.EndIfSuperseded();
         return true;
@@ -233,7 +239,7 @@ public sealed partial class Replica
     public void LinkUp(Instant now, NodeId peer, ReplicaOutput output)
     {
         _context.Begin(now, output);
-        if (_context.Configuration.PlaceOf(peer) is var place and >= 0)
+        if (_context.Configuration.MemberPlaceOf(peer) is var place and >= 0)
         {
             _connectivity.LinkUp();
             _proposer.ResendTo(place);
@@ -246,7 +252,7 @@ public sealed partial class Replica
     public void LinkDown(Instant now, NodeId peer, ReplicaOutput output)
     {
         _context.Begin(now, output);
-        if (_context.Configuration.PlaceOf(peer) is var place and >= 0)
+        if (_context.Configuration.MemberPlaceOf(peer) is var place and >= 0)
         {
             _connectivity.LinkDown(place);
             _catchUp.LinkDown(peer);
@@ -316,7 +322,7 @@ public sealed partial class Replica
     public void Campaign(Instant now, ReplicaOutput output)
     {
         _context.Begin(now, output);
-        if (IsIdle)
+        if (IsIdle && _context.Votes(_context.Place) && !_context.IsSealed)
         {
             _election.Campaign();
         }
@@ -403,6 +409,11 @@ public sealed partial class Replica
     {
         _context.Begin(now, output);
         _leadership.EndIfSuperseded();
+        if (_context.IsSealed)
+        {
+            Seal();
+            return now;
+        }
         _election.Run(draw);
         _leadership.ProposePending();
         _proposer.Retransmit();
@@ -435,8 +446,9 @@ public sealed partial class Replica
         return _messages;
     }
 
-    private void JumpTo(Slot slot)
+    private void JumpTo(Slot slot, Configuration? configuration)
     {
+        _context.Next = configuration?.Number > Configuration.Number ? configuration : _context.Next;
         _learner.Jump(slot);
         _catchUp.ContinueAfterSnapshot();
         SnapshotFloor = slot;

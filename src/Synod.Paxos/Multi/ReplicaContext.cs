@@ -7,15 +7,24 @@ internal sealed class ReplicaContext(ReplicaOptions options, NodeId self, Config
 
     public NodeId Self { get; } = self;
 
-    public ConfigurationHistory Configurations { get; } = new(configuration);
+    /// <summary>The decree in slot 0 of every log: the first configuration.</summary>
+    public Decree DecreeOfSlotZero { get; set; } = new(DecreeKind.Configuration, configuration.ToValue());
 
-    /// <summary>The configuration whose number this replica's messages carry.</summary>
-    public Configuration Configuration => Configurations.Latest;
+    /// <summary>The configuration whose number this replica's messages and records carry.</summary>
+    public Configuration Configuration { get; private set; } = configuration;
 
-    /// <summary>This node's place in the list of voters.</summary>
-    public int Place { get; } = configuration.PlaceOf(self);
+    public Value ConfigurationValue { get; private set; }
 
-    public uint Incarnation { get; } = configuration.IncarnationOf(self);
+    /// <summary>The configuration that follows the chosen prefix; null while the current one continues.</summary>
+    public Configuration? Next { get; set; }
+
+    /// <summary>Whether the configuration has ended. The replica then neither votes nor learns.</summary>
+    public bool IsSealed => Next is not null;
+
+    /// <summary>This node's place in <see cref="Members"/>; -1 if this incarnation of it is not a member.</summary>
+    public int Place { get; private set; }
+
+    public uint Incarnation { get; set; } = Configuration.FirstIncarnation;
 
     public SlotLog Log { get; } = new();
 
@@ -32,7 +41,18 @@ internal sealed class ReplicaContext(ReplicaOptions options, NodeId self, Config
 
     public QuorumSystem Quorums => Configuration.Quorums;
 
-    public int PlaceOf(in Sender sender) => Configuration.PlaceOf(sender.Node);
+    public IReadOnlyList<NodeId> Members => Configuration.Members;
+
+    public int PlaceOf(in Sender sender) => Configuration.MemberPlaceOf(sender.Node);
+
+    public bool Votes(int place) => (uint)place < Quorums.Voters;
+
+    public void Enter(Configuration entered)
+    {
+        (Configuration, Next) = (entered, null);
+        ConfigurationValue = entered.ToValue();
+        Place = entered.IncarnationOf(Self) == Incarnation ? entered.MemberPlaceOf(Self) : -1;
+    }
 
     /// <summary>Starts the processing of one input.</summary>
     public void Begin(Instant now, ReplicaOutput output)

@@ -24,8 +24,7 @@ public sealed record ReplicaOptions
     public TimeSpan RetransmitInterval { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
-    /// The window α: how many slots above the chosen prefix a leader opens (Lamport 2001, §3). A new configuration
-    /// takes effect this many slots after its own.
+    /// The window: how many slots above the chosen prefix a leader opens (Lamport 2001, §3).
     /// </summary>
     public int WindowSlots { get; init; } = 4096;
 

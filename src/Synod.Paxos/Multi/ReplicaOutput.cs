@@ -102,6 +102,9 @@ public enum ReplicaEventKind
     /// members is faulty. The message was dropped.
     /// </summary>
     DecreeContradicted,
+
+    /// <summary>This node stepped down because its configuration has ended. The next one elects a leader.</summary>
+    LeadershipEndedWithConfiguration,
 }
 
 /// <summary>An event for the host's log and metrics.</summary>

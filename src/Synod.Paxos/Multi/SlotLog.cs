@@ -121,6 +121,16 @@ internal sealed partial class SlotLog
         Top = Slot.Max(Top, slot);
     }
 
+    /// <summary>Empties all slots above the chosen prefix.</summary>
+    public void DiscardAbove(Slot chosenUpTo)
+    {
+        for (var slot = chosenUpTo.Next; slot <= Top; slot = slot.Next)
+        {
+            At(slot) = default;
+        }
+        (Top, Bytes, OpenBytes) = (chosenUpTo, Bytes - OpenBytes, 0);
+    }
+
     private void Grow(Slot slot)
     {
         var needed = checked((int)(slot.Number - Floor.Number)) + 1;

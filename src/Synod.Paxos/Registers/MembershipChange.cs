@@ -31,7 +31,11 @@ public static class MembershipChange
     {
         Check.That(after.Number > before.Number);
         NodeId[] members = [.. before.Voters.Union(after.Voters).Order()];
-        return new Configuration(after.Number, members, new ChangingQuorums(before, after, members));
+        // A node has one vote, so it cannot take part with two incarnations. It must leave before it joins again.
+        Check.That(before.Voters.All(v => !after.IsVoter(v) || after.IncarnationOf(v) == before.IncarnationOf(v)));
+        var voters = members.Select(
+            v => new ConfigurationMember(v, (after.IsVoter(v) ? after : before).IncarnationOf(v), IsVoter: true));
+        return new Configuration(after.Number, voters, new ChangingQuorums(before, after, members), default);
     }
 
     private sealed class ChangingQuorums(Configuration before, Configuration after, NodeId[] members)

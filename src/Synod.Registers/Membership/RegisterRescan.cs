@@ -50,7 +50,7 @@ internal sealed class RegisterRescan(
     public RescanProgress Progress { get; private set; } = examined with
     {
         Configuration = context.Configuration.Number,
-        IsComplete = !context.IsChanging && examined.IsComplete,
+        IsComplete = !context.IsChanging && (examined.IsComplete || context.Configuration.Voters.Count == 1),
     };
 
     /// <summary>
@@ -125,6 +125,7 @@ internal sealed class RegisterRescan(
         }
         if (context.Now >= _surveyDue)
         {
+            SkipSilentNode();
             _surveyDue = context.Now + context.Options.ResendAfter;
             MessageWriter.Survey(context.Outbox);
             context.Outbox.SendToOthers(after: 0);
@@ -138,10 +139,22 @@ internal sealed class RegisterRescan(
             Continue(persistedUpTo);
         }
         else if (context.Configuration.Quorums.IsPhase1Quorum(_answered)
-            && context.Peers.PreferredFor(SplitMix64.Mix(context.Configuration.Number)) == context.Self)
+            && Preferred == context.Self)
         {
             _isRunning = true;
             BeginPage();
+        }
+    }
+
+    private NodeId Preferred => context.Peers.PreferredFor(SplitMix64.Mix(context.Configuration.Number));
+
+    /// <summary>A node that has lost its disk is connected, but never runs the rescan. Another one must do it.</summary>
+    private void SkipSilentNode()
+    {
+        if (context.IsChanging && _surveyDue != default && Preferred != context.Self
+            && context.Now - context.Peers.HeardAt(Preferred) > context.Options.ForwardPatienceMax)
+        {
+            context.Peers.MarkSilent(Preferred);
         }
     }
 

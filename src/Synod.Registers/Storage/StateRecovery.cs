@@ -15,9 +15,7 @@ namespace Synod.Registers.Storage;
 /// <param name="clockDriftMax">See <see cref="RegisterOptions.ClockDriftMax"/>.</param>
 internal sealed class StateRecovery(DataIdentity identity, double clockDriftMax) : IRecordVisitor
 {
-    private const string WhatToDo =
-        "This node cannot tell what it has promised, so it takes no part; the other members go on without it. Keep a copy"
-        + " of the directory, check the medium, and replace the member.";
+    private const string WhatToDo = "This node may have lost promises, so it must not vote with these files.";
 
     private RegisterCarry _carry;
     private byte[] _record = [];
@@ -79,8 +77,7 @@ internal sealed class StateRecovery(DataIdentity identity, double clockDriftMax)
         }
         if (read.TrimmedUpTo > Newest.Slot.Number)
         {
-            throw new JournalRefusedException(
-                null,
+            throw JournalRefusedException.Damage(
                 $"The registers' journal begins after record {read.TrimmedUpTo}, and no undamaged checkpoint reaches so far"
                 + $" (the best one ends at record {Newest.Slot}). {Damage} {WhatToDo}");
         }
@@ -125,8 +122,7 @@ internal sealed class StateRecovery(DataIdentity identity, double clockDriftMax)
         // records, because the checkpoint would seem to contain them.
         if (lastRecord < Newest.Slot.Number)
         {
-            throw new JournalRefusedException(
-                null,
+            throw JournalRefusedException.Damage(
                 $"The registers' journal ends at record {lastRecord}, but the newest checkpoint began after record"
                 + $" {Newest.Slot}. A part of the journal is missing. {WhatToDo}");
         }

@@ -86,7 +86,9 @@ internal static class SynodCommandLine
         var root = new RootCommand("Synod: a replicated store for clients of etcd, Redis, ZeroMQ and ZODB.");
         root.Add(ServeCommand.Build());
         root.Add(DevCommand.Build());
+        root.Add(MemberCommand.Build());
         root.Add(SnapshotCommand.Build());
+        root.Add(RecoverCommand.Build());
         root.Add(RegisterCommand.Build());
         root.Add(ObjectsCommand.Build());
         root.Add(KeysCommand.Build());

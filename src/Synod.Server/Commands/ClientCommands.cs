@@ -171,7 +171,8 @@ internal static class ClientCommands
         });
     }
 
-    private static void Bind(
+    /// <summary>Adds the options that all client commands have, and sets the action.</summary>
+    public static void Bind(
         Command command, Func<ParseResult, ClientActions, CancellationToken, Task<int>> action,
         string? whichEndpoints = null)
     {

@@ -43,8 +43,12 @@ internal static class NodeProcess
         NodeHost node;
         try
         {
-            node = await NodeHost.StartAsync(
-                WithApis(options, loggers), loggers).ConfigureAwait(false);
+            node = await StartAsync(WithApis(options, loggers), loggers, stop.Task).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stop.Task.IsCompleted)
+        {
+            log.Stopped();
+            return SynodCommandLine.ExitCodeDone;
         }
         catch (NodeStartException e)
         {
@@ -82,6 +86,18 @@ internal static class NodeProcess
         }
         log.Stopped();
         return SynodCommandLine.ExitCodeDone;
+    }
+
+    /// <summary>A signal ends the start, because a node may wait long for its cluster.</summary>
+    private static async Task<NodeHost> StartAsync(NodeHostOptions options, ILoggerFactory loggers, Task stop)
+    {
+        using var cancellation = new CancellationTokenSource();
+        var start = NodeHost.StartAsync(options, loggers, cancellation.Token);
+        if (await Task.WhenAny(start, stop).ConfigureAwait(false) != start)
+        {
+            await cancellation.CancelAsync().ConfigureAwait(false);
+        }
+        return await start.ConfigureAwait(false);
     }
 
     private static NodeHostOptions WithApis(ServeOptions options, ILoggerFactory loggers)

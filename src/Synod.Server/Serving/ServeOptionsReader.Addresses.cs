@@ -195,7 +195,7 @@ internal sealed partial class ServeOptionsReader
                 $"{name} has the peer URL {own}, but --initial-advertise-peer-urls says {given}");
         }
         var peer = given ?? own ?? listenPeer;
-        if (cluster?.Append(new ClusterMember(name, peer)).FirstOrDefault(
+        if (!MayMixTransports && cluster?.Append(new ClusterMember(name, peer)).FirstOrDefault(
             member => member.PeerUrl.IsZeroMq != listenPeer.IsZeroMq) is { } other)
         {
             Refuse(ServeSettings.ListenPeerUrls,
@@ -210,10 +210,13 @@ internal sealed partial class ServeOptionsReader
         return peer;
     }
 
+    /// <summary>A running cluster moves between TCP and ZeroMQ member by member. In a new one it is a mistake.</summary>
+    private bool MayMixTransports => _sources.Find(ServeSettings.InitialClusterState)?.Text == "existing";
+
     private string? ReadPeerKeys(NodeUrl listenPeer)
     {
         var directory = _sources.Find(ServeSettings.PeerKeys)?.Text;
-        if (directory is not null && !listenPeer.IsZeroMq)
+        if (directory is not null && !listenPeer.IsZeroMq && !MayMixTransports)
         {
             Refuse(ServeSettings.PeerKeys, $"{listenPeer} cannot use keys; use peer URLs with zmq+tcp:");
         }

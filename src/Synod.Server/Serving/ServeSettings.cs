@@ -94,7 +94,7 @@ internal static class ServeSettings
         new(InitialCluster, "NAME=URL,...",
             "All initial members with their peer URLs; the same list on every node. [default: only this node]"),
         new(InitialClusterState, "new|existing",
-            "existing refuses to start with an empty data directory. [default: new]"),
+            "With an empty data directory: new founds a cluster, existing joins one. [default: new]"),
         new(InitialClusterToken, "TEXT", "Distinguishes clusters with equal addresses. [default: synod-cluster]"),
         new(HeartbeatInterval, "MS", "Milliseconds between a leader's heartbeats. [default: 100]"),
         new(ElectionTimeout, "MS",

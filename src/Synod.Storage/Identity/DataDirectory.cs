@@ -51,8 +51,10 @@ public sealed class DataDirectory
         {
             throw new DirectoryRefusedException(
                 "The identity of the data directory is missing or both of its copies are damaged, although the"
-                + " directory was in use. This node can no longer prove its identity. Keep a copy of the directory and"
-                + " replace the member.");
+                + " directory was in use. This node can no longer prove its identity.")
+            {
+                IsDamage = true,
+            };
         }
         NeedsRepair = Record is not null
             && !found.All(copy => copy is { Verdict: DirectoryText.Verdict.Intact } && copy.Value.Serial == _serial);

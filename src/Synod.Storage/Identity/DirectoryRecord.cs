@@ -20,10 +20,23 @@ public sealed record DirectoryRecord(
     DataIdentity Identity, ulong ClusterId, NodeId Node, string Name, bool JournalBegun, bool Active,
     IReadOnlyList<MemberIdentity> Members)
 {
+    /// <summary>
+    /// The incarnation that the cluster has assigned to this directory. It is 1 for a founder, and 0 for a directory
+    /// that waits for its admission and must never found a cluster.
+    /// </summary>
+    public uint Incarnation { get; init; } = Configuration.FirstIncarnation;
+
+    /// <summary>The newest member list that the node knows, encoded; empty if the members have never changed.</summary>
+    public ReadOnlyMemory<byte> MemberList { get; init; }
+
     /// <summary>The record of a new directory.</summary>
     public static DirectoryRecord Fresh(DataIdentity identity, ulong clusterId, NodeId node, string name) =>
         new(identity, clusterId, node, name, false, false, []);
 }
 
 /// <summary>This node must not use the data directory. The message is one line for the operator.</summary>
-public sealed class DirectoryRefusedException(string message) : Exception(message);
+public sealed class DirectoryRefusedException(string message) : Exception(message)
+{
+    /// <summary>Whether data is lost. Other reasons, such as a wrong path, leave the directory intact.</summary>
+    public bool IsDamage { get; init; }
+}

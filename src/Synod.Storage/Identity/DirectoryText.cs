@@ -15,6 +15,12 @@ internal static class DirectoryText
     internal const int FormatVersion = 3;
 
     /// <summary>
+    /// The format from the first change of members on. It has two more lines. Older builds refuse it, because they
+    /// would vote with the first members.
+    /// </summary>
+    internal const int MembershipFormatVersion = 4;
+
+    /// <summary>
     /// The format of the first build, which is still read. To upgrade a directory, only the identity file is rewritten,
     /// because each journal record and each snapshot contains its own format.
     /// </summary>
@@ -37,7 +43,8 @@ internal static class DirectoryText
     {
         Check.That(record.Name.Length <= NameCharactersMax && !record.Name.Any(char.IsControl));
         var text = new StringBuilder();
-        Line(text, $"{Title}, format {FormatVersion}");
+        var hasChanged = record.Incarnation != Configuration.FirstIncarnation || !record.MemberList.IsEmpty;
+        Line(text, $"{Title}, format {(hasChanged ? MembershipFormatVersion : FormatVersion)}");
         Line(text, $"serial {serial}");
         Line(text, $"identity {record.Identity}");
         Line(text, $"cluster {record.ClusterId:x16}");
@@ -47,6 +54,11 @@ internal static class DirectoryText
         foreach (var member in record.Members)
         {
             Line(text, $"member {member.Node.Number} {member.Identity}");
+        }
+        if (hasChanged)
+        {
+            Line(text, $"incarnation {record.Incarnation}");
+            Line(text, $"list {Convert.ToBase64String(record.MemberList.Span)}");
         }
         var body = text.ToString();
         return Encoding.UTF8.GetBytes($"{body}checksum {ChecksumOf(body)}\n");
@@ -64,13 +76,18 @@ internal static class DirectoryText
         }
         var lines = text[..last].Split('\n', StringSplitOptions.RemoveEmptyEntries);
         var isFirstFormat = lines.Length > 0 && lines[0] == $"{Title}, format {FirstFormatVersion}";
-        if (!isFirstFormat && (lines.Length == 0 || lines[0] != $"{Title}, format {FormatVersion}"))
+        var hasChanged = lines.Length > 2 && lines[0] == $"{Title}, format {MembershipFormatVersion}";
+        if (!isFirstFormat && !hasChanged && (lines.Length == 0 || lines[0] != $"{Title}, format {FormatVersion}"))
         {
             return Verdict.OtherFormat;
         }
         try
         {
-            record = Parse(lines, out serial);
+            record = !hasChanged ? Parse(lines, out serial) : Parse(lines[..^2], out serial) with
+            {
+                Incarnation = uint.Parse(After(lines[^2], "incarnation "), CultureInfo.InvariantCulture),
+                MemberList = Convert.FromBase64String(After(lines[^1], "list ")),
+            };
             return isFirstFormat ? Verdict.FirstFormat : Verdict.Intact;
         }
         catch (FormatException)

@@ -10,4 +10,10 @@ public sealed class JournalRefusedException(RecoveryDecision? decision, string m
 {
     /// <summary>The decision of <see cref="RecoveryTable"/>, or null if a disk operation failed.</summary>
     public RecoveryDecision? Decision { get; } = decision;
+
+    /// <summary>Whether data is lost. Other reasons, such as a newer format or a failed write, leave it intact.</summary>
+    public bool IsDamage { get; private init; } = decision is not null;
+
+    /// <summary>Creates the exception for damage that the reader of the records has found.</summary>
+    public static JournalRefusedException Damage(string message) => new(null, message) { IsDamage = true };
 }

@@ -6,9 +6,8 @@ namespace Synod.Storage.Recovery;
 internal static class RefusalMessage
 {
     private const string Remedy =
-        " The lost records may contain promises to other members, so this node does not start. The other members"
-        + " continue without it. Do not delete files of the directory and do not restore a backup of it: the cluster"
-        + " could then lose acknowledged writes. Keep a copy of the directory, check the disk, and replace the member.";
+        " The lost records may contain promises to other members, so this node must not vote with these files. Do not"
+        + " restore a backup of the directory: the cluster could then lose acknowledged writes.";
 
     internal static JournalRefusedException Of(RecoveryDecision decision, JournalWalk walk) => new(
         decision,

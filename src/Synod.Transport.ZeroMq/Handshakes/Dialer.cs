@@ -14,6 +14,11 @@ internal sealed class Dialer(Lane lane, HandshakeRules rules, LinkContext contex
     private TimeSpan _wait = context.Options.RedialLeast;
     private string? _lastRefusal;
 
+    public Peer Peer => lane.Peer;
+
+    /// <summary>Ends the attempt in progress, because the peer is no longer a member at this address.</summary>
+    public void Stop() => _route?.Close(null);
+
     /// <summary>
     /// Starts an attempt to connect when it is due, and ends an attempt that takes too long. Returns the time until the
     /// next call.

@@ -15,14 +15,12 @@ internal sealed class KeyCheck : Port
     private const int KeyPart = 6;
 
     private readonly LinkContext _context;
-    private readonly Dictionary<string, string> _members;
     private readonly LogRateLimiter _refusalLines;
 
-    public KeyCheck(CurveKeys keys, LinkContext context)
+    public KeyCheck(LinkContext context)
         : base(new ZmqSocket(context.Loop.Context, ZmqSocketType.Reply))
     {
         _context = context;
-        _members = keys.Members.ToDictionary(member => member.Value, member => member.Key.ToString());
         _refusalLines = new LogRateLimiter(context.Options.Clock, context.Options.RepeatedLineInterval);
         Socket.Bind(Endpoint);
         context.Loop.Add(this);
@@ -47,7 +45,8 @@ internal sealed class KeyCheck : Port
     private void Answer(List<ReadOnlyMemory<byte>> request)
     {
         var key = request.Count > KeyPart ? CurveKeys.TextOf(request[KeyPart].Span) : "none";
-        var member = _members.GetValueOrDefault(key);
+        var member = _context.Options.Keys!.Members.Where(known => known.Value == key)
+            .Select(static known => known.Key.ToString()).FirstOrDefault();
         if (member is null && _refusalLines.MayWrite(out var suppressed))
         {
             var address = request.Count > AddressPart ? Encoding.UTF8.GetString(request[AddressPart].Span) : "";

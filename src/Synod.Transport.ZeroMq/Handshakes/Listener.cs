@@ -24,7 +24,7 @@ internal sealed class Listener : Port
     private static readonly TimeSpan MemoryTime = TimeSpan.FromSeconds(1);
 
     private readonly HandshakeRules _rules;
-    private readonly Peer[] _peers;
+    private readonly Func<NodeId, Peer?> _find;
     private readonly LinkContext _context;
     private readonly MonitorPort _monitor;
     private readonly LogRateLimiter[] _refusalLines;
@@ -35,10 +35,10 @@ internal sealed class Listener : Port
     /// <summary>Closed connections at their high-water mark. The other end does not know it yet.</summary>
     private readonly List<Caller> _unended = [];
 
-    public Listener(HandshakeRules rules, Peer[] peers, LinkContext context)
+    public Listener(HandshakeRules rules, Func<NodeId, Peer?> find, LinkContext context)
         : base(Open(context))
     {
-        (_rules, _peers, _context) = (rules, peers, context);
+        (_rules, _find, _context) = (rules, find, context);
         _refusalLines = [.. Enum.GetValues<RefusalKind>().Select(
             _ => new LogRateLimiter(context.Options.Clock, context.Options.RepeatedLineInterval))];
         _monitor = MonitorPort.Open(context.Loop.Context, Socket, ZmqEvents.Disconnected, Lost);
@@ -176,6 +176,12 @@ internal sealed class Listener : Port
     private void TakeHello(Caller caller, ReadOnlySpan<byte> bytes)
     {
         var decoding = HandshakeCodec.Decode(bytes, out var message, out _);
+        if (message.Body is { } inquiry)
+        {
+            caller.TrySend([], HandshakeCodec.WriteInquiry(_context.Options.AnswerInquiry(inquiry)));
+            caller.Close(SessionEnd.Lost);
+            return;
+        }
         if (decoding != HandshakeDecoding.Whole || message.Kind != HandshakeKind.Hello)
         {
             Refuse(caller, HandshakeRefusal.Of(decoding, message, bytes));
@@ -199,7 +205,7 @@ internal sealed class Listener : Port
         {
             Refuse(caller, HandshakeRefusal.Of(decoding, message, bytes), new NodeId(hello.From).ToString());
         }
-        else if (LaneOf(hello).CurrentRefusal() is { } refusal)
+        else if ((_rules.CheckInbound(hello) ?? LaneOf(hello).CurrentRefusal()) is { } refusal)
         {
             Refuse(caller, refusal, new NodeId(hello.From).ToString());
         }
@@ -217,11 +223,7 @@ internal sealed class Listener : Port
                 RefusalKind.UnknownNode,
                 $"the CURVE key of this connection belongs to {caller.User}, not n{hello.From}");
 
-    private Lane LaneOf(in Hello hello)
-    {
-        var from = new NodeId(hello.From);
-        return Array.Find(_peers, peer => peer.Id == from)!.LaneOf((PeerLane)hello.Lane);
-    }
+    private Lane LaneOf(in Hello hello) => _find(new NodeId(hello.From))!.LaneOf((PeerLane)hello.Lane);
 
     private void Refuse(Caller caller, HandshakeRefusal refusal, string name = UnknownCaller)
     {

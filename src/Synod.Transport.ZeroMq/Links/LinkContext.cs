@@ -9,7 +9,8 @@ internal sealed class LinkContext(ZeroMqPeersOptions options, EventQueue<Lane> e
     private readonly long _start = options.Clock.GetTimestamp();
     private volatile bool _isHeld;
 
-    public ZeroMqPeersOptions Options => options;
+    /// <summary>The members and their keys change, under the lock of the loop.</summary>
+    public ZeroMqPeersOptions Options { get; set; } = options;
 
     public EventQueue<Lane> Events => events;
 
@@ -18,7 +19,7 @@ internal sealed class LinkContext(ZeroMqPeersOptions options, EventQueue<Lane> e
     public SocketLoop Loop => loop;
 
     /// <summary>The time since this object was created.</summary>
-    public TimeSpan Now => options.Clock.GetElapsedTime(_start);
+    public TimeSpan Now => Options.Clock.GetElapsedTime(_start);
 
     /// <summary>Whether the owner has announced a flush, so that frames can wait for it.</summary>
     public bool IsHeld

@@ -8,9 +8,9 @@ namespace Synod.Transport.Handshakes;
 /// <summary>
 /// Decides which connections are accepted. It checks the handshake rules and the current state of the lane.
 /// </summary>
-internal sealed class Admission(TcpPeersOptions options, IReadOnlyList<Peer> peers)
+internal sealed class Admission(TcpPeersOptions options, Func<NodeId, Peer?> find)
 {
-    private readonly HandshakeRules _rules = new(options, [.. peers.Select(peer => peer.Id)]);
+    private readonly HandshakeRules _rules = new(options, node => find(node) is not null);
 
     /// <summary>Checks the Hello of an incoming connection. Returns null if it is accepted.</summary>
     public HandshakeRefusal? CheckInbound(in Hello hello, out Lane? lane)
@@ -20,9 +20,8 @@ internal sealed class Admission(TcpPeersOptions options, IReadOnlyList<Peer> pee
         {
             return refusal;
         }
-        var from = new NodeId(hello.From);
-        lane = peers.First(peer => peer.Id == from).LaneOf((PeerLane)hello.Lane);
-        return lane.CurrentRefusal();
+        lane = find(new NodeId(hello.From))?.LaneOf((PeerLane)hello.Lane);
+        return lane is null ? HandshakeRefusal.Busy : lane.CurrentRefusal(); // The members have just changed.
     }
 
     /// <summary>Checks the Hello that the other node sent as its answer. Returns null if it is accepted.</summary>

@@ -12,13 +12,13 @@ internal sealed class Dialer(
 {
     private string? _lastRefusal;
 
-    /// <summary>Connects, waits for the end of the connection, and connects again, until cancelled.</summary>
+    /// <summary>Connects, waits for the end of the connection, and connects again, until the lane stops.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         var wait = options.RedialLeast;
         try
         {
-            while (!stop.IsCancellationRequested)
+            while (!stop.IsCancellationRequested && !lane.IsStopped)
             {
                 ConnectionEnd? end = null;
                 if (await DialAsync(stop).ConfigureAwait(false) is { } connection)
@@ -101,7 +101,7 @@ internal sealed class Dialer(
             phase = "during the handshake";
             using var handshakeLimit = new CancellationTokenSource(options.HandshakeTimeout, options.Clock);
             using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(handshakeLimit.Token, stop);
-            secured = await PeerSocket.OpenAsync(socket, lane.Peer.Address, options, cancellation.Token)
+            secured = await PeerSocket.OpenAsync(socket, lane.Peer.Address, options.Tls, cancellation.Token)
                 .ConfigureAwait(false);
             var hello = await HandshakeAsync(secured, cancellation.Token).ConfigureAwait(false);
             if (hello is not { } agreed)

@@ -37,6 +37,7 @@ internal static class HandshakeStream
             {
                 return new HandshakeRead(answer, message, buffer.AsMemory(0, filled));
             }
+            Array.Resize(ref buffer, Math.Max(buffer.Length, needed));
             var read = await socket.ReceiveAsync(
                 buffer.AsMemory(filled, needed - filled), cancellation).ConfigureAwait(false);
             if (read == 0)

@@ -71,6 +71,12 @@ internal sealed class InboundHandshake
             }
             return false;
         }
+        if (first.Is(HandshakeKind.Inquiry))
+        {
+            var answer = HandshakeCodec.WriteInquiry(_options.AnswerInquiry(first.Message.Body!));
+            await HandshakeStream.WriteAsync(socket, answer, cancellation).ConfigureAwait(false);
+            return false;
+        }
         if (!first.Is(HandshakeKind.Hello))
         {
             if (first.Decoding == HandshakeDecoding.Incomplete)

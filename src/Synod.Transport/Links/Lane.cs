@@ -13,7 +13,7 @@ internal sealed class Lane(Peer peer, PeerLane which, LinkEnvironment environmen
     private readonly Lock _gate = new();
     private volatile Connection? _current;
     private int _linkUpsWaiting;
-    private bool _isStopped;
+    private volatile bool _isStopped;
 
     public Peer Peer => peer;
 
@@ -31,6 +31,8 @@ internal sealed class Lane(Peer peer, PeerLane which, LinkEnvironment environmen
         new(environment.Options.Clock, environment.Options.RepeatedLineInterval);
 
     public Connection? Current => _current;
+
+    public bool IsStopped => _isStopped;
 
     public bool IsConnected => _current is not null;
 

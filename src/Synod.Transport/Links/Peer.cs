@@ -48,4 +48,7 @@ internal sealed class Peer
             lane.Refuse(reason);
         }
     }
+
+    /// <summary>Closes all lanes permanently.</summary>
+    public void Stop() => Array.ForEach(_lanes, static lane => lane.Stop());
 }

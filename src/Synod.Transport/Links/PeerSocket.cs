@@ -19,13 +19,13 @@ internal sealed class PeerSocket(Socket raw, TlsConnection? tls) : IDisposable
     /// <summary>Secures a connection that this node has opened, if the address asks for TLS.</summary>
     /// <exception cref="AuthenticationException">The TLS handshake failed.</exception>
     public static async Task<PeerSocket> OpenAsync(
-        Socket socket, PeerAddress address, TcpPeersOptions options, CancellationToken cancellation)
+        Socket socket, PeerAddress address, TlsEndpoint? certificates, CancellationToken cancellation)
     {
         if (!address.IsTls)
         {
             return new PeerSocket(socket, null);
         }
-        var endpoint = options.Tls ?? throw new AuthenticationException("it uses TLS; set --peer-cert-file here");
+        var endpoint = certificates ?? throw new AuthenticationException("it uses TLS; set --peer-cert-file here");
         return new PeerSocket(socket, await endpoint
             .ConnectAsync(new NetworkStream(socket), address.Host, socket.Dispose, cancellation).ConfigureAwait(false));
     }

@@ -8,15 +8,16 @@ internal sealed class TransportMeter : IDisposable
     public const string MeterName = "Synod.Transport";
 
     private readonly Meter _meter;
-    private readonly (IMeteredLane Lane, KeyValuePair<string, object?>[] Tags)[] _lanes;
+    private readonly string _self;
+    private readonly Func<IEnumerable<IMeteredLane>> _lanes;
 
     /// <param name="scope">Identifies the node, because a process can contain several.</param>
     /// <param name="self">The node's name, for the tags.</param>
     /// <param name="lanes">The lanes whose counters are published.</param>
-    public TransportMeter(object scope, string self, IEnumerable<IMeteredLane> lanes)
+    public TransportMeter(object scope, string self, Func<IEnumerable<IMeteredLane>> lanes)
     {
         _meter = new Meter(new MeterOptions(MeterName) { Scope = scope });
-        _lanes = [.. lanes.Select(lane => (lane, Tags(self, lane)))];
+        (_self, _lanes) = (self, lanes);
         Counter("synod.peer.sent", "By", "Bytes sent to a peer", lane => lane.Meter.BytesOut);
         Counter("synod.peer.received", "By", "Bytes received from a peer", lane => lane.Meter.BytesIn);
         Counter("synod.peer.frames.sent", "{frame}", "Frames queued for a peer", lane => lane.Meter.FramesOut);
@@ -37,7 +38,7 @@ internal sealed class TransportMeter : IDisposable
         _meter.CreateObservableCounter(name, () => Read(value), unit, description);
 
     private IEnumerable<Measurement<long>> Read(Func<IMeteredLane, long> value) =>
-        _lanes.Select(entry => new Measurement<long>(value(entry.Lane), entry.Tags));
+        _lanes().Select(lane => new Measurement<long>(value(lane), Tags(_self, lane)));
 
     private static KeyValuePair<string, object?>[] Tags(string self, IMeteredLane lane) => [
         new("self", self),

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using Synod.Engine;
+using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.KeyValue;
 using Synod.KeyValue.Access;
@@ -75,6 +76,9 @@ public sealed class SingleNode : INode, IDisposable
     public int LeadershipTransfersLost { get; set; }
 
     public void TransferLeadership(NodeId to) => Status = LeadershipTransfersLost-- > 0 ? Status : StatusWith(to);
+
+    /// <inheritdoc/>
+    public void Submit(MemberChangeRequest request) => request.Refused(MemberRefusal.NotFound);
 
     public void FillDisk() => Status = Status with { NoSpace = "the disk is full" };
 

@@ -84,9 +84,8 @@ public sealed class GatewayTests : IAsyncLifetime
     [InlineData("/v3/kv/put", "{}", 400, 3, "etcdserver: key is not provided")]
     [InlineData("/v3/kv/range", """{"key":"YQ==","revision":"100"}""", 400, 11, "etcdserver: mvcc: required revision is a future revision")]
     [InlineData("/v3/kv/put", """{"key":"YQ==","lease":"7"}""", 404, 5, "etcdserver: requested lease not found")]
-    [InlineData(
-        "/v3/cluster/member/promote", "{}", 501, 12,
-        "etcdserver: Synod cannot change the members of a cluster yet; restore a snapshot into a new cluster instead")]
+    [InlineData("/v3/cluster/member/promote", "{}", 404, 5, "etcdserver: member not found")]
+    [InlineData("/v3/cluster/member/add", """{"peerURLs":["x"]}""", 400, 3, "etcdserver: given member URLs are invalid")]
     [InlineData(
         "/v3/auth/authenticate", """{"name":"root","password":"x"}""", 412, 9,
         "etcdserver: authentication is not enabled")]

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Synod.EndToEnd.Tests.Disks;
 
 /// <summary>
-/// The data directory of a node that does not run, to be damaged as media damage files, and put right again.
+/// The data directory of a node that does not run, to be damaged as media damage files.
 /// </summary>
 internal sealed class NodeFiles(NodeUnderTest node)
 {
@@ -47,53 +47,25 @@ internal sealed class NodeFiles(NodeUnderTest node)
     }
 
     /// <summary>Turns some bytes over.</summary>
-    /// <returns>Turns them back.</returns>
-    public Action Flip(string name, long at, int count = 4)
+    public void Flip(string name, long at, int count = 4)
     {
-        Turn();
-        return Turn;
-
-        void Turn()
-        {
-            var bytes = new byte[count];
-            using var file = File.Open(PathOf(name), FileMode.Open);
-            file.Position = at;
-            file.ReadExactly(bytes);
-            file.Position = at;
-            file.Write([.. bytes.Select(one => (byte)~one)]);
-        }
+        var bytes = new byte[count];
+        using var file = File.Open(PathOf(name), FileMode.Open);
+        file.Position = at;
+        file.ReadExactly(bytes);
+        file.Position = at;
+        file.Write([.. bytes.Select(one => (byte)~one)]);
     }
 
     /// <summary>Cuts a file off.</summary>
-    /// <returns>Puts back what it had.</returns>
-    public Action Cut(string name, long at)
+    public void Cut(string name, long at)
     {
         using var file = File.Open(PathOf(name), FileMode.Open);
-        var lost = new byte[file.Length - at];
-        file.Position = at;
-        file.ReadExactly(lost);
         file.SetLength(at);
-        return () =>
-        {
-            using var again = File.Open(PathOf(name), FileMode.Open);
-            again.Position = at;
-            again.Write(lost);
-        };
     }
 
-    /// <summary>Takes files away.</summary>
-    /// <returns>Brings them back.</returns>
-    public Action Remove(params IReadOnlyList<string> names)
-    {
-        var aside = Directory.CreateTempSubdirectory("synod-test-").FullName;
-        var moves = names.Select(name => (From: PathOf(name), To: Path.Combine(aside, name))).ToList();
-        moves.ForEach(move => File.Move(move.From, move.To));
-        return () =>
-        {
-            moves.ForEach(move => File.Move(move.To, move.From));
-            Directory.Delete(aside);
-        };
-    }
+    /// <summary>Deletes files.</summary>
+    public void Remove(params IReadOnlyList<string> names) => names.Select(PathOf).ToList().ForEach(File.Delete);
 
     /// <summary>Writes stray bytes into a file.</summary>
     public void Write(string name, long at, ReadOnlySpan<byte> bytes)

@@ -33,11 +33,9 @@ public sealed class DurableStateTests
         var file = new CounterFile();
         var before = new ReplicatedState(0, new DurableCounter(file));
         Apply(before, OpenSession(), Command(2, 1));
-
         var restarted = new DurableCounter(file);
         var after = new ReplicatedState(0, restarted);
         Apply(after, OpenSession(), Command(2, 1), Command(3, 1), Command(4, 2));
-
         Assert.Equal([new Slot(4)], restarted.Applied);
         Assert.Equal(2UL, file.Total);
     }
@@ -50,11 +48,9 @@ public sealed class DurableStateTests
             0, new DurableCounter(new CounterFile { Slot = new Slot(ahead), Total = ahead - 1 }));
         var (apply, queues) = Start(state);
         _board.IsOwnWanted = true;
-
         Apply(apply, queues, [OpenSession(), .. Commands(2, ahead - 1)]);
         Assert.False(queues.EffectSums.TryTake(out _));
         Assert.False(_files.Pieces.TryTake(out _));
-
         Apply(apply, queues, Commands(ahead, 2 * DivergenceJudge.EverySlots));
         Assert.True(queues.EffectSums.TryTake(out var sum));
         Assert.Equal(
@@ -70,11 +66,9 @@ public sealed class DurableStateTests
         var state = new ReplicatedState(0, present);
         var (apply, queues) = Start(state);
         Apply(apply, queues, OpenSession());
-
         Receive(apply, SnapshotOf(OpenSession(), Command(2, 1), Command(3, 2)), new Slot(3));
         queues.Batches.TryPost(new ApplyBatch { Install = new Slot(3) });
         Apply(apply, queues, Command(4, 2), Command(5, 3));
-
         var installed = Assert.IsType<DurableCounter>(state.Machine);
         Assert.Same(present.Built, installed);
         Assert.Equal([new Slot(5)], installed.Applied); // Slot 4 repeats a command of the snapshot.
@@ -91,7 +85,6 @@ public sealed class DurableStateTests
         Receive(apply, SnapshotOf(OpenSession(), Command(2, 1)), new Slot(2));
         Apply(apply, queues, [OpenSession(), .. Commands(2, SnapshotEvery)]);
         Assert.Equal(0, present.CursorsClosed);
-
         apply.Stop(Failure.Stopped);
         apply.Stop(Failure.Stopped);
         Assert.Equal(1, present.CursorsClosed);
@@ -109,12 +102,13 @@ public sealed class DurableStateTests
             Members = [new InitialMember(Self, "n1", ["http://here"])],
             Snapshots = new SnapshotOptions { EveryDecrees = SnapshotEvery },
         };
+        state.Configuration = Alone;
         var node = new NodeContext(
             options, new ScriptedPeers(), new WholeNode.QuietObserver(), new StateMachineService(), state,
             new SplitMix64(1),
             new NodeWakes(static () => { }, static () => { }, static () => { }));
         return (new ApplyActor(
-            node, new SnapshotTaker(options, Alone, _board, _files.Pieces, default, 0), new SnapshotBuilder(
+            node, new SnapshotTaker(options, _board, _files.Pieces, default, 0), new SnapshotBuilder(
                 options, _board, state),
             new ChosenFile(null, options.Identity)), node.Queues);
     }

@@ -20,7 +20,7 @@ public sealed class SharedLinksTests
     private readonly SharedLinks _links;
     private Instant _now = new(1_000_000_000);
 
-    public SharedLinksTests() => _links = new SharedLinks(_network, Self, [Self, Peer], BytesMax, static () => { });
+    public SharedLinksTests() => _links = new SharedLinks(_network, BytesMax, static () => { });
 
     [Fact]
     public void An_identity_from_an_earlier_connection_does_not_open_a_group_that_starts_later()
@@ -30,11 +30,9 @@ public sealed class SharedLinksTests
         Post(PeerEventKind.LinkDown);
         Post(PeerEventKind.LinkUp);
         Turn();
-
         var group = _links.Open(Group, Own, static () => { });
         Turn();
         Assert.False(group.TryTakeEvent(out _));
-
         Hello(Now);
         Turn();
         Assert.True(group.TryTakeEvent(out var up));
@@ -70,7 +68,6 @@ public sealed class SharedLinksTests
             last = e;
         }
         Assert.InRange(events, 1, 2 * GroupPeers.LinksMax);
-
         if (last.Kind == PeerEventKind.LinkDown)
         {
             _now += TimeSpan.FromSeconds(1);

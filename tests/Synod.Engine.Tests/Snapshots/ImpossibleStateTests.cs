@@ -23,7 +23,6 @@ public sealed class ImpossibleStateTests
         written.AsSpan(..^sizeof(ulong)).CopyTo(first);
         BinaryPrimitives.WriteUInt64LittleEndian(first.AsSpan(written.Length - sizeof(ulong)), ulong.MaxValue);
         written.AsSpan(^sizeof(ulong)..).CopyTo(first.AsSpan(written.Length));
-
         var chain = SnapshotChunk.FirstChain;
         var installer = new StateInstaller(new OrderedStore());
         installer.Take(SnapshotChunk.Seal(
@@ -43,7 +42,6 @@ public sealed class ImpossibleStateTests
         peer.Write(bytes);
         var reader = new ByteReader(bytes.Memory);
         var installed = SessionTable.Read(ref reader)!;
-
         Assert.False(installed.Clients.TryOpen(7, new Slot(7)));
         Assert.False(installed.Clients.TryOpen(ulong.MaxValue, new Slot(7)));
     }
@@ -53,7 +51,7 @@ public sealed class ImpossibleStateTests
     {
         var state = new ReplicatedState(0, new OrderedStore())
         {
-            Members = [new InitialMember(new NodeId(1), "n1", ["http://here"])],
+            Configuration = Configuration.OfMajority(1),
         };
         var blocks = new ByteBlocks();
         for (var node = 1ul; node <= 1023; node++)

@@ -54,7 +54,7 @@ public sealed class SessionAcrossInstallTests
         _sessions = node.Sessions;
         _sessions.Nonce = Mine;
         _apply = new ApplyActor(
-            node, new SnapshotTaker(options, Alone, _board, files.Pieces, default, 0), new SnapshotBuilder(
+            node, new SnapshotTaker(options, _board, files.Pieces, default, 0), new SnapshotBuilder(
                 options, _board, _state),
             new ChosenFile(null, options.Identity));
     }
@@ -70,7 +70,6 @@ public sealed class SessionAcrossInstallTests
         batch.Registrations.Add(new Registration(1, 1, waiting));
         _batches.TryPost(batch);
         _apply.Turn(Now);
-
         Install(log);
         Assert.Equal(new Slot(3), _state.AppliedUpTo);
         Assert.Equal(3UL, _sessions.Session);

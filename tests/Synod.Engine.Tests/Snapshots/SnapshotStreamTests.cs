@@ -135,10 +135,11 @@ public sealed class SnapshotStreamTests
         Assert.Equal(
             ((OrderedStore)restored.Machine!).CurrentRevision, ((OrderedStore)restored.Machine!).CompactedRevision);
         Assert.Equal(0UL, restored.Sessions.SessionOf(new NodeId(1)));
-        Assert.Null(SnapshotRecovery.WrongFor(options, restored.Header, restored.Header.Slot));
+        var own = new Apply.ReplicatedState(0, new OrderedStore()) { Configuration = Configuration.OfMajority(3) };
+        Assert.Null(SnapshotRecovery.WrongFor(options, own, restored.Header, restored.Header.Slot));
         Assert.NotNull(
-            SnapshotRecovery.WrongFor(options with { ClusterId = 1 }, restored.Header, restored.Header.Slot));
-        Assert.NotNull(SnapshotRecovery.WrongFor(options, restored.Header, restored.Header.Slot.Next));
+            SnapshotRecovery.WrongFor(options with { ClusterId = 1 }, own, restored.Header, restored.Header.Slot));
+        Assert.NotNull(SnapshotRecovery.WrongFor(options, own, restored.Header, restored.Header.Slot.Next));
     }
 
     private static RestorableState StateOf(RecordedSnapshot snapshot)

@@ -27,8 +27,8 @@ public sealed class SnapshotTakerTests
         };
         var configuration = new Configuration(1, [new NodeId(1)], QuorumSystem.Majority(1));
         var taker = new SnapshotTaker(
-            options, configuration, board, files.Pieces, new SnapshotFile(Slot.Zero, 500_000), 1_000_000);
-        var state = new ReplicatedState(0, new OrderedStore());
+            options, board, files.Pieces, new SnapshotFile(Slot.Zero, 500_000), 1_000_000);
+        var state = new ReplicatedState(0, new OrderedStore()) { Configuration = configuration };
         var driver = new StateDriver(1);
         Assert.Equal(new Slot(10), NextBegun());
         board.OwnDurable = isDurable ? new Slot(10) : Slot.Zero;

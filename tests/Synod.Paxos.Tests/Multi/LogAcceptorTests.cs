@@ -172,7 +172,8 @@ public sealed class LogAcceptorTests
         _replica.Step(
             new Instant(1), new Sender(new NodeId(1), 1, 1), new Prepare(BallotOf(5, 1), new Slot(1)), _output);
         Assert.Empty(_output.Outgoing);
-        Assert.Equal(5, _output.Events.Count(e => e.Kind == ReplicaEventKind.InvalidMessageDropped));
+        // Another configuration is normal during a change of members, so it is not reported.
+        Assert.Equal(4, _output.Events.Count(e => e.Kind == ReplicaEventKind.InvalidMessageDropped));
         Assert.Equal(Ballot.None, _replica.Promised);
     }
 

@@ -91,6 +91,8 @@ internal sealed class JudgeSet
     /// <summary>A machine's disk is about to lose what was not synced, or to become another one.</summary>
     public void DiskChanges(Machine machine) => _restarts.Forget(machine);
 
+    public void Wiped(Machine machine) => _promises.Forget(machine);
+
     /// <summary>After how many killed processes the node's state was compared with what it had shown.</summary>
     public int RestartsCompared => _restarts.Compared;
 

@@ -23,10 +23,13 @@ internal sealed class PromiseJudge(Verdicts verdicts, int nodes)
         }
     }
 
+    /// <summary>The disk is wiped. Its next incarnation has promised nothing.</summary>
+    public void Forget(Machine machine) => _told[machine.Index] = Ballot.None;
+
     public void Started(Life life)
     {
         var promised = life.Recovered!.Promised;
-        if (promised < _told[life.Machine.Index] && !life.Machine.WasWiped)
+        if (promised < _told[life.Machine.Index])
         {
             verdicts.Add(
                 "promises",

@@ -16,7 +16,7 @@ internal sealed class SoundnessJudge(Verdicts verdicts, TimeSpan nodeTimeout)
 
     public void Look(Life life)
     {
-        if (life.Node!.Fault is { } fault && _faulted.Add(life) && !life.HadDiskFault && !life.Machine.WasWiped)
+        if (life.Node!.Fault is { } fault && _faulted.Add(life) && !life.HadDiskFault && life.Machine.IsMember)
         {
             verdicts.Add("soundness", $"{life.Machine.Name} in life {life.Number} stopped without cause: {fault}");
         }

@@ -116,6 +116,7 @@ internal sealed class Life : IActorProcess, IDiskProcess
         {
             var fresh = DirectoryRecord.Fresh(
                 Machine.NewIdentity(), Machine.World.ClusterId, Machine.Id, Machine.Name);
+            fresh = Machine.IsFounder ? fresh : fresh with { Incarnation = 0 };
             _stage = Stage.MakingDirectory;
             _directory.BeginSave(fresh);
         }
@@ -255,6 +256,10 @@ internal sealed class Life : IActorProcess, IDiskProcess
             KeyValue = new KeyValueNode(nodeOptions, environment);
             Node = KeyValue.Node;
         }
+        if (Machine.Host is { } host)
+        {
+            Node.Membership.Follow(host.Life!.Node!.Membership, nodeOptions.Group);
+        }
         Machine.World.Judges.NodeBuilt(this);
         _opening = Node!.OpenJournal(_journalDisk, _snapshotDisk, Machine.Medium.Unsynced);
     }
@@ -272,8 +277,7 @@ internal sealed class Life : IActorProcess, IDiskProcess
             return Peers = world.Network.Attach(Machine.Index, identity, () => _core.Wake());
         }
         Peers = world.Network.Attach(Machine.Index, identity, () => _links.Wake());
-        Links = new SharedLinks(
-            Peers, Machine.Id, world.Machines.Select(machine => machine.Id), LinkBytesMax, () => _links.Wake());
+        Links = new SharedLinks(Peers, LinkBytesMax, () => _links.Wake());
         var peers = Links.Open(0, identity, () => _core.Wake());
         Machine.Scheduler.After(TimeSpan.Zero, () => Machine.Guest!.Life?.LinksOpened());
         return peers;
@@ -308,6 +312,12 @@ internal sealed class Life : IActorProcess, IDiskProcess
             Say($"link to n{peer} {(up ? "up" : "down: " + reason)}");
 
         public void ClusterBootstrap(string what) => Say(what);
+
+        public void MembersChanged(MemberList list)
+        {
+            machine.World.Members = list.Number > (machine.World.Members?.Number ?? 0) ? list : machine.World.Members;
+            Say($"members {list.Number}: {list}");
+        }
 
         public void IdentityRefused(NodeId peer, string why)
         {

@@ -42,6 +42,13 @@ internal sealed class Machine
 
     public string Name => $"n{Index + 1}";
 
+    public string PeerUrl => $"sim://{Name}";
+
+    public bool IsFounder => Index < World.Options.Nodes - World.Options.Spares;
+
+    /// <summary>Whether the cluster has added this machine, and has not removed it.</summary>
+    public bool IsMember => (World.Host ?? World).Members is { } list ? list.Find(Id) is not null : IsFounder;
+
     public SimulatedMedium Medium { get; private set; }
 
     public DiskConditions Disk { get; } = new();
@@ -58,7 +65,7 @@ internal sealed class Machine
     /// <summary>It has been paused for so long that clients go elsewhere.</summary>
     public bool IsUnresponsive { get; private set; }
 
-    /// <summary>Its disk was taken away: from now on it must not vote.</summary>
+    /// <summary>Its disk was taken away: it must not vote before it has a new incarnation.</summary>
     public bool WasWiped { get; private set; }
 
     /// <summary>Something old on its disk has changed by itself: it may find that, and then refuse to start.</summary>
@@ -86,7 +93,7 @@ internal sealed class Machine
     /// <summary>Starts a process; of a second group, only the group.</summary>
     public void Boot()
     {
-        if (Life is not null || Host is { Life: null })
+        if (Life is not null || Host is { Life: null } || !IsMember)
         {
             return;
         }
@@ -163,6 +170,7 @@ internal sealed class Machine
         World.Judges.DiskChanges(this);
         Medium = NewMedium();
         WasWiped = true;
+        World.Judges.Wiped(this);
     }
 
     /// <summary>

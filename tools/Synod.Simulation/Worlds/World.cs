@@ -1,6 +1,7 @@
 using System.Globalization;
 using Synod.Contracts;
 using Synod.Engine;
+using Synod.Engine.Membership;
 using Synod.KeyValue;
 using Synod.KeyValue.Compaction;
 using Synod.Paxos;
@@ -83,6 +84,9 @@ internal sealed partial class World
     /// <summary>How often a node refused another's identity.</summary>
     public int IdentitiesRefused { get; set; }
 
+    /// <summary>The newest member list that any node has learned of; null if the members have never changed.</summary>
+    public MemberList? Members { get; set; }
+
     public ulong ClusterId => Options.Seed | 1;
 
     public IReadOnlyList<string> Violations => Judges.Verdicts.All;
@@ -93,7 +97,10 @@ internal sealed partial class World
         ClusterId = ClusterId,
         Group = Host is null ? 0u : 1u,
         Identity = identity,
-        Members = [.. Machines.Select(m => new InitialMember(m.Id, m.Name, [$"sim://{m.Name}"]))],
+        Members =
+        [
+            .. Machines.Where(m => m.IsFounder || m == machine).Select(m => new InitialMember(m.Id, m.Name, [m.PeerUrl])),
+        ],
         Replica = Options.Replica,
         Snapshots = Options.Snapshots,
         Watches = Options.Load.Watches,
@@ -112,8 +119,8 @@ internal sealed partial class World
         {
             machine.Boot();
         }
-        return Until(FormingMost, () => Machines.All(m => m.IsWell && m.Life!.Node!.Status.Serving)
-            && Leader() is not null);
+        return Until(FormingMost, () => Leader() is not null
+            && Machines.Where(m => m.IsFounder).All(m => m.IsWell && m.Life!.Node!.Status.Serving));
     }
 
     public void StartClients()
@@ -212,7 +219,7 @@ internal sealed partial class World
         ? $"{m.Name} down{(m.Refusal is null ? "" : $" ({m.Refusal})")}"
         : life.IsRunning
             ? string.Create(CultureInfo.InvariantCulture,
-                $"{m.Name}{(m.IsPaused ? " paused" : "")} leader n{life.Node!.Status.Leader} ballot {life.Node.Status.Ballot} chosen {life.Node.Status.ChosenUpTo} applied {life.Node.State.AppliedUpTo} fault {life.Node.Fault}")
+                $"{m.Name}{(m.IsPaused ? " paused" : "")} leader n{life.Node!.Status.Leader} ballot {life.Node.Status.Ballot} chosen {life.Node.Status.ChosenUpTo} applied {life.Node.State.AppliedUpTo} configuration {life.Node.Configuration.Number} fault {life.Node.Fault}")
             : $"{m.Name} recovering"));
 
     internal void Observed(Life life) => Judges.Observed(life);

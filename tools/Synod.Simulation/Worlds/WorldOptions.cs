@@ -17,6 +17,9 @@ internal sealed record WorldOptions
 
     public int Nodes { get; init; } = 3;
 
+    /// <summary>How many of the nodes are no founders. They start when the cluster has added them.</summary>
+    public int Spares { get; init; }
+
     /// <summary>
     /// Creates the state machine of each process; null for the key-value store. Clients and judges of the store do not
     /// work with others.

@@ -1,0 +1,110 @@
+using Google.Protobuf;
+using Synod.Api.Etcd.Coordination;
+using Synod.Api.Etcd.Hosting;
+using Synod.Api.Etcd.Protocol;
+using Synod.Engine.Membership;
+using Synod.Engine.Requests;
+using Synod.Hosting.Cluster;
+using Synod.KeyValue;
+using Synod.Protocol.Etcd;
+
+namespace Synod.Api.Etcd.Services;
+
+/// <summary>The methods of the service <c>Cluster</c> that change the members.</summary>
+internal sealed class ClusterService(INode node, ApiIdentity identity, CancellationToken closing)
+{
+    public const string Name = "etcdserverpb.Cluster";
+
+    public Dictionary<string, BeginUnary> Changes => new()
+    {
+        ["MemberAdd"] = Method(
+            MemberAddRequest.Parser, static r => new AddMember(UrlIn(r.PeerURLs), r.IsLearner, NameIn(r)), Added),
+        ["MemberRemove"] = Method(
+            MemberRemoveRequest.Parser, static r => new RemoveMember(r.ID),
+            _ => new MemberRemoveResponse { Header = Header, Members = { MembersOf(node) } }),
+        ["MemberUpdate"] = Method(
+            MemberUpdateRequest.Parser, static r => new MoveMember(r.ID, UrlIn(r.PeerURLs)),
+            _ => new MemberUpdateResponse { Header = Header, Members = { MembersOf(node) } }),
+        ["MemberPromote"] = Method(
+            MemberPromoteRequest.Parser, static r => new PromoteMember(r.ID),
+            _ => new MemberPromoteResponse { Header = Header, Members = { MembersOf(node) } }),
+    };
+
+    private ResponseHeader Header => identity.Now.Header(0);
+
+    public static IEnumerable<Member> MembersOf(INode node) => node.Members.Select(static member => new Member
+    {
+        ID = member.PublicId,
+        Name = member.Name,
+        PeerURLs = { member.PeerUrls },
+        ClientURLs = { member.ClientUrls },
+        IsLearner = member.IsLearner,
+    });
+
+    private static string UrlIn(IList<string> urls) =>
+        urls is [var text] && NodeUrl.TryParsePeer(text, out var url, out _) && !url.IsWildcard && IsPlain($"{url}")
+            ? url.ToString()
+            : throw new CallRefusedException(new(GrpcCode.InvalidArgument, "etcdserver: given member URLs are invalid"));
+
+    private static string NameIn(MemberAddRequest request) => IsPlain(request.Name) ? request.Name
+        : throw new CallRefusedException(new(GrpcCode.InvalidArgument, "etcdserver: given member name is invalid"));
+
+    /// <summary>Whether a name or an address can be a part of <c>--initial-cluster</c>.</summary>
+    private static bool IsPlain(string text) =>
+        text.Length <= MemberEntry.TextCharactersMax && !text.Any(static c => char.IsControl(c) || c is ',' or '=');
+
+    /// <summary>Clients of etcd recognise an error by its exact text, so etcd's text is used where it has one.</summary>
+    private static GrpcStatus StatusOf(MemberRefusal refusal) => refusal switch
+    {
+        MemberRefusal.NotFound => new(GrpcCode.NotFound, "etcdserver: member not found"),
+        MemberRefusal.UpgradeIncomplete => EtcdErrors.UpgradeIncomplete,
+        _ => new(GrpcCode.FailedPrecondition, "etcdserver: " + refusal switch
+        {
+            MemberRefusal.PeerUrlExists => "Peer URLs already exists",
+            MemberRefusal.NameExists => "another member has this name",
+            MemberRefusal.NotLearner => "can only promote a learner member",
+            MemberRefusal.LearnerNotReady => "can only promote a learner member which is in sync with leader",
+            MemberRefusal.QuorumNeedsMember => "re-configuration failed due to not enough started members",
+            MemberRefusal.TooManyMembers => "a cluster has at most 31 members at a time, and 255 in its life",
+            _ => "the previous change of members is still in progress; try again later",
+        }),
+    };
+
+    private MemberAddResponse Added(MemberList list) => new()
+    {
+        Header = Header,
+        Member = MembersOf(node).FirstOrDefault(member => member.ID == list.Members[^1].PublicId),
+        Members = { MembersOf(node) },
+    };
+
+    private BeginUnary Method<T>(MessageParser<T> parser, Func<T, MemberChange> change, Func<MemberList, IMessage> done)
+        where T : class, IMessage<T> =>
+        (message, answer, out refusal) => RequestParser.Parse(parser, message, out refusal) is { } request
+            ? new WaitingCall(
+                async (call, ends) => done(await RunAsync(change(request), call, ends).ConfigureAwait(false)), answer,
+                closing)
+            : null;
+
+    private async Task<MemberList> RunAsync(MemberChange change, WaitingCall call, CancellationToken ends)
+    {
+        // This linearizable read needs the role root. After it, the node knows every change that was acknowledged.
+        await new StoreAccess(node, call.Caller) { KeepsCodes = true }
+            .ReadAsync(static (_, _) => false, static _ => true, ends).ConfigureAwait(false);
+        var request = new ChangeRequest(change) { Caller = call.Caller };
+        node.Submit(request);
+        return await request.Ended.Task.ConfigureAwait(false);
+    }
+
+    private sealed class ChangeRequest(MemberChange change) : MemberChangeRequest(change)
+    {
+        public TaskCompletionSource<MemberList> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override void Done(MemberList list) => Ended.SetResult(list);
+
+        public override void Refused(MemberRefusal refusal) =>
+            Ended.SetException(new CallRefusedException(StatusOf(refusal)));
+
+        public override void Fail(Failure failure) =>
+            Ended.SetException(new CallRefusedException(EtcdErrors.Of(failure)));
+    }
+}

@@ -1,0 +1,148 @@
+using System.Globalization;
+using Grpc.Core;
+using Synod.Client.Etcd;
+using Synod.Protocol.Etcd;
+
+namespace Synod.Client.Commands;
+
+/// <summary>The commands <c>synod member</c>. A member is named by its name, its id or its peer URL.</summary>
+/// <param name="client">The cluster.</param>
+/// <param name="output">Receives results and progress, line by line.</param>
+/// <param name="cancellation">Ends a wait. The cluster completes a change that it has begun.</param>
+internal sealed class MemberActions(EtcdClient client, TextWriter output, CancellationToken cancellation)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
+    private string? _progress;
+
+    public async Task ListAsync()
+    {
+        var members = (await client.MemberListAsync(cancellation).ConfigureAwait(false)).Members;
+        string[][] rows =
+        [
+            ["NAME", "ID", "ROLE", "PEER URL", "CLIENT URLS"],
+            .. members.Select(static m => new[]
+            {
+                m.Name, IdOf(m), m.IsLearner ? "learner" : "voter", m.PeerURLs[0], string.Join(',', m.ClientURLs),
+            }),
+        ];
+        foreach (var row in rows)
+        {
+            var cells = row.Select((cell, column) => cell.PadRight(rows.Max(other => other[column].Length)));
+            output.WriteLine(string.Join("  ", cells).TrimEnd());
+        }
+    }
+
+    /// <summary>Adds a member, unless an earlier run has done so, and prints how to start it.</summary>
+    public async Task AddAsync(string name, string peerUrl, bool staysLearner, bool waits)
+    {
+        var members = await CurrentAsync().ConfigureAwait(false);
+        if (!members.Any(m => m.Name == name && m.PeerURLs.Contains(peerUrl)))
+        {
+            var request = new MemberAddRequest { Name = name, PeerURLs = { peerUrl }, IsLearner = staysLearner };
+            members = (await ChangeAsync((c, o) => c.MemberAddAsync(request, o)).ConfigureAwait(false)).Members;
+        }
+        var cluster = string.Join(',', members.Where(m => m.Name.Length > 0).Select(m => $"{m.Name}={m.PeerURLs[0]}"));
+        output.WriteLine($"""
+            {name} is a member. Start it with an empty data directory, and with the same APIs as the others:
+
+              synod serve --name {name} --initial-cluster-state existing \
+                --initial-cluster {cluster} \
+                --listen-peer-urls {peerUrl} --listen-client-urls URL --data-dir DIRECTORY
+
+            """);
+        if (waits && !staysLearner)
+        {
+            await AwaitVoteAsync(name).ConfigureAwait(false);
+        }
+    }
+
+    public async Task PromoteAsync(string member)
+    {
+        var request = new MemberPromoteRequest { ID = (await FindAsync(member).ConfigureAwait(false)).ID };
+        await ChangeAsync((c, o) => c.MemberPromoteAsync(request, o)).ConfigureAwait(false);
+        output.WriteLine($"{member} votes.");
+    }
+
+    public async Task RemoveAsync(string member)
+    {
+        var request = new MemberRemoveRequest { ID = (await FindAsync(member).ConfigureAwait(false)).ID };
+        await ChangeAsync((c, o) => c.MemberRemoveAsync(request, o)).ConfigureAwait(false);
+        output.WriteLine($"{member} is removed. If it runs, leave it running: it stops when it is no longer needed.");
+    }
+
+    public async Task UpdateAsync(string member, string peerUrl)
+    {
+        var id = (await FindAsync(member).ConfigureAwait(false)).ID;
+        await ChangeAsync((c, o) => c.MemberUpdateAsync(new MemberUpdateRequest { ID = id, PeerURLs = { peerUrl } }, o))
+            .ConfigureAwait(false);
+        output.WriteLine($"{member} has the peer URL {peerUrl}. Restart it so that it listens there.");
+    }
+
+    /// <summary>The old member leaves only after the new one votes, so the number of copies never falls.</summary>
+    public async Task ReplaceAsync(string old, string name, string peerUrl)
+    {
+        var leaving = await FindAsync(old).ConfigureAwait(false);
+        if (leaving.Name == name || leaving.PeerURLs.Contains(peerUrl))
+        {
+            throw Refusal("the new member needs another name and address. To replace only the disk of a member, start "
+                + "it with an empty data directory");
+        }
+        await AddAsync(name, peerUrl, staysLearner: false, waits: true).ConfigureAwait(false);
+        await RemoveAsync(old).ConfigureAwait(false);
+    }
+
+    private static string IdOf(Member member) => member.ID.ToString("x", CultureInfo.InvariantCulture);
+
+    private static EtcdException Refusal(string why) => new(StatusCode.FailedPrecondition, RequestOutcome.NotDone, why);
+
+    private async Task AwaitVoteAsync(string name)
+    {
+        while (await FindAsync(name).ConfigureAwait(false) is { IsLearner: true } member)
+        {
+            await WaitAsync(member.ClientURLs.Count == 0
+                ? $"Waiting until {name} has started and copied the keys ..."
+                : $"{name} has the keys. Waiting until it votes ...").ConfigureAwait(false);
+        }
+        output.WriteLine($"{name} votes.");
+    }
+
+    private Task WaitAsync(string progress)
+    {
+        if (progress != _progress)
+        {
+            output.WriteLine(_progress = progress);
+        }
+        return Task.Delay(PollInterval, cancellation);
+    }
+
+    private async Task<IList<Member>> CurrentAsync() => (await client.CallAnyAsync(
+        (invoker, o) => new Cluster.ClusterClient(invoker).MemberListAsync(new() { Linearizable = true }, o),
+        isChange: false, cancellation).ConfigureAwait(false)).Members;
+
+    private async Task<Member> FindAsync(string member) =>
+        (await CurrentAsync().ConfigureAwait(false))
+            .FirstOrDefault(m => m.Name == member || IdOf(m) == member || m.PeerURLs.Contains(member))
+        ?? throw Refusal($"the cluster has no member {member}; synod member list shows the members");
+
+    private async Task<T> ChangeAsync<T>(Func<Cluster.ClusterClient, CallOptions, AsyncUnaryCall<T>> call)
+    {
+        while (true)
+        {
+            try
+            {
+                return await client.CallAnyAsync((i, o) => call(new(i), o), isChange: true, cancellation)
+                    .ConfigureAwait(false);
+            }
+            catch (EtcdException e) when (e.Message.Contains("still in progress", StringComparison.Ordinal))
+            {
+                await WaitAsync("Waiting until the previous change is complete ...").ConfigureAwait(false);
+            }
+            catch (EtcdException e) when (e.Message.Contains("not enough started", StringComparison.Ordinal))
+            {
+                throw Refusal("refused, because the other running voters would be no majority. First start or remove "
+                    + "the members that are down (see synod status), or add one");
+            }
+        }
+    }
+}

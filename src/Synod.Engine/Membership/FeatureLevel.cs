@@ -1,0 +1,14 @@
+namespace Synod.Engine.Membership;
+
+/// <summary>
+/// What a version of Synod understands in the log. Each member announces its level with its session. The cluster uses a
+/// feature only when all members have announced its level.
+/// </summary>
+public enum FeatureLevel
+{
+    /// <summary>Keys, leases, alarms and groups, with fixed members.</summary>
+    Initial = 1,
+
+    /// <summary>Changes of members, and users and roles.</summary>
+    Membership = 2,
+}

@@ -1,0 +1,71 @@
+using Synod.Engine.Requests;
+
+namespace Synod.Engine.Membership;
+
+/// <summary>A change of the members that an operator asks for.</summary>
+public abstract record MemberChange;
+
+/// <summary>Adds a member. It counts in no quorum before it has started and caught up.</summary>
+/// <param name="PeerUrl">Where the other members will reach it.</param>
+/// <param name="StaysLearner">Whether it becomes a voter only by <see cref="PromoteMember"/>.</param>
+/// <param name="Name">Its name; empty to take the name with which it starts.</param>
+public sealed record AddMember(string PeerUrl, bool StaysLearner, string Name = "") : MemberChange;
+
+/// <summary>Makes a learner a voter.</summary>
+/// <param name="PublicId">The id that clients see.</param>
+public sealed record PromoteMember(ulong PublicId) : MemberChange;
+
+/// <summary>Removes a member permanently.</summary>
+/// <param name="PublicId">The id that clients see.</param>
+public sealed record RemoveMember(ulong PublicId) : MemberChange;
+
+/// <summary>Changes the address of a member. It keeps its data and its vote.</summary>
+/// <param name="PublicId">The id that clients see.</param>
+/// <param name="PeerUrl">The new address.</param>
+public sealed record MoveMember(ulong PublicId, string PeerUrl) : MemberChange;
+
+/// <summary>Why a <see cref="MemberChange"/> was not made.</summary>
+public enum MemberRefusal
+{
+    /// <summary>No member has this id.</summary>
+    NotFound,
+
+    /// <summary>Another member has this address.</summary>
+    PeerUrlExists,
+
+    /// <summary>Another member has this name.</summary>
+    NameExists,
+
+    /// <summary>The member votes already.</summary>
+    NotLearner,
+
+    /// <summary>The learner is not connected, or it is far behind.</summary>
+    LearnerNotReady,
+
+    /// <summary>The other connected voters would be no quorum.</summary>
+    QuorumNeedsMember,
+
+    /// <summary>The cluster has the most members, or has used up their numbers.</summary>
+    TooManyMembers,
+
+    /// <summary>The registers or a group have not completed the previous change.</summary>
+    ChangeInProgress,
+
+    /// <summary>A member runs a version of Synod that cannot change members.</summary>
+    UpgradeIncomplete,
+}
+
+/// <summary>A request to change the members.</summary>
+/// <param name="change">The change.</param>
+public abstract class MemberChangeRequest(MemberChange change) : NodeRequest
+{
+    /// <summary>The change.</summary>
+    public MemberChange Change { get; } = change;
+
+    /// <summary>The change was chosen.</summary>
+    /// <param name="list">The members right after it.</param>
+    public abstract void Done(MemberList list);
+
+    /// <summary>The change was not made.</summary>
+    public abstract void Refused(MemberRefusal refusal);
+}

@@ -1,0 +1,75 @@
+using Synod.Paxos;
+
+namespace Synod.Engine.Membership;
+
+/// <summary>The next list, or the reason why there is none.</summary>
+internal readonly record struct ChangeVerdict(MemberList? Next, MemberRefusal Refusal)
+{
+    public static implicit operator ChangeVerdict(MemberList next) => new(next, default);
+
+    public static implicit operator ChangeVerdict(MemberRefusal refusal) => new(null, refusal);
+}
+
+/// <summary>Decides on the changes that operators ask for. No accepted change costs the cluster its quorum.</summary>
+internal static class MemberChangeRules
+{
+    public static ChangeVerdict Judge(MembershipView view, MemberChange change) => change switch
+    {
+        RemoveMember remove when Find(view, remove.PublicId) is { } member => Remove(view, member),
+        _ when view.Outdated.Count > 0 => MemberRefusal.UpgradeIncomplete,
+        AddMember add => Add(view.List, add),
+        PromoteMember promote when Find(view, promote.PublicId) is { } member => Promote(view, member),
+        MoveMember move when Find(view, move.PublicId) is { } member => Move(view, member, move.PeerUrl),
+        _ => MemberRefusal.NotFound,
+    };
+
+    private static ChangeVerdict Add(MemberList list, AddMember add)
+    {
+        var id = new NodeId(list.HighestId.Number + 1);
+        if (AddressConflict(list, id, add.PeerUrl) is { } conflict)
+        {
+            return conflict;
+        }
+        if (add.Name.Length > 0 && list.Members.FirstOrDefault(m => m.Name == add.Name) is { } namesake)
+        {
+            return namesake.Role == MemberRole.Leaving ? MemberRefusal.ChangeInProgress : MemberRefusal.NameExists;
+        }
+        return list.Members.Count >= MemberSet.MembersMax || id.Number > MemberList.MemberNumberMax
+            ? MemberRefusal.TooManyMembers
+            : list.With(new MemberEntry(
+                id, Member.PublicIdOf(list.Origin, id.ToString()), add.Name, add.PeerUrl,
+                add.StaysLearner ? MemberRole.Learner : MemberRole.Joining));
+    }
+
+    private static ChangeVerdict Promote(MembershipView view, MemberEntry member) =>
+        member.IsVoter ? MemberRefusal.NotLearner
+        : !view.IsReady(member) ? MemberRefusal.LearnerNotReady
+        : view.AreRegistersChanging ? MemberRefusal.ChangeInProgress
+        : view.List.With(member with { Role = MemberRole.Voter });
+
+    private static ChangeVerdict Remove(MembershipView view, MemberEntry member) =>
+        !view.IsUpgradedExcept(member.Id) ? MemberRefusal.UpgradeIncomplete
+        : !view.CanSpare(member) ? MemberRefusal.QuorumNeedsMember
+        : member.IsVoter && view.AreRegistersChanging ? MemberRefusal.ChangeInProgress
+        : view.List.With(member with { Role = MemberRole.Leaving });
+
+    private static ChangeVerdict Move(MembershipView view, MemberEntry member, string peerUrl)
+    {
+        // The new address may be wrong. The other voters must be able to correct it.
+        var voters = view.List.Voters.Voters.Count;
+        return AddressConflict(view.List, member.Id, peerUrl) is { } conflict ? conflict
+            : voters > 1 && !view.HasQuorumWithout(member, voters) ? MemberRefusal.QuorumNeedsMember
+            : view.List.With(member with { PeerUrl = peerUrl });
+    }
+
+    private static MemberRefusal? AddressConflict(MemberList list, NodeId id, string peerUrl) =>
+        list.Members.FirstOrDefault(m => m.Id != id && m.PeerUrl == peerUrl)?.Role switch
+        {
+            null => null,
+            MemberRole.Leaving => MemberRefusal.ChangeInProgress,
+            _ => MemberRefusal.PeerUrlExists,
+        };
+
+    private static MemberEntry? Find(MembershipView view, ulong publicId) =>
+        view.List.Members.FirstOrDefault(m => m.PublicId == publicId && m.Role != MemberRole.Leaving);
+}

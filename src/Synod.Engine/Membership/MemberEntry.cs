@@ -1,0 +1,44 @@
+using Synod.Contracts;
+using Synod.Paxos;
+
+namespace Synod.Engine.Membership;
+
+/// <summary>The part that a member has in its cluster. The numbers are on disk and on the wire.</summary>
+public enum MemberRole : byte
+{
+    /// <summary>Counts in quorums.</summary>
+    Voter = 1,
+
+    /// <summary>Receives all decrees and serves clients. It stays a learner until an operator promotes it.</summary>
+    Learner = 2,
+
+    /// <summary>A learner that the leader promotes as soon as it keeps up.</summary>
+    Joining = 3,
+
+    /// <summary>A removed member. It is a learner until no group and no register needs it any more.</summary>
+    Leaving = 4,
+}
+
+/// <summary>One member in a <see cref="MemberList"/>.</summary>
+/// <param name="Id">Its number, which is never used again.</param>
+/// <param name="PublicId">The id that clients see.</param>
+/// <param name="Name">Its name; empty until it has started for the first time.</param>
+/// <param name="PeerUrl">Where the other members reach it.</param>
+/// <param name="Role">Whether it votes.</param>
+public sealed record MemberEntry(NodeId Id, ulong PublicId, string Name, string PeerUrl, MemberRole Role)
+{
+    /// <summary>The longest name or address.</summary>
+    public const int TextCharactersMax = 256;
+
+    /// <summary>The number of the configuration that admitted its data directory; 0 before that.</summary>
+    public uint Incarnation { get; init; }
+
+    /// <summary>The identity of that directory.</summary>
+    public DataIdentity Identity { get; init; }
+
+    /// <summary>Whether it counts in quorums.</summary>
+    public bool IsVoter => Role == MemberRole.Voter;
+
+    /// <summary>The name, or the address of a member that has no name yet.</summary>
+    public override string ToString() => Name.Length > 0 ? Name : PeerUrl;
+}

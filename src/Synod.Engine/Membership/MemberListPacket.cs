@@ -1,0 +1,57 @@
+using Synod.Contracts;
+using Synod.Contracts.Messages;
+
+namespace Synod.Engine.Membership;
+
+/// <summary>What a <see cref="MemberListPacket"/> says. The numbers are on the wire.</summary>
+internal enum MemberListMessage : byte
+{
+    /// <summary>The newest list that the sender knows to be chosen.</summary>
+    Chosen = 1,
+
+    /// <summary>The answer to a chosen list: the number of the sender's list.</summary>
+    Known = 2,
+
+    /// <summary>The answer of a node with an empty data directory: it asks to be admitted.</summary>
+    Application = 3,
+
+    /// <summary>A list that the leader should propose.</summary>
+    Proposal = 4,
+}
+
+/// <summary>
+/// A message about the member list. It is version 2 of <see cref="PacketKind.Membership"/>, because older builds ignore
+/// an unknown version of that kind, while they close the link at an unknown kind.
+/// </summary>
+internal readonly record struct MemberListPacket(
+    MemberListMessage Message, MemberList? List, ulong Number = 0, DataIdentity Identity = default, string Name = "")
+{
+    private const byte Version = 2;
+
+    public static bool TryRead(ReadOnlyMemory<byte> bytes, out MemberListPacket packet)
+    {
+        var r = new ByteReader(bytes);
+        packet = default;
+        if (r.U8() != (byte)PacketKind.Membership || r.U8() != Version)
+        {
+            return false;
+        }
+        packet = new MemberListPacket(
+            (MemberListMessage)r.U8(), MemberListCodec.Read(r.Bytes()), r.U64(), r.Identity(), r.Text());
+        return !r.IsBad && r.IsAtEnd && Enum.IsDefined(packet.Message)
+            && (packet.List is not null) == packet.Message is MemberListMessage.Chosen or MemberListMessage.Proposal;
+    }
+
+    public ReadOnlySpan<byte> ToBytes()
+    {
+        var writer = new ByteWriter(128);
+        writer.U8((byte)PacketKind.Membership);
+        writer.U8(Version);
+        writer.U8((byte)Message);
+        writer.Bytes(List is null ? [] : MemberListCodec.Write(List).Span);
+        writer.U64(Number);
+        writer.Identity(Identity);
+        writer.Text(Name);
+        return writer.Span;
+    }
+}

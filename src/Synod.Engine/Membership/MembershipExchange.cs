@@ -1,0 +1,153 @@
+using Synod.Contracts;
+using Synod.Engine.Log;
+using Synod.Paxos;
+using Synod.Storage.Identity;
+
+namespace Synod.Engine.Membership;
+
+/// <summary>
+/// The core actor's part in membership. It spreads the member list, keeps strangers away from the replica, and
+/// proposes the changes that <see cref="MemberChangeRules"/> and <see cref="LeaderSteps"/> decide on.
+/// </summary>
+internal sealed class MembershipExchange
+{
+    private readonly NodeContext _node;
+    private readonly MemberBoard _board;
+    private readonly LogHost _host;
+    private readonly PeerIdentities _peers;
+    private readonly OperatorChanges _changes;
+    private readonly Slot _durableAtStart;
+    private Instant _decideAt;
+
+    public MembershipExchange(NodeContext node, LogHost host, DataDirectory directory)
+    {
+        (_node, _board, _host) = (node, node.Members, host);
+        _durableAtStart = node.State.Machine.DurableUpTo;
+        Own = new OwnMembership(node, host, directory);
+        _peers = new PeerIdentities(node.Options, node.Peers);
+        _changes = new OperatorChanges(node, (now, list) => Propose(now, list, host.WayToLeader));
+        Reconfigured();
+    }
+
+    public OwnMembership Own { get; }
+
+    /// <summary>The list of the replica's configuration; null while the log catches up with a newer list.</summary>
+    private MemberList? Current => _board.List is { } list && list.Number == _host.Configuration.Number ? list : null;
+
+    /// <summary>Whether this node and the peer of an event are both members, with the right data directories.</summary>
+    public bool Admits(in PeerEvent e) => Own.IsActive && !_peers.IsStranger(_board.List!, e.From, e.Lane);
+
+    public void LinkUp(Instant now, in PeerEvent e)
+    {
+        _peers.LinkUp(now, e);
+        Own.LinkUp(e);
+        if (e.Lane == PeerLane.Control && Own.IsActive && !Admits(e) && _board.List!.Find(e.From)?.Incarnation > 0)
+        {
+            _node.Observer.IdentityRefused(
+                e.From, "its data directory was wiped or replaced. If it is empty, a quorum of the others refills it");
+        }
+    }
+
+    public void LinkDown(NodeId peer) => _peers.LinkDown(peer);
+
+    /// <returns>False if the packet is malformed.</returns>
+    public bool Take(Instant now, in PeerEvent e)
+    {
+        if (!MemberListPacket.TryRead(e.Frame, out var packet))
+        {
+            Own.TakeBootstrapPacket(e.From, e.Frame);
+            return MembershipPacket.TryRead(e.Frame, out _);
+        }
+        switch (packet.Message)
+        {
+            case MemberListMessage.Chosen:
+                Own.Adopt(packet.List!);
+                _node.Peers.TrySend(e.From, PeerLane.Control, Own.Answer.ToBytes());
+                break;
+            case MemberListMessage.Proposal when Admits(e) && e.From != _host.Leader:
+                Propose(now, packet.List!, _host.Leader);
+                break;
+            case MemberListMessage.Known or MemberListMessage.Application:
+                _peers.Take(e.From, packet);
+                break;
+        }
+        return true;
+    }
+
+    /// <summary>The replica has entered a configuration.</summary>
+    public void Reconfigured()
+    {
+        if (MemberListCodec.Read(_host.Configuration.Attachment.Bytes) is { } list)
+        {
+            Own.Adopt(list);
+            _changes.Chosen(list);
+        }
+    }
+
+    /// <summary>One turn. It needs no timer, because the core has a turn at every heartbeat.</summary>
+    public void Turn(Instant now)
+    {
+        while (_board.Offers.TryTake(out var offered))
+        {
+            Own.Adopt(offered);
+        }
+        Own.Turn(now);
+        if (Own.IsActive)
+        {
+            _peers.SendList(now, _board.List!);
+            QuorumRecovery.Turn(now, _board.List!, _node.Options.Self, _host, _durableAtStart);
+        }
+        if (now >= _decideAt)
+        {
+            _decideAt = now + _node.Options.Replica.HeartbeatInterval / 2;
+            Decide(now);
+        }
+    }
+
+    public void Stop()
+    {
+        _board.View = null;
+        _changes.Stop();
+    }
+
+    private void Decide(Instant now)
+    {
+        var view = _board.View = Current is { } list && _host.WayToLeader != NodeId.None ? ViewOf(now, list) : null;
+        _changes.Turn(now, view);
+        // Without the list of group 0, another group would take the steps of group 0.
+        if (_host.IsLeading && view is not null && (_board.Followed is null || view.Target is not null)
+            && LeaderSteps.Next(view) is { } next)
+        {
+            Propose(now, next, _host.Leader);
+        }
+    }
+
+    private MembershipView ViewOf(Instant now, MemberList list) =>
+        new(list, [.. _host.Configuration.Members.Where(_host.KeepsUp)])
+        {
+            Applicants = _peers.Applicants(now, list),
+            Outdated = list.Number > 1 ? [] : _node.Sessions.Below(FeatureLevel.Membership),
+            Groups = [.. _board.Groups.Select(static group => group.View)],
+            AreRegistersChanging = AreRegistersChanging(list),
+            Target = _board.Followed?.List,
+        };
+
+    private bool AreRegistersChanging(MemberList list) =>
+        list.PreviousVoters is not null && list.Voters.IsVoter(_node.Options.Self)
+        && _board.RegistersCompleteAt < list.Voters.Number;
+
+    private void Propose(Instant now, MemberList next, NodeId via)
+    {
+        if (via != NodeId.None && !_host.IsLeading)
+        {
+            var packet = new MemberListPacket(MemberListMessage.Proposal, next);
+            _node.Peers.TrySend(via, PeerLane.Control, packet.ToBytes());
+        }
+        else if (Current is { } list && next.Origin == list.Origin && _host.CanTakeInput
+            && (next.Voters.Number == list.Voters.Number || !AreRegistersChanging(list)))
+        {
+            // The leader checks the registers itself, because a learner that made the list has none.
+            _host.ProposeConfiguration(now, next.ToConfiguration());
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using Synod.Contracts;
+using Synod.Paxos;
+
+namespace Synod.Engine.Membership;
+
+/// <summary>A member that is connected with an empty data directory and asks to be admitted.</summary>
+internal readonly record struct Applicant(NodeId Id, DataIdentity Identity, string Name);
+
+/// <summary>What one node knows about the members of one log. Every decision on members follows from it.</summary>
+/// <param name="List">The list of the configuration that the node's log has reached.</param>
+/// <param name="KeepingUp">The members that are connected and not far behind, the node itself included.</param>
+internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> KeepingUp)
+{
+    public IReadOnlyList<Applicant> Applicants { get; init; } = [];
+
+    /// <summary>The members whose version of Synod would ignore a new configuration and continue to vote.</summary>
+    public IReadOnlyList<NodeId> Outdated { get; init; } = [];
+
+    /// <summary>In group 0: the views of the node's other groups; null for a group without a leader.</summary>
+    public IReadOnlyList<MembershipView?> Groups { get; init; } = [];
+
+    /// <summary>In group 0: the registers still need the previous voters, so the voters must not change.</summary>
+    public bool AreRegistersChanging { get; init; }
+
+    /// <summary>In other groups: the list of group 0, which they follow.</summary>
+    public MemberList? Target { get; init; }
+
+    /// <summary>Whether a learner could vote in this log and in all groups that have a leader.</summary>
+    public bool IsReady(MemberEntry member) =>
+        KeepingUp.Contains(member.Id) && Groups.All(group => group?.KeepingUp.Contains(member.Id) != false);
+
+    /// <summary>Whether the other voters that keep up are a majority of so many voters.</summary>
+    public bool HasQuorumWithout(MemberEntry member, int voters) =>
+        List.Members.Count(m => m.IsVoter && m.Id != member.Id && KeepingUp.Contains(m.Id)) > voters / 2;
+
+    /// <summary>Whether the log could continue if this member lost its vote.</summary>
+    public bool CanSpare(MemberEntry member) =>
+        !member.IsVoter || HasQuorumWithout(member, List.Voters.Voters.Count - 1);
+
+    /// <summary>Whether all other members understand a change of members.</summary>
+    public bool IsUpgradedExcept(NodeId member) => Outdated.All(outdated => outdated == member);
+}

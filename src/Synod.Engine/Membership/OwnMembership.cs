@@ -1,0 +1,177 @@
+using Synod.Contracts;
+using Synod.Engine.Log;
+using Synod.Paxos;
+using Synod.Storage.Identity;
+
+namespace Synod.Engine.Membership;
+
+/// <summary>
+/// Decides whether this node's data directory belongs to the cluster, and keeps the newest member list in it. A
+/// directory belongs to the cluster if it took part in the bootstrap, or if a chosen list names its identity.
+/// </summary>
+internal sealed class OwnMembership
+{
+    private readonly NodeContext _node;
+    private readonly LogHost _host;
+    private readonly DataDirectory _directory;
+    private readonly IReadOnlyList<InitialMember> _founders;
+    private readonly bool _isEmpty;
+    private ClusterBootstrap? _bootstrap;
+    private MemberList? _unsaved;
+    private string? _fault;
+
+    public OwnMembership(NodeContext node, LogHost host, DataDirectory directory)
+    {
+        (_node, _host, _directory) = (node, host, directory);
+        _founders = FoundersOf(node.Options, Record);
+        _isEmpty = node.State.AppliedUpTo == Slot.Zero;
+        IsActive = Record.Active;
+        if (Record.Incarnation == Configuration.FirstIncarnation && _founders.Any(m => m.Id == node.Options.Self))
+        {
+            _bootstrap = new ClusterBootstrap(
+                node.Options with { Members = _founders }, new DirectoryMembership(directory, _founders), node.Peers,
+                node.Observer, StateBeginning.Of(node.State));
+        }
+        if (MemberListCodec.Read(Record.MemberList) is { } stored)
+        {
+            Adopt(stored);
+            _unsaved = IsActive ? null : _unsaved;
+        }
+        TakeFirstList();
+    }
+
+    /// <summary>Whether the directory belongs to the cluster, durably. Before that the replica takes no step.</summary>
+    public bool IsActive { get; private set; }
+
+    /// <summary>The number of the configuration that admitted the directory.</summary>
+    public uint Incarnation => Record.Incarnation;
+
+    /// <summary>Why the node must stop, or null.</summary>
+    public string? Fault => _fault ?? _bootstrap?.Fault;
+
+    /// <summary>When the next turn is due.</summary>
+    public Instant Next => _bootstrap?.Next ?? Instant.Never;
+
+    /// <summary>The answer to a peer's list.</summary>
+    public MemberListPacket Answer => new(
+        !IsActive && _isEmpty ? MemberListMessage.Application : MemberListMessage.Known, null, List?.Number ?? 0,
+        Record.Identity, Record.Name);
+
+    private DirectoryRecord Record => _directory.Record!;
+
+    private MemberList? List => _node.Members.List;
+
+    /// <summary>The configuration of slot 0, as far as the directory and the settings tell.</summary>
+    public static Configuration FirstOf(NodeOptions options, DirectoryRecord record)
+    {
+        NodeId[] founders = [.. FoundersOf(options, record).Select(static founder => founder.Id)];
+        return MemberListCodec.Read(record.MemberList)?.First
+            ?? new Configuration(1, founders, QuorumSystem.Majority(founders.Length));
+    }
+
+    public void LinkUp(in PeerEvent e) => _bootstrap?.Admit(e.From, e.Identity, e.Lane);
+
+    public void TakeBootstrapPacket(NodeId from, ReadOnlyMemory<byte> packet) => _bootstrap?.Take(from, packet);
+
+    /// <summary>Adopts a chosen list if it is newer than the known one and belongs to this cluster.</summary>
+    public void Adopt(MemberList list)
+    {
+        // A directory with a state of its own, such as a restored snapshot, must not continue another cluster's log.
+        var isOwnCluster = list.ClusterId == _node.Options.ClusterId
+            && (List is null ? IsActive || _isEmpty || OwnEntryIn(list) is not null : list.Origin == List.Origin);
+        if (isOwnCluster && list.Number > (List?.Number ?? 0))
+        {
+            _bootstrap = IsActive ? _bootstrap : null; // The cluster exists, so this node must not found it.
+            _node.Members.List = _unsaved = list;
+            _node.Observer.MembersChanged(list);
+        }
+        else if (List is { Number: 1, Members: [var alone] } && list.ClusterId == List.ClusterId
+            && list.Origin != List.Origin && list.Find(alone.Id)?.PeerUrl == alone.PeerUrl)
+        {
+            _fault ??= $"this node has founded a new cluster, but it is a member of a running one: {list}. Start it with "
+                + "an empty data directory, --initial-cluster-state existing, and all members in --initial-cluster";
+        }
+    }
+
+    public void Turn(Instant now)
+    {
+        _bootstrap?.Turn(now);
+        TakeFirstList();
+        if (List is not { } list || !_directory.Turn())
+        {
+            return;
+        }
+        if (_unsaved is not null && _directory.Fault is null)
+        {
+            _unsaved = null;
+            _directory.BeginSave(RecordWith(list));
+            if (!_directory.Turn())
+            {
+                return;
+            }
+        }
+        if (!IsActive && Record.Active)
+        {
+            Activate(list);
+        }
+        // An active node does not need the saved list, because its log has it too. So a full disk does not stop it.
+        _fault ??= Exclusion(list) ?? (IsActive ? null : _directory.Fault);
+    }
+
+    private static IReadOnlyList<InitialMember> FoundersOf(NodeOptions options, DirectoryRecord record) =>
+        record.Members.Count == 0 ? options.Members :
+        [
+            .. record.Members.Select(founder => options.Members.FirstOrDefault(m => m.Id == founder.Node)
+                ?? new InitialMember(founder.Node, founder.Node.ToString(), [])),
+        ];
+
+    private void TakeFirstList()
+    {
+        if (List is null && _bootstrap is { IsActive: true })
+        {
+            IsActive = true;
+            _node.Members.List = MemberList.Of(
+                _node.Options.ClusterId, _founders, [.. Record.Members.Select(static founder => founder.Identity)]);
+        }
+    }
+
+    private MemberEntry? OwnEntryIn(MemberList list) =>
+        list.Find(_node.Options.Self) is { } own && own.Identity == Record.Identity ? own : null;
+
+    private DirectoryRecord RecordWith(MemberList list)
+    {
+        var incarnation = Record.Active ? Incarnation : OwnEntryIn(list)?.Incarnation ?? 0;
+        return Record with
+        {
+            MemberList = MemberListCodec.Write(list),
+            Incarnation = incarnation,
+            Active = incarnation != 0,
+        };
+    }
+
+    private void Activate(MemberList list)
+    {
+        if (_isEmpty)
+        {
+            _host.Join(list.First, Incarnation);
+            _node.State.Configuration = list.First; // The apply actor has got no decree yet.
+        }
+        IsActive = true;
+        _node.Observer.ClusterBootstrap("the cluster has admitted this data directory; the node catches up now");
+    }
+
+    /// <summary>Why the list excludes this directory permanently, or null.</summary>
+    private string? Exclusion(MemberList list)
+    {
+        var self = _node.Options.Self;
+        if (list.Find(self) is null)
+        {
+            // Only group 0 stops the node. Other groups drop a member earlier, and add one later.
+            return _node.Options.Group == 0 && self <= list.HighestId ? MemberList.RemovedText : null;
+        }
+        return IsActive && OwnEntryIn(list)?.Incarnation != Incarnation
+            ? "the cluster has replaced this data directory by a newer one. Start the node again: it moves the old "
+                + "files aside, and the other members refill it"
+            : null;
+    }
+}

@@ -1,0 +1,86 @@
+using Synod.Contracts;
+using Synod.Paxos;
+
+namespace Synod.Engine.Membership;
+
+/// <summary>
+/// The data directory that each connected peer has shown, and the list that it knows. A peer with another directory
+/// than the member list names is a stranger: it gets the list, and nothing else that it sends counts.
+/// </summary>
+internal sealed class PeerIdentities(NodeOptions options, IPeers links)
+{
+    private sealed class Peer
+    {
+        /// <summary>One for each lane, because the events of different lanes can overtake each other.</summary>
+        public readonly DataIdentity[] Shown = new DataIdentity[(int)PeerLane.Bulk + 1];
+        public Instant UpSince = Instant.Never;
+        public Instant SendAt;
+        public ulong ListNumber;
+        public Applicant? Application;
+    }
+
+    private readonly SortedList<NodeId, Peer> _peers = [];
+
+    public void LinkUp(Instant now, in PeerEvent e)
+    {
+        _peers.TryAdd(e.From, new Peer());
+        var peer = _peers[e.From];
+        peer.Shown[(int)e.Lane] = e.Identity;
+        if (e.Lane == PeerLane.Control)
+        {
+            (peer.UpSince, peer.SendAt, peer.ListNumber, peer.Application) = (now, now, 1, null);
+        }
+    }
+
+    public void LinkDown(NodeId id)
+    {
+        if (_peers.TryGetValue(id, out var peer))
+        {
+            (peer.UpSince, peer.Application) = (Instant.Never, null);
+        }
+    }
+
+    public bool IsStranger(MemberList list, NodeId id, PeerLane lane) =>
+        list.Find(id) is not { } member
+        || (_peers.TryGetValue(id, out var peer) && peer.Shown[(int)lane] is var shown
+            && shown != DataIdentity.None && shown != member.Identity);
+
+    /// <summary>Takes a peer's answer to a list.</summary>
+    public void Take(NodeId from, in MemberListPacket answer)
+    {
+        if (_peers.TryGetValue(from, out var peer) && peer.Shown[(int)PeerLane.Control] == answer.Identity)
+        {
+            peer.ListNumber = answer.Number;
+            peer.Application = answer.Message == MemberListMessage.Application
+                ? new Applicant(from, answer.Identity, answer.Name)
+                : null;
+        }
+    }
+
+    /// <summary>
+    /// The peers that ask to be admitted. A directory replaces another one only after its link has lasted an election
+    /// timeout. Otherwise a second process with the name of a healthy member would take that member's place.
+    /// </summary>
+    public List<Applicant> Applicants(Instant now, MemberList list) =>
+    [
+        .. from peer in _peers.Values
+           where peer.Application is { } applicant && peer.UpSince != Instant.Never
+               && (list.Find(applicant.Id)?.Incarnation == 0 || now - peer.UpSince >= options.Replica.ElectionTimeout)
+           select peer.Application!.Value,
+    ];
+
+    /// <summary>Sends the list to strangers, and to peers that have not confirmed it.</summary>
+    public void SendList(Instant now, MemberList list)
+    {
+        for (var i = 0; i < _peers.Count; i++)
+        {
+            var (id, peer) = (_peers.GetKeyAtIndex(i), _peers.GetValueAtIndex(i));
+            if (peer.UpSince != Instant.Never && now >= peer.SendAt
+                && (peer.ListNumber < list.Number || IsStranger(list, id, PeerLane.Control)))
+            {
+                peer.SendAt = now + options.Replica.HeartbeatInterval;
+                links.TrySend(id, PeerLane.Control, new MemberListPacket(MemberListMessage.Chosen, list).ToBytes());
+            }
+        }
+    }
+}

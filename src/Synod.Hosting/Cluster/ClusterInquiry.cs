@@ -1,0 +1,61 @@
+using Synod.Engine;
+using Synod.Engine.Membership;
+using Synod.Paxos;
+using Synod.Transport;
+using Synod.Transport.Tls;
+using Synod.Transport.ZeroMq;
+
+namespace Synod.Hosting.Cluster;
+
+/// <summary>The report of a node, or the reason why there is none.</summary>
+internal sealed record InquiryAnswer(ClusterMember From, ClusterReport? Report, string Problem);
+
+/// <summary>Asks other nodes about their cluster, without being connected to them as a member.</summary>
+internal sealed class ClusterInquiry(NodeHostOptions options, TlsEndpoint? tls)
+{
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>The other members that the settings name.</summary>
+    public IEnumerable<ClusterMember> InitialPeers => options.InitialCluster.Where(m => m.Name != options.Name);
+
+    public static IEnumerable<ClusterMember> AddressesOf(IEnumerable<MemberEntry> members) => members.SelectMany(
+        static m => NodeUrl.TryParsePeer(m.PeerUrl, out var url, out _) ? [new ClusterMember(m.Name, url)]
+            : Array.Empty<ClusterMember>());
+
+    /// <summary>Asks all nodes at the same time, and yields their answers as they come.</summary>
+    /// <param name="peers">The nodes.</param>
+    /// <param name="ownReport">This node's encoded <see cref="ClusterReport"/>, or nothing.</param>
+    /// <param name="cancellation">Ends the wait; the open answers then have no report.</param>
+    public IAsyncEnumerable<InquiryAnswer> AskAsync(
+        IEnumerable<ClusterMember> peers, byte[] ownReport, CancellationToken cancellation) =>
+        Task.WhenEach(peers.Where(_ => options.PeersInMemory is null).DistinctBy(static peer => peer.PeerUrl)
+            .Select(peer => AskAsync(peer, ownReport, cancellation))).Select(static ended => ended.Result);
+
+    private async Task<InquiryAnswer> AskAsync(ClusterMember peer, byte[] ownReport, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(AnswerTimeout);
+        try
+        {
+            var answer = await (peer.PeerUrl.IsZeroMq
+                ? ZeroMqInquiry.AskAsync(peer.PeerUrl.ZeroMqEndpoint, ownReport, KeysFor(peer), limit.Token)
+                : TcpInquiry.AskAsync(peer.PeerUrl.TcpAddress, ownReport, tls, limit.Token)).ConfigureAwait(false);
+            return new InquiryAnswer(peer, ClusterReport.Read(answer), "it belongs to no cluster yet");
+        }
+        catch (Exception e) when (e is IOException or ZeroMqException or NodeStartException or OperationCanceledException)
+        {
+            return new InquiryAnswer(peer, null, e is OperationCanceledException ? "no answer" : e.Message);
+        }
+    }
+
+    private (string, string, string)? KeysFor(ClusterMember peer)
+    {
+        if (options.PeerKeysDirectory is not { } directory)
+        {
+            return null;
+        }
+        InitialMember own = new(new NodeId(1), options.Name, []), other = new(new NodeId(2), peer.Name, []);
+        var keys = PeerKeyDirectory.Read(directory, options.Name, [own, other]);
+        return (keys.SecretKey, keys.Members[own.Id], keys.Members[other.Id]);
+    }
+}

@@ -1,0 +1,149 @@
+using System.Diagnostics;
+using Microsoft.Extensions.Logging;
+using Synod.Engine.Membership;
+using Synod.Hosting.Logging;
+using Synod.Storage.Disks;
+using Synod.Storage.Identity;
+
+namespace Synod.Hosting.Cluster;
+
+/// <summary>Finds this node's place in a running cluster, for a data directory that is new or damaged.</summary>
+internal sealed class ClusterJoin(NodeHostOptions options, ClusterInquiry inquiry, ILogger log)
+{
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Opens the directory of group 0. It asks other nodes only if directory and settings do not suffice.</summary>
+    /// <exception cref="NodeStartException">The cluster does not answer, or does not expect this node.</exception>
+    /// <exception cref="DirectoryRefusedException">The directory is damaged, or is not this member's.</exception>
+    public async Task<NodeDirectory> OpenAsync(IDataFiles files, CancellationToken cancellation)
+    {
+        var founder = NodeDirectory.NewRecord(
+            ClusterIdentity.IdOf(options), ClusterIdentity.MembersOf(options).Single(m => m.Name == options.Name).Id,
+            options.Name);
+        var record = new DataDirectory(files.OpenDisk()).Record;
+        if (MemberListCodec.Read(record?.MemberList ?? default) is { } stored)
+        {
+            var directory = NodeDirectory.Open(files, options, record! with { Name = options.Name });
+            return record.Active && stored.Find(record.Node) is { } own && own.Incarnation != record.Incarnation
+                ? throw new DirectoryRefusedException("The cluster has replaced this directory.") { IsDamage = true }
+                : directory;
+        }
+        if (record is { Active: true } && record.ClusterId != founder.ClusterId
+            && await FindListOfAsync(record, cancellation).ConfigureAwait(false) is { } list)
+        {
+            // The members changed while this node was down, and the operator has updated its settings.
+            var directory = NodeDirectory.Open(files, options, record with { Name = options.Name });
+            directory.Save(record with { MemberList = MemberListCodec.Write(list) });
+            return directory;
+        }
+        if (options.ExpectsExistingCluster && record is not { Active: true } && record?.ClusterId != founder.ClusterId)
+        {
+            NodeDirectory.RefuseEtcdData(files);
+            var joiner = await AwaitPlaceAsync(null, needsQuorum: false, cancellation).ConfigureAwait(false);
+            if (record is not null)
+            {
+                log.FilesMovedAside(DamagedFiles.MoveAside(files.Path)); // It was started as a founder by mistake.
+            }
+            return NodeDirectory.Open(files, options, joiner);
+        }
+        return NodeDirectory.Open(files, options, founder);
+    }
+
+    /// <summary>
+    /// Replaces damaged files by an empty directory that asks to be admitted. It does so only when the other members
+    /// have a quorum. Otherwise these files may be the best copy that is left.
+    /// </summary>
+    /// <param name="files">The directory of group 0.</param>
+    /// <param name="group">The damaged group; null if group 0 or the registers are damaged.</param>
+    /// <param name="damage">What recovery has found.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    /// <exception cref="NodeStartException">The other members have no quorum. No file has changed.</exception>
+    public async Task RepairAsync(IDataFiles files, GroupOptions? group, Exception damage, CancellationToken cancellation)
+    {
+        log.DamageFound(damage.Message);
+        var record = IdentityUnlessDamaged(files);
+        DirectoryRecord joiner;
+        try
+        {
+            joiner = await AwaitPlaceAsync(record, needsQuorum: true, cancellation).ConfigureAwait(false);
+        }
+        catch (NodeStartException e)
+        {
+            throw new NodeStartException(
+                $"{damage.Message} The node cannot be refilled, and no file was changed: {e.Message}. Start a majority "
+                + "of the members, then this one. If their data is lost too, build a new cluster from an intact member "
+                + "(synod recover --from-node DIR) or from a backup (synod snapshot restore FILE)", damage);
+        }
+        using var below = group is null ? null : options.OpenFiles(GroupHost.DirectoryOf(options, group));
+        log.FilesMovedAside(DamagedFiles.MoveAside((below ?? files).Path));
+        NodeDirectory.Open(below ?? files, options, group is null ? joiner : joiner with { MemberList = default });
+    }
+
+    private static DirectoryRecord? IdentityUnlessDamaged(IDataFiles files)
+    {
+        try
+        {
+            return new DataDirectory(files.OpenDisk()).Record;
+        }
+        catch (DirectoryRefusedException e) when (e.IsDamage)
+        {
+            return null; // This is the damage that is being repaired. The settings identify the node instead.
+        }
+    }
+
+    private async Task<MemberList?> FindListOfAsync(DirectoryRecord record, CancellationToken cancellation) =>
+        await inquiry.AskAsync(inquiry.InitialPeers, [], cancellation).Select(static answer => answer.Report?.List)
+            .FirstOrDefaultAsync(list => list?.Number > 1 && list.Find(record.Node)?.Identity == record.Identity,
+                cancellation).ConfigureAwait(false);
+
+    /// <summary>Asks until a member confirms this node's place, and returns the record of an empty directory.</summary>
+    private async Task<DirectoryRecord> AwaitPlaceAsync(
+        DirectoryRecord? former, bool needsQuorum, CancellationToken cancellation)
+    {
+        var known = MemberListCodec.Read(former?.MemberList ?? default)?.Members.Where(m => m.Id != former!.Node);
+        var peers = ClusterInquiry.AddressesOf(known ?? []).Concat(inquiry.InitialPeers).ToList();
+        var problem = "--initial-cluster names no other member";
+        for (var waited = Stopwatch.StartNew(); peers.Count > 0 && waited.Elapsed < options.JoinTimeout;)
+        {
+            var problems = new SortedSet<string>(StringComparer.Ordinal);
+            await foreach (var (from, report, failure) in inquiry.AskAsync(peers, [], cancellation).ConfigureAwait(false))
+            {
+                var own = report is null ? null : OwnEntry(report.List, former);
+                if ((report is null ? failure : Objection(report, own, needsQuorum)) is { } objection)
+                {
+                    problems.Add($"{from.Name} ({from.PeerUrl}): {objection}");
+                    continue;
+                }
+                return NodeDirectory.NewRecord(report!.List.ClusterId, own!.Id, options.Name) with
+                {
+                    Incarnation = 0,
+                    MemberList = MemberListCodec.Write(report.List),
+                };
+            }
+            if (string.Join("; ", problems) is var current && current != problem)
+            {
+                log.WaitingForCluster(problem = current);
+            }
+            await Task.Delay(RetryAfter, cancellation).ConfigureAwait(false);
+        }
+        throw new NodeStartException(
+            needsQuorum ? problem : $"--initial-cluster-state is existing, but no cluster admits this node: {problem}");
+    }
+
+    private string OwnUrl => options.InitialCluster.Single(m => m.Name == options.Name).PeerUrl.ToString();
+
+    private MemberEntry? OwnEntry(MemberList list, DirectoryRecord? former) =>
+        former is null ? list.Members.FirstOrDefault(m => m.PeerUrl == OwnUrl)
+        : former.ClusterId == list.ClusterId ? list.Find(former.Node)
+        : null;
+
+    private string? Objection(ClusterReport report, MemberEntry? own, bool needsQuorum) =>
+        report.List.Members.FirstOrDefault(m => m.Name == options.Name && m != own) is { } namesake
+            ? $"it has another member named {options.Name}, at {namesake.PeerUrl}. Choose another --name, or move "
+                + $"that member with synod member update {options.Name} {OwnUrl}"
+        : own is null or { Role: MemberRole.Leaving }
+            ? $"it has no such member. Run synod member add {options.Name} {OwnUrl}"
+        : own.Name.Length > 0 && own.Name != options.Name ? $"the member at {own.PeerUrl} is named {own.Name}"
+        : needsQuorum && !report.HasQuorumWithout(own.Id) ? "it has no quorum"
+        : null;
+}

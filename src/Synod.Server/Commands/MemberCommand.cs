@@ -1,0 +1,60 @@
+using System.CommandLine;
+using Synod.Client.Commands;
+using Synod.Hosting.Cluster;
+using Synod.Server.CommandLine;
+
+namespace Synod.Server.Commands;
+
+/// <summary><c>synod member</c>: shows and changes the members of a running cluster.</summary>
+internal static class MemberCommand
+{
+    private const string Examples = """
+        Examples:
+          synod member add n4 http://10.0.0.4:2380
+          synod member replace n2 n5 http://10.0.0.5:2380
+          synod member remove n1
+
+        A member that has lost its disk needs none of these commands. Start it again, and the others refill it.
+        """;
+
+    public static Command Build()
+    {
+        var member = new Argument<string>("member") { Description = "The name, id or peer URL of a member." };
+        var name = new Argument<string>("name") { Description = "The name of the new member." };
+        var url = new Argument<string>("peer-url") { Description = "Where the other members reach it." };
+        var learner = new Option<bool>("--learner") { Description = "It gets no vote until synod member promote." };
+        var wait = new Option<bool>("--wait") { Description = "Show the progress until the member votes." };
+        var command = new Command("member", "List, add, promote, remove, replace or move members.")
+        {
+            Bound(new("list", "Print the members."), (_, members) => members.ListAsync(), isChange: false),
+            Bound(
+                new("add", "Add a member. It votes when it has started and caught up.") { name, url, learner, wait },
+                (p, members) => members.AddAsync(p.GetValue(name)!, UrlIn(p), p.GetValue(learner), p.GetValue(wait))),
+            Bound(
+                new("promote", "Make a learner a voter.") { member },
+                (p, members) => members.PromoteAsync(p.GetValue(member)!)),
+            Bound(
+                new("remove", "Remove a member, unless the quorum needs it.") { member },
+                (p, members) => members.RemoveAsync(p.GetValue(member)!)),
+            Bound(
+                new("replace", "Add a member, wait until it votes, then remove the old one.") { member, name, url },
+                (p, members) => members.ReplaceAsync(p.GetValue(member)!, p.GetValue(name)!, UrlIn(p))),
+            Bound(
+                new("update", "Change the peer URL of a member. It keeps its data.") { member, url },
+                (p, members) => members.UpdateAsync(p.GetValue(member)!, UrlIn(p))),
+        };
+        HelpWithExamples.AddTo(command, Examples);
+        return command;
+
+        string UrlIn(ParseResult parsed) => NodeUrl.TryParsePeer(parsed.GetValue(url)!, out var valid, out var problem)
+            ? valid.ToString()
+            : throw new UserErrorException([problem]);
+    }
+
+    private static Command Bound(Command command, Func<ParseResult, MemberActions, Task> action, bool isChange = true)
+    {
+        ClientCommands.Bind(command, (parsed, actions, cancellation) =>
+            actions.MemberAsync(members => action(parsed, members), isChange, cancellation));
+        return command;
+    }
+}

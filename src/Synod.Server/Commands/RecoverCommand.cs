@@ -1,0 +1,104 @@
+using System.CommandLine;
+using Synod.Engine.Membership;
+using Synod.Hosting.Cluster;
+using Synod.Server.CommandLine;
+using Synod.Storage.Disks;
+using Synod.Storage.Identity;
+
+namespace Synod.Server.Commands;
+
+/// <summary><c>synod recover</c>: builds a new cluster from one member after the quorum is lost.</summary>
+internal static class RecoverCommand
+{
+    private const string Examples = """
+        Examples:
+          synod recover --from-node /var/lib/synod --peer-url http://10.0.0.1:2380
+          synod recover --from-node /var/lib/synod --peer-url http://10.0.0.1:2380 --yes
+
+        Of several survivors, take the voter with the highest INDEX in synod status. Stop it first.
+        """;
+
+    private const string Consequences = """
+          - It keeps its keys, leases, users, registers and databases. A learner has no registers.
+          - Writes that reached only the other members are lost, even if they were acknowledged.
+          - Revisions, versions and fencing tokens of lost writes are used again. Restart clients that hold them.
+          - The other members cannot return with their data. Stop them: a majority of them would be a second cluster.
+          - This cannot be undone. Copy the directory first.
+        """;
+
+    public static Command Build()
+    {
+        var from = new Option<string>("--from-node")
+        {
+            Description = "The data directory of a surviving member.",
+            HelpName = "DIR",
+            Required = true,
+        };
+        var peerUrl = new Option<string>("--peer-url")
+        {
+            Description = "Where new members will reach it. The default is its address in the stored member list.",
+            HelpName = "URL",
+        };
+        var yes = new Option<bool>("--yes") { Description = "Do it. Without this, only the consequences are printed." };
+        var command = new Command("recover", "Build a new cluster from one member, after a majority is lost for good.")
+        {
+            from, peerUrl, yes,
+        };
+        HelpWithExamples.AddTo(command, Examples);
+        command.SetAction(p => Run(
+            p.GetValue(from)!, p.GetValue(peerUrl), p.GetValue(yes), p.InvocationConfiguration.Output));
+        return command;
+    }
+
+    private static int Run(string path, string? peerUrl, bool isConfirmed, TextWriter output)
+    {
+        var groups = Path.Combine(path, "groups");
+        List<LockedDirectory> locks = [];
+        try
+        {
+            var first = Open(path, locks);
+            DataDirectory[] others =
+                Directory.Exists(groups) ? [.. Directory.GetDirectories(groups).Select(group => Open(group, locks))] : [];
+            var (name, url) = (first.Record!.Name, UrlOf(first.Record, peerUrl));
+            output.WriteLine($"{name} becomes the only member of a new cluster.\n{Consequences}");
+            if (!isConfirmed)
+            {
+                output.WriteLine("Nothing was changed. To go on, run the same command with --yes.");
+                return SynodCommandLine.ExitCodeFailure;
+            }
+            // Group 0 comes first, because its list closes the links to the old members.
+            foreach (var directory in others.Prepend(first))
+            {
+                var origin = (ulong)Random.Shared.NextInt64();
+                directory.Save(QuorumRecovery.Prepare(directory.Record!, url, origin), static () => Thread.Yield());
+            }
+            output.WriteLine($"Done. Start {name} with its usual settings, then add members with synod member add.");
+            return SynodCommandLine.ExitCodeDone;
+        }
+        catch (DirectoryRefusedException e)
+        {
+            throw new UserErrorException(e.Message, SynodCommandLine.ExitCodeFailure);
+        }
+        finally
+        {
+            locks.ForEach(static locked => locked.Dispose());
+        }
+    }
+
+    private static DataDirectory Open(string path, List<LockedDirectory> locks)
+    {
+        var refusal = $"{path} is not the data directory of an admitted member; take another survivor";
+        locks.Add(Directory.Exists(path) ? new LockedDirectory(path) : throw new DirectoryRefusedException(refusal));
+        var directory = new DataDirectory(locks[^1].OpenDisk());
+        return directory.Record is { Active: true } ? directory : throw new DirectoryRefusedException(refusal);
+    }
+
+    private static string UrlOf(DirectoryRecord record, string? given)
+    {
+        var text = given ?? MemberListCodec.Read(record.MemberList)?.Find(record.Node)?.PeerUrl
+            ?? throw new UserErrorException([$"--peer-url is needed: the address of {record.Name} in --initial-cluster"]);
+        return NodeUrl.TryParsePeer(text, out var url, out var problem)
+            ? url.ToString()
+            : throw new UserErrorException([$"--peer-url: {problem}"]);
+    }
+}
