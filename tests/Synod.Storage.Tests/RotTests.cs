@@ -52,7 +52,7 @@ public class RotTests
                 }
                 catch (JournalRefusedException e)
                 {
-                    Assert.Contains("replace the member", e.Message, StringComparison.Ordinal);
+                    Assert.True(e.IsDamage, e.Message);
                     refused++;
                 }
             }
@@ -85,7 +85,7 @@ public class RotTests
                 }
                 catch (JournalRefusedException e)
                 {
-                    Assert.Contains("replace the member", e.Message, StringComparison.Ordinal);
+                    Assert.True(e.IsDamage, e.Message);
                     refused++;
                 }
             }

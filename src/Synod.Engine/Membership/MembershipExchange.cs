@@ -39,9 +39,9 @@ internal sealed class MembershipExchange
 
     public void LinkUp(Instant now, in PeerEvent e)
     {
-        _peers.LinkUp(now, e);
+        var isNewDirectory = _peers.LinkUp(now, e);
         Own.LinkUp(e);
-        if (e.Lane == PeerLane.Control && Own.IsActive && !Admits(e) && _board.List!.Find(e.From)?.Incarnation > 0)
+        if (isNewDirectory && Own.IsActive && !Admits(e) && _board.List!.Find(e.From)?.Incarnation > 0)
         {
             _node.Observer.IdentityRefused(
                 e.From, "its data directory was wiped or replaced. If it is empty, a quorum of the others refills it");

@@ -21,15 +21,18 @@ internal sealed class PeerIdentities(NodeOptions options, IPeers links)
 
     private readonly SortedList<NodeId, Peer> _peers = [];
 
-    public void LinkUp(Instant now, in PeerEvent e)
+    /// <returns>Whether the peer shows this directory on its control lane for the first time.</returns>
+    public bool LinkUp(Instant now, in PeerEvent e)
     {
         _peers.TryAdd(e.From, new Peer());
         var peer = _peers[e.From];
+        var isNew = e.Lane == PeerLane.Control && peer.Shown[(int)e.Lane] != e.Identity;
         peer.Shown[(int)e.Lane] = e.Identity;
         if (e.Lane == PeerLane.Control)
         {
             (peer.UpSince, peer.SendAt, peer.ListNumber, peer.Application) = (now, now, 1, null);
         }
+        return isNew;
     }
 
     public void LinkDown(NodeId id)

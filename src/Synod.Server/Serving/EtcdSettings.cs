@@ -86,7 +86,7 @@ internal static class EtcdSettings
         new("discovery-endpoints", "", NoDiscovery),
         new("discovery-token", "", NoDiscovery),
         new("force-new-cluster", "false",
-            "a member cannot form a new cluster alone; create one from a snapshot with synod snapshot restore"),
+            "remove it, and run synod recover --from-node DIR once, or synod snapshot restore"),
         new("listen-client-http-urls", "",
             "remove it and add its addresses to --listen-client-urls, which serve HTTP too"),
         new("proxy", "off", "there is no proxy mode; remove it, or give clients the addresses of the members"),

@@ -33,7 +33,7 @@ public sealed class LogRecoveryTests
             () => Visit(new StateRecord(StateRecordKind.ChosenUpTo, default, new Slot(9), default)));
         Assert.Contains("up to slot 9", refused.Message, StringComparison.Ordinal);
         Assert.Contains("reach only to slot 6", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("replace the member", refused.Message, StringComparison.Ordinal);
+        Assert.True(refused.IsDamage, refused.Message);
     }
 
     [Checklist("28")]
@@ -61,7 +61,7 @@ public sealed class LogRecoveryTests
         });
         Assert.Empty(_applied);
         Assert.Contains("slot 3", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("replace the member", refused.Message, StringComparison.Ordinal);
+        Assert.True(refused.IsDamage, refused.Message);
     }
 
     [Fact]

@@ -60,7 +60,7 @@ public class CheckpointTests
         world.Crash();
         var refusal = Assert.Throws<JournalRefusedException>(world.Open);
         Assert.Contains("no undamaged checkpoint reaches so far", refusal.Message, StringComparison.Ordinal);
-        Assert.Contains("replace the member", refusal.Message, StringComparison.Ordinal);
+        Assert.True(refusal.IsDamage, refusal.Message);
     }
 
     [Fact]

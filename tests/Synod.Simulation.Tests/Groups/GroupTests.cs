@@ -61,7 +61,7 @@ public sealed class GroupTests
     }
 
     [Fact]
-    public void A_group_that_lost_its_directory_is_refused_while_the_other_goes_on()
+    public void A_group_that_lost_its_directory_is_refilled_while_the_other_goes_on()
     {
         var first = new World(new WorldOptions { Seed = 9, Faults = FaultMix.None });
         var second = new World(new WorldOptions { Seed = 10, Faults = FaultMix.None }, first);
@@ -70,10 +70,11 @@ public sealed class GroupTests
         second.Machines[2].Wipe();
         second.Machines[2].Boot();
         second.Run(TimeSpan.FromSeconds(5));
-        Assert.True(second.Machines[2].Life is null or { Node.Status.Serving: false }, second.Describe());
+        Assert.True(second.Members!.Members[2] is { IsVoter: true, Incarnation: 2 }, second.Describe());
+        Assert.Null(first.Members);
         Assert.True(first.Machines[2].IsWell);
         Scenario.AssertPut(first, first.Machines[2], TimeSpan.FromSeconds(1));
-        Scenario.AssertPut(second, second.Machines[0], TimeSpan.FromSeconds(3));
+        Scenario.AssertPut(second, second.Machines[2], TimeSpan.FromSeconds(3));
     }
 
     private static void Run(ulong seed, World first, World second, TimeSpan chaos)

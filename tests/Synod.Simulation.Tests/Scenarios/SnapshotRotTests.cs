@@ -55,7 +55,7 @@ public sealed class SnapshotRotTests
         world.DemandProgress(RandomWorld.ProgressWithin);
         world.Close();
         // That it refuses with these words is sound; anything else that a judge has to say is not.
-        Assert.DoesNotContain(world.Violations, said => !said.Contains("replace the member", StringComparison.Ordinal));
+        Assert.DoesNotContain(world.Violations, said => !said.Contains("missing or damaged", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -213,7 +213,7 @@ public sealed class SnapshotTests
         victim.Boot();
         world.Run(TimeSpan.FromMilliseconds(500));
         Assert.Contains("snapshot", victim.Refusal, StringComparison.Ordinal);
-        Assert.Contains("replace the member", victim.Refusal, StringComparison.Ordinal);
+        Assert.Contains("missing or damaged", victim.Refusal, StringComparison.Ordinal);
     }
 
     [Theory]
