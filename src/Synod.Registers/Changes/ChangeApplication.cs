@@ -41,6 +41,9 @@ internal sealed class ChangeApplication(
             {
                 change.ForgetBelow = change.Request is null ? change.ForgetBelow : oldestOwn;
                 writes |= Apply(now, key, round, ref change);
+                // A minority can hold an earlier attempt in which the change has written. Only a value under a higher
+                // ballot prevents that attempt from being chosen later, so an empty register gets a tombstone.
+                writes |= current is null && change.MayHaveHappened;
                 if (change.IsOvertakenOwn)
                 {
                     break; // The later changes of this node must not happen before this one.
@@ -157,18 +160,18 @@ internal sealed class ChangeApplication(
 #pragma warning restore CA1031
         {
             change.Status = ChangeStatus.Failed;
-            return KeepIfForwarded(key, change);
+            return KeepIfForwarded(change);
         }
         if (result.Outcome.Length > options.OutcomeBytesMax
             || (result.Writes && result.Payload?.Length > options.PayloadBytesMax))
         {
             change.Status = ChangeStatus.TooLarge;
-            return KeepIfForwarded(key, change);
+            return KeepIfForwarded(change);
         }
         (change.Status, change.Outcome) = (ChangeStatus.Done, result.Outcome);
         if (!result.Writes)
         {
-            return KeepIfForwarded(key, change);
+            return KeepIfForwarded(change);
         }
         _content.Version = version;
         _content.Payload = result.Payload;
@@ -186,13 +189,12 @@ internal sealed class ChangeApplication(
 
     /// <summary>
     /// Stores that a change has written nothing, if the change was forwarded. Another copy of it could still reach the
-    /// node that received it, and write there later. An absent register needs no record, because that node declines the
-    /// copy.
+    /// node that received it, and write there later.
     /// </summary>
-    private bool KeepIfForwarded(KeyProposer key, in PendingChange change)
+    private bool KeepIfForwarded(in PendingChange change)
     {
         var isForwarded = change.WasForwarded || change.Request is null;
-        if (!isForwarded || key.Proposer.ValueBallot.IsNone)
+        if (!isForwarded)
         {
             return false;
         }

@@ -38,7 +38,7 @@ internal sealed class ChangeForwarding(
             { IsChange: true, Request: not null, WasForwarded: false })
         {
             ref var change = ref pending[count++];
-            (change.WasForwarded, change.MayHaveHappened) = (true, true);
+            (change.WasForwarded, change.AwaitsOutcome, change.MayHaveHappened) = (true, true, true);
             MessageWriter.Forward(
                 context.Outbox, key.Ticket, change.Id.Sequence, forgetBelow, key.Key.Span, change.Change.Span);
             context.Outbox.Send(preferred, context.Ballots.Record);
@@ -48,7 +48,7 @@ internal sealed class ChangeForwarding(
             return false;
         }
         context.Counters.Forwarded += count;
-        (key.Stage, key.OutcomesAwaited, key.InRound) = (Stage.Forwarding, count, 0);
+        (key.Stage, key.InRound) = (Stage.Forwarding, 0);
         (key.ForwardedTo, key.ForwardedAt) = (preferred, context.Now);
         return true;
     }
@@ -72,6 +72,7 @@ internal sealed class ChangeForwarding(
             {
                 continue;
             }
+            change.AwaitsOutcome = false;
             if (status is not (ChangeStatus.Overtaken or ChangeStatus.Declined))
             {
                 key.RemoveAt(place);
@@ -81,9 +82,8 @@ internal sealed class ChangeForwarding(
             {
                 change.MayHaveHappened = false; // This node makes it again next, with a new number.
             }
-            key.OutcomesAwaited--;
             break;
         }
-        return key.OutcomesAwaited == 0;
+        return !key.AwaitsOutcomes;
     }
 }

@@ -30,7 +30,8 @@ internal sealed class ChangeRounds
         _context = context;
         _application = application;
         _prepared = new PreparedBallots(context.Self, context.Incarnation);
-        _attempts = new AttemptTable<KeyProposer>(() => new KeyProposer(context.Configuration, context.Options));
+        _attempts = new AttemptTable<KeyProposer>(
+            context.DrawTicket(), () => new KeyProposer(context.Configuration, context.Options));
         _endings = new ChangeEndings(context, application);
         _forwarding = new ChangeForwarding(context, application, _endings);
         _continue = Continue;
@@ -190,7 +191,7 @@ internal sealed class ChangeRounds
         {
             (key.Known, key.Stage, key.WasRefused) = (state, Stage.Preparing, false);
             var above = Ballot.Max(state.Promised, key.Proposer.HighestRefusal);
-            var prepare = key.Proposer.Prepare(_context.Ballots.Next(above));
+            var prepare = key.Prepare(_context.Ballots.Next(above));
             SendPrepare(key);
             AddOwn(key, _context.Acceptor.Step(key.Key.Span, key.Hash, prepare, state.Report(_context.Self)));
         }
@@ -206,6 +207,7 @@ internal sealed class ChangeRounds
             MessageWriter.Forget(_context.Outbox, key.Key.Span);
             _context.Outbox.SendToOthers(after: 0);
             _context.Acceptor.ForgetLater(key.Key.Span);
+            key.PostponeLateChanges();
             EndRound(key);
             return;
         }
@@ -319,6 +321,9 @@ internal sealed class ChangeRounds
                 break;
             case Stage.Proposing:
                 SendAccept(key);
+                break;
+            case Stage.Forwarding when !key.AwaitsOutcomes:
+                Queue(key); // The forwarded changes have timed out.
                 break;
             case Stage.Forwarding when _forwarding.IsWorthWaiting(key):
                 _attempts.SetDue(key, _context.Now + _context.Options.ForwardPatience);

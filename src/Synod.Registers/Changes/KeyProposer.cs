@@ -72,8 +72,8 @@ internal sealed class KeyProposer(
     /// <summary>When the changes were forwarded.</summary>
     public Instant ForwardedAt { get; set; }
 
-    /// <summary>The number of outcomes that the other node has not sent yet.</summary>
-    public int OutcomesAwaited { get; set; }
+    /// <summary>Whether a pending change still waits for the answer of the other node.</summary>
+    public bool AwaitsOutcomes => _pending.Exists(static change => change.AwaitsOutcome);
 
     /// <summary>How many of the pending changes take part in the current round. They are the first ones.</summary>
     public int InRound { get; set; }
@@ -91,6 +91,28 @@ internal sealed class KeyProposer(
 
     /// <summary>Adds a pending change.</summary>
     public void Add(in PendingChange change) => _pending.Add(change);
+
+    /// <summary>Begins phase 1 for the changes that are pending now.</summary>
+    public Prepare Prepare(Ballot ballot)
+    {
+        foreach (ref var change in Pending)
+        {
+            change.PrecedesPrepare = true;
+        }
+        return Proposer.Prepare(ballot);
+    }
+
+    /// <summary>
+    /// Leaves the changes that arrived during phase 1 for the next round. A round without phase 2 must not answer them,
+    /// because another node can have written between the promises and their arrival.
+    /// </summary>
+    public void PostponeLateChanges()
+    {
+        while (InRound > 0 && !Pending[InRound - 1].PrecedesPrepare)
+        {
+            InRound--;
+        }
+    }
 
     /// <summary>Removes a pending change that has ended.</summary>
     public void RemoveAt(int place) => _pending.RemoveAt(place);

@@ -63,6 +63,12 @@ internal struct PendingChange
     /// </summary>
     public bool WasForwarded;
 
+    /// <summary>Whether the change was forwarded, and the other node has not answered yet.</summary>
+    public bool AwaitsOutcome;
+
+    /// <summary>Whether it arrived before the Prepare of the current round was sent.</summary>
+    public bool PrecedesPrepare;
+
     /// <summary>Whether the change was proposed, here or elsewhere, so that it can still happen.</summary>
     public bool MayHaveHappened;
 

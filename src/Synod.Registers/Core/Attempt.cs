@@ -16,7 +16,9 @@ internal abstract class Attempt
 }
 
 /// <summary>All attempts of one kind. Finding one by its ticket and renting one allocate nothing.</summary>
-internal sealed class AttemptTable<T>(Func<T> create)
+/// <param name="firstTicket">Where the tickets begin; see <see cref="RegisterContext.DrawTicket"/>.</param>
+/// <param name="create">Creates an object if no unused one is left.</param>
+internal sealed class AttemptTable<T>(ulong firstTicket, Func<T> create)
     where T : Attempt
 {
     private const int IndexBits = 24;
@@ -41,7 +43,7 @@ internal sealed class AttemptTable<T>(Func<T> create)
         {
             Check.That(_all.Count < 1 << IndexBits);
             attempt = create();
-            attempt.Ticket = (ulong)_all.Count;
+            attempt.Ticket = (firstTicket >> IndexBits << IndexBits) + (ulong)_all.Count;
             _all.Add(attempt);
         }
         attempt.Ticket += 1UL << IndexBits;

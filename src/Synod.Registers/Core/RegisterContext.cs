@@ -37,4 +37,10 @@ internal sealed record RegisterContext(
 
     /// <summary>The current time; the actor sets it in each turn.</summary>
     public Instant Now { get; set; }
+
+    /// <summary>
+    /// A random start for tickets, below the bits that serve as flags. An answer can arrive after a restart or a change
+    /// of members. With a fixed start, a new read would take that old answer as its own.
+    /// </summary>
+    public ulong DrawTicket() => Draws.Next() >> 3;
 }

@@ -22,12 +22,13 @@ internal sealed class TombstoneRemoval
 
     private readonly RegisterContext _context;
     private readonly ChangeRounds _rounds;
-    private readonly AttemptTable<RemovalAttempt> _attempts = new(static () => new RemovalAttempt());
+    private readonly AttemptTable<RemovalAttempt> _attempts;
     private readonly Action<RemovalAttempt> _postpone;
 
     public TombstoneRemoval(RegisterContext context, ChangeRounds rounds)
     {
         (_context, _rounds) = (context, rounds);
+        _attempts = new AttemptTable<RemovalAttempt>(context.DrawTicket(), static () => new RemovalAttempt());
         _postpone = Postpone;
     }
 

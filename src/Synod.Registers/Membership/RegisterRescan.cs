@@ -38,7 +38,7 @@ internal sealed class RegisterRescan(
     private bool _isRunning;
     private bool _hasFailed;
     private int _writing;
-    private ulong _ticket;
+    private ulong _ticket = context.DrawTicket();
     private ulong _ownPageAfter;
     private ScanPage? _ownPage;
     private ReadOnlyMemory<byte> _from;

@@ -31,7 +31,7 @@ internal sealed class ReadExchange
         _context = context;
         _application = application;
         _rounds = rounds;
-        _attempts = new AttemptTable<ReadAttempt>(() => new ReadAttempt(context.Configuration));
+        _attempts = new AttemptTable<ReadAttempt>(context.DrawTicket(), () => new ReadAttempt(context.Configuration));
         _continue = Continue;
     }
 

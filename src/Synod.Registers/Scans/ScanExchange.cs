@@ -38,7 +38,7 @@ internal sealed class ScanExchange
     {
         _context = context;
         _reads = reads;
-        _attempts = new AttemptTable<ScanAttempt>(() => new ScanAttempt(context.Configuration));
+        _attempts = new AttemptTable<ScanAttempt>(context.DrawTicket(), () => new ScanAttempt(context.Configuration));
         _continue = Continue;
     }
 

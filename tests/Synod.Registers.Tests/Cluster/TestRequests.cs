@@ -52,8 +52,8 @@ internal sealed class TestRead(string key) : ReadRequest(Encoding.UTF8.GetBytes(
 }
 
 /// <summary>
-/// Understands "set x", "ttl milliseconds x", "append x", "delete", "get", "big length" and "throw". The outcome is the
-/// payload after the change.
+/// Understands "set x", "ttl milliseconds x", "append x", "replace x" (of an existing payload), "delete", "get",
+/// "big length" and "throw". The outcome is the payload after the change.
 /// </summary>
 internal sealed class TextFunction : IChangeFunction
 {
@@ -69,6 +69,7 @@ internal sealed class TextFunction : IChangeFunction
                 TimeToLive = TimeSpan.FromMilliseconds(long.Parse(words[1], null)),
             },
             "append" => Written(old + words[1], ExpiryChange.Keep),
+            "replace" => current.Payload is null ? default : Written(words[1], ExpiryChange.Keep),
             "big" => Written(new string('x', int.Parse(words[1], null)), ExpiryChange.Keep) with { Outcome = default },
             "delete" => new ChangeResult
             {
