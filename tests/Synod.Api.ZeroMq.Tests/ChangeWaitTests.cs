@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Synod.Api.ZeroMq.Requests;
+using Synod.Engine.Requests;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Watches;
 
@@ -29,8 +30,8 @@ public sealed class ChangeWaitTests(ServerUnderTest server) : IClassFixture<Serv
         {
             var since = Stopwatch.GetTimestamp();
             await ChangeWait.RunAsync(
-                server.Node, WatchRange.Single("a"u8.ToArray()), server.Node.Figures.Revision, deletesOnly: false, Wait,
-                TimeProvider.System);
+                server.Node, Caller.Anonymous, WatchRange.Single("a"u8.ToArray()), server.Node.Figures.Revision,
+                deletesOnly: false, Wait, TimeProvider.System);
             Assert.True(Stopwatch.GetElapsedTime(since) >= Wait / 2);
         }
         server.Node.Submit(new HubCall((hub, _) => hub.Remove(others)));

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.ZeroMq.Requests;
 using Synod.Client.ZeroMq;
+using Synod.Engine.Requests;
 using Synod.Hosting;
 using Synod.Hosting.Cluster;
 using Synod.KeyValue;
@@ -25,7 +26,8 @@ public sealed class ServerUnderTest : IAsyncLifetime
 
     internal KeyValueNode Node { get; private set; } = null!;
 
-    internal StoreCalls Calls => new(Node, RequestBytesMax);
+    internal Task ChangeAsync(WriteOperation operation) =>
+        new StoreCalls(Node, RequestBytesMax).ChangeAsync(operation, Caller.Anonymous, null);
 
     public async Task InitializeAsync()
     {

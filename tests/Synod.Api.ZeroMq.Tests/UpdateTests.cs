@@ -39,7 +39,7 @@ public sealed class UpdateTests(ServerUnderTest server) : IClassFixture<ServerUn
         var start = await client.PutAsync("gone/1", "a");
         await client.PutAsync("gone/1", "b");
         var last = await client.PutAsync("gone/1", "c");
-        await server.Calls.ChangeAsync(writer => writer.Compact(last));
+        await server.ChangeAsync(writer => writer.Compact(last));
         using var subscriber = await RawClient.ConnectAsync(server, "SUB");
         await subscriber.SubscribeAsync($"{start} gone/");
         Assert.Equal(Frames($"{start} gone/", last, last, "lost"), (await subscriber.NextChangeAsync())[..4]);
@@ -94,7 +94,7 @@ public sealed class UpdateTests(ServerUnderTest server) : IClassFixture<ServerUn
         using (server.HoldApplied())
         {
             var chosen = server.Node.Status.ChosenUpTo;
-            _ = server.Calls.ChangeAsync(writer => writer.Put(new PutOperation { Key = "early"u8, Value = "b"u8 }));
+            _ = server.ChangeAsync(writer => writer.Put(new PutOperation { Key = "early"u8, Value = "b"u8 }));
             while (server.Node.Status.ChosenUpTo == chosen)
             {
                 await Task.Yield();

@@ -42,7 +42,11 @@ internal sealed class StoreCalls(KeyValueNode node, int requestBytesMax)
 
     /// <summary>Proposes a change of a request with several steps.</summary>
     /// <exception cref="RequestFailedException">The node could not end it.</exception>
-    public Task<StoreOutcome> ChangeAsync(WriteOperation operation, Request request)
+    public Task<StoreOutcome> ChangeAsync(WriteOperation operation, Request request) =>
+        ChangeAsync(operation, request.Caller, request.Client);
+
+    /// <inheritdoc cref="ChangeAsync(WriteOperation, Request)"/>
+    public Task<StoreOutcome> ChangeAsync(WriteOperation operation, Caller caller, ClientCommandId? client)
     {
         if (TryWrite(operation, out var command) is var error && error != StoreError.None)
         {
@@ -52,8 +56,8 @@ internal sealed class StoreCalls(KeyValueNode node, int requestBytesMax)
         node.Submit(new ChangeCall(
             command, ended.SetResult, failure => ended.SetException(new RequestFailedException(failure)))
         {
-            Client = request.Client,
-            Caller = request.Caller,
+            Client = client,
+            Caller = caller,
         });
         return ended.Task;
     }

@@ -79,7 +79,7 @@ internal sealed class MembershipExchange
     {
         if (MemberListCodec.Read(_host.Configuration.Attachment.Bytes) is { } list)
         {
-            Own.Adopt(list);
+            Own.Adopt(QuorumRecovery.ListAfter(list, _board.List));
             _changes.Chosen(list);
         }
     }

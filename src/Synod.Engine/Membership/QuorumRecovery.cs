@@ -11,8 +11,14 @@ namespace Synod.Engine.Membership;
 /// </summary>
 public static class QuorumRecovery
 {
-    /// <summary>The log can be ahead of the stored list, for example after a full disk.</summary>
+    /// <summary>The registers can be ahead of the stored list, and must see a higher number of the voters.</summary>
     private const ulong NumbersSkipped = 8;
+
+    /// <summary>
+    /// Whether the directory may lack old data, because it is not known to have caught up. A voter always has.
+    /// </summary>
+    public static bool MayBeIncomplete(DirectoryRecord record) =>
+        MemberListCodec.Read(record.MemberList) is { } list && list.Find(record.Node) is not { IsVoter: true };
 
     /// <summary>Returns the record with a forced list, in which this node is the only member.</summary>
     /// <param name="record">The record of a directory that belongs to a cluster.</param>
@@ -30,19 +36,17 @@ public static class QuorumRecovery
             Incarnation = record.Incarnation,
             Identity = record.Identity,
         };
-        var number = old.Number + NumbersSkipped;
-        var forced = old with
-        {
-            Origin = origin,
-            Number = number,
-            Members = [self],
-            Voters = MemberList.ConfigurationOf(number, [self], default),
-            PreviousVoters = null,
-            Followed = 0,
-            IsForced = true,
-        };
-        return record with { MemberList = MemberListCodec.Write(forced) };
+        return record with { MemberList = MemberListCodec.Write(Force(old, self, origin)) };
     }
+
+    /// <summary>
+    /// The list that a node adopts when its log enters a configuration. The log can be ahead of the stored list, for
+    /// example after a full disk. A forced list then moves above it; otherwise it would never take effect.
+    /// </summary>
+    internal static MemberList ListAfter(MemberList entered, MemberList? known) =>
+        known is { IsForced: true } && entered.Origin != known.Origin && entered.Number + NumbersSkipped > known.Number
+            ? Force(entered, known.Members[0], known.Origin)
+            : entered;
 
     /// <summary>Forces one configuration in each turn, until the log has reached the list.</summary>
     internal static void Turn(Instant now, MemberList list, NodeId self, LogHost host, Slot durableUpTo)
@@ -54,4 +58,15 @@ public static class QuorumRecovery
             host.ForceConfiguration(now, next, durableUpTo);
         }
     }
+
+    private static MemberList Force(MemberList old, MemberEntry self, ulong origin) => old with
+    {
+        Origin = origin,
+        Number = old.Number + NumbersSkipped,
+        Members = [self],
+        Voters = MemberList.ConfigurationOf(old.Number + NumbersSkipped, [self], default),
+        PreviousVoters = null,
+        Followed = 0,
+        IsForced = true,
+    };
 }

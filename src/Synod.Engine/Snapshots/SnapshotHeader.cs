@@ -95,8 +95,8 @@ public sealed record SnapshotHeader(
         }
         var slot = reader.Slot();
         ulong? time = version == FirstFormatVersion ? reader.U64() : null;
-        var header =
-            new SnapshotHeader(cluster, group, configuration, voters, slot, reader.U64()) {
+        var header = new SnapshotHeader(cluster, group, configuration, voters, slot, reader.U64())
+        {
             DecreeTime = time,
             Changed = configuration > 1 ? Paxos.Configuration.FromValueOrNull(reader.Value()) : null,
         };

@@ -40,17 +40,22 @@ internal static class RecoverCommand
             HelpName = "URL",
         };
         var yes = new Option<bool>("--yes") { Description = "Do it. Without this, only the consequences are printed." };
+        var incomplete = new Option<bool>("--accept-incomplete")
+        {
+            Description = "Take a member that was not a voter, although it may lack any part of the data.",
+        };
         var command = new Command("recover", "Build a new cluster from one member, after a majority is lost for good.")
         {
-            from, peerUrl, yes,
+            from, peerUrl, yes, incomplete,
         };
         HelpWithExamples.AddTo(command, Examples);
         command.SetAction(p => Run(
-            p.GetValue(from)!, p.GetValue(peerUrl), p.GetValue(yes), p.InvocationConfiguration.Output));
+            p.GetValue(from)!, p.GetValue(peerUrl), p.GetValue(yes), p.GetValue(incomplete),
+            p.InvocationConfiguration.Output));
         return command;
     }
 
-    private static int Run(string path, string? peerUrl, bool isConfirmed, TextWriter output)
+    private static int Run(string path, string? peerUrl, bool isConfirmed, bool acceptsIncomplete, TextWriter output)
     {
         var groups = Path.Combine(path, "groups");
         List<LockedDirectory> locks = [];
@@ -60,6 +65,12 @@ internal static class RecoverCommand
             DataDirectory[] others =
                 Directory.Exists(groups) ? [.. Directory.GetDirectories(groups).Select(group => Open(group, locks))] : [];
             var (name, url) = (first.Record!.Name, UrlOf(first.Record, peerUrl));
+            if (!acceptsIncomplete && others.Prepend(first).Any(static d => QuorumRecovery.MayBeIncomplete(d.Record!)))
+            {
+                throw new DirectoryRefusedException(
+                    $"{name} was not a voter, so it may lack any part of the data. Take a voter or a backup. "
+                    + "If there is neither, add --accept-incomplete");
+            }
             output.WriteLine($"{name} becomes the only member of a new cluster.\n{Consequences}");
             if (!isConfirmed)
             {
