@@ -44,13 +44,14 @@ public sealed class RegisterHostTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_that_has_lost_only_its_registers_does_not_start()
+    public async Task A_node_that_has_lost_only_its_registers_is_refilled()
     {
         await AppendAsync(0, "a");
         await _nodes[0]!.StopAsync();
         Directory.Delete(Path.Combine(_options[0].DataDirectory, "registers"), recursive: true);
-        await Assert.ThrowsAsync<NodeStartException>(() => StartAsync(0));
-        Assert.Equal("ab", await AppendAsync(1, "b"));
+        await StartAsync(0);
+        Assert.Single(Directory.GetDirectories(_options[0].DataDirectory, "damaged-*"));
+        Assert.Equal("ab", await AppendAsync(0, "b"));
     }
 
     private async Task StartAsync(int node) =>
