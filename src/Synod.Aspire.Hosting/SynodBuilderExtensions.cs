@@ -1,5 +1,7 @@
 using System.Reflection;
 using Aspire.Hosting.ApplicationModel;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 #pragma warning disable IDE0130 // Where the methods of all integrations are.
 namespace Aspire.Hosting;
@@ -8,13 +10,16 @@ namespace Aspire.Hosting;
 /// <summary>Adds Synod to an app host.</summary>
 public static class SynodBuilderExtensions
 {
-    private const int ClientPort = 2379;
-    private const string DataDirectory = "/var/lib/synod";
-    private const string PackageDirectory = "/packages";
+    private const string PeerEndpointName = "peers";
 
     /// <summary>
-    /// Adds a Synod server. It runs the tool <c>Synod.Tool</c> in a container of the .NET SDK, so the first start
-    /// downloads both.
+    /// The id of a cluster depends on this URL, so it must not change with the port. A single server never uses it.
+    /// </summary>
+    private const string AdvertisedPeerUrl = "http://localhost:2380";
+
+    /// <summary>
+    /// Adds a Synod server for local development. It runs the tool <c>Synod.Tool</c> as a process, so the first start
+    /// downloads that package. Its data is deleted when the app host stops.
     /// </summary>
     /// <param name="builder">The app host.</param>
     /// <param name="name">The name of the resource, and of its connection string.</param>
@@ -23,58 +28,67 @@ public static class SynodBuilderExtensions
         this IDistributedApplicationBuilder builder, [ResourceName] string name, int? port = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var resource = new SynodResource(name);
+        var resource = new SynodResource(name, builder.AppHostDirectory);
+        var temporary = Path.Combine(Path.GetTempPath(), $"synod-aspire-{Guid.NewGuid():N}");
+        builder.Eventing.Subscribe<BeforeStartEvent>((start, _) =>
+        {
+            start.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopped
+                .Register(() => DeleteIfExists(temporary));
+            return Task.CompletedTask;
+        });
         return builder.AddResource(resource)
-            .WithImage("dotnet/sdk", "10.0").WithImageRegistry("mcr.microsoft.com")
-            .WithEntrypoint("dotnet")
-            .WithArgs(context => AddArguments(context.Args, resource))
-            .WithHttpEndpoint(port, targetPort: ClientPort, SynodResource.EndpointName)
-            .WithHttpHealthCheck("/readyz", endpointName: SynodResource.EndpointName);
+            .WithHttpEndpoint(port, name: SynodResource.EndpointName)
+            .WithEndpoint(name: PeerEndpointName, scheme: "tcp")
+            .WithArgs(context => ArgumentsOf(resource, resource.DataDirectory ?? temporary).ForEach(context.Args.Add))
+            .WithHttpHealthCheck("/readyz", endpointName: SynodResource.EndpointName)
+            .ExcludeFromManifest();
     }
 
-    /// <summary>Keeps the data in a volume, so that it outlives the container.</summary>
+    /// <summary>Keeps the data from one run of the app host to the next.</summary>
     /// <param name="builder">The server.</param>
-    /// <param name="name">The name of the volume; null for one with the names of the app host and the server.</param>
-    public static IResourceBuilder<SynodResource> WithDataVolume(
-        this IResourceBuilder<SynodResource> builder, string? name = null)
+    /// <param name="path">The directory, relative to the app host; null for <c>NAME.synod</c>.</param>
+    public static IResourceBuilder<SynodResource> WithDataDirectory(
+        this IResourceBuilder<SynodResource> builder, string? path = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.WithVolume(name ?? VolumeNameGenerator.Generate(builder, "data"), DataDirectory);
-    }
-
-    /// <summary>Keeps the data in a directory of this machine.</summary>
-    /// <param name="builder">The server.</param>
-    /// <param name="source">The directory.</param>
-    public static IResourceBuilder<SynodResource> WithDataBindMount(
-        this IResourceBuilder<SynodResource> builder, string source)
-    {
-        ArgumentNullException.ThrowIfNull(builder);
-        return builder.WithBindMount(source, DataDirectory);
+        builder.Resource.DataDirectory =
+            Path.GetFullPath(path ?? $"{builder.Resource.Name}.synod", builder.ApplicationBuilder.AppHostDirectory);
+        return builder;
     }
 
     /// <summary>Takes <c>Synod.Tool</c> from a directory of packages, for example those of your own build.</summary>
     /// <param name="builder">The server.</param>
-    /// <param name="source">The directory on this machine.</param>
+    /// <param name="source">The directory, relative to the app host.</param>
     public static IResourceBuilder<SynodResource> WithPackageSource(
         this IResourceBuilder<SynodResource> builder, string source)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Resource.PackageSource = PackageDirectory;
-        return builder.WithBindMount(source, PackageDirectory, isReadOnly: true);
+        builder.Resource.PackageSource = Path.GetFullPath(source, builder.ApplicationBuilder.AppHostDirectory);
+        return builder;
     }
 
-    private static void AddArguments(IList<object> arguments, SynodResource resource)
+    private static List<object> ArgumentsOf(SynodResource resource, string dataDirectory)
     {
-        string[] source = resource.PackageSource is { } packages ? ["--add-source", packages] : [];
-        foreach (var argument in (string[])
+        string[] source = resource.PackageSource is { } packages ? ["--source", packages] : [];
+        return
         [
             "tool", "exec", "Synod.Tool@" + Version(), "--yes", .. source, "--",
-            "serve", "--name", resource.Name, "--data-dir", DataDirectory,
-            "--listen-client-urls", $"http://0.0.0.0:{ClientPort}",
-            "--advertise-client-urls", $"http://{resource.Name}:{ClientPort}",
-        ])
+            "serve", "--name", resource.Name, "--data-dir", dataDirectory,
+            "--listen-client-urls", ListenUrlOf(resource.PrimaryEndpoint),
+            "--advertise-client-urls", ListenUrlOf(resource.PrimaryEndpoint),
+            "--listen-peer-urls", ListenUrlOf(resource.GetEndpoint(PeerEndpointName)),
+            "--initial-advertise-peer-urls", AdvertisedPeerUrl,
+        ];
+    }
+
+    private static ReferenceExpression ListenUrlOf(EndpointReference endpoint) =>
+        ReferenceExpression.Create($"http://localhost:{endpoint.Property(EndpointProperty.TargetPort)}");
+
+    private static void DeleteIfExists(string directory)
+    {
+        if (Directory.Exists(directory))
         {
-            arguments.Add(argument);
+            Directory.Delete(directory, recursive: true);
         }
     }
 

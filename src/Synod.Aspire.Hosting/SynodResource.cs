@@ -2,9 +2,11 @@
 namespace Aspire.Hosting.ApplicationModel;
 #pragma warning restore IDE0130
 
-/// <summary>A Synod server in a container.</summary>
+/// <summary>A Synod server in a process on this machine.</summary>
 /// <param name="name">The name of the resource, and of its connection string.</param>
-public sealed class SynodResource(string name) : ContainerResource(name), IResourceWithConnectionString
+/// <param name="workingDirectory">The directory in which the process starts.</param>
+public sealed class SynodResource(string name, string workingDirectory)
+    : ExecutableResource(name, "dotnet", workingDirectory), IResourceWithConnectionString
 {
     internal const string EndpointName = "http";
 
@@ -15,6 +17,9 @@ public sealed class SynodResource(string name) : ContainerResource(name), IResou
     public ReferenceExpression ConnectionStringExpression =>
         ReferenceExpression.Create($"{PrimaryEndpoint.Property(EndpointProperty.Url)}");
 
-    /// <summary>A directory in the container with packages that no feed has; null for none.</summary>
+    /// <summary>A directory with packages that no feed has; null for none.</summary>
     internal string? PackageSource { get; set; }
+
+    /// <summary>Where the data stays; null for a temporary directory.</summary>
+    internal string? DataDirectory { get; set; }
 }

@@ -49,7 +49,8 @@ public interface IKeys
     /// </param>
     /// <param name="cancellationToken">Ends the watch.</param>
     /// <exception cref="SynodException">
-    /// The watch could not begin in time, or the store no longer has the changes from this revision.
+    /// The watch could not begin in time, or the store no longer has the changes from this revision. That is also
+    /// the case if the store is at an earlier revision, for example after it was wiped.
     /// </exception>
     IAsyncEnumerable<KeyChange> WatchAsync(
         KeyRange range, long fromRevision = 0, CancellationToken cancellationToken = default);

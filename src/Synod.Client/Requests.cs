@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Grpc.Core;
 using Synod.Client.Etcd;
 using Synod.Client.Hosting;
+using Synod.Client.Keys;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Client;
@@ -106,6 +107,7 @@ internal sealed class Requests(EtcdClient client, SynodClientOptions options)
     {
         var began = Stopwatch.GetTimestamp();
         var isEstablished = false;
+        var continuity = new WatchContinuity(this, range, from);
         var next = new WatchCreateRequest
         {
             Key = range.Key,
@@ -116,7 +118,7 @@ internal sealed class Requests(EtcdClient client, SynodClientOptions options)
         for (var delay = RetryDelay; ; delay = Longer(delay))
         {
             cancellation.ThrowIfCancellationRequested();
-            var responses = client.WatchAsync(next, cancellation).GetAsyncEnumerator(cancellation);
+            var responses = client.WatchAsync(next, cancellation, repeatsCreated: true).GetAsyncEnumerator(cancellation);
             await using (responses.ConfigureAwait(false))
             {
                 while (await NextAsync(responses, () => isEstablished || Stopwatch.GetElapsedTime(began) < Timeout)
@@ -131,6 +133,15 @@ internal sealed class Requests(EtcdClient client, SynodClientOptions options)
                     {
                         ThrowUnlessTransient(response.CancelReason);
                         break;
+                    }
+                    if (await continuity.ContinuesAsync(response, cancellation).ConfigureAwait(false) is not { } fits)
+                    {
+                        break;
+                    }
+                    if (!fits)
+                    {
+                        yield return WatchContinuity.Broken;
+                        yield break;
                     }
                     (isEstablished, delay) = (true, RetryDelay);
                     next.StartRevision = EtcdClient.NextRevision(next.StartRevision, response);
@@ -165,12 +176,12 @@ internal sealed class Requests(EtcdClient client, SynodClientOptions options)
     {
         if (!TransientReasons.Any(transient => reason.Contains(transient, StringComparison.Ordinal)))
         {
-            throw new SynodException("the server ended the watch: " + reason);
+            throw new SynodException("the server ended the watch: " + ServerTexts.Plain(reason));
         }
     }
 
-    private string Explained(EtcdException failure) =>
-        failure.IsServerFailure && options.Explain() is { } reason ? $"{failure.Message}; {reason}" : failure.Message;
+    private string Explained(EtcdException failure) => ServerTexts.Plain(failure.Message)
+        + (failure.IsServerFailure && options.Explain() is { } reason ? $"; {reason}" : "");
 
     /// <summary>The next response; null if the watch must begin again.</summary>
     private async Task<WatchResponse?> NextAsync(IAsyncEnumerator<WatchResponse> responses, Func<bool> mayRetry)

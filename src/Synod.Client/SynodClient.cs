@@ -47,7 +47,7 @@ public sealed class SynodClient : IAsyncDisposable, IDisposable
         Leases = _leases;
         Locks = new LockStore(Queue);
         Elections = new ElectionStore(keys, Queue);
-        Barriers = new BarrierStore(keys, places);
+        Barriers = new BarrierStore(requests, keys, places);
         Groups = new GroupStore(keys, places);
     }
 

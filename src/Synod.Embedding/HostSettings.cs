@@ -44,6 +44,7 @@ internal static class HostSettings
             AdvertiseClientUrls = clients,
             ListenPeerUrl = ListenUrlOf(options, self.PeerUrl),
             InitialCluster = members,
+            ExpectsExistingCluster = options.Join,
             Groups = options.StateMachines,
             QuotaBytes = options.StoreBytesMax,
             HttpApis = [static hosted => EtcdApi.For(hosted, [])],

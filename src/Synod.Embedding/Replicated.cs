@@ -83,13 +83,11 @@ public sealed class Replicated<T>
 
     private StateMachineNode? Machine => _node.Host?.Group(_name);
 
-    private string ReasonOf(Failure failure) => Machine?.Fault is { } fault
-        ? $"the state machine {_name} has stopped: {fault}"
-        : _node.Problem ?? failure switch
+    private string ReasonOf(Failure failure) =>
+        _node.ProblemOf(_name) ?? failure switch
         {
             Failure.TooManyRequests => $"the state machine {_name} has too many waiting commands",
-            Failure.NoLeader =>
-                $"the state machine {_name} has no leader; it may have stopped on other members, see their logs",
+            Failure.NoLeader => $"the state machine {_name} had no leader",
             Failure.TimedOut => $"the state machine {_name} did not answer in time",
             Failure.NoSpace => $"the disk of the node {_node.Name} is full",
             Failure.LimitExceeded => "the command is too long",

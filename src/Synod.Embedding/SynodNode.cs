@@ -28,7 +28,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
             throw new NodeStartException(problem);
         }
         _options = options;
-        _loggers = loggers ?? NullLoggerFactory.Instance;
+        _loggers = new ApplicationWording(loggers ?? NullLoggerFactory.Instance);
         Client = new SynodClient(new SynodClientOptions
         {
             Endpoints = "http://node",
@@ -37,6 +37,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
             Connections = new InProcessConnections(_ => this),
             Explain = () => Problem,
         });
+        Members = new SynodMembers(Client.Requests, options.Members.Count > 0 && options.Network is null);
     }
 
     /// <summary>The name of this node.</summary>
@@ -54,6 +55,9 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
     /// <summary>Elects one of several processes.</summary>
     public IElections Elections => Client.Elections;
 
+    /// <summary>Lists, adds and removes members.</summary>
+    public SynodMembers Members { get; }
+
     /// <summary>Why this node cannot serve requests now, in one line; null if it can.</summary>
     public string? Problem
     {
@@ -65,18 +69,17 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
             }
             if (host.Faulted.IsCompletedSuccessfully)
             {
-                return $"the node {Name} has stopped: {host.Faulted.Result}";
+                return $"the node {Name} has stopped: {ApplicationWording.Of(host.Faulted.Result)}";
             }
-            return host.HasLeader ? null : NoLeader(host);
+            return host.HasLeader ? null
+                : Unreachable() is { } members ? $"the cluster has no leader, and {members}"
+                : "the cluster has no leader yet";
         }
     }
 
-    /// <summary>Why a state machine of the application has stopped; null if all of them run.</summary>
-    internal string? StateMachineProblem => (
-        from machine in _options.StateMachines
-        let fault = _host?.Group(machine.Name).Fault
-        where fault is not null
-        select $"the state machine {machine.Name} has stopped: {fault}").FirstOrDefault();
+    /// <summary>Why a state machine of the application cannot serve requests; null if all of them can.</summary>
+    internal string? StateMachineProblem => _options.StateMachines.Select(machine => ProblemOf(machine.Name))
+        .FirstOrDefault(static problem => problem is not null);
 
     internal NodeHost? Host => _host;
 
@@ -110,12 +113,20 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
     /// <summary>Returns a state machine that the options have registered.</summary>
     /// <typeparam name="T">The state machine.</typeparam>
     /// <param name="name">Its name.</param>
-    /// <exception cref="ArgumentException">There is no such state machine.</exception>
+    /// <exception cref="ArgumentException">There is no such state machine, or it has another type.</exception>
     public Replicated<T> StateMachine<T>(string name)
-        where T : class, IStateMachine => _options.StateMachines.Exists(machine => machine.Name == name)
+        where T : class, IStateMachine
+    {
+        if (!_options.StateMachineTypes.TryGetValue(name, out var type))
+        {
+            throw new ArgumentException($"The node has no state machine {name}; add it to its options.", nameof(name));
+        }
+        // A command for another type would stop the state machine on every member, again at each start.
+        return type.IsAssignableTo(typeof(T)) || type.IsAssignableFrom(typeof(T))
             ? new Replicated<T>(this, name, _options.RequestTimeout)
             : throw new ArgumentException(
-                $"The node has no state machine {name}; add it to its options.", nameof(name));
+                $"The state machine {name} is a {type.Name}, not a {typeof(T).Name}.", nameof(name));
+    }
 
     /// <summary>
     /// Gives up the locks of this process, ends waiting requests, and stops the node. The other members go on if they
@@ -135,8 +146,33 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
 
     /// <summary>Starts the node without waiting for others.</summary>
     /// <exception cref="NodeStartException">The node cannot start. The message is one line.</exception>
-    internal async Task OpenAsync(CancellationToken cancellationToken) =>
-        _host = await NodeHost.StartAsync(HostSettings.Of(_options), _loggers, cancellationToken).ConfigureAwait(false);
+    internal async Task OpenAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            _host = await NodeHost.StartAsync(HostSettings.Of(_options), _loggers, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (NodeStartException e) when (ApplicationWording.Of(e.Message) != e.Message)
+        {
+            throw new NodeStartException(ApplicationWording.Of(e.Message));
+        }
+        if (_options.Members.Count == 0)
+        {
+            _loggers.CreateLogger<SynodNode>().IsAlone();
+        }
+    }
+
+    /// <summary>Why a state machine cannot serve requests; null if it can.</summary>
+    internal string? ProblemOf(string machine) => _host?.Group(machine) switch
+    {
+        { Fault: { } fault } => $"the state machine {machine} has stopped: {ApplicationWording.Of(fault)}",
+        _ when Problem is { } problem => problem,
+        { } group when group.Status.Leader == NodeId.None => $"the state machine {machine} has no leader: "
+            + (Unreachable() ?? _host?.ConflictOf(machine)
+                ?? "it may be missing or stopped on other members, see their logs"),
+        _ => null,
+    };
 
     /// <summary>Waits until the node knows a leader.</summary>
     /// <exception cref="NodeStartException">Too few members are running.</exception>
@@ -153,14 +189,18 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
         }
     }
 
-    private static string NoLeader(NodeHost host)
+    private string? Unreachable()
     {
+        if (_host is not { } host)
+        {
+            return null;
+        }
         var self = host.Store.Status.Self;
         var missing = host.Store.Members.Where(member => member.Id != self && !host.IsConnectedTo(member.Id))
             .Select(static member => $"{member.Name} ({string.Join(", ", member.PeerUrls)})").ToList();
         return missing.Count == 0
-            ? "the cluster has no leader yet"
-            : $"the cluster has no leader, and {string.Join(", ", missing)} cannot be reached: a majority of the "
+            ? null
+            : $"{string.Join(", ", missing)} cannot be reached: a majority of the "
                 + "members must run, and at the first start all of them";
     }
 

@@ -13,10 +13,16 @@ public sealed class SynodNodeOptions
 
     /// <summary>
     /// All members of the cluster: their names, and the URLs under which the others reach them, for example
-    /// <c>http://10.0.0.1:2380</c>. The same on every node, and it cannot change later. Empty for a cluster of one
-    /// node.
+    /// <c>http://10.0.0.1:2380</c>. The same on every node at the first start; later <see cref="SynodNode.Members"/>
+    /// changes the members. Empty for a cluster of one node that never grows.
     /// </summary>
     public IDictionary<string, string> Members { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
+
+    /// <summary>
+    /// Whether the cluster runs already. With an empty data directory this node then asks the <see cref="Members"/> for
+    /// its place, which <see cref="SynodMembers.AddAsync"/> creates.
+    /// </summary>
+    public bool Join { get; set; }
 
     /// <summary>
     /// The directory for the data of this node. No other node may use it. <c>NAME.synod</c> by default.
@@ -53,6 +59,8 @@ public sealed class SynodNodeOptions
     /// <summary>The state machines of the application, in the order of their registration.</summary>
     internal List<GroupOptions> StateMachines { get; } = [];
 
+    internal Dictionary<string, Type> StateMachineTypes { get; } = new(StringComparer.Ordinal);
+
     /// <summary>What other packages of Synod have added to this node, by the names of their groups.</summary>
     internal Dictionary<string, object> Additions { get; } = new(StringComparer.Ordinal);
 
@@ -81,6 +89,9 @@ public sealed class SynodNodeOptions
     public SynodNodeOptions AddStateMachine<T>(string name, Func<string, T> create)
         where T : class, IStateMachine
     {
+        ArgumentNullException.ThrowIfNull(name);
+        ArgumentNullException.ThrowIfNull(create);
+        StateMachineTypes[name] = typeof(T);
         StateMachines.Add(new GroupOptions { Number = (uint)StateMachines.Count + 1, Name = name, Create = create });
         return this;
     }

@@ -17,8 +17,12 @@ public sealed class SynodTestCluster : IAsyncDisposable
     private readonly Func<int, SynodNode> _create;
     private readonly SynodNode[] _nodes;
 
-    private SynodTestCluster(int members, Func<int, SynodNode> create)
+    /// <summary>For state machines that keep files of their own. Without state machines it is never created.</summary>
+    private readonly string _directory;
+
+    private SynodTestCluster(int members, string directory, Func<int, SynodNode> create)
     {
+        _directory = directory;
         _create = create;
         _nodes = [.. Enumerable.Range(0, members).Select(create)];
         Client = new SynodClient(new SynodClientOptions
@@ -48,11 +52,13 @@ public sealed class SynodTestCluster : IAsyncDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(members, 1);
         var (network, files) = (new MemoryNetwork(), new MemoryMedium());
-        var cluster = new SynodTestCluster(members, index =>
+        var directory = Path.Combine(Path.GetTempPath(), $"synod-test-{Guid.NewGuid():N}");
+        var cluster = new SynodTestCluster(members, directory, index =>
         {
             var options = new SynodNodeOptions
             {
                 Name = NameOf(index),
+                DataDirectory = Path.Combine(directory, NameOf(index)),
                 Network = network,
                 Files = files,
                 HeartbeatInterval = Heartbeat,
@@ -102,6 +108,10 @@ public sealed class SynodTestCluster : IAsyncDisposable
         await Client.DisposeAsync().ConfigureAwait(false);
         await Task.WhenAll(_nodes.Select(static node => node.Client.DisposeAsync().AsTask())).ConfigureAwait(false);
         await Task.WhenAll(_nodes.Select(static node => node.DisposeAsync().AsTask())).ConfigureAwait(false);
+        if (Directory.Exists(_directory))
+        {
+            Directory.Delete(_directory, recursive: true);
+        }
     }
 
     private static string NameOf(int index) => $"n{index + 1}";

@@ -33,12 +33,15 @@ internal sealed class GroupHost : IAsyncDisposable
         _group = group;
         _links = links;
         _log = loggers.CreateLogger($"Synod.Group.{group.Name}");
+        Order = new GroupOrder(group, _log);
         _threads = new ActorThreads(_log, Fault);
         _files = host.OpenFiles(DirectoryOf(host, group));
     }
 
     /// <summary>The name of the group.</summary>
     public string Name => _group.Name;
+
+    public GroupOrder Order { get; }
 
     /// <summary>The node of the group.</summary>
     public StateMachineNode Node { get; private set; } = null!;
@@ -102,6 +105,7 @@ internal sealed class GroupHost : IAsyncDisposable
         // A group can be added to a cluster that exists, so its directory may be empty.
         var directory =
             NodeDirectory.Open(_files, host, NodeDirectory.NewRecord(node.ClusterId, node.Self, host.Name));
+        Order.CheckAndRecord(directory);
         var options = memory.Limit(new NodeOptions
         {
             Self = node.Self,
@@ -128,10 +132,13 @@ internal sealed class GroupHost : IAsyncDisposable
                 + "group is missing. The state belongs to another log: move it away, and the group is filled by the other "
                 + "members");
         }
+        var name = new GroupName(Name, (peer, other) =>
+            Order.Report(node.Members.FirstOrDefault(member => member.Id == peer)?.Name ?? peer.ToString(), other));
         Node = new StateMachineNode(
             options, machine, _group.CreateService?.Invoke() ?? new StateMachineService(),
             new NodeEnvironment(
-                directory.Identity, journal, _links.Open(_group.Number, directory.Record.Identity, _threads.WakeCore),
+                directory.Identity, journal,
+                _links.Open(_group.Number, directory.Record.Identity, _threads.WakeCore, name),
                 new LogObserver(loggers.CreateLogger($"Synod.Group.{_group.Name}"), node.Members, Fault),
                 BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)), _threads.Wakes));
         await NodeFiles.RecoverAsync(Node, directory, _log, cancellationToken).ConfigureAwait(false);

@@ -153,6 +153,9 @@ public sealed class NodeHost : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => new(StopAsync());
 
+    /// <summary>The last disagreement with a peer about the number of a group; null if there was none.</summary>
+    internal string? ConflictOf(string name) => _groups.Find(group => group.Name == name)?.Order.Conflict;
+
     private async Task RepairAsync(Exception damage, CancellationToken cancellationToken)
     {
         using var tls = new NodeTls();

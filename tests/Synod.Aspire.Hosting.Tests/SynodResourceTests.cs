@@ -8,7 +8,7 @@ using Synod.Client;
 
 namespace Synod.Aspire.Hosting.Tests;
 
-/// <summary>The application model that Aspire starts. No container runs.</summary>
+/// <summary>The application model that Aspire starts. No process runs.</summary>
 public sealed class SynodResourceTests
 {
     private readonly IDistributedApplicationBuilder _builder = DistributedApplication.CreateBuilder(
@@ -31,37 +31,24 @@ public sealed class SynodResourceTests
     }
 
     [Fact]
-    public async Task The_container_runs_the_tool_of_the_same_version()
+    public async Task A_process_runs_the_tool_of_the_same_version_on_loopback()
     {
-        var arguments = await ArgumentsOfAsync(_builder.AddSynod("synod"));
-        Assert.Equal(["tool", "exec"], arguments[..2]);
+        var synod = AddSynodAt(12345);
+        var arguments = await ArgumentsOfAsync(synod);
+        Assert.Equal(["dotnet", "tool", "exec"], arguments[..2].Prepend(synod.Resource.Command));
         Assert.Matches(@"^Synod\.Tool@\d+\.\d+\.\d+", arguments[2]);
         Assert.Equal("serve", arguments[arguments.IndexOf("--") + 1]);
-        Assert.Equal("http://0.0.0.0:2379", arguments[arguments.IndexOf("--listen-client-urls") + 1]);
+        Assert.Equal("http://localhost:12345", arguments[arguments.IndexOf("--listen-client-urls") + 1]);
+        Assert.Equal("http://localhost:12346", arguments[arguments.IndexOf("--listen-peer-urls") + 1]);
     }
 
-    [Fact]
-    public async Task The_tool_can_come_from_a_directory()
+    [Theory]
+    [InlineData("--source", "packages")]
+    [InlineData("--data-dir", "synod.synod")]
+    public async Task Directories_are_relative_to_the_app_host(string flag, string directory)
     {
-        var synod = _builder.AddSynod("synod").WithPackageSource("packages");
-        var mount = Assert.Single(synod.Resource.Annotations.OfType<ContainerMountAnnotation>());
-        Assert.True(mount.IsReadOnly);
-        var arguments = await ArgumentsOfAsync(synod);
-        Assert.Equal(mount.Target, arguments[arguments.IndexOf("--add-source") + 1]);
-    }
-
-    [Fact]
-    public async Task The_data_volume_is_where_the_server_keeps_its_data()
-    {
-        var synod = _builder.AddSynod("synod").WithDataVolume("data");
-        var mount = Assert.Single(synod.Resource.Annotations.OfType<ContainerMountAnnotation>());
-        Assert.Equal((ContainerMountType.Volume, "data"), (mount.Type, mount.Source));
-        var arguments = await ArgumentsOfAsync(synod);
-        Assert.Equal(mount.Target, arguments[arguments.IndexOf("--data-dir") + 1]);
-        var generated = _builder.AddSynod("other").WithDataVolume();
-        Assert.EndsWith(
-            "other-data", generated.Resource.Annotations.OfType<ContainerMountAnnotation>().Single().Source,
-            StringComparison.Ordinal);
+        var arguments = await ArgumentsOfAsync(AddSynodAt(12345).WithPackageSource("packages").WithDataDirectory());
+        Assert.Equal(Path.Combine(_builder.AppHostDirectory, directory), arguments[arguments.IndexOf(flag) + 1]);
     }
 
     [Fact]
@@ -97,6 +84,14 @@ public sealed class SynodResourceTests
         return new Dictionary<string, string>(configured.EnvironmentVariables);
     }
 
-    private IResourceBuilder<SynodResource> AddSynodAt(int port) => _builder.AddSynod("synod").WithEndpoint(
-        "http", endpoint => endpoint.AllocatedEndpoint = new AllocatedEndpoint(endpoint, "localhost", port));
+    private IResourceBuilder<SynodResource> AddSynodAt(int port)
+    {
+        var synod = _builder.AddSynod("synod");
+        foreach (var endpoint in synod.Resource.Annotations.OfType<EndpointAnnotation>())
+        {
+            endpoint.TargetPort = port;
+            endpoint.AllocatedEndpoint = new AllocatedEndpoint(endpoint, "localhost", port++);
+        }
+        return synod;
+    }
 }

@@ -75,6 +75,7 @@ public sealed class ApplicationTests : IAsyncLifetime
         await _instances[1].StopAsync();
         await _instances[2].StopAsync();
         await Waiting.UntilAsync(async () => (await HealthAsync(_instances[0])).Status == HealthStatus.Unhealthy);
+        await Waiting.UntilAsync(() => Task.FromResult(NodeOf(_instances[0]).Problem is not null));
         Assert.Contains(
             "n2 (http://127.0.0.1:2), n3 (http://127.0.0.1:3) cannot be reached",
             (await HealthAsync(_instances[0])).Entries["synod"].Description, StringComparison.Ordinal);

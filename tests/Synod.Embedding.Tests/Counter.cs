@@ -28,7 +28,7 @@ internal sealed class Counter : IStateMachine
 
     public Outcome? Apply(Slot slot, ReadOnlySpan<byte> command, bool wantOutcome)
     {
-        var number = BinaryPrimitives.ReadInt64LittleEndian(command);
+        var number = command.IsEmpty ? 0 : BinaryPrimitives.ReadInt64LittleEndian(command);
         Total += number >= 0 ? number : throw new InvalidOperationException("a bug of the application");
         return wantOutcome ? new Sum(Total) : null;
     }

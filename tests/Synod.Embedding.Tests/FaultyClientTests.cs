@@ -36,6 +36,13 @@ public abstract class FaultyClientTests : IAsyncLifetime
         return _clients[^1];
     }
 
+    /// <summary>Replaces the node by an empty one with the same settings.</summary>
+    protected async Task WipeAsync()
+    {
+        await _cluster.DisposeAsync();
+        await InitializeAsync();
+    }
+
     /// <summary>Waits until this many keys have the prefix.</summary>
     protected Task KeysAsync(string prefix, int count) => Waiting.UntilAsync(
         async () => (await Healthy.Keys.ListAsync(KeyRange.Prefix(prefix))).Entries.Count == count);

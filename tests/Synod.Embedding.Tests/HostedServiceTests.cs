@@ -156,6 +156,14 @@ public sealed class HostedServiceTests : IDisposable
         Assert.Equal(2, repository.GetAllElements().Count);
     }
 
+    [Fact]
+    public async Task An_instance_without_members_warns_and_cannot_add_one()
+    {
+        await StartAsync();
+        await _logged.WaitForAsync("no Members are set");
+        Assert.IsType<NotDone>(await Get<SynodNode>().Members.AddAsync("n2", "http://127.0.0.1:2"));
+    }
+
     private Task StartAsync() => (_host = _builder.Build()).StartAsync();
 
     private T Get<T>()

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Synod.Embedding.Tests;
 
-/// <summary>Collects the exceptions in the log of an application.</summary>
+/// <summary>Collects the log of an application, with its exceptions.</summary>
 internal sealed class LoggedExceptions : ILoggerProvider, ILogger
 {
     private readonly ConcurrentQueue<string> _texts = new();
@@ -20,7 +20,7 @@ internal sealed class LoggedExceptions : ILoggerProvider, ILogger
 
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-        Func<TState, Exception?, string> formatter) => _texts.Enqueue($"{exception}");
+        Func<TState, Exception?, string> formatter) => _texts.Enqueue($"{formatter(state, exception)} {exception}");
 
     public void Dispose() => _texts.Clear();
 }

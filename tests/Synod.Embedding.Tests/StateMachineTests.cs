@@ -66,16 +66,55 @@ public sealed class StateMachineTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_member_with_another_order_of_state_machines_does_not_mix_them_up()
+    public async Task A_member_with_another_order_of_state_machines_is_told_so_and_can_correct_it()
     {
-        await using var cluster = await SynodTestCluster.StartAsync(configure: static options =>
+        var wrong = "n3";
+        await using var cluster = await SynodTestCluster.StartAsync(configure: options =>
         {
-            string[] names = options.Name == "n3" ? ["other", "counter"] : ["counter", "other"];
+            string[] names = options.Name == wrong ? ["other", "counter"] : ["counter", "other"];
             options.AddStateMachine<Counter>(names[0]).AddStateMachine<Counter>(names[1]);
-            options.RequestTimeout = TimeSpan.FromSeconds(2);
+            options.RequestTimeout = TimeSpan.FromSeconds(options.Name == wrong ? 1 : 60);
         });
-        Assert.IsNotType<Done>(await cluster.Nodes[2].StateMachine<Counter>("other").ExecuteAsync(Counter.Add(1)));
+        await Waiting.UntilAsync(() => Task.FromResult(
+            cluster.Nodes[2].StateMachineProblem?.Contains("same order", StringComparison.Ordinal) == true));
+        var refused = Assert.IsType<NotDone>(
+            await cluster.Nodes[2].StateMachine<Counter>("other").ExecuteAsync(Counter.Add(1)));
+        Assert.Contains("number 1 is other here, but counter on n", refused.Reason, StringComparison.Ordinal);
+        wrong = "";
+        await cluster.RestartAsync(2);
+        (await cluster.Nodes[2].StateMachine<Counter>("other").ExecuteAsync(Counter.Add(2))).EnsureDone();
+        Assert.Equal(2, await cluster.Nodes[0].StateMachine<Counter>("other").ReadAsync(state => state.Total));
     }
+
+    [Fact]
+    public async Task A_test_cluster_leaves_no_files_of_state_machines_for_the_next_test()
+    {
+        var path = "";
+        var cluster = await SynodTestCluster.StartAsync(1, options => options.AddStateMachine("files", directory =>
+        {
+            File.WriteAllText(path = Path.Combine(directory, "state"), "");
+            return new Counter();
+        }));
+        await cluster.DisposeAsync();
+        Assert.False(File.Exists(path));
+    }
+
+    [Fact]
+    public async Task Commands_of_extreme_lengths_stop_nothing()
+    {
+        foreach (var counter in _cluster.Nodes.Select(node => node.StateMachine<Counter>("counter")))
+        {
+            (await counter.ExecuteAsync(default)).EnsureDone();
+            (await counter.ExecuteAsync(new byte[7 << 20])).EnsureDone();
+            Assert.Equal(new NotDone("the command is too long"), await counter.ExecuteAsync(new byte[9 << 20]));
+            (await counter.ExecuteAsync(Counter.Add(1))).EnsureDone();
+        }
+    }
+
+    [Fact]
+    public void A_state_machine_of_another_type_is_one_line() => Assert.Contains(
+        "counter is a Counter, not a OrderedStore", Assert.Throws<ArgumentException>(
+            () => _cluster.Nodes[0].StateMachine<KeyValue.OrderedStore>("counter")).Message, StringComparison.Ordinal);
 
     [Fact]
     public void An_unknown_state_machine_is_one_line() => Assert.Contains(

@@ -139,6 +139,64 @@ public sealed class SynodNodeTests : IDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => node.Keys.PutAsync("key", "", cancelled.Token));
     }
 
+    [Fact]
+    public async Task A_new_order_of_state_machines_is_refused_and_harms_no_data()
+    {
+        await using (var node = await SynodNode.StartAsync(Alone().AddStateMachine<Counter>("old")))
+        {
+            (await node.StateMachine<Counter>("old").ExecuteAsync(Counter.Add(7))).EnsureDone();
+        }
+        await AssertRefusedAsync(
+            Alone().AddStateMachine<Counter>("new").AddStateMachine<Counter>("old"),
+            "old is number 2 now, but number 1 in");
+        await using var next =
+            await SynodNode.StartAsync(Alone().AddStateMachine<Counter>("old").AddStateMachine<Counter>("new"));
+        Assert.Equal(7, await next.StateMachine<Counter>("old").ReadAsync(counter => counter.Total));
+    }
+
+    [Fact]
+    public async Task A_node_that_cannot_join_names_its_options()
+    {
+        var options = Alone();
+        options.Join = true;
+        await AssertRefusedAsync(options, "Join is true, but no cluster admits this node: Members names no other");
+    }
+
+    [Fact]
+    public async Task A_cluster_grows_refills_a_wiped_member_and_loses_its_founder()
+    {
+        var all = Three();
+        foreach (var options in all)
+        {
+            options.AddStateMachine<Counter>("counter").Join = options.Name != "n1";
+            options.RequestTimeout = options.StartTimeout = TimeSpan.FromMinutes(1);
+        }
+        all[0].Members.Remove("n2", out var second);
+        all[0].Members.Remove("n3", out var third);
+        await using var n1 = await SynodNode.StartAsync(all[0]);
+        (await n1.StateMachine<Counter>("counter").ExecuteAsync(Counter.Add(7))).EnsureDone();
+        (await n1.Members.AddAsync("n2", second!)).EnsureDone();
+        (await n1.Members.AddAsync("n2", second!)).EnsureDone();
+        Assert.Equal(new NotDone("another member has this URL"), await n1.Members.AddAsync("n3", second!));
+        await using var n2 = await SynodNode.StartAsync(all[1]);
+        (await n2.Members.AddAsync("n3", third!)).EnsureDone();
+        await using (var lost = await SynodNode.StartAsync(all[2]))
+        {
+            await AllVoteAsync(lost);
+        }
+        Directory.Delete(all[2].DataDirectory!, recursive: true);
+        await using var n3 = await SynodNode.StartAsync(all[2]);
+        await AllVoteAsync(n3);
+        await Waiting.UntilAsync(async () => await n2.Members.RemoveAsync("n1") is Done);
+        await Waiting.UntilAsync(
+            () => Task.FromResult(n1.Problem?.Contains("Members.AddAsync", StringComparison.Ordinal) == true));
+        Assert.Equal(["n2", "n3"], (await n3.Members.ListAsync()).Select(member => member.Name));
+        Assert.Equal(7, await n3.StateMachine<Counter>("counter").ReadAsync(counter => counter.Total));
+    }
+
+    private static Task AllVoteAsync(SynodNode node) => Waiting.UntilAsync(
+        async () => (await node.Members.ListAsync()).All(member => member.IsVoter) && node.StateMachineProblem is null);
+
     private static async Task AssertRefusedAsync(SynodNodeOptions options, string reason)
     {
         var error = await Assert.ThrowsAsync<NodeStartException>(() => SynodNode.StartAsync(options));

@@ -31,6 +31,7 @@ public sealed partial class PageTests
             Examples.ContainsKey(
                 name), $"{path} has C# code, but no test has a part that begins with \"// page: {name}\".");
         var page = Repository.Read(path).ReplaceLineEndings("\n");
+        Assert.True(CodeBlock().Count(page) == 1, $"{path} has several C# blocks; all would get the same example.");
         Approval.Check(path, CodeBlock().Replace(page, _ => $"```csharp\n{Examples[name]}```"));
     }
 

@@ -143,7 +143,8 @@ internal sealed class EtcdClient : IDisposable
     /// </summary>
     /// <exception cref="EtcdException">All endpoints failed one after the other.</exception>
     public async IAsyncEnumerable<WatchResponse> WatchAsync(
-        WatchCreateRequest create, [EnumeratorCancellation] CancellationToken cancellation)
+        WatchCreateRequest create, [EnumeratorCancellation] CancellationToken cancellation,
+        bool repeatsCreated = false)
     {
         ArgumentNullException.ThrowIfNull(create);
         create = create.Clone();
@@ -172,7 +173,7 @@ internal sealed class EtcdClient : IDisposable
                     failures.Clear();
                     var response = responses.Current;
                     create.StartRevision = NextRevision(create.StartRevision, response);
-                    if (!response.Created || !created || response.Canceled)
+                    if (!response.Created || !created || response.Canceled || repeatsCreated)
                     {
                         created = true;
                         yield return response;

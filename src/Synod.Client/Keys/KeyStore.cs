@@ -82,9 +82,7 @@ internal sealed class KeyStore(Requests requests) : IKeys
     {
         ArgumentOutOfRangeException.ThrowIfNegative(fromRevision);
         return requests.WatchAsync(range, fromRevision, cancellationToken).SelectMany(
-            static response => response.CompactRevision == 0 ? ChangesOf(response) : throw new SynodException(
-                $"the store no longer has the changes before revision {response.CompactRevision}; "
-                + "read the keys again and watch from the next revision"));
+            static response => response.CompactRevision == 0 ? ChangesOf(response) : throw GapOf(response));
     }
 
     /// <summary>Watches a range. The sequence ends if changes are missing; the caller then reads again.</summary>
@@ -98,7 +96,7 @@ internal sealed class KeyStore(Requests requests) : IKeys
     public async IAsyncEnumerable<KeySnapshot> FollowAsync(
         KeyRange range, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        while (true) // A compaction ends the watch.
+        while (true) // A gap in the history ends the watch.
         {
             var snapshot = await ListAsync(range, cancellationToken).ConfigureAwait(false);
             yield return snapshot;
@@ -125,6 +123,12 @@ internal sealed class KeyStore(Requests requests) : IKeys
     }
 
     private static IEnumerable<KeyChange> ChangesOf(WatchResponse response) => response.Events.Select(KeyChange.Of);
+
+    private static SynodException GapOf(WatchResponse last) => new(
+        (ReferenceEquals(last, WatchContinuity.Broken)
+            ? "the store does not have the history of this watch, so it was probably wiped or restored"
+            : $"the store no longer has the changes before revision {last.CompactRevision}")
+        + "; read the keys again and watch from the next revision");
 
     private static NotDone ConflictOf(TxnRequest request, TxnResponse answer)
     {

@@ -13,8 +13,13 @@ namespace Synod.Caching;
 /// </summary>
 /// <param name="client">The cluster.</param>
 /// <param name="prefix">The prefix of the keys.</param>
-internal sealed class ClusterCache(SynodClient client, string prefix) : IDistributedCache
+/// <param name="entriesMax">Entries are evicted from about this number on.</param>
+internal sealed class ClusterCache(SynodClient client, string prefix, long entriesMax = ClusterCache.EntriesDefault)
+    : IDistributedCache
 {
+    /// <summary>Half of the leases that a cluster can have. Locks need leases too.</summary>
+    private const int EntriesDefault = 500_000;
+
     /// <summary>
     /// Each value begins with the end of its absolute expiration in ticks, and 1 if the expiration slides.
     /// </summary>
@@ -22,6 +27,8 @@ internal sealed class ClusterCache(SynodClient client, string prefix) : IDistrib
 
     /// <summary>An entry that lives longer gets no lease, because the servers limit the time to live.</summary>
     private static readonly TimeSpan LeaseTimeMax = TimeSpan.FromDays(100 * 365);
+
+    private readonly CacheEviction _eviction = new(client.Requests, KeyRange.Prefix(prefix), entriesMax);
 
     public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
 
@@ -59,12 +66,23 @@ internal sealed class ClusterCache(SynodClient client, string prefix) : IDistrib
     public async Task SetAsync(
         string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
     {
+        ArgumentNullException.ThrowIfNull(key);
+        ArgumentNullException.ThrowIfNull(value);
         ArgumentNullException.ThrowIfNull(options);
         var now = DateTime.UtcNow;
         var end = options.AbsoluteExpiration?.UtcDateTime ?? DateTime.MaxValue;
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(end, now, nameof(options.AbsoluteExpiration));
         end = options.AbsoluteExpirationRelativeToNow is { } relative && relative < end - now ? now + relative : end;
         var toLive = options.SlidingExpiration is { } sliding && sliding < end - now ? sliding : end - now;
+        try
+        {
+            await _eviction.MakeRoomAsync(KeyRange.One(prefix + key).Key.Length + HeaderBytes + value.Length, token)
+                .ConfigureAwait(false);
+        }
+        catch (EtcdException e)
+        {
+            throw client.Requests.Translate(e);
+        }
         var lease = toLive > LeaseTimeMax
             ? 0
             : (await client.Requests.GrantAsync(toLive, token).ConfigureAwait(false)).Answer.ID;

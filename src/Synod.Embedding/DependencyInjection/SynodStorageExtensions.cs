@@ -15,13 +15,17 @@ public static class SynodStorageExtensions
 {
     /// <summary>
     /// Adds an <see cref="IDistributedCache"/>, for example for sessions. Every member keeps all entries in memory, so
-    /// it is for many small entries, not for large ones. Add a node or a client first.
+    /// it is for many small entries, not for large ones. Before the store is full, the oldest entries are evicted.
+    /// Add a node or a client first.
     /// </summary>
     /// <param name="services">The services.</param>
-    /// <param name="prefix">The prefix of the keys.</param>
-    public static IServiceCollection AddSynodCache(this IServiceCollection services, string prefix = "cache/") =>
-        services.AddSingleton<IDistributedCache>(
+    /// <param name="prefix">The prefix of the keys. Every key that has it can be evicted.</param>
+    public static IServiceCollection AddSynodCache(this IServiceCollection services, string prefix = "cache/")
+    {
+        ArgumentException.ThrowIfNullOrEmpty(prefix);
+        return services.AddSingleton<IDistributedCache>(
             provider => new ClusterCache(provider.GetRequiredService<SynodClient>(), prefix));
+    }
 
     /// <summary>
     /// Keeps the keys of data protection in the cluster, so that a cookie of one instance is valid on all. Programs that can

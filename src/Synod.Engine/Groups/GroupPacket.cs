@@ -1,3 +1,4 @@
+using System.Text;
 using Synod.Contracts;
 using Synod.Contracts.Messages;
 
@@ -10,7 +11,9 @@ internal enum GroupPacketKind : byte
     Frame = 0,
 
     /// <summary>
-    /// The identity of the sender's data directory of this group. It opens the group's link on this lane.
+    /// The identity of the sender's data directory of this group. It opens the group's link on this lane. With the
+    /// group's name after the identity, it only announces that name. Builds that compare no names ignore this form,
+    /// whereas a new kind would make them close the connection.
     /// </summary>
     Hello = 1,
 
@@ -23,6 +26,9 @@ internal static class GroupPacket
 {
     /// <summary>Bytes before the content.</summary>
     public const int HeaderBytes = PacketStart.Bytes + 1 + 4;
+
+    private const int IdentityBytes = 1 + 16;
+    private const int NameBytesMax = 1024;
 
     public static void Begin(ByteWriter writer, GroupPacketKind kind, uint group)
     {
@@ -48,6 +54,17 @@ internal static class GroupPacket
         writer.U64((ulong)(identity.Bits >> 64));
         writer.U64((ulong)identity.Bits);
     }
+
+    public static void WriteName(ByteWriter writer, string name)
+    {
+        WriteIdentity(writer, DataIdentity.None, wantsAnswer: false);
+        Encoding.UTF8.GetBytes(name, writer.Take(Encoding.UTF8.GetByteCount(name)));
+    }
+
+    public static string? NameIn(ReadOnlySpan<byte> content) =>
+        content.Length - IdentityBytes is > 0 and <= NameBytesMax
+            ? Encoding.UTF8.GetString(content[IdentityBytes..])
+            : null;
 
     public static bool TryReadIdentity(ReadOnlyMemory<byte> content, out DataIdentity identity, out bool wantsAnswer)
     {

@@ -42,6 +42,9 @@ internal sealed class GroupPeers(SharedLinks shared, uint group, DataIdentity id
     /// <summary>The identity of this node's data directory of the group.</summary>
     public DataIdentity Identity => identity;
 
+    /// <summary>The name that peers must share; null if the number alone identifies the group.</summary>
+    public GroupName? Name { get; init; }
+
     /// <summary>Frames that were dropped because the group did not take them in time.</summary>
     public long FramesDropped => Volatile.Read(ref _framesDropped);
 

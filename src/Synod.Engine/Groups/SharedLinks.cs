@@ -39,6 +39,7 @@ public sealed class SharedLinks
     {
         public bool IsUp;
         public DataIdentity Heard;
+        public string? HeardName;
     }
 
     private sealed class Remote(NodeId id)
@@ -97,9 +98,10 @@ public sealed class SharedLinks
     /// <param name="group">The number of the group, lower than <see cref="GroupsMax"/>, which is not open now.</param>
     /// <param name="identity">The identity of this node's data directory of the group.</param>
     /// <param name="wake">Wakes the core actor of the group.</param>
-    public IPeers Open(uint group, DataIdentity identity, Action wake)
+    /// <param name="name">The name that peers must share; null if the number alone identifies the group.</param>
+    public IPeers Open(uint group, DataIdentity identity, Action wake, GroupName? name = null)
     {
-        var peers = new GroupPeers(this, group, identity, wake);
+        var peers = new GroupPeers(this, group, identity, wake) { Name = name };
         Check.That(group < GroupsMax && _changes.TryPost(new Change(group, peers, NodeId.None, "")));
         return peers;
     }
@@ -206,6 +208,7 @@ public sealed class SharedLinks
         {
             // This includes groups that are not open here yet, because the peer may be a new process.
             links[(int)e.Lane].Heard = DataIdentity.None;
+            links[(int)e.Lane].HeardName = null;
         }
         foreach (var group in _groups)
         {
@@ -242,6 +245,9 @@ public sealed class SharedLinks
         {
             case GroupPacketKind.Frame when link.IsUp:
                 group!.Post(e with { Frame = content });
+                break;
+            case GroupPacketKind.Hello when GroupPacket.NameIn(content.Span) is { } name:
+                link.HeardName = name;
                 break;
             case GroupPacketKind.Hello when GroupPacket.TryReadIdentity(content, out var identity, out var wantsAnswer):
                 if (wantsAnswer && group is not null && link.IsUp)
@@ -344,6 +350,16 @@ public sealed class SharedLinks
 
     private void SendIdentity(Remote remote, GroupPeers group, PeerLane lane, bool wantsAnswer)
     {
+        if (group.Name is { } name)
+        {
+            _packet.Clear();
+            GroupPacket.Begin(_packet, GroupPacketKind.Hello, group.Group);
+            GroupPacket.WriteName(_packet, name.Text);
+            if (!Links.TrySend(remote.Id, lane, _packet.Span))
+            {
+                return; // The identity alone would open the link unchecked. The peer asks again.
+            }
+        }
         _packet.Clear();
         GroupPacket.Begin(_packet, GroupPacketKind.Hello, group.Group);
         GroupPacket.WriteIdentity(_packet, group.Identity, wantsAnswer);
@@ -355,6 +371,11 @@ public sealed class SharedLinks
         ref var link = ref LinksOf(remote, group.Group)[(int)lane];
         if (!link.IsUp && link.Heard != DataIdentity.None && !remote.RefusedUntil.ContainsKey(group.Group))
         {
+            if (group.Name is { } own && link.HeardName is { } heard && heard != own.Text)
+            {
+                own.Differs(remote.Id, heard); // Otherwise one state machine would apply the commands of another.
+                return;
+            }
             if (!group.HasRoomForLinks(lane))
             {
                 _retryAt = Instant.Min(_retryAt, _now + RetryEvery);

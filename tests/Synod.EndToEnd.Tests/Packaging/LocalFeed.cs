@@ -60,6 +60,7 @@ internal sealed class LocalFeed : IDisposable
         var sources = Path.Combine(SynodExecutable.Root, "src");
         var projects = System.IO.Directory.GetFiles(sources, "*.csproj", SearchOption.AllDirectories)
             .Where(static project => Path.GetFileName(project) != "Synod.Server.csproj")
+            .Append(Path.Combine(SynodExecutable.Root, "tools", "Synod.Simulation", "Synod.Simulation.csproj"))
             .Select(static project => $"""  <Project Path="{project}" />""");
         var solution = Path.Combine(Directory, "packages.slnx");
         await File.WriteAllTextAsync(solution, $"<Solution>\n{string.Join('\n', projects)}\n</Solution>\n");
@@ -72,8 +73,7 @@ internal sealed class LocalFeed : IDisposable
     /// <param name="code">The program.</param>
     public async Task<string> RunProgramAsync(string package, string code)
     {
-        var program = Path.Combine(Directory, "program-" + package);
-        System.IO.Directory.CreateDirectory(program);
+        var program = ProgramOf(package);
         await File.WriteAllTextAsync(Path.Combine(program, "Program.cs"), code);
         await File.WriteAllTextAsync(
             Path.Combine(program, "program.csproj"),
@@ -94,6 +94,11 @@ internal sealed class LocalFeed : IDisposable
         return await DotnetAsync("run", "--project", program);
     }
 
+    /// <summary>Adds a source file of the repository to the program that uses a package.</summary>
+    public void AddToProgram(string package, string file) => File.Copy(
+        Path.Combine(SynodExecutable.Root, file),
+        Path.Combine(ProgramOf(package), Path.GetFileName(file)));
+
     /// <summary>Opens a package in the folder.</summary>
     public ZipArchive Open(string id) => ZipFile.OpenRead(Assert.Single(
         System.IO.Directory.GetFiles(Packages, id + ".*.nupkg"),
@@ -109,6 +114,9 @@ internal sealed class LocalFeed : IDisposable
             program, [("NUGET_PACKAGES", Path.Combine(Directory, "cache")), ("DOTNET_ROOT", DotnetRoot)], arguments);
 
     public void Dispose() => System.IO.Directory.Delete(Directory, recursive: true);
+
+    private string ProgramOf(string package) =>
+        System.IO.Directory.CreateDirectory(Path.Combine(Directory, "program-" + package)).FullName;
 
     private async Task<string> RunAsync(
         string program, IReadOnlyList<(string Name, string Value)> variables, IReadOnlyList<string> arguments)

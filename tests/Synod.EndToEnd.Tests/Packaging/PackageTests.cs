@@ -25,7 +25,7 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
 
         var scenarios = await _feed.RunAsync(Path.Combine(tools, "synod"), "learn", "--list");
         Assert.Contains("bug-ballot-reuse", scenarios, StringComparison.Ordinal);
-        // As the container of Synod.Aspire.Hosting starts it.
+        // As Synod.Aspire.Hosting starts it.
         Assert.Equal(scenarios, await _feed.DotnetAsync(
             "tool", "exec", "Synod.Tool", "--yes", "--configfile", _feed.Configuration, "--", "learn", "--list"));
     }
@@ -41,6 +41,8 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
             ("var builder", "using Aspire.Hosting;\nvar builder"), // The SDK of app hosts adds it.
             ("builder.AddProject<Projects.Shop>(\"shop\").WithReference(synod).WaitFor(synod);", ""),
             ("builder.Build().Run();", "Console.WriteLine(synod.Resource.Name);")));
+        _feed.AddToProgram("Synod.Simulation", "samples/Synod.Samples.StateMachine/Counter.cs");
+        Assert.Equal("violations: 0", await RunExampleAsync("Synod.Simulation"));
         await using var cluster = await TestCluster.StartAsync(output, 1);
         var address = ("http://127.0.0.1:2379", cluster.Nodes[0].ClientUrl);
         Assert.Equal("done: True\nlocked: True", await RunExampleAsync("Synod.Client", address));

@@ -110,6 +110,26 @@ public sealed class SharedLinksTests
         Assert.Empty(node.Peers.Refusals);
     }
 
+    [Fact]
+    public void A_named_group_talks_to_a_build_that_compares_no_names()
+    {
+        var understood = new List<DataIdentity>();
+        _network.OnSent = (to, packet) =>
+        {
+            // Such a build closes the connection at an unknown kind, and ignores a Hello that is no identity.
+            Assert.True(GroupPacket.TryRead(packet, out var kind, out _, out var content));
+            Assert.Equal(GroupPacketKind.Hello, kind);
+            understood.AddRange(GroupPacket.TryReadIdentity(content, out var identity, out _) ? [identity] : []);
+        };
+        var group = _links.Open(Group, Own, static () => { }, new GroupName("a", (_, other) => Assert.Fail(other)));
+        Post(PeerEventKind.LinkUp);
+        Hello(Now);
+        Turn();
+        Assert.Equal([Own, Own], understood);
+        Assert.True(group.TryTakeEvent(out var up));
+        Assert.Equal((PeerEventKind.LinkUp, Now), (up.Kind, up.Identity));
+    }
+
     private void Turn()
     {
         do

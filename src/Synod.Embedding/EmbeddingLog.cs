@@ -1,0 +1,11 @@
+using Microsoft.Extensions.Logging;
+
+namespace Synod;
+
+/// <summary>Log messages of a node inside an application.</summary>
+internal static partial class EmbeddingLog
+{
+    [LoggerMessage(
+        LogLevel.Warning, "no Members are set, so this instance shares its keys and locks with no other instance")]
+    public static partial void IsAlone(this ILogger log);
+}

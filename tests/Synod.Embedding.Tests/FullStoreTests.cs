@@ -1,0 +1,58 @@
+using Microsoft.Extensions.Logging;
+using Synod.Caching;
+using Synod.Client;
+
+namespace Synod.Embedding.Tests;
+
+/// <summary>Applications that write more than their store can hold.</summary>
+public sealed class FullStoreTests
+{
+    private const int QuotaBytes = 4 << 20;
+    private static readonly byte[] Value = new byte[QuotaBytes / 100];
+
+    [Fact]
+    public async Task Caches_evict_their_oldest_entries_and_leave_room_for_locks()
+    {
+        await using var cluster = await StartAsync();
+        (await cluster.Client.Keys.PutAsync("other", "kept")).EnsureDone();
+        ClusterCache[] caches = [new(cluster.Client, "cache/"), new(cluster.Client, "cache/")];
+        for (var i = 0; i < 250; i++)
+        {
+            await caches[i % 2].SetAsync($"{i}", Value, new() { SlidingExpiration = TimeSpan.FromDays(1) });
+        }
+        await using var held = await cluster.Client.Locks.AcquireAsync("job");
+        Assert.Null(await caches[0].GetAsync("0"));
+        Assert.NotNull(await caches[0].GetAsync("249"));
+        Assert.NotNull(await cluster.Client.Keys.GetAsync("other"));
+        Assert.InRange((await cluster.Client.Keys.ListAsync(KeyRange.Prefix("cache/"))).Entries.Count, 50, 95);
+    }
+
+    [Fact]
+    public async Task The_number_of_cache_entries_is_limited()
+    {
+        await using var cluster = await StartAsync();
+        var cache = new ClusterCache(cluster.Client, "cache/", entriesMax: 2);
+        for (var i = 0; i < 5; i++)
+        {
+            await cache.SetAsync($"{i}", Value, new());
+        }
+        var kept = await cluster.Client.Keys.ListAsync(KeyRange.All);
+        Assert.Equal(["cache/3", "cache/4"], kept.Entries.Select(entry => entry.Key));
+    }
+
+    [Fact]
+    public async Task Error_and_log_of_a_full_store_use_the_terms_of_the_application()
+    {
+        using var logged = new LoggedExceptions();
+        using var loggers = new LoggerFactory([logged]);
+        await using var cluster = await StartAsync(loggers);
+        ChangeResult? last = null;
+        await Waiting.UntilAsync(
+            async () => (last = await cluster.Client.Keys.PutAsync($"{Guid.NewGuid()}", Value)) is NotDone);
+        Assert.StartsWith("the store or its disk is full", ((NotDone)last!).Reason, StringComparison.Ordinal);
+        await logged.WaitForAsync("with a larger StoreBytesMax ");
+    }
+
+    private static Task<SynodTestCluster> StartAsync(ILoggerFactory? loggers = null) =>
+        SynodTestCluster.StartAsync(1, static options => options.StoreBytesMax = QuotaBytes, loggers);
+}
