@@ -36,12 +36,15 @@ public static class SynodBuilderExtensions
                 .Register(() => DeleteIfExists(temporary));
             return Task.CompletedTask;
         });
-        return builder.AddResource(resource)
+        var first = builder.Resources.OfType<SynodResource>().FirstOrDefault();
+        var server = builder.AddResource(resource)
             .WithHttpEndpoint(port, name: SynodResource.EndpointName)
             .WithEndpoint(name: PeerEndpointName, scheme: "tcp")
             .WithArgs(context => ArgumentsOf(resource, resource.DataDirectory ?? temporary).ForEach(context.Args.Add))
             .WithHttpHealthCheck("/readyz", endpointName: SynodResource.EndpointName)
             .ExcludeFromManifest();
+        // Two processes that download the tool at the same time both fail.
+        return first is null ? server : server.WaitFor(builder.CreateResourceBuilder(first));
     }
 
     /// <summary>Keeps the data from one run of the app host to the next.</summary>

@@ -52,6 +52,13 @@ public sealed class SynodResourceTests
     }
 
     [Fact]
+    public void A_second_server_waits_until_the_first_has_the_tool()
+    {
+        var (first, second) = (_builder.AddSynod("first").Resource, _builder.AddSynod("second").Resource);
+        Assert.Same(first, Assert.Single(second.Annotations.OfType<WaitAnnotation>()).Resource);
+    }
+
+    [Fact]
     public void Aspire_waits_for_the_health_check_of_the_server()
     {
         var check = Assert.Single(_builder.AddSynod("synod").Resource.Annotations.OfType<HealthCheckAnnotation>());

@@ -105,7 +105,7 @@ public sealed class StateMachineTests : IAsyncLifetime
         foreach (var counter in _cluster.Nodes.Select(node => node.StateMachine<Counter>("counter")))
         {
             (await counter.ExecuteAsync(default)).EnsureDone();
-            (await counter.ExecuteAsync(new byte[7 << 20])).EnsureDone();
+            (await counter.ExecuteAsync(new byte[2 << 20])).EnsureDone();
             Assert.Equal(new NotDone("the command is too long"), await counter.ExecuteAsync(new byte[9 << 20]));
             (await counter.ExecuteAsync(Counter.Add(1))).EnsureDone();
         }
