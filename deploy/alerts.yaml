@@ -1,0 +1,70 @@
+# Rules for Prometheus. Each cluster is one job, whose name contains "synod".
+groups:
+  - name: synod
+    rules:
+      - alert: SynodMemberDown
+        expr: up{job=~".*synod.*"} == 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer. Start it, or run synod member replace."
+      - alert: SynodMajorityDown
+        expr: avg by (job) (up{job=~".*synod.*"}) <= 0.5
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has lost half of its members or more. Start them."
+      - alert: SynodNoLeader
+        expr: synod_has_leader == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader. Check the other members and the network."
+      - alert: SynodWritesRefused
+        expr: synod_disk_full == 1 or synod_alarms > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes. See docs/alarms.md."
+      - alert: SynodFrequentElections
+        expr: increase(synod_leader_changes_total[15m]) > 4
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} sees many elections. Check the network and the disks."
+      - alert: SynodMemberBehind
+        expr: max by (job) (synod_applied_slot offset 2m) > on (job) group_right synod_applied_slot
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is more than two minutes behind. Check its disk and its links."
+      - alert: SynodSlowDisk
+        expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*synod.*"}[5m])) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} needs more than 500 ms for a sync. Check its disk."
+      - alert: SynodQuotaNearlyUsed
+        expr: etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*synod.*"} / etcd_server_quota_backend_bytes > 0.9
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is near its quota. Delete keys, or raise the quota."
+      - alert: SynodConnectionsNearlyUsed
+        expr: synod_api_connections / synod_api_connections_limit > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} will refuse new clients. Find the client with many connections."
+      - alert: SynodCertificateExpires
+        expr: synod_tls_certificate_expiry_seconds - time() < 30 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a certificate that expires within 30 days. Renew it."
+      - alert: SynodLoginsFail
+        expr: increase(synod_auth_logins_failed_total[10m]) > 20
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} gets many wrong passwords. Its log has the addresses."
