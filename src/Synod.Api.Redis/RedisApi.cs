@@ -70,7 +70,10 @@ public sealed class RedisApi : IConnectionApi
         ArgumentNullException.ThrowIfNull(connection);
         var session = new ClientSession(
             Interlocked.Increment(ref _lastId), connection.RemoteEndPoint, connection.LocalEndPoint,
-            _time.GetUtcNow().ToUnixTimeMilliseconds());
+            _time.GetUtcNow().ToUnixTimeMilliseconds())
+        {
+            Login = new SessionLogin(_options.Authenticator, connection),
+        };
         var served = new RedisConnection(
             connection.Transport, session, _commands, new CommandBatch(_node, _answers), _requests, _answers,
             connection.Abort, _time);

@@ -1,3 +1,5 @@
+using Synod.Hosting.Security;
+
 namespace Synod.Api.Redis;
 
 /// <summary>Addresses and limits of a <see cref="RedisApi"/>.</summary>
@@ -22,4 +24,7 @@ public sealed record RedisApiOptions
 
     /// <summary>The id of the running node in INFO. Clients detect a restart by a new id.</summary>
     public string RunId { get; init; } = Guid.NewGuid().ToString("N");
+
+    /// <summary>The users of the cluster; null allows everything to every client.</summary>
+    public Authenticator? Authenticator { get; init; }
 }

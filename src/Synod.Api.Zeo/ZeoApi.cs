@@ -8,6 +8,7 @@ using Synod.Api.Zeo.Databases;
 using Synod.Engine;
 using Synod.Hosting;
 using Synod.Hosting.Http;
+using Synod.Hosting.Security;
 
 namespace Synod.Api.Zeo;
 
@@ -26,7 +27,8 @@ public sealed class ZeoApi : IConnectionApi
     /// <param name="loggers">Where to log.</param>
     public ZeoApi(
         HostedNode node, IReadOnlyList<ZeoDatabase> databases, IReadOnlyList<string> listenUrls, ILoggerFactory loggers)
-        : this((node ?? throw new ArgumentNullException(nameof(node))).Groups, databases, loggers) => ListenUrls = listenUrls;
+        : this((node ?? throw new ArgumentNullException(nameof(node))).Groups, databases, loggers) =>
+        (ListenUrls, Authenticator) = (listenUrls, node.Authenticator);
 
     /// <summary>Creates an API that does not listen. Connections are given to <see cref="ServeAsync"/>.</summary>
     /// <param name="groups">The nodes of the databases by the names of their groups.</param>
@@ -45,6 +47,9 @@ public sealed class ZeoApi : IConnectionApi
     private const int UnsentMemoryParts = 16;
 
     internal ByteWindow Unsent { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / UnsentMemoryParts);
+
+    /// <summary>The users of the cluster; null for connections inside this process.</summary>
+    internal Authenticator? Authenticator { get; }
 
     /// <summary>One search at a time goes through many transactions.</summary>
     internal SemaphoreSlim Searches { get; } = new(1);

@@ -158,7 +158,9 @@ public sealed class ZeroMqApi : IConnectionApi
         }
         else if (!wantsUpdates)
         {
-            using var parser = new MessageParser(_options.RequestBytesMax, _options.RequestFramesMax, _received);
+            // A stranger must not take the memory for the requests of users.
+            var bytesMax = _node.Access.RightsOf(caller).IsUser ? _options.RequestBytesMax : SubscriptionBytesMax;
+            using var parser = new MessageParser(bytesMax, _options.RequestFramesMax, _received);
             var requests = new RequestConnection(_commands, _options, _received, _unsent, transport.Output, _time)
             {
                 Caller = caller,

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 
@@ -45,7 +46,7 @@ public static class SubtreeFollower
                 }
             }
             using (var connection = await SubscribeAsync(
-                servers.Peek(), copy.TopicOf(prefix), silence, cancellationToken).ConfigureAwait(false))
+                servers.Peek(), client.Login, copy.TopicOf(prefix), silence, cancellationToken).ConfigureAwait(false))
             {
                 while (connection is not null && !hasGap
                     && await TakeNextAsync(connection, copy, changes, silence, cancellationToken).ConfigureAwait(false)
@@ -81,12 +82,13 @@ public static class SubtreeFollower
     }
 
     private static async Task<ZeroMqConnection?> SubscribeAsync(
-        string server, Frame topic, SilenceLimit silence, CancellationToken cancelled)
+        string server, NetworkCredential? login, Frame topic, SilenceLimit silence, CancellationToken cancelled)
     {
         ZeroMqConnection? connection = null;
         try
         {
-            connection = await ZeroMqConnection.OpenAsync(server, "SUB", silence.Max, cancelled).ConfigureAwait(false);
+            connection = await ZeroMqConnection.OpenAsync(server, "SUB", login, silence.Max, cancelled)
+                .ConfigureAwait(false);
             await connection.SendAsync([new Frame((byte[])[1, .. topic.Bytes.Span])], cancelled).ConfigureAwait(false);
             return connection;
         }

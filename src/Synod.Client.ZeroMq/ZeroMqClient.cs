@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using Synod.Protocol.ZeroMq;
 
@@ -44,6 +45,9 @@ public sealed class ZeroMqClient : IAsyncDisposable
 
     /// <summary>How long a call tries all servers before it fails.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>The user and its password, which is sent without encryption; null for none.</summary>
+    public NetworkCredential? Login { get; init; }
 
     /// <summary>The addresses of all servers, the current one first.</summary>
     internal IReadOnlyList<string> Servers
@@ -199,8 +203,8 @@ public sealed class ZeroMqClient : IAsyncDisposable
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             try
             {
-                _connection ??= await ZeroMqConnection.OpenAsync(_servers[_server], "DEALER", silence.Max, cancelled)
-                    .ConfigureAwait(false);
+                _connection ??= await ZeroMqConnection
+                    .OpenAsync(_servers[_server], "DEALER", Login, silence.Max, cancelled).ConfigureAwait(false);
                 _connection.SilenceMax = silence.Max;
                 var isRepeated = mayHaveRun;
                 mayHaveRun = true;
@@ -210,6 +214,11 @@ public sealed class ZeroMqClient : IAsyncDisposable
                 {
                     return results;
                 }
+            }
+            catch (RefusedException refused) when (_connection is null && mayHaveRun)
+            {
+                // The login was refused after an earlier attempt had reached a server.
+                throw new RefusedException(isUnknown: true, refused.Reason, refused.Message);
             }
             catch (OperationCanceledException)
             {

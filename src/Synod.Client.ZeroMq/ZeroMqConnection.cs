@@ -30,13 +30,14 @@ internal sealed class ZeroMqConnection : IDisposable
     /// <summary>Connects to a server.</summary>
     /// <param name="server">Its address: <c>tcp://host:port</c>, or <c>ipc://</c> and the path of a socket file.</param>
     /// <param name="socketType">The type of socket to be: DEALER for requests, or SUB for updates.</param>
+    /// <param name="login">The user and its password, or null.</param>
     /// <param name="silenceMax">How long the server can be silent, or take no bytes, before it counts as lost. Then a
     /// method throws <see cref="OperationCanceledException"/>.</param>
     /// <param name="cancelled">Ends the attempt.</param>
     /// <exception cref="IOException">The server does not speak ZeroMQ, or refuses the connection.</exception>
     /// <exception cref="SocketException">The server cannot be reached.</exception>
     public static async Task<ZeroMqConnection> OpenAsync(
-        string server, string socketType, TimeSpan silenceMax, CancellationToken cancelled)
+        string server, string socketType, NetworkCredential? login, TimeSpan silenceMax, CancellationToken cancelled)
     {
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
         silence.CancelAfter(silenceMax);
@@ -44,14 +45,19 @@ internal sealed class ZeroMqConnection : IDisposable
         var connection = new ZeroMqConnection(socket, silenceMax);
         try
         {
-            await connection._stream.WriteAsync(Greeting.Create(), silence.Token).ConfigureAwait(false);
+            await connection._stream.WriteAsync(Greeting.Create(login is not null), silence.Token).ConfigureAwait(false);
             var greeting = new byte[Greeting.Length];
             await connection._stream.ReadExactlyAsync(greeting, silence.Token).ConfigureAwait(false);
             if (!Greeting.CanStartWith(greeting[0]) || Greeting.ProblemOf(greeting) is not null)
             {
                 throw new IOException($"{server} is not an address of Synod for ZeroMQ clients.");
             }
-            await connection._stream.WriteAsync(ProtocolCommands.Ready(socketType), silence.Token).ConfigureAwait(false);
+            if (login is not null)
+            {
+                await connection.LogInAsync(login, silence.Token).ConfigureAwait(false);
+            }
+            var ready = login is null ? ProtocolCommands.Ready(socketType) : ProtocolCommands.Initiate(socketType);
+            await connection._stream.WriteAsync(ready, silence.Token).ConfigureAwait(false);
             var answer = await connection.ReceiveAsync(cancelled).ConfigureAwait(false);
             return ProtocolCommands.SocketTypeOf(answer) is not null
                 ? connection
@@ -112,6 +118,15 @@ internal sealed class ZeroMqConnection : IDisposable
     {
         _stream.Dispose();
         _parser.Dispose();
+    }
+
+    private async Task LogInAsync(NetworkCredential login, CancellationToken cancelled)
+    {
+        await _stream.WriteAsync(ProtocolCommands.Hello(login.UserName, login.Password), cancelled).ConfigureAwait(false);
+        if (ProtocolCommands.IsError(await ReceiveAsync(cancelled).ConfigureAwait(false)))
+        {
+            throw new RefusedException(isUnknown: false, "denied", "the name or the password is wrong");
+        }
     }
 
     private static async Task<Socket> ConnectAsync(string server, CancellationToken cancelled)

@@ -25,7 +25,7 @@ public sealed class SynodClient : IAsyncDisposable, IDisposable
 
     /// <summary>Creates a client.</summary>
     /// <exception cref="FormatException">An endpoint is malformed.</exception>
-    /// <exception cref="ArgumentException">A time is out of range.</exception>
+    /// <exception cref="ArgumentException">A time is out of range, or a file for TLS is unusable.</exception>
     public SynodClient(SynodClientOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -33,7 +33,9 @@ public sealed class SynodClient : IAsyncDisposable, IDisposable
         {
             throw new ArgumentException(problem, nameof(options));
         }
-        _etcd = new EtcdClient(EtcdEndpoints.Parse(options.Endpoints), options.RequestTimeout, options.Connections)
+        _etcd = new EtcdClient(
+            EtcdEndpoints.Parse(options.Endpoints), options.RequestTimeout, options.Connections,
+            new ClientCredentials(options))
         {
             RequiresLeader = true,
         };

@@ -14,6 +14,24 @@ public sealed class SynodClientOptions
     /// </summary>
     public string Endpoints { get; set; } = "http://127.0.0.1:2379";
 
+    /// <summary>
+    /// A PEM file with the authorities of the servers; null for those of the system. With this file or a
+    /// <see cref="CertificateFile"/>, all endpoints use TLS. Otherwise those with <c>https:</c> do.
+    /// </summary>
+    public string? AuthorityFile { get; set; }
+
+    /// <summary>A PEM file with the certificate of this client. It is read once.</summary>
+    public string? CertificateFile { get; set; }
+
+    /// <summary>A PEM file with the private key of <see cref="CertificateFile"/>.</summary>
+    public string? KeyFile { get; set; }
+
+    /// <summary>The user to log in as; null for none, or for the user that the certificate names.</summary>
+    public string? User { get; set; }
+
+    /// <summary>The password of <see cref="User"/>.</summary>
+    public string? Password { get; set; }
+
     /// <summary>How long a request may take, with all attempts at all servers.</summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(5);
 

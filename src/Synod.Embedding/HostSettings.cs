@@ -2,6 +2,7 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Hosting;
 using Synod.Hosting.Cluster;
 using Synod.Transport.Memory;
+using Synod.Transport.Tls;
 
 namespace Synod;
 
@@ -36,6 +37,7 @@ internal static class HostSettings
             throw new NodeStartException($"the members {names} have the same URL {sameUrl.Key}");
         }
         var clients = options.ClientUrl is { Length: > 0 } url ? [Parse("ClientUrl", url)] : Array.Empty<NodeUrl>();
+        var tls = TlsOf(options, [.. clients, .. members.Select(static member => member.PeerUrl)]);
         var host = new NodeHostOptions
         {
             Name = options.Name,
@@ -43,6 +45,8 @@ internal static class HostSettings
             ListenClientUrls = clients,
             AdvertiseClientUrls = clients,
             ListenPeerUrl = ListenUrlOf(options, self.PeerUrl),
+            ClientTls = tls,
+            PeerTls = tls,
             InitialCluster = members,
             ExpectsExistingCluster = options.Join,
             Groups = options.StateMachines,
@@ -56,12 +60,27 @@ internal static class HostSettings
             : host;
     }
 
+    private static TlsSettings? TlsOf(SynodNodeOptions options, List<NodeUrl> urls)
+    {
+        if (options.CertificatesDirectory is { Length: > 0 } directory)
+        {
+            return new CertificateAuthority(directory).SettingsOf(options.Name);
+        }
+        return urls.Find(static url => url.IsTls) is { } secured
+            ? throw new NodeStartException($"{secured} uses TLS: set CertificatesDirectory")
+            : null;
+    }
+
     /// <summary>The address to listen on. A host name stands for all addresses of this machine.</summary>
     private static NodeUrl ListenUrlOf(SynodNodeOptions options, NodeUrl self)
     {
         if (options.ListenUrl is { Length: > 0 } text)
         {
             var url = Parse("ListenUrl", text);
+            if (self.IsTls && !url.IsTls)
+            {
+                throw new NodeStartException($"ListenUrl: {text} needs https:, as in this node's URL in Members");
+            }
             return url.IsBindable ? url : throw new NodeStartException($"ListenUrl: {text} has no IP address");
         }
         return self.IsBindable ? self : self with { Host = "0.0.0.0" };

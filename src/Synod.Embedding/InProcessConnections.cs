@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
+using Synod.Engine.Requests;
 using Synod.Hosting;
+using Synod.KeyValue.Access;
 
 namespace Synod;
 
@@ -7,6 +9,9 @@ namespace Synod;
 /// <param name="find">Finds the node of a host name; null if it does not run.</param>
 internal sealed class InProcessConnections(Func<string, SynodNode?> find) : HttpMessageHandler
 {
+    /// <summary>The application owns the files of its node, so a login would protect nothing.</summary>
+    private static readonly Caller s_owner = new(AccessState.Root);
+
     private readonly ConditionalWeakTable<NodeHost, HttpMessageInvoker> _invokers = [];
 
     protected override Task<HttpResponseMessage> SendAsync(
@@ -14,7 +19,7 @@ internal sealed class InProcessConnections(Func<string, SynodNode?> find) : Http
     {
         var host = find(request.RequestUri!.Host)?.Host ?? throw new HttpRequestException(
             HttpRequestError.ConnectionError, "the node is not running");
-        return _invokers.GetValue(host, static host => new HttpMessageInvoker(host.CreateInProcessHandler()))
+        return _invokers.GetValue(host, static host => new HttpMessageInvoker(host.CreateInProcessHandler(s_owner)))
             .SendAsync(request, cancellationToken);
     }
 }

@@ -41,6 +41,12 @@ public sealed class SynodNodeOptions
     /// </summary>
     public string? ClientUrl { get; set; }
 
+    /// <summary>
+    /// A directory of <c>synod certs</c> with <c>ca.crt</c>, <c>ca.crl</c>, <c>NAME.crt</c> and <c>NAME.key</c>. URLs
+    /// with <c>https:</c> need it and use mutual TLS. Changed files are loaded while the node runs.
+    /// </summary>
+    public string? CertificatesDirectory { get; set; }
+
     /// <summary>How long a request may wait, for example while a new leader is elected.</summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(5);
 

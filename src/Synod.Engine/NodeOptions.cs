@@ -1,6 +1,5 @@
 using Synod.Contracts;
 using Synod.Engine.Membership;
-using Synod.Engine.Requests;
 using Synod.Engine.Snapshots;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
@@ -36,9 +35,6 @@ public record NodeOptions
 
     /// <summary>The group that this log belongs to. Group 0 decides which members the cluster has.</summary>
     public uint Group { get; init; }
-
-    /// <summary>Decides which requests a caller may make; null allows all of them.</summary>
-    public IAuthorizer? Authorizer { get; init; }
 
     /// <summary>
     /// The members that found the cluster, in order of their numbers. A member list in the data directory replaces them.

@@ -260,11 +260,6 @@ public sealed class StateMachineNode : IServiceHost
             request.Fail(Failure.NotServing);
             return true;
         }
-        if (_node.Options.Authorizer?.Allows(request) == false)
-        {
-            request.Fail(Failure.NotAllowed);
-            return true;
-        }
         return false;
     }
 

@@ -9,6 +9,7 @@ using Synod.Engine;
 using Synod.Engine.Groups;
 using Synod.Engine.Log;
 using Synod.Engine.Membership;
+using Synod.Engine.Requests;
 using Synod.Engine.Snapshots;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
@@ -102,7 +103,8 @@ public sealed class NodeHost : IAsyncDisposable
     /// Creates a handler that sends requests to the HTTP APIs of this node without a connection. It works until the node
     /// stops.
     /// </summary>
-    public HttpMessageHandler CreateInProcessHandler() => _http!.CreateInProcessHandler();
+    /// <param name="caller">The user of requests without a token; null for none.</param>
+    public HttpMessageHandler CreateInProcessHandler(Caller? caller = null) => _http!.CreateInProcessHandler(caller);
 
     /// <summary>Starts a node. It recovers its data first, which can take long.</summary>
     /// <param name="options">The node's settings.</param>
@@ -283,7 +285,6 @@ public sealed class NodeHost : IAsyncDisposable
         _roundTrips = new RoundTripSampler(_node.Node);
         _metrics = new NodeMetrics(_node, observer, _http.MeterScope);
         _registerMetrics = _registers is null ? null : new RegisterMetrics(_registers.Node, _http.MeterScope);
-        _tls.Measure(_http.MeterScope);
         var hosted = new HostedNode(_node, _http, observer, _peers, _roundTrips)
         {
             Options = _options,
@@ -293,6 +294,7 @@ public sealed class NodeHost : IAsyncDisposable
             Registers = _registers?.Node,
             Groups = _groups.ToDictionary(static group => group.Name, static group => group.Node),
         };
+        _tls.Measure(_http.MeterScope, hosted.Authenticator);
         foreach (var create in _options.HttpApis)
         {
             _http.Add(create(hosted));

@@ -30,6 +30,7 @@ public interface IKeyValueObserver
 public sealed class KeyValueNode : INode
 {
     private readonly KeyValueService _service;
+    private volatile bool _areAllUpgraded;
 
     /// <summary>Creates a node. It does not start any I/O.</summary>
     /// <param name="options">The identity and limits of the node.</param>
@@ -66,7 +67,11 @@ public sealed class KeyValueNode : INode
     /// <inheritdoc/>
     public void Submit(WriteRequest request)
     {
-        request.NameCaller();
+        // An older member would skip a command that names its caller, and its store would differ from then on.
+        if (!request.Caller.IsAnonymous && (Access.IsEnabled || AreAllUpgraded()))
+        {
+            request.NameCaller();
+        }
         Node.Submit(request);
     }
 
@@ -95,6 +100,9 @@ public sealed class KeyValueNode : INode
 
     /// <inheritdoc/>
     public void TransferLeadership(NodeId to) => Node.TransferLeadership(to);
+
+    private bool AreAllUpgraded() => _areAllUpgraded
+        || (_areAllUpgraded = Members.All(static member => member.Level >= FeatureLevel.Membership));
 }
 
 /// <summary>Gives access to the store in the state of a node.</summary>

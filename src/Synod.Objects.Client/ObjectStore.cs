@@ -22,7 +22,7 @@ public static class ObjectStore
         where TRoot : class, new()
     {
         ArgumentNullException.ThrowIfNull(servers);
-        return Open<TRoot>(TcpServer.Parse(servers), storage, options);
+        return Open<TRoot>(TcpServer.Parse(servers, options?.Tls), storage, options);
     }
 
     /// <summary>Creates an empty database in the memory of this process, for tests.</summary>

@@ -1,3 +1,5 @@
+using System.Net.Security;
+
 namespace Synod.Objects.Client;
 
 /// <summary>The settings of an <see cref="ObjectStore{TRoot}"/>.</summary>
@@ -21,6 +23,11 @@ public sealed record ObjectStoreOptions
 
     /// <summary>The memory for objects that were read before, in bytes.</summary>
     public long CacheBytesMax { get; init; } = 64L << 20;
+
+    /// <summary>
+    /// Creates new settings of TLS for each connection; null for no TLS. The certificate of the client names its user.
+    /// </summary>
+    public Func<SslClientAuthenticationOptions>? Tls { get; init; }
 }
 
 /// <summary>What a transaction is protected against.</summary>

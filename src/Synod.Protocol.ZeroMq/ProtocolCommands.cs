@@ -26,11 +26,19 @@ internal static class ProtocolCommands
     private static ReadOnlySpan<byte> CancelName => "\u0006CANCEL"u8;
 
     /// <summary>The command that ends the handshake, with the type of the sender's socket.</summary>
-    public static byte[] Ready(string socketType) => Command(
-        [
-            .. ReadyName, (byte)SocketType.Length, .. Encoding.ASCII.GetBytes(SocketType), 0, 0, 0, (byte)socketType.Length,
-            .. Encoding.ASCII.GetBytes(socketType),
-        ]);
+    public static byte[] Ready(string socketType) => WithSocketType(ReadyName, socketType);
+
+    /// <summary>The same command for a client of the mechanism PLAIN.</summary>
+    public static byte[] Initiate(string socketType) => WithSocketType(InitiateName, socketType);
+
+    /// <summary>The login of the mechanism PLAIN.</summary>
+    /// <exception cref="OverflowException">A text has more than 255 bytes.</exception>
+    public static byte[] Hello(string name, string password) =>
+        Command([.. HelloName, .. ShortText(name), .. ShortText(password)]);
+
+    /// <summary>Whether a message refuses the connection.</summary>
+    public static bool IsError(Message message) =>
+        message.IsCommand && message.Count > 0 && message[0].Span.StartsWith(ErrorName);
 
     /// <summary>The command that accepts the password of the mechanism PLAIN.</summary>
     public static byte[] Welcome() => Command("\u0007WELCOME"u8);
@@ -118,6 +126,12 @@ internal static class ProtocolCommands
         }
         return null;
     }
+
+    private static byte[] WithSocketType(ReadOnlySpan<byte> name, string socketType) =>
+        Command([.. name, .. ShortText(SocketType), 0, 0, 0, .. ShortText(socketType)]);
+
+    private static byte[] ShortText(string text) =>
+        [checked((byte)Encoding.UTF8.GetByteCount(text)), .. Encoding.UTF8.GetBytes(text)];
 
     private static byte[] Command(ReadOnlySpan<byte> body)
     {

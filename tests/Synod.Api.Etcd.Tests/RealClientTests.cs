@@ -26,9 +26,6 @@ public sealed class RealClientTests : IAsyncLifetime
     public Task Etcdctl_shows_status_health_and_members() => EtcdctlScenarios.StatusHealthAndMembersAsync(Etcdctl, 1);
 
     [Fact]
-    public Task Etcdctl_gets_unimplemented_for_missing_services() => EtcdctlScenarios.UnknownServicesAsync(Etcdctl);
-
-    [Fact]
     public Task Etcdctl_works_with_a_password_that_is_not_needed() => EtcdctlScenarios.PasswordAsync(Etcdctl);
 
     [Fact]

@@ -9,6 +9,9 @@ internal sealed record NodePlace(string ClientHost, string PeerHost, IReadOnlyLi
     /// <summary>The port for peers; 0 stands for any free one.</summary>
     public int PeerPort { get; init; }
 
+    /// <summary>A second address for clients, for example one with TLS.</summary>
+    public string? OtherClientUrl { get; init; }
+
     /// <summary>How peers are connected: <c>http</c> for plain TCP, or <c>zmq+tcp</c>.</summary>
     public string PeerScheme { get; init; } = "http";
 

@@ -28,7 +28,8 @@ internal sealed class NodeUnderTest : IAsyncDisposable
         ClientUrl = string.Create(CultureInfo.InvariantCulture, $"http://{_place.ClientHost}:{clientPort}");
         _arguments =
         [
-            "serve", "--name", name, "--data-dir", DataDirectory, "--listen-client-urls", ClientUrl,
+            "serve", "--name", name, "--data-dir", DataDirectory, "--listen-client-urls",
+            _place.OtherClientUrl is { } other ? $"{other},{ClientUrl}" : ClientUrl,
             "--listen-peer-urls",
             PeerUrl,
             "--initial-cluster", cluster, "--stop-with-stdin",

@@ -132,7 +132,7 @@ public sealed class CommandLineTests
         Assert.Equal(2, exitCode);
         Assert.Empty(output);
         Assert.Equal(
-            "synod: --listen-client-urls: \"https://127.0.0.1:1\" needs TLS, which is not supported yet; use http:\n",
+            "synod: --listen-client-urls: https://127.0.0.1:1 needs --certs or --cert-file\n",
             error);
     }
 

@@ -33,10 +33,10 @@ public sealed class EtcdSettingsTests
     }
 
     [Theory]
-    [InlineData("cert-file", "/etc/etcd/server.crt", "no TLS")]
-    [InlineData("client-cert-auth", "true", "no TLS")]
-    [InlineData("peer-auto-tls", "true", "no TLS")]
-    [InlineData("auth-token", "jwt,pub-key=a", "no authentication")]
+    [InlineData("cert-file", "/etc/etcd/server.crt", "needs --key-file")]
+    [InlineData("client-cert-auth", "true", "needs --trusted-ca-file")]
+    [InlineData("peer-auto-tls", "true", "synod certs")]
+    [InlineData("auth-token", "jwt,pub-key=a", "no JWT")]
     [InlineData("force-new-cluster", "true", "synod snapshot restore")]
     [InlineData("discovery", "https://discovery.etcd.io/1", "--initial-cluster")]
     [InlineData("listen-client-http-urls", "http://127.0.0.1:1", "--listen-client-urls")]
@@ -87,7 +87,7 @@ public sealed class EtcdSettingsTests
     }
 
     [Theory]
-    [InlineData("peer-transport-security:\n  cert-file: a", "x: peer-cert-file: there is no TLS yet")]
+    [InlineData("peer-transport-security:\n  cert-file: a", "x: peer-cert-file: it needs --peer-key-file")]
     [InlineData("nme: a", "x: nme is not a setting")]
     [InlineData("name: [a", "--config-file: x is neither JSON nor YAML")]
     [InlineData("name", "--config-file: x has no settings")]
@@ -131,7 +131,7 @@ public sealed class EtcdSettingsTests
         Assert.Equal(2, await SynodCommandLine.RunAsync(args, TextWriter.Null, error));
         Assert.Equal("synod: --log-level: \"loud\" is none of debug, info, warn, error\n", error.ToString());
         Assert.Equal(2, await SynodCommandLine.RunAsync(["serve", "--client-cert-auth"], TextWriter.Null, error));
-        Assert.Contains("synod: --client-cert-auth: there is no TLS yet", error.ToString(), StringComparison.Ordinal);
+        Assert.Contains("synod: --client-cert-auth: it needs", error.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -209,7 +209,7 @@ public sealed class ServeOptionsTests
     [InlineData("name", "a=b", "\"a=b\" has a comma, an equals sign, a slash or a control character")]
     [InlineData("data-dir", "", "the directory's name is empty")]
     [InlineData("listen-client-urls", "https://127.0.0.1:1",
-        "\"https://127.0.0.1:1\" needs TLS, which is not supported yet; use http:")]
+        "https://127.0.0.1:1 needs --certs or --cert-file")]
     [InlineData("listen-metrics-urls", "http://example.com:1",
         "http://example.com:1: to listen, an IP address or localhost is needed, not a host name")]
     [InlineData("listen-redis-urls", "redis://127.0.0.1:6379,http://127.0.0.1:1",
@@ -221,7 +221,7 @@ public sealed class ServeOptionsTests
     [InlineData("listen-client-urls", "127.0.0.1:1", "\"127.0.0.1:1\" is not a URL such as http://127.0.0.1:2379")]
     [InlineData(
         "listen-peer-urls", "unix://localhost:1",
-        "\"unix://localhost:1\" has the scheme unix; only http: is supported")]
+        "\"unix://localhost:1\" has the scheme unix; only http: and https: are supported")]
     [InlineData("listen-client-urls",
         "unix:///01234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789",
         "unix:///01234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789: "
@@ -242,7 +242,7 @@ public sealed class ServeOptionsTests
     [InlineData("listen-peer-urls", "http://127.0.0.1:1,http://127.0.0.1:2", "a node has one peer address, not 2")]
     [InlineData("initial-cluster", "n1", "\"n1\" is not NAME=URL")]
     [InlineData("initial-cluster", "default=https://127.0.0.1:1",
-        "\"https://127.0.0.1:1\" needs TLS, which is not supported yet; use http:")]
+        "https://127.0.0.1:1 needs --certs or --peer-cert-file")]
     [InlineData("initial-cluster", "default=http://127.0.0.1:1,default=http://127.0.0.1:2",
         "the name default is listed twice; a node has one peer address")]
     [InlineData("initial-cluster", "default=http://127.0.0.1:1,other=http://127.0.0.1:1",

@@ -54,7 +54,7 @@ internal sealed class LeasesCall(PooledBuffer answer, ApiIdentity identity) : Re
     {
         var list = new LeaseLeasesResponse { Header = identity.Now.Header(store.CurrentRevision) };
         var rights = store.Access.RightsOf(Caller);
-        foreach (var lease in store.Leases().Where(lease => rights.MayReadLease(lease.Id, store)))
+        foreach (var lease in store.Leases().Where(lease => rights.MayListLease(lease.Id, store)))
         {
             list.Leases.Add(new LeaseStatus { ID = lease.Id });
         }

@@ -23,6 +23,9 @@ internal sealed class RedisConnection(
     /// </summary>
     private const int UnsentBytesMax = 64 * 1024;
 
+    /// <summary>The longest unfinished command before a login, so that strangers take little memory.</summary>
+    private const int StrangerBytesMax = 16 * 1024;
+
     /// <summary>When memory for answers is short, a client must take its answer within this time.</summary>
     private static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(10);
 
@@ -88,6 +91,7 @@ internal sealed class RedisConnection(
             var status = _parser.Read(_received.Span);
             if (status == ParseStatus.Incomplete)
             {
+                session.IsClosing = _received.Span.Length > StrangerBytesMax && !session.Login.Rights.IsUser;
                 break;
             }
             if (status == ParseStatus.Faulty)
@@ -106,7 +110,8 @@ internal sealed class RedisConnection(
                 session.IsClosing = true;
                 break;
             }
-            if (_parser.Count == 0 || TryAddToBatch(command))
+            if (_parser.Count == 0
+                || (!session.Login.MustCatchUp && RefusalOf(command) is null && TryAddToBatch(command)))
             {
                 continue;
             }
@@ -144,10 +149,24 @@ internal sealed class RedisConnection(
         return true;
     }
 
+    private string? RefusalOf(Command command) => CommandRights.RefusalOf(session.Login.Rights, command, session);
+
     private async ValueTask ExecuteAloneAsync(Command command)
     {
         var name = command.Arguments.Name;
-        if (session.Transaction.IsOpen && !RunInTransactions.Contains(name))
+        var problem = session.Login.MustCatchUp && !CommandRights.UsesNoKeys(name)
+            ? await session.Login.CatchUpAsync().ConfigureAwait(false)
+            : null;
+        if ((problem ?? RefusalOf(command)) is { } refusal)
+        {
+            session.Transaction.IsFaulty = session.Transaction.IsOpen;
+            if (name == "exec")
+            {
+                session.Transaction.Discard();
+            }
+            _reply.Error(refusal);
+        }
+        else if (session.Transaction.IsOpen && !RunInTransactions.Contains(name))
         {
             TransactionCommands.Queue(session, command, _reply);
         }

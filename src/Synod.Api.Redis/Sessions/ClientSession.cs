@@ -10,6 +10,9 @@ internal sealed class ClientSession(long id, EndPoint? remote, EndPoint? local, 
     /// <summary>The number of the connection on this node.</summary>
     public long Id => id;
 
+    /// <summary>The user.</summary>
+    public required SessionLogin Login { get; init; }
+
     /// <summary>The version of the protocol for answers: 2 or 3.</summary>
     public int Protocol { get; set; } = 2;
 
@@ -38,6 +41,6 @@ internal sealed class ClientSession(long id, EndPoint? remote, EndPoint? local, 
         $"id={id} addr={remote} laddr={local} name={Name} age={(now - connected) / 1000} db=0 sub={Channels.Count} ")
         + string.Create(
             CultureInfo.InvariantCulture,
-            $"multi={Transaction.QueuedCount} user=default lib-name={LibraryName} lib-ver={LibraryVersion} ")
+            $"multi={Transaction.QueuedCount} user={Login.Name} lib-name={LibraryName} lib-ver={LibraryVersion} ")
         + string.Create(CultureInfo.InvariantCulture, $"resp={Protocol}");
 }

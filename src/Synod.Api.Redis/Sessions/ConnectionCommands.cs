@@ -1,3 +1,4 @@
+using System.Text;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 
@@ -10,14 +11,12 @@ internal static class ConnectionCommands
         "ERR AUTH <password> called without any password configured for the default user. "
         + "Are you sure your configuration is correct?";
 
-    private const string WrongPassword = "WRONGPASS invalid username-password pair or user is disabled.";
-
     public static readonly SessionCommand[] All =
     [
         new("ping", -1, Ping),
         new("echo", 2, (_, command, reply) => reply.Bulk(command.Arguments[1])),
-        new("hello", -1, Hello),
-        new("auth", -2, Authenticate),
+        new("hello", -1, HelloAsync),
+        new("auth", -2, AuthenticateAsync),
         new("select", 2, Select),
         new("quit", -1, Quit),
         new("reset", 1, Reset),
@@ -46,7 +45,7 @@ internal static class ConnectionCommands
         reply.Simple("PONG"u8);
     }
 
-    private static void Hello(ClientSession session, Command command, ReplyWriter reply)
+    private static async ValueTask HelloAsync(ClientSession session, Command command, ReplyWriter reply)
     {
         var arguments = command.Arguments;
         var protocol = (long)session.Protocol;
@@ -61,15 +60,12 @@ internal static class ConnectionCommands
             return;
         }
         var name = session.Name;
+        var userIndex = 0;
         for (var i = 2; i < arguments.Count; i++)
         {
             if (arguments.Is(i, "AUTH"u8) && i + 2 < arguments.Count)
             {
-                if (!arguments[i + 1].SequenceEqual("default"u8))
-                {
-                    reply.Error(WrongPassword);
-                    return;
-                }
+                userIndex = i + 1;
                 i += 2;
             }
             else if (arguments.Is(i, "SETNAME"u8) && i + 1 < arguments.Count)
@@ -81,6 +77,15 @@ internal static class ConnectionCommands
                 reply.Error($"ERR Syntax error in HELLO option '{arguments.TextOf(i)}'");
                 return;
             }
+        }
+        var refusal = userIndex == 0
+            ? null
+            : await session.Login.LogInAsync(UserAt(command, userIndex), command.Memory(userIndex + 1))
+                .ConfigureAwait(false);
+        if (refusal is not null || !session.Login.Rights.IsUser)
+        {
+            reply.Error(refusal ?? "NOAUTH log in first, or use HELLO <protocol> AUTH <user> <password>");
+            return;
         }
         session.Name = name;
         reply.Protocol = session.Protocol = (int)protocol;
@@ -101,26 +106,22 @@ internal static class ConnectionCommands
         reply.Array(0);
     }
 
-    private static void Authenticate(ClientSession session, Command command, ReplyWriter reply)
+    private static async ValueTask AuthenticateAsync(ClientSession session, Command command, ReplyWriter reply)
     {
-        var arguments = command.Arguments;
-        if (arguments.Count > 3)
+        var count = command.Arguments.Count;
+        var user = count == 2 ? SessionLogin.DefaultUser : UserAt(command, 1);
+        var refusal = count > 3
+            ? Errors.Syntax
+            : await session.Login.LogInAsync(user, command.Memory(count - 1)).ConfigureAwait(false);
+        if (refusal is not null || (count == 2 && !session.Login.IsRequired))
         {
-            reply.Error(Errors.Syntax);
+            reply.Error(refusal ?? NoPassword);
+            return;
         }
-        else if (arguments.Count == 2)
-        {
-            reply.Error(NoPassword);
-        }
-        else if (arguments[1].SequenceEqual("default"u8))
-        {
-            reply.Ok(); // As in Redis: the default user without a password accepts every password.
-        }
-        else
-        {
-            reply.Error(WrongPassword);
-        }
+        reply.Ok();
     }
+
+    private static string UserAt(Command command, int index) => Encoding.UTF8.GetString(command.Arguments[index]);
 
     private static void Select(ClientSession session, Command command, ReplyWriter reply)
     {
@@ -149,6 +150,7 @@ internal static class ConnectionCommands
         session.Transaction.Discard();
         session.Channels.Clear();
         session.Name = "";
+        session.Login.LogOut();
         reply.Protocol = session.Protocol = 2;
         reply.Simple("RESET"u8);
     }

@@ -88,6 +88,12 @@ internal sealed class HistoryCalls(ZeoConnection connection)
 
     private void Pack(ZeoRequest request)
     {
+        if (!connection.Access.MayWrite)
+        {
+            connection.Send(ZeoErrors.ReadOnly(request.Id));
+            connection.RequestEnded();
+            return;
+        }
         var reader = request.Read();
         var seconds = reader.NextMessagePackType == MessagePackType.Float ? reader.ReadDouble() : reader.ReadInt64();
         var time = DateTime.UnixEpoch.AddSeconds(Math.Clamp(seconds, 0, 1e11));

@@ -8,6 +8,7 @@ using Synod.Api.Zeo.Databases;
 using Synod.Api.Zeo.Protocol;
 using Synod.Contracts;
 using Synod.Engine;
+using Synod.Engine.Requests;
 using Synod.Objects;
 using Synod.Objects.Storage;
 using Synod.Objects.Transactions;
@@ -25,6 +26,9 @@ internal sealed class ZeoConnection
 {
     /// <summary>The longest message of a client, and so the largest record of an object.</summary>
     private const int MessageBytesMax = 64 * 1024 * 1024;
+
+    /// <summary>The longest message before a registration, so that strangers take little memory.</summary>
+    private const int UnregisteredBytesMax = 16 * 1024;
 
     /// <summary>A client that has not taken this many bytes of answers is disconnected.</summary>
     private const long UnsentBytesMax = 256L * 1024 * 1024;
@@ -58,6 +62,7 @@ internal sealed class ZeoConnection
     public ZeoConnection(ConnectionContext connection, ZeoApi api, ILogger log)
     {
         (_connection, _api, _log) = (connection, api, log);
+        Access = new DatabaseAccess(api.Authenticator, connection.Features.Get<Caller>());
         _transactions = new TransactionCalls(this);
         _calls = new[]
             {
@@ -67,6 +72,8 @@ internal sealed class ZeoConnection
             .SelectMany(static calls => calls)
             .ToDictionary(static call => call.Name, static call => call, StringComparer.Ordinal);
     }
+
+    public DatabaseAccess Access { get; }
 
     /// <summary>Whether the connection has ended.</summary>
     public bool IsClosed => _isClosed;
@@ -108,7 +115,7 @@ internal sealed class ZeoConnection
     /// <summary>Sends a message after all earlier ones. Any thread may call it.</summary>
     public void Send(byte[] message)
     {
-        if (_isClosed)
+        if (!IsStillOpen())
         {
             return;
         }
@@ -248,6 +255,15 @@ internal sealed class ZeoConnection
     /// <summary>A transaction of this connection has ended without a commit.</summary>
     public void TransactionEnded(TransactionKey key) => _transactions.Ended(key);
 
+    private bool IsStillOpen()
+    {
+        if (Access.IsLost)
+        {
+            Close("its user has lost the permission for the database");
+        }
+        return !_isClosed;
+    }
+
     private async Task ReadAllAsync()
     {
         var input = _connection.Transport.Input;
@@ -290,6 +306,11 @@ internal sealed class ZeoConnection
         }
         buffer.Slice(0, header.Length).CopyTo(header);
         var length = BinaryPrimitives.ReadUInt32BigEndian(header);
+        if (Database is null && length > UnregisteredBytesMax)
+        {
+            Close("the client sends a long message before its registration");
+            return false;
+        }
         if (length > MessageBytesMax)
         {
             var problem = $"a record of {length} bytes exceeds the limit of {MessageBytesMax}; store large data as blobs";
@@ -317,15 +338,15 @@ internal sealed class ZeoConnection
     {
         if (_isGreeted)
         {
-            return TryCall(message);
+            return IsStillOpen() && TryCall(message);
         }
         RequestEnded();
         _isGreeted = message.AsSpan().SequenceEqual(ZeoMessage.Greeting.AsSpan(ZeoMessage.LengthBytes));
-        if (message.AsSpan().SequenceEqual("ruok"u8))
+        if (message.AsSpan().SequenceEqual("ruok"u8) && Access.IsUser)
         {
             Send(await _api.DescribeStatusAsync().ConfigureAwait(false));
         }
-        return _isGreeted;
+        return _isGreeted && await Access.TryCatchUpAsync().ConfigureAwait(false);
     }
 
     private bool TryCall(byte[] message)
@@ -391,9 +412,10 @@ internal sealed class ZeoConnection
         var reader = request.Read();
         var name = reader.ReadString() ?? "";
         var isReadOnly = request.Count > 1 && reader.ReadTruth();
-        if (!_api.TryFind(name, out var database, out var node))
+        var refusal = Access.Register(request.Id, name, isReadOnly);
+        if (refusal is not null || !_api.TryFind(name, out var database, out var node))
         {
-            Send(ZeoErrors.WithText(request.Id, "builtins.ValueError", $"unknown storage: {name}"));
+            Send(refusal ?? ZeoErrors.WithText(request.Id, "builtins.ValueError", $"unknown storage: {name}"));
             RequestEnded();
             return;
         }

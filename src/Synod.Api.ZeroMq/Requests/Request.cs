@@ -46,7 +46,7 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
         {
             return false;
         }
-        Client = new ClientCommandId(session, sequence);
+        Client = new ClientCommandId(Masked(session), sequence);
         return true;
     }
 
@@ -72,6 +72,12 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
         }
         End(answer);
     }
+
+    /// <summary>
+    /// Converts between the id of a session in the cluster and the number that its user sees. Other users do not know
+    /// the mask, so the same number gives them neither the session nor its outcomes.
+    /// </summary>
+    public ulong Masked(ulong session) => session ^ Caller.PasswordStamp;
 
     /// <summary>Sends an answer.</summary>
     public void End(MessageWriter answer) => connection.Answer(answer.End(), message.Length);

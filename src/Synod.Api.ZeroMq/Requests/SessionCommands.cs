@@ -33,7 +33,7 @@ internal sealed class SessionCommands(StoreCalls calls)
         public override void Opened(ulong session)
         {
             var answer = request.BeginDone();
-            answer.Frame(Encoding.ASCII.GetBytes(session.ToString(CultureInfo.InvariantCulture)));
+            answer.Frame(Encoding.ASCII.GetBytes(request.Masked(session).ToString(CultureInfo.InvariantCulture)));
             request.End(answer);
         }
 

@@ -15,6 +15,9 @@ namespace Synod.Client.Commands;
 /// <param name="error">Receives failures.</param>
 internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeout, TextWriter output, TextWriter error)
 {
+    /// <summary>The certificates and the login.</summary>
+    public ClientCredentials Credentials { get; init; } = ClientCredentials.None;
+
     /// <summary>Writes one key.</summary>
     public Task<int> PutAsync(string key, string value, CancellationToken cancellation) =>
         ChangeAsync(async client =>
@@ -113,7 +116,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
 
     /// <summary>Prints the status of all members. Fails if a member or an endpoint does not answer.</summary>
     public Task<int> StatusAsync(bool json, CancellationToken cancellation) =>
-        new StatusTable(endpoints, timeout, output, error).PrintAsync(json, cancellation);
+        new StatusTable(endpoints, timeout, Credentials, output, error).PrintAsync(json, cancellation);
 
     /// <summary>Runs one of the commands <c>synod member</c>.</summary>
     public Task<int> MemberAsync(Func<MemberActions, Task> action, bool isChange, CancellationToken cancellation) =>
@@ -142,7 +145,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
 
     private async Task<int> GuardedAsync(Func<EtcdClient, Task> action, bool isChange)
     {
-        using var client = new EtcdClient(endpoints, timeout);
+        using var client = new EtcdClient(endpoints, timeout, credentials: Credentials);
         try
         {
             await action(client).ConfigureAwait(false);

@@ -19,11 +19,12 @@ internal static class SnapshotSaving
     /// <param name="syncDirectory">Syncs a directory, which makes the names of its files durable.</param>
     /// <param name="output">Receives a line about the saved snapshot.</param>
     /// <param name="error">Receives failures.</param>
+    /// <param name="credentials">The certificates and the login; null for none.</param>
     /// <param name="cancellation">Aborts, and deletes the incomplete file.</param>
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public static async Task<int> RunAsync(
         IReadOnlyList<Uri> endpoints, TimeSpan timeout, string file, bool force, Action<string> syncDirectory,
-        TextWriter output, TextWriter error, CancellationToken cancellation)
+        TextWriter output, TextWriter error, ClientCredentials? credentials, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(syncDirectory);
         ArgumentNullException.ThrowIfNull(output);
@@ -37,7 +38,7 @@ internal static class SnapshotSaving
         var unfinished = file + UnfinishedEnding;
         try
         {
-            using var client = new EtcdClient(endpoints, timeout);
+            using var client = new EtcdClient(endpoints, timeout, credentials: credentials);
             var (length, revision) = await WriteAsync(client, unfinished, cancellation).ConfigureAwait(false);
             File.Move(unfinished, file, overwrite: force);
             syncDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);

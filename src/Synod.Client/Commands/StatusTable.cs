@@ -7,14 +7,15 @@ namespace Synod.Client.Commands;
 /// <summary>
 /// The output of <c>synod status</c>: a row for each member, and for each endpoint that belongs to no member.
 /// </summary>
-internal sealed class StatusTable(IReadOnlyList<Uri> endpoints, TimeSpan timeout, TextWriter output, TextWriter error)
+internal sealed class StatusTable(
+    IReadOnlyList<Uri> endpoints, TimeSpan timeout, ClientCredentials credentials, TextWriter output, TextWriter error)
 {
     private static readonly string[] Headings =
         ["ENDPOINT", "ID", "NAME", "VERSION", "API", "ROLE", "TERM", "INDEX", "DB SIZE"];
 
     public async Task<int> PrintAsync(bool json, CancellationToken cancellation)
     {
-        using var client = new EtcdClient(endpoints, timeout);
+        using var client = new EtcdClient(endpoints, timeout, credentials: credentials);
         var given = await Task.WhenAll(endpoints.Select(endpoint => AskAsync(client, endpoint, cancellation)))
             .ConfigureAwait(false);
         var rows = await WithMembersAsync(client, given, cancellation).ConfigureAwait(false);

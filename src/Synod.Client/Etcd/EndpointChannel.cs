@@ -7,12 +7,15 @@ using Synod.Protocol.Etcd;
 namespace Synod.Client.Etcd;
 
 /// <summary>A gRPC channel to one endpoint. Every failure is an <see cref="EtcdException"/>.</summary>
-internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan timeout) : IDisposable
+internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan timeout, ClientCredentials credentials)
+    : IDisposable
 {
     // A channel that gets an HttpClient reports the HttpRequestError. A channel that gets a handler reports only a
     // SocketException. etcd does not limit the length of an answer, so the client does not either.
     private readonly GrpcChannel _channel = GrpcChannel.ForAddress(
-        endpoint, new GrpcChannelOptions { HttpClient = http, MaxReceiveMessageSize = null });
+        credentials.AddressOf(endpoint), new GrpcChannelOptions { HttpClient = http, MaxReceiveMessageSize = null });
+
+    private readonly EndpointLogin _login = new(credentials, timeout);
 
     private static readonly Metadata s_requiresLeader = new() { { "hasleader", "true" } };
 
@@ -22,8 +25,9 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
         TranslateAsync(
             async () =>
             {
-                using var call = new Lease.LeaseClient(_channel).LeaseKeepAlive(
-                    s_requiresLeader, DateTime.UtcNow + limit, cancellation);
+                var deadline = DateTime.UtcNow + limit;
+                var headers = await HeadersAsync(requiresLeader: true, limit, cancellation).ConfigureAwait(false);
+                using var call = new Lease.LeaseClient(_channel).LeaseKeepAlive(headers, deadline, cancellation);
                 await call.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease }, cancellation)
                     .ConfigureAwait(false);
                 return await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false)
@@ -38,8 +42,9 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
         TranslateAsync(
             async () =>
             {
-                var options = new CallOptions(
-                    requiresLeader ? s_requiresLeader : null, DateTime.UtcNow + (limit ?? timeout), cancellation);
+                var deadline = DateTime.UtcNow + (limit ?? timeout);
+                var headers = await HeadersAsync(requiresLeader, limit ?? timeout, cancellation).ConfigureAwait(false);
+                var options = new CallOptions(headers, deadline, cancellation);
                 using var call = method(_channel.CreateCallInvoker(), options);
                 return await call.ConfigureAwait(false);
             },
@@ -48,8 +53,9 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
     public async IAsyncEnumerable<SnapshotResponse> SnapshotAsync(
         [EnumeratorCancellation] CancellationToken cancellation)
     {
+        var headers = await HeadersAsync(requiresLeader: false, timeout, cancellation).ConfigureAwait(false);
         using var call = new Maintenance.MaintenanceClient(_channel)
-            .Snapshot(new SnapshotRequest(), cancellationToken: cancellation);
+            .Snapshot(new SnapshotRequest(), headers, cancellationToken: cancellation);
         while (true)
         {
             yield return await NextAsync(call.ResponseStream, cancellation).ConfigureAwait(false);
@@ -59,8 +65,8 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
     public async IAsyncEnumerable<WatchResponse> WatchAsync(
         WatchCreateRequest create, bool requiresLeader, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        using var call = new Watch.WatchClient(_channel).Watch(
-            requiresLeader ? s_requiresLeader : null, cancellationToken: cancellation);
+        var headers = await HeadersAsync(requiresLeader, timeout, cancellation).ConfigureAwait(false);
+        using var call = new Watch.WatchClient(_channel).Watch(headers, cancellationToken: cancellation);
         await TranslateAsync(
             async () =>
             {
@@ -71,11 +77,32 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
             cancellation).ConfigureAwait(false);
         while (true)
         {
-            yield return await NextAsync(call.ResponseStream, cancellation).ConfigureAwait(false);
+            var response = await NextAsync(call.ResponseStream, cancellation).ConfigureAwait(false);
+            yield return response.Canceled && _login.TryDiscardToken(response.CancelReason)
+                ? throw Failure(StatusCode.Unavailable, RequestOutcome.NotDone, response.CancelReason)
+                : response;
         }
     }
 
     public void Dispose() => _channel.Dispose();
+
+    /// <summary>Logs in if that is needed. After a failure the request itself has not been sent.</summary>
+    private async ValueTask<Metadata?> HeadersAsync(bool requiresLeader, TimeSpan limit, CancellationToken cancellation)
+    {
+        var headers = requiresLeader ? s_requiresLeader : null;
+        try
+        {
+            var token = credentials.User.Length == 0
+                ? ""
+                : await _login.TokenAsync(_channel).WaitAsync(limit, cancellation).ConfigureAwait(false);
+            return token.Length == 0 ? headers : [.. headers ?? Metadata.Empty, new Metadata.Entry("token", token)];
+        }
+        catch (Exception e) when (e is RpcException or TimeoutException)
+        {
+            var failure = Translate((e as RpcException)?.Status ?? new Status(StatusCode.DeadlineExceeded, ""));
+            throw new EtcdException(failure.Status, RequestOutcome.NotDone, failure.Message);
+        }
+    }
 
     private Task<T> NextAsync<T>(IAsyncStreamReader<T> responses, CancellationToken cancellation) =>
         TranslateAsync(
@@ -122,6 +149,11 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
                 ? Failure(StatusCode.Unavailable, RequestOutcome.NotDone, "cannot connect: " + reason)
                 : Failure(StatusCode.Unavailable, RequestOutcome.Unknown, "the connection broke: " + reason);
         }
+        if (_login.TryDiscardToken(status.Detail))
+        {
+            // The caller repeats such a request, and the next attempt logs in.
+            return Failure(StatusCode.Unavailable, RequestOutcome.NotDone, status.Detail);
+        }
         var outcome = OutcomeOf(status);
         if (status.Detail.StartsWith("Bad gRPC response", StringComparison.Ordinal))
         {
@@ -135,7 +167,8 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
     private static bool FailedToConnect(Exception cause) =>
         cause is HttpRequestException
         {
-            HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
+            HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
+                or HttpRequestError.SecureConnectionError,
         } || (cause is OperationCanceledException && cause.GetBaseException() is TimeoutException);
 
     // A server validates a request and looks for a leader before it proposes the change. An error from these checks

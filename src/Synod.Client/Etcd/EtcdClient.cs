@@ -22,18 +22,23 @@ internal sealed class EtcdClient : IDisposable
     private readonly HttpClient _http;
     private readonly EndpointChannel[] _channels;
     private readonly TimeSpan _timeout;
+    private readonly ClientCredentials _credentials;
     private volatile int _preferred;
 
     /// <summary>Creates a client. It connects with the first request.</summary>
     /// <param name="endpoints">The servers, in order of preference.</param>
     /// <param name="timeout">The time limit for one request to one endpoint.</param>
     /// <param name="connections">Sends the requests; null for connections over the network.</param>
-    public EtcdClient(IReadOnlyList<Uri> endpoints, TimeSpan timeout, HttpMessageHandler? connections = null)
+    /// <param name="credentials">The certificates and the login; null for none.</param>
+    public EtcdClient(
+        IReadOnlyList<Uri> endpoints, TimeSpan timeout, HttpMessageHandler? connections = null,
+        ClientCredentials? credentials = null)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         ArgumentOutOfRangeException.ThrowIfZero(endpoints.Count, nameof(endpoints));
+        _credentials = credentials ?? ClientCredentials.None;
         _http = new HttpClient(connections ?? CreateConnections()) { Timeout = Timeout.InfiniteTimeSpan };
-        _channels = [.. endpoints.Select(endpoint => new EndpointChannel(_http, endpoint, timeout))];
+        _channels = [.. endpoints.Select(endpoint => new EndpointChannel(_http, endpoint, timeout, _credentials))];
         _timeout = timeout;
     }
 
@@ -70,7 +75,7 @@ internal sealed class EtcdClient : IDisposable
     /// <summary>Reads the status of the node at exactly this endpoint.</summary>
     public async Task<StatusResponse> StatusAsync(Uri endpoint, CancellationToken cancellation)
     {
-        using var channel = new EndpointChannel(_http, endpoint, _timeout);
+        using var channel = new EndpointChannel(_http, endpoint, _timeout, _credentials);
         return await channel.CallAsync(
             (invoker, options) => new Maintenance.MaintenanceClient(invoker).StatusAsync(new StatusRequest(), options),
             cancellation).ConfigureAwait(false);
@@ -85,7 +90,7 @@ internal sealed class EtcdClient : IDisposable
         deadline.CancelAfter(_timeout);
         try
         {
-            var page = await _http.GetByteArrayAsync(new Uri(endpoint, "/version"), deadline.Token)
+            var page = await _http.GetByteArrayAsync(new Uri(_credentials.AddressOf(endpoint), "/version"), deadline.Token)
                 .ConfigureAwait(false);
             using var versions = JsonDocument.Parse(page);
             return versions.RootElement.TryGetProperty("synod", out var version) ? version.GetString() : null;
@@ -234,9 +239,11 @@ internal sealed class EtcdClient : IDisposable
         Func<TimeSpan>? timeout = null) =>
         TryAllAsync(channel => channel.CallAsync(method, cancellation, timeout?.Invoke(), RequiresLeader), isChange);
 
-    private static SocketsHttpHandler CreateConnections() => new()
+    private SocketsHttpHandler CreateConnections() => new()
     {
         UseProxy = false,
+        AllowAutoRedirect = false,
+        SslOptions = _credentials.TlsOptions(),
         ConnectTimeout = ConnectTimeout,
         // Otherwise watches could use all streams of the connection and block the renewals of leases.
         EnableMultipleHttp2Connections = true,

@@ -16,13 +16,9 @@ internal static class EtcdEndpoints
             {
                 throw new FormatException($"'{part}' is not an endpoint; write host:port or http://host:port");
             }
-            if (endpoint.Scheme == Uri.UriSchemeHttps)
+            if (endpoint.Scheme != Uri.UriSchemeHttp && endpoint.Scheme != Uri.UriSchemeHttps)
             {
-                throw new FormatException($"'{part}': https is not supported yet; use http");
-            }
-            if (endpoint.Scheme != Uri.UriSchemeHttp)
-            {
-                throw new FormatException($"'{part}': only http endpoints are supported");
+                throw new FormatException($"'{part}': only http and https endpoints are supported");
             }
             endpoints.Add(endpoint);
         }

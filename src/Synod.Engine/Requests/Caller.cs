@@ -16,13 +16,3 @@ public sealed record Caller(string Name)
     /// <summary>Whether the client did not authenticate.</summary>
     public bool IsAnonymous => Name.Length == 0;
 }
-
-/// <summary>
-/// Decides which requests a caller may make. The node calls it for every request, on the thread that submits the
-/// request. So an implementation must be fast and safe for concurrent calls.
-/// </summary>
-public interface IAuthorizer
-{
-    /// <summary>Whether the caller of a request may make it.</summary>
-    bool Allows(NodeRequest request);
-}

@@ -9,7 +9,7 @@ namespace Synod.Engine.Requests;
 /// </summary>
 public abstract class NodeRequest
 {
-    /// <summary>The caller; the node's <see cref="IAuthorizer"/> decides by it.</summary>
+    /// <summary>The caller. The engine does not check it; the state machine can.</summary>
     public Caller Caller { get; set; } = Caller.Anonymous;
 
     /// <summary>The request has no result.</summary>

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Synod.Engine.Requests;
 using Synod.Hosting.Http.InProcess;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;
@@ -97,7 +98,9 @@ public sealed class HttpHost : IAsyncDisposable
     /// <summary>
     /// Creates a handler that sends requests to the APIs without a connection. It works until the host stops.
     /// </summary>
-    public HttpMessageHandler CreateInProcessHandler() => new InProcessHandler(_apis, () => _stopped is not null);
+    /// <param name="caller">The user of requests without a token; null for none.</param>
+    public HttpMessageHandler CreateInProcessHandler(Caller? caller = null) =>
+        new InProcessHandler(_apis, () => _stopped is not null, caller);
 
     /// <summary>Starts to listen.</summary>
     /// <exception cref="NodeStartException">

@@ -27,6 +27,7 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
     private readonly Tokens _tokens = new(options.TokenTimeToLive, time);
     private readonly LoginThrottle _throttle = new(time);
     private volatile bool _hasCaughtUp;
+    private long _failedLogins;
 
     /// <summary>Hashes new passwords.</summary>
     public PasswordHasher Passwords { get; } = new(options.BcryptCost);
@@ -39,6 +40,8 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
     /// age. So data outside the key-value store must not be served.
     /// </summary>
     public bool HasCaughtUp => _hasCaughtUp;
+
+    internal long FailedLogins => Interlocked.Read(ref _failedLogins);
 
     /// <summary>Waits until this node has all acknowledged changes of users and roles.</summary>
     /// <returns>Null, or why that is not possible now.</returns>
@@ -73,12 +76,18 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
             return new Login(Caller.Anonymous, failure);
         }
         var user = Access.Users.GetValueOrDefault(name);
-        if (await _throttle
+        var isRight = await _throttle
             .AttemptAsync(address, name, () => Passwords.VerifyAsync(user, password, cancellation), cancellation)
-            .ConfigureAwait(false))
+            .ConfigureAwait(false);
+        if (isRight is null)
+        {
+            return new Login(Caller.Anonymous, Failure.TooManyRequests);
+        }
+        if (isRight.Value)
         {
             return new Login(new Caller(name) { PasswordStamp = user!.PasswordStamp });
         }
+        Interlocked.Increment(ref _failedLogins);
         log.LoginFailed(user is null ? "an unknown user" : name, address); // An unknown name can be a password.
         return new Login(Caller.Anonymous, Failure.BadCredentials);
     }

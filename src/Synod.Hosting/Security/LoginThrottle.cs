@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 
 namespace Synod.Hosting.Security;
 
@@ -15,6 +16,14 @@ internal sealed class LoginThrottle(TimeProvider time)
     /// <summary>One address can keep only this many hashes waiting, however many names it tries.</summary>
     private const int QueuesPerAddress = 8;
 
+    /// <summary>
+    /// The most logins in a queue after a failure. Otherwise waiting guesses would use all open calls of the node.
+    /// </summary>
+    private const int WaitingMax = 8;
+
+    /// <summary>One IPv6 host can use all addresses that begin with the same bytes.</summary>
+    private const int NetworkBytes = 8;
+
     private static readonly TimeSpan DelayFirst = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan DelayMax = TimeSpan.FromSeconds(2);
 
@@ -23,12 +32,17 @@ internal sealed class LoginThrottle(TimeProvider time)
 
     private readonly ConcurrentDictionary<uint, LoginQueue> _queues = new();
 
-    public async Task<bool> AttemptAsync(
+    /// <summary>Whether the password is right; null if it is not checked, because the queue is full.</summary>
+    public async Task<bool?> AttemptAsync(
         IPAddress? address, string name, Func<Task<bool>> verify, CancellationToken cancellation)
     {
-        var hash = HashCode.Combine(address, (uint)name.GetHashCode(StringComparison.Ordinal) % QueuesPerAddress);
+        var hash = HashCode.Combine(
+            NetworkOf(address), (uint)name.GetHashCode(StringComparison.Ordinal) % QueuesPerAddress);
         var queue = _queues.GetOrAdd((uint)hash % QueuesMax, static _ => new LoginQueue(new SemaphoreSlim(1)));
-        await queue.Turn.WaitAsync(cancellation).ConfigureAwait(false);
+        if (!await TryEnterAsync(queue, cancellation).ConfigureAwait(false))
+        {
+            return null;
+        }
         var isRight = false;
         try
         {
@@ -46,6 +60,37 @@ internal sealed class LoginThrottle(TimeProvider time)
         }
     }
 
+    private static IPAddress? NetworkOf(IPAddress? address) =>
+        address is { AddressFamily: AddressFamily.InterNetworkV6, IsIPv4MappedToIPv6: false }
+            ? new IPAddress([.. address.GetAddressBytes().AsSpan(0, NetworkBytes), .. new byte[NetworkBytes]])
+            : address;
+
+    private async Task<bool> TryEnterAsync(LoginQueue queue, CancellationToken cancellation)
+    {
+        if (IsFull(queue))
+        {
+            return false;
+        }
+        queue.AddWaiting(1);
+        try
+        {
+            await queue.Turn.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            queue.AddWaiting(-1);
+        }
+        if (!IsFull(queue))
+        {
+            return true;
+        }
+        queue.Turn.Release(); // These logins arrived before the first failure.
+        return false;
+    }
+
+    private bool IsFull(LoginQueue queue) => queue.Waiting >= WaitingMax
+        && queue.Delay > TimeSpan.Zero && time.GetElapsedTime(queue.FailedAt) < ForgetAfter;
+
     private TimeSpan NextDelay(LoginQueue queue)
     {
         var doubled = time.GetElapsedTime(queue.FailedAt) < ForgetAfter ? 2 * queue.Delay.Ticks : 0;
@@ -55,8 +100,14 @@ internal sealed class LoginThrottle(TimeProvider time)
 
     private sealed record LoginQueue(SemaphoreSlim Turn)
     {
+        private int _waiting;
+
+        public int Waiting => Volatile.Read(ref _waiting);
+
         public long FailedAt { get; set; }
 
         public TimeSpan Delay { get; set; }
+
+        public void AddWaiting(int count) => Interlocked.Add(ref _waiting, count);
     }
 }

@@ -47,13 +47,21 @@ internal sealed class NodeTls : IDisposable
         }
     }
 
-    /// <summary>Publishes when the first certificate of this node expires.</summary>
-    public void Measure(object scope)
+    /// <summary>Publishes the metrics of TLS and of logins.</summary>
+    public void Measure(object scope, Authenticator logins)
     {
+        _meter = new Meter(new MeterOptions("Synod.Hosting") { Scope = scope });
+        _meter.CreateObservableGauge(
+            "synod.auth.enabled", () => logins.Access.IsEnabled ? 1 : 0, description: "1 while clients must be users.");
+        _meter.CreateObservableCounter(
+            "synod.auth.logins.failed.total", () => logins.FailedLogins,
+            description: "Logins with a wrong name or password.");
         var endpoints = new[] { Clients, Peers }.OfType<TlsEndpoint>().ToArray();
         if (endpoints.Length > 0)
         {
-            _meter = new Meter(new MeterOptions("Synod.Hosting") { Scope = scope });
+            _meter.CreateObservableCounter(
+                "synod.tls.refused.total", () => endpoints.Sum(static each => each.Refusals),
+                description: "Incoming TLS handshakes that have failed.");
             _meter.CreateObservableGauge(
                 "synod.tls.certificate.expiry.seconds", () => endpoints.Min(each => each.Expiry).ToUnixTimeSeconds(),
                 description: "When the first certificate of this node expires, in seconds since 1970.");

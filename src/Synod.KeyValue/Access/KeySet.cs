@@ -25,6 +25,8 @@ internal sealed class KeySet
         }
     }
 
+    public static KeySet Empty { get; } = new([]);
+
     /// <summary>Whether the set has every possible key.</summary>
     public bool IsEverything => _parts is [([] or [0], null)];
 

@@ -58,6 +58,13 @@ public sealed class Rights
     public bool MayReadLease(long id, OrderedStore store) =>
         MayReadAll || (IsUser && store.AreKeysOfLeaseIn(id, _readable));
 
+    /// <summary>
+    /// Whether a list of leases shows this one. A lease without keys is hidden, because any user that knows its id can
+    /// revoke it.
+    /// </summary>
+    public bool MayListLease(long id, OrderedStore store) =>
+        MayReadAll || (MayReadLease(id, store) && !store.AreKeysOfLeaseIn(id, KeySet.Empty));
+
     /// <summary>Whether the caller may renew or revoke a lease, or attach a key: it may change all its keys.</summary>
     public bool MayUseLease(long id, OrderedStore store) =>
         MayWriteAll || (IsUser && store.AreKeysOfLeaseIn(id, _writable));

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.IO.Pipelines;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 
 namespace Synod.Objects.Client.Remote;
 
@@ -26,10 +28,13 @@ internal sealed record TcpServer(string Host, int Port) : IServer
 {
     private const string Scheme = "zeo://";
 
+    /// <summary>See <see cref="ObjectStoreOptions.Tls"/>.</summary>
+    public Func<SslClientAuthenticationOptions>? Tls { get; init; }
+
     /// <summary>Reads a list such as <c>zeo://10.0.0.1:8100,10.0.0.2:8100</c>.</summary>
     /// <exception cref="FormatException">An address is malformed.</exception>
-    public static IReadOnlyList<TcpServer> Parse(string servers) =>
-        [.. servers.Split(',', StringSplitOptions.TrimEntries).Select(ParseOne)];
+    public static IReadOnlyList<TcpServer> Parse(string servers, Func<SslClientAuthenticationOptions>? tls = null) =>
+        [.. servers.Split(',', StringSplitOptions.TrimEntries).Select(text => ParseOne(text) with { Tls = tls })];
 
     /// <inheritdoc/>
     public async Task<Link> ConnectAsync(CancellationToken cancellationToken)
@@ -38,18 +43,36 @@ internal sealed record TcpServer(string Host, int Port) : IServer
         try
         {
             await socket.ConnectAsync(Host, Port, cancellationToken).ConfigureAwait(false);
+            Stream stream = new NetworkStream(socket, ownsSocket: true);
+            stream = Tls is null ? stream : await SecureAsync(stream, Tls(), cancellationToken).ConfigureAwait(false);
+            return new Link(PipeReader.Create(stream), PipeWriter.Create(stream), stream);
         }
         catch
         {
             socket.Dispose();
             throw;
         }
-        var stream = new NetworkStream(socket, ownsSocket: true);
-        return new Link(PipeReader.Create(stream), PipeWriter.Create(stream), stream);
     }
 
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Host}:{Port}");
+
+    private async Task<Stream> SecureAsync(
+        Stream plain, SslClientAuthenticationOptions options, CancellationToken cancellationToken)
+    {
+        var secured = new SslStream(plain);
+        options.TargetHost ??= Host;
+        try
+        {
+            await secured.AuthenticateAsClientAsync(options, cancellationToken).ConfigureAwait(false);
+            return secured;
+        }
+        catch (AuthenticationException e)
+        {
+            await secured.DisposeAsync().ConfigureAwait(false);
+            throw new IOException(e.Message, e);
+        }
+    }
 
     private static TcpServer ParseOne(string text)
     {

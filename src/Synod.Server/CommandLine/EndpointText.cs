@@ -8,6 +8,10 @@ internal static class EndpointText
 {
     private const string UnixPrefix = "unix://";
 
+    /// <summary>Whether an address has the scheme with an s at its end.</summary>
+    public static bool IsTls(string endpoint, string scheme) =>
+        endpoint.StartsWith(scheme + "s://", StringComparison.Ordinal);
+
     /// <summary>Reads an address: <c>host:port</c>, with or without a scheme, or <c>unix:///path</c>.</summary>
     /// <param name="endpoint">The text.</param>
     /// <param name="scheme">The scheme that the text may have.</param>
@@ -19,7 +23,7 @@ internal static class EndpointText
         {
             return new UnixDomainSocketEndPoint(endpoint[UnixPrefix.Length..]);
         }
-        var prefix = scheme + "://";
+        var prefix = scheme + (IsTls(endpoint, scheme) ? "s://" : "://");
         var text = endpoint.StartsWith(prefix, StringComparison.Ordinal) ? endpoint : prefix + endpoint;
         var isValid = Uri.TryCreate(text, UriKind.Absolute, out var address)
             && address.Host.Length > 0 && address.PathAndQuery.Length <= 1;

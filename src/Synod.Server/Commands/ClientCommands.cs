@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Synod.Client.Commands;
 using Synod.Client.Etcd;
+using Synod.Server.CommandLine;
 
 namespace Synod.Server.Commands;
 
@@ -186,11 +187,15 @@ internal static class ClientCommands
         Bound(timeout, value => value is > 0 and <= 3600, "must be above 0 and at most 3600 seconds");
         command.Add(endpoints);
         command.Add(timeout);
+        var credentials = new CredentialOptions(command);
         command.SetAction((parsed, cancellation) =>
         {
             var actions = new ClientActions(
                 parsed.GetRequiredValue(endpoints), TimeSpan.FromSeconds(parsed.GetValue(timeout)), Console.Out,
-                Console.Error);
+                Console.Error)
+            {
+                Credentials = credentials.Read(parsed),
+            };
             return action(parsed, actions, cancellation);
         });
     }

@@ -64,7 +64,8 @@ internal static class ObjectsCommand
         {
             file, blobs, skip,
         };
-        command.SetAction((parsed, cancellation) => RunAsync(parsed, copy =>
+        var credentials = new CredentialOptions(command, hasPasswords: false);
+        command.SetAction((parsed, cancellation) => RunAsync(parsed, credentials, isReadOnly: false, copy =>
         {
             var path = parsed.GetRequiredValue(file);
             using var stream = new FileStream(
@@ -93,7 +94,8 @@ internal static class ObjectsCommand
         {
             file, blobs,
         };
-        command.SetAction((parsed, cancellation) => RunAsync(parsed, copy =>
+        var credentials = new CredentialOptions(command, hasPasswords: false);
+        command.SetAction((parsed, cancellation) => RunAsync(parsed, credentials, isReadOnly: true, copy =>
         {
             var path = parsed.GetRequiredValue(file);
             var unfinished = path + UnfinishedEnding;
@@ -151,14 +153,19 @@ internal static class ObjectsCommand
     }
 
     private static Task<int> RunAsync(
-        ParseResult parsed, Func<DatabaseCopy, int> run, CancellationToken cancellation) =>
+        ParseResult parsed, CredentialOptions credentials, bool isReadOnly, Func<DatabaseCopy, int> run,
+        CancellationToken cancellation) =>
         Task.Run(() =>
         {
             try
             {
                 return run(new DatabaseCopy(
                     parsed.GetRequiredValue(Endpoints), parsed.GetRequiredValue(Storage),
-                    parsed.InvocationConfiguration.Error, cancellation));
+                    parsed.InvocationConfiguration.Error, cancellation)
+                {
+                    Credentials = credentials.Read(parsed),
+                    IsReadOnly = isReadOnly,
+                });
             }
             catch (OperationCanceledException)
             {

@@ -187,9 +187,11 @@ internal static class RegisterCommand
 
     private static Command Bind(Command command, Func<ParseResult, RegisterClient, Task<int>> action)
     {
+        var credentials = new CredentialOptions(command);
         command.SetAction(async (parsed, _) =>
         {
-            await using var client = await RegisterClient.ConnectAsync(parsed.GetRequiredValue(Endpoints), Timeout)
+            await using var client = await RegisterClient
+                .ConnectAsync(parsed.GetRequiredValue(Endpoints), Timeout, credentials.Read(parsed))
                 .ConfigureAwait(false);
             return await action(parsed, client).ConfigureAwait(false);
         });

@@ -47,10 +47,11 @@ internal static class SnapshotCommand
         {
             file, endpoints, force,
         };
+        var credentials = new CredentialOptions(command);
         command.SetAction((parsed, cancellation) => SnapshotSaving.RunAsync(
             parsed.GetRequiredValue(endpoints), TimeSpan.FromSeconds(5), parsed.GetRequiredValue(file),
             parsed.GetValue(force), DirectorySync.Run, parsed.InvocationConfiguration.Output,
-            parsed.InvocationConfiguration.Error, cancellation));
+            parsed.InvocationConfiguration.Error, credentials.Read(parsed), cancellation));
         return command;
     }
 

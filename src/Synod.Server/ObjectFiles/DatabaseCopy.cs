@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
+using Synod.Client.Etcd;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.ObjectFiles;
@@ -83,6 +85,12 @@ internal sealed class DatabaseCopy(string endpoints, string storage, TextWriter 
         CultureInfo.InvariantCulture,
         $"{_transactions} transactions, {_bytes / MegaByte:F1} MB, {_bytes / MegaByte / Seconds:F1} MB/s");
 
+    /// <summary>The certificates.</summary>
+    public ClientCredentials Credentials { get; init; } = ClientCredentials.None;
+
+    /// <summary>Whether the copy needs no permission to write.</summary>
+    public bool IsReadOnly { get; init; }
+
     private double Seconds => Math.Max(0.001, Stopwatch.GetElapsedTime(_began).TotalSeconds);
 
     private ZeoClient Connect()
@@ -92,7 +100,11 @@ internal sealed class DatabaseCopy(string endpoints, string storage, TextWriter 
         {
             try
             {
-                return new ZeoClient(EndpointText.Parse(endpoint, "zeo", PortDefault), storage);
+                var address = EndpointText.Parse(endpoint, "zeo", PortDefault);
+                var tls = Credentials.RequiresTls || EndpointText.IsTls(endpoint, "zeo")
+                    ? Credentials.TlsOptions((address as DnsEndPoint)?.Host)
+                    : null;
+                return new ZeoClient(address, storage, IsReadOnly, tls);
             }
             catch (TransferInterruptedException e)
             {

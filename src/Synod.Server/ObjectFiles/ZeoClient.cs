@@ -2,7 +2,9 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using MessagePack;
 
 namespace Synod.Server.ObjectFiles;
@@ -27,7 +29,7 @@ internal sealed class ZeoClient : IDisposable
     private static readonly TimeSpan KeepAliveEvery = TimeSpan.FromSeconds(30);
 
     private readonly Socket _socket;
-    private readonly NetworkStream _network;
+    private readonly Stream _network;
     private readonly BufferedStream _input;
     private readonly BufferedStream _output;
     private readonly ArrayBufferWriter<byte> _message = new();
@@ -37,9 +39,11 @@ internal sealed class ZeoClient : IDisposable
     /// <summary>Connects to a database.</summary>
     /// <param name="address">The address of the node.</param>
     /// <param name="storage">The name of the database.</param>
+    /// <param name="isReadOnly">Whether the client registers only to read.</param>
+    /// <param name="tls">The certificates; null for a connection without TLS.</param>
     /// <exception cref="TransferInterruptedException">The node does not answer.</exception>
     /// <exception cref="ZeoErrorException">The node does not have the database.</exception>
-    public ZeoClient(EndPoint address, string storage)
+    public ZeoClient(EndPoint address, string storage, bool isReadOnly, SslClientAuthenticationOptions? tls)
     {
         _socket = address is UnixDomainSocketEndPoint
             ? new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
@@ -53,6 +57,12 @@ internal sealed class ZeoClient : IDisposable
                 ReadTimeout = (int)ConnectTimeout.TotalMilliseconds,
                 WriteTimeout = (int)AnswerTimeout.TotalMilliseconds,
             };
+            if (tls is not null)
+            {
+                var secured = new SslStream(_network);
+                _network = secured;
+                secured.AuthenticateAsClient(tls);
+            }
             (_input, _output) = (new BufferedStream(_network, BufferBytes), new BufferedStream(_network, BufferBytes));
             var greeting = ReadMessage();
             if (!greeting.AsSpan().SequenceEqual("M5"u8))
@@ -65,13 +75,13 @@ internal sealed class ZeoClient : IDisposable
             {
                 writer.WriteArrayHeader(2);
                 writer.Write(storage);
-                writer.Write(false);
+                writer.Write(isReadOnly);
             }));
         }
         catch (Exception e)
         {
             _socket.Dispose();
-            if (e is SocketException or OperationCanceledException)
+            if (e is SocketException or OperationCanceledException or IOException or AuthenticationException)
             {
                 throw new TransferInterruptedException(e.Message);
             }

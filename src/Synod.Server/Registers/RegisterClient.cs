@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using StackExchange.Redis;
 using Synod.Client.Commands;
+using Synod.Client.Etcd;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.Registers;
@@ -28,8 +29,10 @@ internal sealed class RegisterClient : IAsyncDisposable
     /// <summary>Connects to the first endpoint that answers.</summary>
     /// <param name="endpoints">Addresses as <c>host:port</c> or <c>unix:///path</c>, comma-separated.</param>
     /// <param name="timeout">The time for the connection, and for each answer.</param>
+    /// <param name="credentials">The certificates and the login.</param>
     /// <exception cref="UserErrorException">An address is invalid, or none answers.</exception>
-    public static async Task<RegisterClient> ConnectAsync(string endpoints, TimeSpan timeout)
+    public static async Task<RegisterClient> ConnectAsync(
+        string endpoints, TimeSpan timeout, ClientCredentials credentials)
     {
         var tried = endpoints.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         foreach (var endpoint in tried)
@@ -42,6 +45,11 @@ internal sealed class RegisterClient : IAsyncDisposable
                 ConnectTimeout = (int)connectTimeout.TotalMilliseconds,
                 AsyncTimeout = (int)timeout.TotalMilliseconds,
                 EndPoints = { EndpointText.Parse(endpoint, "redis", PortDefault) },
+                Ssl = credentials.RequiresTls || EndpointText.IsTls(endpoint, "redis"),
+                SslClientAuthenticationOptions = credentials.TlsOptions,
+                User = credentials.User,
+                Password = credentials.Password,
+                TieBreaker = "", // The library would read a key that the user may not read.
             };
             try
             {
@@ -54,7 +62,7 @@ internal sealed class RegisterClient : IAsyncDisposable
         }
         throw new UserErrorException(
             $"no node answers at {string.Join(", ", tried)}. Registers need --listen-redis-urls on every node; synod dev "
-            + "sets it",
+            + "sets it. With TLS or users, check --cacert, --cert, --key and --user",
             SynodCommandLine.ExitCodeFailure);
     }
 

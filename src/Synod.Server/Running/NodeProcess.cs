@@ -110,6 +110,7 @@ internal static class NodeProcess
                 new RedisApiOptions
                 {
                     ListenUrls = options.ListenRedisUrls,
+                    Authenticator = hosted.Authenticator,
                     ConnectionsMax = hosted.Clients.ConnectionsMax,
                     ReceivedBytesMax = hosted.Memory.RequestsBytesMax,
                     AnswersBytesMax = hosted.Memory.AnswersBytesMax,

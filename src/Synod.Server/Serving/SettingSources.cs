@@ -11,7 +11,11 @@ internal sealed record SettingValue(string Text, string Origin);
 internal sealed class SettingSources
 {
     /// <summary>Variables of other commands.</summary>
-    private static readonly string[] OthersVariables = ["SYNOD_ENDPOINTS"];
+    private static readonly string[] OthersVariables =
+    [
+        "SYNOD_ENDPOINTS", "SYNOD_REDIS_ENDPOINTS", "SYNOD_ZEO_ENDPOINTS", "SYNOD_CACERT", "SYNOD_CERT", "SYNOD_KEY",
+        "SYNOD_USER",
+    ];
 
     private readonly Dictionary<string, SettingValue> _values = new(StringComparer.Ordinal);
     private readonly List<string> _errors = [];

@@ -51,6 +51,7 @@ internal static class CertificateRules
         }
         return certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>()
             .All(static extension => extension.EnhancedKeyUsages[ServerUsage] is not null)
+            && certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().Any()
             ? null
             : "is for a client; if it belongs to a member, name it in --peer-cert-allowed-cn";
     }

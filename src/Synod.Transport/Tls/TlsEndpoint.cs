@@ -23,6 +23,7 @@ public sealed class TlsEndpoint : IDisposable
     private readonly LogRateLimiter _refusalLines;
     private readonly ILogger _log;
     private readonly ITimer _reloads;
+    private long _refusals;
 
     /// <summary>Reads the files.</summary>
     /// <exception cref="TlsFileException">A file is missing or malformed.</exception>
@@ -40,6 +41,9 @@ public sealed class TlsEndpoint : IDisposable
 
     /// <summary>The files and the rules.</summary>
     public TlsSettings Settings { get; }
+
+    /// <summary>How many incoming handshakes have failed.</summary>
+    public long Refusals => Interlocked.Read(ref _refusals);
 
     /// <summary>When this node's current certificate expires.</summary>
     public DateTimeOffset Expiry => _certificates.Current.Inbound.TargetCertificate.NotAfter;
@@ -124,6 +128,7 @@ public sealed class TlsEndpoint : IDisposable
         }
         catch (AuthenticationException refusal)
         {
+            Interlocked.Increment(ref _refusals);
             if (_refusalLines.MayWrite(out var suppressed))
             {
                 _log.RefusedTls(remote, refusal.Message, suppressed);

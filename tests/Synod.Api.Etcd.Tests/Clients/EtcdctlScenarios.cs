@@ -97,16 +97,6 @@ public static class EtcdctlScenarios
         Assert.Equal("", (await etcdctl.RunAsync("user", "list")).Trim());
     }
 
-    /// <summary>Methods that do not exist yet are refused immediately.</summary>
-    public static async Task UnknownServicesAsync(Etcdctl etcdctl)
-    {
-        Assert.Contains("Unimplemented", await etcdctl.FailAsync("role", "add", "x"), StringComparison.Ordinal);
-        Assert.Contains(
-            "Unimplemented",
-            await etcdctl.FailAsync("member", "add", "x", "--peer-urls=http://127.0.0.1:1"),
-            StringComparison.Ordinal);
-    }
-
     private static async Task<long> RevisionOfAsync(Etcdctl etcdctl, string key)
     {
         using var json = JsonDocument.Parse(await etcdctl.RunAsync("get", key, "-w", "json"));

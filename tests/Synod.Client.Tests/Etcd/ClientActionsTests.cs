@@ -274,7 +274,7 @@ public sealed class ClientActionsTests : IDisposable
         Directory.Delete(directory, recursive: true);
 
         Task<int> SaveAsync(bool force) => SnapshotSaving.RunAsync(
-            [server.Endpoint], TimeSpan.FromSeconds(30), file, force, synced.Add, _output, _error, default);
+            [server.Endpoint], TimeSpan.FromSeconds(30), file, force, synced.Add, _output, _error, null, default);
     }
 
     [Fact]
@@ -397,7 +397,6 @@ public sealed class ClientActionsTests : IDisposable
         Assert.Equal(expected, string.Join(' ', EtcdEndpoints.Parse(text)));
 
     [Theory]
-    [InlineData("https://a:1", "https is not supported")]
     [InlineData("unix://a", "only http")]
     [InlineData("", "no endpoint")]
     [InlineData("a:b:c", "not an endpoint")]

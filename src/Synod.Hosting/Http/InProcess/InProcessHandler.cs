@@ -1,4 +1,5 @@
 using System.Net;
+using Synod.Engine.Requests;
 
 namespace Synod.Hosting.Http.InProcess;
 
@@ -8,7 +9,9 @@ namespace Synod.Hosting.Http.InProcess;
 /// </summary>
 /// <param name="apis">The APIs, in order.</param>
 /// <param name="isStopped">Whether the host has stopped.</param>
-internal sealed class InProcessHandler(IReadOnlyList<IHttpApi> apis, Func<bool> isStopped) : HttpMessageHandler
+/// <param name="caller">The user of requests without a token; null for none.</param>
+internal sealed class InProcessHandler(IReadOnlyList<IHttpApi> apis, Func<bool> isStopped, Caller? caller)
+    : HttpMessageHandler
 {
     protected override Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request, CancellationToken cancellationToken)
@@ -18,6 +21,7 @@ internal sealed class InProcessHandler(IReadOnlyList<IHttpApi> apis, Func<bool> 
             throw new HttpRequestException(HttpRequestError.ConnectionError, "the node has stopped");
         }
         var exchange = new InProcessExchange(request, cancellationToken);
+        exchange.Exchange.Http.Features.Set(caller);
         foreach (var api in apis)
         {
             if (api.TryServe(exchange.Exchange) is { } serving)

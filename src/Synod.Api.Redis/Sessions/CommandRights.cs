@@ -1,0 +1,82 @@
+using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Protocol;
+using Synod.KeyValue.Access;
+
+namespace Synod.Api.Redis.Sessions;
+
+/// <summary>Finds the keys of a command and asks the <see cref="Rights"/> of the caller about them.</summary>
+internal static class CommandRights
+{
+    private const int ScriptKeyCountIndex = 2;
+
+    /// <summary>Whether a command uses no data, so that every user may run it.</summary>
+    public static bool UsesNoKeys(string name) => IsOpenToAll(name) || name is "ping" or "echo" or "select" or "info"
+        or "config" or "cluster" or "time" or "role" or "command" or "client" or "script" or "multi" or "discard"
+        or "unwatch" or "subscribe" or "unsubscribe" or "punsubscribe";
+
+    /// <summary>The error for a command that the caller may not run, or null.</summary>
+    public static string? RefusalOf(Rights rights, Command command, ClientSession session) =>
+        rights.IsRoot || IsOpenToAll(command.Arguments.Name) ? null
+        : !rights.IsUser ? "NOAUTH Authentication required."
+        : Allows(rights, command.Arguments, session) ? null
+        : "NOPERM this user has no permissions to run this command or to access one of its keys";
+
+    private static bool IsOpenToAll(string name) => name is "auth" or "hello" or "quit" or "reset";
+
+    /// <summary>A command that is not listed needs the role root.</summary>
+    private static bool Allows(Rights rights, Arguments arguments, ClientSession session) => arguments.Name switch
+    {
+        "mget" or "exists" or "touch" or "watch" => AllowsEach(rights, arguments, step: 1, isRead: true),
+        "del" or "unlink" => AllowsEach(rights, arguments, step: 1, isRead: false),
+        "mset" => AllowsEach(rights, arguments, step: 2, isRead: false),
+        "eval" or "evalsha" => (arguments.Count > ScriptKeyCountIndex && arguments.Is(ScriptKeyCountIndex, "0"u8))
+            || AllowsKey(rights, arguments, ScriptKeyCountIndex + 1, isRead: false),
+        // The rights can have changed since the commands were queued.
+        "exec" => session.Transaction.Queued.All(queued => Allows(rights, queued.Arguments, session)),
+        "keys" => arguments.Count < 2 || MayList(rights, arguments[1]),
+        "scan" => MayScan(rights, arguments),
+        "dbsize" or "randomkey" => rights.MayReadAll,
+        "flushall" or "flushdb" => rights.MayWriteAll,
+        "client" => arguments.Count < 2 || !arguments.Is(1, "LIST"u8),
+        "script" => arguments.Count < 2 || !arguments.Is(1, "FLUSH"u8),
+        var name => CommandTable.Find(arguments[0]) is { IsInternal: false } function
+            ? AllowsKey(rights, arguments, function.KeyIndex, function.IsRead)
+            : UsesNoKeys(name),
+    };
+
+    private static bool AllowsEach(Rights rights, Arguments arguments, int step, bool isRead)
+    {
+        var isAllowed = true;
+        for (var index = 1; isAllowed && index < arguments.Count; index += step)
+        {
+            isAllowed = AllowsKey(rights, arguments, index, isRead);
+        }
+        return isAllowed;
+    }
+
+    /// <summary>
+    /// A change also needs the right to read, because its answer can show the value. A command without its key fails
+    /// later with Redis's error.
+    /// </summary>
+    private static bool AllowsKey(Rights rights, Arguments arguments, int index, bool isRead) =>
+        index >= arguments.Count || (rights.MayRead(arguments[index]) && (isRead || rights.MayWrite(arguments[index])));
+
+    private static bool MayScan(Rights rights, Arguments arguments)
+    {
+        var isAllowed = rights.MayReadAll;
+        for (var index = 2; index + 1 < arguments.Count; index += 2)
+        {
+            // The last pattern counts.
+            isAllowed = arguments.Is(index, "MATCH"u8) ? MayList(rights, arguments[index + 1]) : isAllowed;
+        }
+        return isAllowed;
+    }
+
+    private static bool MayList(Rights rights, ReadOnlySpan<byte> pattern)
+    {
+        var prefix = GlobPattern.PrefixOf(pattern);
+        var stem = prefix.TrimEnd(byte.MaxValue);
+        byte[] end = stem.IsEmpty ? [0] : [.. stem[..^1], (byte)(stem[^1] + 1)];
+        return rights.MayRead(prefix, end);
+    }
+}

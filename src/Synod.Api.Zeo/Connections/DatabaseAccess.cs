@@ -1,0 +1,53 @@
+using System.Text;
+using Synod.Api.Zeo.Protocol;
+using Synod.Engine.Requests;
+using Synod.Hosting.Security;
+using Synod.KeyValue.Access;
+
+namespace Synod.Api.Zeo.Connections;
+
+/// <summary>
+/// What the user of a connection may do. The permission for the key <c>zeo/NAME</c> is the permission for that database.
+/// Without an authenticator, everything is allowed.
+/// </summary>
+internal sealed class DatabaseAccess(Authenticator? authenticator, Caller? ofCertificate)
+{
+    private const string KeyPrefix = "zeo/";
+
+    private volatile Registration? _registration;
+
+    public bool IsUser => Rights.IsUser;
+
+    /// <summary>Packing needs this, because ZEO's tools pack through a connection that is registered to read.</summary>
+    public bool MayWrite => _registration is { } registered && Rights.MayWrite(registered.Key);
+
+    /// <summary>Whether the user has lost a permission that its registration needs.</summary>
+    public bool IsLost =>
+        _registration is { } registered && !(Rights.MayRead(registered.Key) && (registered.IsReadOnly || MayWrite));
+
+    private Rights Rights => (authenticator?.Access ?? AccessState.Initial).RightsOf(ofCertificate ?? Caller.Anonymous);
+
+    /// <summary>A node that has just started may not know yet that authentication is on.</summary>
+    public async Task<bool> TryCatchUpAsync() => authenticator is not { HasCaughtUp: false }
+        || await authenticator.CatchUpAsync().ConfigureAwait(false) is null;
+
+    /// <summary>Returns null, or the answer that refuses the registration.</summary>
+    public byte[]? Register(ReadOnlyMemory<byte> id, string database, bool isReadOnly)
+    {
+        var key = Encoding.UTF8.GetBytes(KeyPrefix + database);
+        if (!Rights.MayRead(key))
+        {
+            return ZeoErrors.WithText(
+                id, "ZODB.POSException.StorageError",
+                $"permission denied: connect with the certificate of a user that may read {KeyPrefix}{database}");
+        }
+        if (!isReadOnly && !Rights.MayWrite(key))
+        {
+            return ZeoErrors.ReadOnly(id);
+        }
+        _registration = new Registration(key, isReadOnly);
+        return null;
+    }
+
+    private sealed record Registration(byte[] Key, bool IsReadOnly);
+}

@@ -1,0 +1,56 @@
+using System.CommandLine;
+using Synod.Client;
+using Synod.Client.Etcd;
+
+namespace Synod.Server.CommandLine;
+
+/// <summary>The options of client commands for TLS and logins. They have the names of etcdctl's.</summary>
+internal sealed class CredentialOptions
+{
+    private readonly Option<string> _authority = Create("--cacert", "file", "The authority of the servers, for TLS.");
+    private readonly Option<string> _certificate = Create("--cert", "file", "The certificate of this client.");
+    private readonly Option<string> _key = Create("--key", "file", "The private key of the certificate.");
+    private readonly Option<string> _user = Create("--user", "name:password", "The login.");
+
+    /// <summary>Adds the options to a command.</summary>
+    public CredentialOptions(Command command, bool hasPasswords = true)
+    {
+        command.Add(_authority);
+        command.Add(_certificate);
+        command.Add(_key);
+        if (hasPasswords)
+        {
+            command.Add(_user);
+        }
+    }
+
+    /// <exception cref="UserErrorException">A file is unusable, or an option is incomplete.</exception>
+    public ClientCredentials Read(ParseResult parsed)
+    {
+        var login = Text(_user)?.Split(':', 2);
+        try
+        {
+            return new ClientCredentials(new SynodClientOptions
+            {
+                AuthorityFile = Text(_authority),
+                CertificateFile = Text(_certificate),
+                KeyFile = Text(_key),
+                User = login?[0],
+                Password = login?.ElementAtOrDefault(1),
+            });
+        }
+        catch (ArgumentException e)
+        {
+            throw new UserErrorException(e.Message, SynodCommandLine.ExitCodeUsage);
+        }
+
+        // A variable is not a default value of its option, because the help would print the password.
+        string? Text(Option<string> option) =>
+            parsed.GetValue(option) ?? Environment.GetEnvironmentVariable(VariableOf(option.Name));
+    }
+
+    private static string VariableOf(string option) => "SYNOD_" + option.TrimStart('-').ToUpperInvariant();
+
+    private static Option<string> Create(string name, string value, string description) =>
+        new(name) { HelpName = value, Description = $"{description} The default is ${VariableOf(name)}." };
+}
