@@ -63,7 +63,7 @@ public sealed class OtherApiRightsTests(ITestOutputHelper output)
             assert b"secret" not in ask(bob, b"list b/ a/")
             updates = connect(b"bob", zmq.SUB)
             updates.subscribe(b"1 a/")
-            assert b"lost" in updates.recv_multipart()
+            assert updates.recv_multipart()[1] == b"error"
             assert ask(bob, b"put b/x x", session)[1] == b"forgotten"
             ask(bob, b"close", session)
             assert first[0] == b"done" and ask(alice, b"put a/x secret " + lease, session) == first
