@@ -52,6 +52,7 @@ async Task KeepRunningAsync(int instance)
         {
             await process.WaitForExitAsync(stopping.Token);
             Console.WriteLine($"instance {instance} has ended; starting it again");
+            await Task.Delay(TimeSpan.FromSeconds(1)); // It may fail at each start, for example if its port is in use.
         }
         catch (OperationCanceledException)
         {

@@ -59,6 +59,8 @@ internal sealed class Warehouse(string path)
     /// <returns>The number of pieces sold, or null if the token is old.</returns>
     public int? Take(long token)
     {
+        // The check and the write must be one step. Otherwise a caller could be suspended between them.
+        using var exclusive = File.Open(path + ".lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
         var (last, sold) = File.Exists(path) && File.ReadAllText(path).Split(' ') is [var before, var count]
             ? (long.Parse(before, null), int.Parse(count, null))
             : (0, 0);
@@ -82,7 +84,9 @@ internal sealed class Report(SynodNode node) : ILeaderElected
         {
             var last = await node.Keys.GetAsync("report", stoppingToken);
             var count = last is null ? 0 : int.Parse(last.Value.ToString(), null);
-            await node.Keys.CompareAndSetAsync("report", last?.Revision ?? 0, $"{count + 1}", stoppingToken);
+            // The cluster refuses the change if this instance was suspended and another one leads now.
+            var change = new KeyTransaction().IfHeld(leadership).IfRevision("report", last?.Revision ?? 0);
+            await node.Keys.CommitAsync(change.Put("report", $"{count + 1}"), stoppingToken);
             await Task.Delay(TimeSpan.FromMilliseconds(100), stoppingToken);
         }
     }
