@@ -18,6 +18,8 @@ namespace Synod.Api.Redis;
 /// </summary>
 public sealed class RedisApi : IConnectionApi
 {
+    private static readonly TimeSpan CatchUpRetryDelay = TimeSpan.FromMilliseconds(100);
+
     private readonly RedisApiOptions _options;
     private readonly IRegisterNode _node;
     private readonly TimeProvider _time;
@@ -56,6 +58,7 @@ public sealed class RedisApi : IConnectionApi
             new ScriptCommands(registers).All,
             new CommandList(() => _commands!.Values).All,
         }.SelectMany(commands => commands).ToFrozenDictionary(command => command.Name, StringComparer.Ordinal);
+        _ = CatchUpAsync();
     }
 
     /// <inheritdoc/>
@@ -111,6 +114,16 @@ public sealed class RedisApi : IConnectionApi
             connection.Stop();
         }
         return default;
+    }
+
+    /// <summary>Gets the users early. Otherwise the first command would depend on a leader.</summary>
+    private async Task CatchUpAsync()
+    {
+        while (!_isStopping && _options.Authenticator is { HasCaughtUp: false } users
+            && await users.CatchUpAsync().ConfigureAwait(false) is not null)
+        {
+            await Task.Delay(CatchUpRetryDelay, _time).ConfigureAwait(false);
+        }
     }
 }
 

@@ -41,6 +41,10 @@ internal sealed class SubtreeCopy
     /// <param name="changes">Receives the changes.</param>
     public UpdateEffect Take(Message update, ICollection<KeyUpdate> changes)
     {
+        if (update[1].Span.SequenceEqual("error"u8))
+        {
+            throw new RefusedException(isUnknown: false, "denied", Encoding.UTF8.GetString(update[2].Span));
+        }
         var previous = new Frame(update[1]).ToInt64();
         var revision = new Frame(update[2]).ToInt64();
         if (previous > Revision)

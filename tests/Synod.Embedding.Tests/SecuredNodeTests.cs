@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Contracts;
 using Synod.Engine.Requests;
 using Synod.Hosting;
@@ -32,7 +33,9 @@ public sealed class SecuredNodeTests : IDisposable
             first.Host!.Store.Submit(change);
             await change.Ended.Task;
         }
-        Assert.True(first.Host!.Store.Access.IsEnabled);
+        var status = await first.Client.Requests.ReadAsync(
+            (invoker, options) => new Protocol.Etcd.Auth.AuthClient(invoker).AuthStatusAsync(new(), options), default);
+        Assert.True(status.Enabled);
         (await first.Keys.PutAsync("key", "value")).EnsureDone();
         Assert.NotNull(await second.Keys.GetAsync("key"));
     }
@@ -40,11 +43,14 @@ public sealed class SecuredNodeTests : IDisposable
     [Fact]
     public async Task A_command_names_no_caller_while_a_member_may_be_too_old_for_that()
     {
-        await using var node = new SynodNode(OptionsOf("n1"), null);
-        await node.OpenAsync(CancellationToken.None);
+        HostedNode? node = null;
+        var settings = HostSettings.Of(OptionsOf("n1"));
+        await using var host = await NodeHost.StartAsync(
+            settings with { HttpApis = [hosted => settings.HttpApis[0](node = hosted)] }, NullLoggerFactory.Instance,
+            CancellationToken.None);
         var change = new Change(AccessAction.Disable) { Caller = new Caller("alice") };
         var before = change.Command.ToArray();
-        node.Host!.Store.Submit(change);
+        node!.Node.Submit(change);
         Assert.Equal(before, change.Command.ToArray());
     }
 

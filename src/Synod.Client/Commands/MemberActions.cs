@@ -44,7 +44,7 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
         }
         var cluster = string.Join(',', members.Where(m => m.Name.Length > 0).Select(m => $"{m.Name}={m.PeerURLs[0]}"));
         output.WriteLine($"""
-            {name} is a member. Start it with an empty data directory, and with the same APIs as the others:
+            {name} is a member. Start it with an empty data directory, and with the same APIs and TLS as the others:
 
               synod serve --name {name} --initial-cluster-state existing \
                 --initial-cluster {cluster} \

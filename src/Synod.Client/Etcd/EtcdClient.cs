@@ -37,7 +37,7 @@ internal sealed class EtcdClient : IDisposable
         ArgumentNullException.ThrowIfNull(endpoints);
         ArgumentOutOfRangeException.ThrowIfZero(endpoints.Count, nameof(endpoints));
         _credentials = credentials ?? ClientCredentials.None;
-        _http = new HttpClient(connections ?? CreateConnections()) { Timeout = Timeout.InfiniteTimeSpan };
+        _http = new HttpClient(connections ?? CreateConnections(timeout)) { Timeout = Timeout.InfiniteTimeSpan };
         _channels = [.. endpoints.Select(endpoint => new EndpointChannel(_http, endpoint, timeout, _credentials))];
         _timeout = timeout;
     }
@@ -239,12 +239,13 @@ internal sealed class EtcdClient : IDisposable
         Func<TimeSpan>? timeout = null) =>
         TryAllAsync(channel => channel.CallAsync(method, cancellation, timeout?.Invoke(), RequiresLeader), isChange);
 
-    private SocketsHttpHandler CreateConnections() => new()
+    private SocketsHttpHandler CreateConnections(TimeSpan timeout) => new()
     {
         UseProxy = false,
         AllowAutoRedirect = false,
         SslOptions = _credentials.TlsOptions(),
-        ConnectTimeout = ConnectTimeout,
+        // The time includes the TLS handshake, which is slow on a busy machine.
+        ConnectTimeout = _credentials.RequiresTls && timeout / 2 > ConnectTimeout ? timeout / 2 : ConnectTimeout,
         // Otherwise watches could use all streams of the connection and block the renewals of leases.
         EnableMultipleHttp2Connections = true,
         // A watch can be silent for hours. Pings detect a server that is down.

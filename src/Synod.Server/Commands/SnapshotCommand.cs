@@ -49,7 +49,7 @@ internal static class SnapshotCommand
         };
         var credentials = new CredentialOptions(command);
         command.SetAction((parsed, cancellation) => SnapshotSaving.RunAsync(
-            parsed.GetRequiredValue(endpoints), TimeSpan.FromSeconds(5), parsed.GetRequiredValue(file),
+            parsed.GetRequiredValue(endpoints), TimeSpan.FromSeconds(30), parsed.GetRequiredValue(file),
             parsed.GetValue(force), DirectorySync.Run, parsed.InvocationConfiguration.Output,
             parsed.InvocationConfiguration.Error, credentials.Read(parsed), cancellation));
         return command;

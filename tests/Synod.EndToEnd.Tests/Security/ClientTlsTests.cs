@@ -29,8 +29,8 @@ public sealed class ClientTlsTests(ITestOutputHelper output)
         await TestCluster.WaitAsync("bob is refused", async () => !await IsServedAsync(secured.CertificateOf("bob")));
         await TestCluster.WaitAsync("the refusals are counted", async () =>
             await secured.Cluster.MetricAsync(secured.First, "synod_tls_refused_total") >= 4);
-        Assert.Contains("cannot connect", await SecuredCluster.SynodAsync(
-            $"put a/x x --endpoints {secured.Https} {secured.CertificateOf("alice").Replace("ca.crt", "other/ca.crt")}"));
+        Assert.Contains("remote certificate is invalid", await SecuredCluster.SynodAsync(
+            $"put a/x x --timeout 60 --endpoints {secured.Https} --cacert {files}/other/ca.crt"));
 
         async Task<bool> IsServedAsync(string options) =>
             (await RunningCommand.RunAsync("curl", $"--noproxy * {options} {secured.Https}/version".Split(' ')))

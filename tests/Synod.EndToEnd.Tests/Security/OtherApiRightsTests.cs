@@ -73,7 +73,11 @@ public sealed class OtherApiRightsTests(ITestOutputHelper output)
         await using var program = SampleProgram.Start("-c", Program, $"ipc://{secured.Files}/zeromq");
         await program.EndAsync();
         await using var alice = new ZeroMqClient($"ipc://{secured.Files}/zeromq") { Login = new("alice", "alice-secret") };
-        Assert.NotNull(await alice.GetAsync("a/x"));
+        using var patience = new CancellationTokenSource(TestCluster.Patience);
+        await using var copy = alice.FollowAsync("a/x", patience.Token).GetAsyncEnumerator();
+        Assert.True(await copy.MoveNextAsync());
+        await secured.AdministerAsync("user revoke-role alice a");
+        await Assert.ThrowsAsync<RefusedException>(async () => await copy.MoveNextAsync());
         await using var guesser = new ZeroMqClient($"ipc://{secured.Files}/zeromq") { Login = new("alice", "x") };
         Assert.Equal("denied", (await Assert.ThrowsAsync<RefusedException>(() => guesser.GetAsync("a/x"))).Reason);
     }
