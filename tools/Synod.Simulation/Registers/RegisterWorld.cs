@@ -58,6 +58,9 @@ internal sealed class RegisterWorld
     /// <summary>Clients make no new requests.</summary>
     public bool ClientsRest { get; set; }
 
+    /// <summary>Called when a process has recovered its state, before it learns the members.</summary>
+    public Action<RegisterProcess>? Recovered { get; set; }
+
     public IReadOnlyList<string> Violations => Verdicts.All;
 
     /// <summary>Whether every client has its answer.</summary>

@@ -81,6 +81,7 @@ internal sealed class RegisterProcess : IActorProcess, IDiskProcess
         else if (!IsDead && _opening.Step())
         {
             Node.Start(_opening, _journalDisk);
+            Machine.World.Recovered?.Invoke(this);
             Machine.HasJournal = true;
             IsRunning = true;
             Scheduler.Note(TraceKind.Life, (ulong)Machine.Index, Number);

@@ -1,0 +1,69 @@
+using System.Reflection;
+using Synod.Paxos;
+using Synod.Registers.Changes;
+using Synod.Registers.Core;
+using Synod.Registers.Membership;
+using Synod.Registers.Storage;
+using Synod.Simulation.Registers;
+using Synod.Simulation.Registers.Nodes;
+
+namespace Synod.Simulation.Planted;
+
+/// <summary>
+/// Two bugs of published implementations that use a ballot for two values. They are planted in the private state of
+/// real nodes, so that the product needs no switch for them.
+/// </summary>
+internal static class BallotReuse
+{
+    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>P1: recovery forgets the ballot mark, so the rounds begin at 1 again.</summary>
+    public static void AfterRestart(RegisterWorld world) => world.Recovered = static process =>
+    {
+        var recovery = PartOf<StateRecovery>(PartOf<RegisterStorage>(process.Node));
+        FieldOf<RegisterCarry>(recovery).SetValue(recovery, recovery.Carry with { Mark = 0 });
+    };
+
+    /// <summary>P2: when an Accept times out, the proposer keeps the ballot for its next value.</summary>
+    public static void AfterTimeout(RegisterWorld world) => world.Scheduler.After(LookEvery, () =>
+    {
+        foreach (var process in world.Machines.Where(static m => m.IsWell).Select(static m => m.Process!))
+        {
+            if (PartOf<RegisterMembership>(process.Node).Actor is { } actor)
+            {
+                ProposeAgain(process, PartOf<ChangeRounds>(actor));
+            }
+        }
+        AfterTimeout(world);
+    });
+
+    private static void ProposeAgain(RegisterProcess process, ChangeRounds rounds)
+    {
+        var soon = process.Clock.Read(process.Scheduler.Now) + LookEvery;
+        var key = PartOf<AttemptTable<KeyProposer>>(rounds).Active
+            .FirstOrDefault(key => key is { Stage: Stage.Proposing, WasRefused: false } && key.Due <= soon);
+        if (key is null || key.Known.AcceptedBallot.IsNone)
+        {
+            return;
+        }
+        key.Proposer.Resume(key.Accept.Ballot, key.Known.AcceptedBallot, key.Accept.Value);
+        try
+        {
+            typeof(ChangeRounds).GetMethod("Propose", Private)!.CreateDelegate<Action<KeyProposer>>(rounds)(key);
+            process.WakeAll();
+        }
+        catch (InvariantViolatedException broken)
+        {
+            // Inside a turn, the node would stop with this fault.
+            process.Machine.World.Verdicts.Add("soundness", $"{process.Machine} stopped: {broken.Message}");
+            process.Machine.Kill();
+        }
+    }
+
+    private static T PartOf<T>(object owner) => (T)FieldOf<T>(owner).GetValue(owner)!;
+
+    private static FieldInfo FieldOf<T>(object owner) =>
+        owner.GetType().GetFields(Private).Single(static field => field.FieldType == typeof(T));
+}
