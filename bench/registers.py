@@ -12,6 +12,7 @@ import http.client
 import json
 import os
 import shutil
+import signal
 import socket
 import statistics
 import subprocess
@@ -26,6 +27,7 @@ CLIENTS = 50
 VALUE_BYTES = 64
 KEYS = 100_000
 WRITE_SECONDS = 0.25
+WRITES_AROUND_FAULT = 200
 
 
 class SynodNode(faults.Node):
@@ -38,9 +40,9 @@ class SynodNode(faults.Node):
 
 
 class SynodCluster(faults.Cluster):
-    def __init__(self, port_base, data, program):
+    def __init__(self, port_base, data, program, nodes=faults.NODES):
         self.system = "synod"
-        self.nodes = [SynodNode(number, port_base, data, program) for number in range(faults.NODES)]
+        self.nodes = [SynodNode(number, port_base, data, program) for number in range(nodes)]
         self.text = ",".join(f"{node.name}={node.url(node.peer)}" for node in self.nodes)
 
 
@@ -94,9 +96,8 @@ def etcd_benchmark(program, node, seconds, mode):
     return report["throughput"], report["p99Microseconds"] / 1000
 
 
-def put_redis(node, number):
-    with socket.create_connection(("127.0.0.1", node.redis), WRITE_SECONDS) as connection:
-        connection.settimeout(WRITE_SECONDS)
+def put_redis(node, number, timeout=WRITE_SECONDS):
+    with socket.create_connection(("127.0.0.1", node.redis), timeout) as connection:
         connection.sendall(f"SET kill:{number % 1000} {number}\r\n".encode())
         return connection.recv(100) == b"+OK\r\n"
 
@@ -110,34 +111,70 @@ def put_etcd(node, number):
         connection.close()
 
 
-def kill(cluster, put, round_number):
-    """One client writes through all nodes in turn. Returns its longest time without a write around a kill."""
+def interrupt(cluster, put, round_number, how):
+    """One client keeps a write open at each node. Returns its longest time without a write after a node got a signal."""
     victim = cluster.leader() if round_number % 2 == 0 else cluster.nodes[round_number % faults.NODES]
     times, ended = [], threading.Event()
 
-    def write():
+    def write(node):
         number = 0
         while not ended.is_set():
             number += 1
             try:
-                if put(cluster.nodes[number % faults.NODES], number):
+                if put(node, number):
                     times.append(time.monotonic())
             except (OSError, http.client.HTTPException):
-                continue
+                ended.wait(0.01)
 
-    thread = threading.Thread(target=write)
-    thread.start()
-    time.sleep(1)
+    def wait_for_writes():
+        count, deadline = len(times) + WRITES_AROUND_FAULT, time.monotonic() + faults.READY_SECONDS
+        while len(times) < count:
+            if time.monotonic() > deadline:
+                sys.exit(f"registers.py: {cluster.system} takes no writes")
+            time.sleep(0.02)
+
+    threads = [threading.Thread(target=write, args=(node,), daemon=True) for node in cluster.nodes]
+    for thread in threads:
+        thread.start()
+    wait_for_writes()
     begun = time.monotonic()
-    victim.process.kill()
-    victim.process.wait()
-    time.sleep(4)
+    victim.process.send_signal(how)
+    wait_for_writes()
+    during = [begun] + sorted(t for t in times if t > begun)
     ended.set()
-    thread.join()
-    victim.start(cluster.text)
+    if how == signal.SIGKILL:
+        victim.process.wait()
+        victim.start(cluster.text)
+    else:
+        victim.process.send_signal(signal.SIGCONT)
+    for thread in threads:
+        thread.join()
     cluster.wait_ready()
-    during = [begun] + [t for t in times if t > begun]
     return max(b - a for a, b in zip(during, during[1:])) * 1000
+
+
+def fill(program, port_base, data, count):
+    """Writes small registers to a single node, and prints the peak memory of its process."""
+    cluster = SynodCluster(port_base, data, program, nodes=1)
+    node = cluster.nodes[0]
+    try:
+        cluster.start()
+        while not put_redis(node, 0, faults.READY_SECONDS):
+            time.sleep(0.05)
+        with socket.create_connection(("127.0.0.1", node.redis), faults.READY_SECONDS) as connection:
+            answers, value = connection.makefile("rb"), b"x" * VALUE_BYTES
+            for first in range(0, count, 1000):
+                numbers = range(first, min(count, first + 1000))
+                connection.sendall(b"".join(
+                    b"*3\r\n$3\r\nSET\r\n$16\r\nkey:%012d\r\n$%d\r\n%s\r\n" % (n, VALUE_BYTES, value) for n in numbers))
+                if answers.read(5 * len(numbers)) != b"+OK\r\n" * len(numbers):
+                    sys.exit(f"registers.py: a write after {first} keys has failed")
+        with open(f"/proc/{node.process.pid}/status") as status:
+            peak = next(int(line.split()[1]) for line in status if line.startswith("VmHWM"))
+        print(f"{count:,} registers: at most {peak // 1024} MiB resident")
+    finally:
+        cluster.end()
+        shutil.rmtree(data)
 
 
 def main():
@@ -146,9 +183,14 @@ def main():
     parser.add_argument("--rounds", type=int, default=5, help="measurements of each load and system")
     parser.add_argument("--seconds", type=int, default=4, help="the length of each measurement")
     parser.add_argument("--kills", type=int, default=0, help="how many nodes of each cluster are killed")
+    parser.add_argument("--stops", type=int, default=0, help="how many nodes of each cluster get SIGSTOP")
+    parser.add_argument("--warm-up", type=int, default=5, help="seconds of unmeasured writes to each cluster")
+    parser.add_argument("--fill", type=int, help="only measure the memory of one node with this many registers")
     parser.add_argument("--port-base", type=int, default=25300)
     parser.add_argument("--data", help="a folder on a real disk (default: a new temporary one)")
     arguments = parser.parse_args()
+    if arguments.fill:
+        return fill(arguments.synod, arguments.port_base, tempfile.mkdtemp(dir=arguments.data), arguments.fill)
     for tool, package in ("etcd", "etcd-server"), ("redis-benchmark", "redis-tools"):
         if not shutil.which(tool):
             sys.exit(f"registers.py: {tool} is missing: apt-get install {package}")
@@ -171,6 +213,11 @@ def main():
         etcd.start()
         redis = start_redis(data, redis_port)
         every = [node.redis for node in synod.nodes]
+        if arguments.rounds and arguments.warm_up:
+            # Other keys than those that are measured, so that only the compiler gains from it.
+            benchmark(every, arguments.warm_up, "SET", "warm:__rand_int__", "x")
+            benchmark(every, 1, "GET", "warm:__rand_int__")
+            etcd_benchmark(arguments.synod, etcd.nodes[0], arguments.warm_up, "put")
         for number in range(arguments.rounds):
             place = number % faults.NODES
             for what, command, mode in ("write", set_value, "put"), ("read", get_value, "get"):
@@ -179,9 +226,10 @@ def main():
                 note(what, "redis", benchmark([redis_port], arguments.seconds, *command))
             note("INCR, many keys, all nodes", "synod", benchmark(every, arguments.seconds, *increment))
             note("INCR, one key, all nodes", "synod", benchmark(every, arguments.seconds, *increment_hot))
-        for number in range(arguments.kills):
-            note("gap (ms)", "synod", kill(synod, put_redis, number))
-            note("gap (ms)", "etcd", kill(etcd, put_etcd, number))
+        for how, count in (signal.SIGKILL, arguments.kills), (signal.SIGSTOP, arguments.stops):
+            for number in range(count):
+                note("gap (ms)", f"synod, {how.name}", interrupt(synod, put_redis, number, how))
+                note("gap (ms)", f"etcd, {how.name}", interrupt(etcd, put_etcd, number, how))
     finally:
         synod.end()
         etcd.end()
@@ -197,8 +245,8 @@ def main():
         for system, results in systems.items():
             rate, late = (statistics.median(column) for column in zip(*results))
             print(f"| {what} | {system} | {rate:,.0f} | {ours / rate:.2f} | {late:.2f} |")
-    if arguments.kills:
-        print("\n| longest time without a write around a kill (ms) | median | worst |\n|---|---:|---:|")
+    if "gap (ms)" in measured:
+        print("\n| longest time without a write after a signal (ms) | median | worst |\n|---|---:|---:|")
         for system, gaps in measured["gap (ms)"].items():
             print(f"| {system} | {statistics.median(gaps):.0f} | {max(gaps):.0f} |")
 

@@ -68,6 +68,9 @@ public sealed class RedisApi : IConnectionApi
     public IReadOnlyList<string> ListenUrls => _options.ListenUrls;
 
     /// <inheritdoc/>
+    public bool RunsInline => true;
+
+    /// <inheritdoc/>
     public async Task ServeAsync(ConnectionContext connection)
     {
         ArgumentNullException.ThrowIfNull(connection);

@@ -10,7 +10,7 @@ internal static class TransactionChange
     /// <summary>The name of the change. Its arguments: the key, the watched version or nothing, the commands.</summary>
     public static readonly byte[] Name = "exec"u8.ToArray();
 
-    public static readonly KeyCommand[] All = [new("exec", -4, false, Execute) { IsInternal = true }];
+    public static readonly KeyCommand[] All = [new("exec", -3, false, Execute) { IsInternal = true }];
 
     private static void Execute(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {

@@ -122,22 +122,22 @@ internal sealed class TransactionCommands(RegisterCalls registers)
     private async ValueTask ExecuteAsync(ClientSession session, Command command, ReplyWriter reply)
     {
         var transaction = session.Transaction;
-        if (!transaction.IsOpen || transaction.IsFaulty || transaction.Queued.Count == 0)
+        if (!transaction.IsOpen)
         {
-            var (isOpen, isFaulty) = (transaction.IsOpen, transaction.IsFaulty);
+            reply.Error("ERR EXEC without MULTI");
+            return;
+        }
+        if (transaction.IsFaulty)
+        {
             transaction.Discard();
-            if (!isOpen)
-            {
-                reply.Error("ERR EXEC without MULTI");
-            }
-            else if (isFaulty)
-            {
-                reply.Error("EXECABORT Transaction discarded because of previous errors.");
-            }
-            else
-            {
-                reply.Array(0);
-            }
+            reply.Error("EXECABORT Transaction discarded because of previous errors.");
+            return;
+        }
+        // An empty transaction with a watched key must run, because its answer tells whether the key has changed.
+        if (transaction is { Queued.Count: 0, WatchedVersion: null })
+        {
+            transaction.Discard();
+            reply.Array(0);
             return;
         }
         var version = transaction.WatchedVersion?.ToString(CultureInfo.InvariantCulture) ?? "";

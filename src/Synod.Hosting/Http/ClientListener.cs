@@ -6,7 +6,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 namespace Synod.Hosting.Http;
 
 /// <summary>Opens the ports and socket files for clients.</summary>
-internal sealed class ClientListenerFactory(ClientConnections clients, SocketConnectionContextFactory connections)
+internal sealed class ClientListenerFactory(
+    ClientConnections clients, Func<EndPoint, SocketConnectionContextFactory> connectionsOf)
     : IConnectionListenerFactory
 {
     /// <summary>The most connections that the operating system holds until they are accepted.</summary>
@@ -29,7 +30,7 @@ internal sealed class ClientListenerFactory(ClientConnections clients, SocketCon
             throw new AddressInUseException(e.Message, e);
         }
         socket.Listen(Backlog);
-        return new(new ClientListener(socket, clients, connections));
+        return new(new ClientListener(socket, clients, connectionsOf(endpoint)));
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -28,6 +29,7 @@ public sealed class HttpHost : IAsyncDisposable
     private readonly Meter _meter;
     private readonly KestrelLoggers _kestrelLoggers;
     private readonly SocketConnectionContextFactory _sockets;
+    private readonly SocketConnectionContextFactory _inlineSockets;
     private readonly KestrelServer _server;
     private readonly List<IHttpApi> _apis = [];
     private readonly List<ConnectionEndpoint> _endpoints = [];
@@ -50,14 +52,9 @@ public sealed class HttpHost : IAsyncDisposable
         _kestrelLoggers = new KestrelLoggers(loggers);
         var kestrel = KestrelSetup.OptionsFor(options, out _addresses);
         var clients = new ClientConnections(options.ConnectionsMax, Time, _log);
-        _sockets = new SocketConnectionContextFactory(
-            new SocketConnectionFactoryOptions
-            {
-                MaxReadBufferSize = Math.Min(KestrelSetup.UnreadBytesPerConnection(options), ReadBufferBytesMax),
-            },
-            _kestrelLoggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
+        (_sockets, _inlineSockets) = (CreateSockets(runInline: false), CreateSockets(runInline: true));
         _server = new KestrelServer(
-            Options.Create(kestrel), new ClientListenerFactory(clients, _sockets), _kestrelLoggers);
+            Options.Create(kestrel), new ClientListenerFactory(clients, SocketsOf), _kestrelLoggers);
         _process = new ProcessMetrics(MeterScope);
         _meter = clients.CreateMeter(MeterScope);
     }
@@ -151,6 +148,21 @@ public sealed class HttpHost : IAsyncDisposable
     /// </summary>
     public ValueTask DisposeAsync() => new(_stopped ??= StopAsync());
 
+    private SocketConnectionContextFactory CreateSockets(bool runInline) => new(
+        new SocketConnectionFactoryOptions
+        {
+            MaxReadBufferSize = Math.Min(KestrelSetup.UnreadBytesPerConnection(_options), ReadBufferBytesMax),
+            UnsafePreferInlineScheduling = runInline,
+            // Waiting saves 4 KiB for each idle connection, and costs a system call for each read.
+            WaitForDataBeforeAllocatingBuffer = !runInline,
+        },
+        _kestrelLoggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
+
+    private SocketConnectionContextFactory SocketsOf(EndPoint bound) =>
+        _endpoints.Exists(endpoint => endpoint.Api.RunsInline && endpoint.Listening.Any(address => address.Owns(bound)))
+            ? _inlineSockets
+            : _sockets;
+
     private Dictionary<string, PlainPage> Pages()
     {
         var pages = new Dictionary<string, PlainPage>(StringComparer.Ordinal)
@@ -179,6 +191,7 @@ public sealed class HttpHost : IAsyncDisposable
         await _server.StopAsync(grace.Token).ConfigureAwait(false);
         _server.Dispose();
         _sockets.Dispose();
+        _inlineSockets.Dispose();
         if (_metricsListener is not null)
         {
             await _metricsListener.StopAsync(grace.Token).ConfigureAwait(false);

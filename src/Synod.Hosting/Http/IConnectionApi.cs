@@ -14,6 +14,12 @@ public interface IConnectionApi : IAsyncDisposable
     /// <summary>Where to listen: <c>scheme://host:port</c>, or <c>unix://</c> and the path of a socket file.</summary>
     IReadOnlyList<string> ListenUrls { get; }
 
+    /// <summary>
+    /// Whether the API runs on the thread that has read from the socket, and sends on the thread that flushes. This
+    /// saves two thread switches per request. The API must never block, and must flush only on the thread pool.
+    /// </summary>
+    bool RunsInline => false;
+
     /// <summary>Serves a connection until it ends. The connection is closed after that.</summary>
     Task ServeAsync(ConnectionContext connection);
 }

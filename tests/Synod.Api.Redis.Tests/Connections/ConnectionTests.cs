@@ -10,6 +10,27 @@ namespace Synod.Api.Redis.Tests.Connections;
 public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<RedisUnderTest>
 {
     [Fact]
+    public void A_watch_outlasts_a_stray_EXEC_and_aborts_an_empty_transaction()
+    {
+        using var client = new RespClient(server.Port);
+        string Execute(bool isChanged, bool isEmpty)
+        {
+            client.Ask("WATCH", "watch:empty");
+            client.Ask("EXEC");
+            client.Ask(isChanged ? "INCR" : "GET", "watch:empty");
+            client.Ask("MULTI");
+            if (!isEmpty)
+            {
+                client.Ask("GET", "watch:empty");
+            }
+            return client.Ask("EXEC");
+        }
+        client.Ask("MULTI");
+        Assert.Equal(client.Ask("EXEC"), Execute(isChanged: false, isEmpty: true));
+        Assert.Equal(Execute(isChanged: true, isEmpty: false), Execute(isChanged: true, isEmpty: true));
+    }
+
+    [Fact]
     public void Answers_of_a_pipeline_have_the_order_of_its_commands()
     {
         using var client = new RespClient(server.Port);

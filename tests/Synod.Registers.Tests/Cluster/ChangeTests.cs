@@ -129,6 +129,18 @@ public sealed class ChangeTests
     }
 
     [Fact]
+    public void Thousands_of_registers_keep_their_prepared_ballots()
+    {
+        const int Keys = 3000;
+        for (var pass = 0; pass < 2; pass++)
+        {
+            var changes = Enumerable.Range(0, Keys).Select(i => _cluster.Begin(1, $"key{i}", "set a")).ToList();
+            _cluster.Run(() => changes.TrueForAll(change => change.HasEnded));
+        }
+        Assert.Equal(Keys, _cluster[1].Counters.RoundsPrepared);
+    }
+
+    [Fact]
     public void Changes_that_wait_share_a_round()
     {
         var changes = Enumerable.Range(0, 100).Select(_ => _cluster.Begin(1, "key", "append a")).ToList();

@@ -40,6 +40,24 @@ public class RegisterTableTests
         Assert.Equal("new", table.Find("k"u8).AcceptedValue.ToString());
     }
 
+    [Fact]
+    public void A_small_register_needs_so_little_memory_that_ten_million_fit_into_4_GB()
+    {
+        const int Registers = 500_000;
+        const int BytesEachMax = 250; // The rest of 400 is for the runtime, the journal and the connections.
+        var ballot = new Ballot(1, new NodeId(1), 1);
+        var state = new RegisterState(ballot, ballot, new Value(new byte[64 + 48])); // With version and outcomes.
+        var (key, random) = (new byte[16], new Random(1));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var table = new RegisterTable();
+        while (table.Count < Registers)
+        {
+            random.NextBytes(key);
+            table.Set(key, state);
+        }
+        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / Registers, 128, BytesEachMax);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
