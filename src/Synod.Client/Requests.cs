@@ -26,11 +26,15 @@ internal sealed class Requests(EtcdClient client, SynodClientOptions options)
     /// <summary>If a server cancels a watch for one of these reasons, a new watch can continue it.</summary>
     private static readonly string[] TransientReasons = ["too slow", "too many requests", "stopped", "timed out"];
 
+    private readonly bool _hasOneServer = client.Endpoints.Count() == 1;
     private volatile bool _isClosed;
 
     public TimeSpan Timeout => options.RequestTimeout;
 
     public EtcdClient Client => client;
+
+    /// <summary>The only server gets the whole time. Otherwise a slow answer would be discarded each time.</summary>
+    private TimeSpan AttemptMax => _hasOneServer ? Timeout : Timeout / AttemptsPerTimeout;
 
     /// <summary>Reads from any server.</summary>
     /// <exception cref="SynodException">No server answered in time, or the request was refused.</exception>
@@ -51,7 +55,7 @@ internal sealed class Requests(EtcdClient client, SynodClientOptions options)
     /// <exception cref="EtcdException">No server answered in time, or the request was refused.</exception>
     public Task<T> TryReadAsync<T>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> method, CancellationToken cancellation) =>
-        RepeatAsync(method, isChange: false, Timeout / AttemptsPerTimeout, static e => e.IsServerFailure, cancellation);
+        RepeatAsync(method, isChange: false, AttemptMax, static e => e.IsServerFailure, cancellation);
 
     /// <summary>Makes a change at most once.</summary>
     /// <exception cref="EtcdException">The change was not made, or this is not known.</exception>
@@ -67,7 +71,7 @@ internal sealed class Requests(EtcdClient client, SynodClientOptions options)
         Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> method, CancellationToken cancellation,
         Action? outcomeUnknown = null) =>
         RepeatAsync(
-            method, isChange: true, Timeout / AttemptsPerTimeout,
+            method, isChange: true, AttemptMax,
             e =>
             {
                 if (e.Outcome == RequestOutcome.Unknown)

@@ -16,6 +16,7 @@ internal sealed class ApplicationWording(ILoggerFactory loggers) : ILoggerFactor
         ("--initial-cluster", nameof(SynodNodeOptions.Members)),
         ("the peer addresses and the cluster token", nameof(SynodNodeOptions.Members)),
         ("--listen-peer-urls", "the URL"),
+        ("--peer-cert-file here", $"{nameof(SynodNodeOptions.CertificatesDirectory)} here"),
         ("another --name", $"another {nameof(SynodNodeOptions.Name)}"),
         ("--quota-backend-bytes", nameof(SynodNodeOptions.StoreBytesMax)),
         ("; clear an alarm that a client raised with etcdctl alarm disarm", ""),

@@ -1,5 +1,6 @@
 using Orleans.Messaging;
 using Orleans.Runtime;
+using Synod.Client;
 
 namespace Synod.Orleans;
 
@@ -17,10 +18,23 @@ internal sealed class GatewayList(MembershipTable table, TimeSpan refreshPeriod)
 
     public async Task<IList<Uri>> GetGateways() =>
     [
-        .. from row in (await table.ReadAllAsync().ConfigureAwait(false)).Members
+        .. from row in (await ReadAsync().ConfigureAwait(false)).Members
            let silo = row.Item1
            where silo.Status == SiloStatus.Active && silo.ProxyPort != 0
            select SiloAddress.New(silo.SiloAddress.Endpoint.Address, silo.ProxyPort, silo.SiloAddress.Generation)
                .ToGatewayUri(),
     ];
+
+    private async Task<MembershipTableData> ReadAsync()
+    {
+        try
+        {
+            return await table.ReadAllAsync().ConfigureAwait(false);
+        }
+        catch (SynodException e)
+        {
+            // A client of Orleans retries its start after this exception. Any other one ends its application.
+            throw new SiloUnavailableException($"The list of silos cannot be read: {e.Message}", e);
+        }
+    }
 }

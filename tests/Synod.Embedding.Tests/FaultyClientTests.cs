@@ -24,11 +24,12 @@ public abstract class FaultyClientTests : IAsyncLifetime
 
     /// <summary>Creates a client with the servers <c>a</c> and <c>b</c>. Both lead to the node.</summary>
     protected SynodClient Connect(
-        Func<InterceptedCall, Task<HttpResponseMessage>> intercept, int timeoutSeconds = 60, int secondsToLive = 600)
+        Func<InterceptedCall, Task<HttpResponseMessage>> intercept, int timeoutSeconds = 60, int secondsToLive = 600,
+        string servers = "a,b")
     {
         _clients.Add(new SynodClient(new SynodClientOptions
         {
-            Endpoints = "a,b",
+            Endpoints = servers,
             RequestTimeout = TimeSpan.FromSeconds(timeoutSeconds),
             TimeToLive = TimeSpan.FromSeconds(secondsToLive),
             Connections = new Interceptor(intercept, new InProcessConnections(_ => _cluster.Nodes[0])),

@@ -25,6 +25,13 @@ public sealed class RequestFaultTests : FaultyClientTests
         Assert.Null(await Healthy.Locks.TryAcquireAsync("job"));
     }
 
+    [Fact]
+    public async Task The_only_server_gets_the_whole_time_of_a_read()
+    {
+        var client = Connect(call => call.PassAfterAsync(Task.Delay(3200)), timeoutSeconds: 9, servers: "a");
+        Assert.Null(await client.Keys.GetAsync("key"));
+    }
+
     [Theory]
     [InlineData(StatusCode.Unavailable, "etcdserver: this member is not part of a cluster: its first start waits")]
     [InlineData(StatusCode.ResourceExhausted, "etcdserver: too many open calls on this member; use another one")]

@@ -13,6 +13,19 @@ namespace Synod.Orleans.Tests;
 public sealed class HostingTests
 {
     [Fact]
+    public async Task A_client_that_starts_before_its_cluster_tries_again()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSynodClient(static options =>
+            (options.Endpoints, options.RequestTimeout) = ("http://127.0.0.1:1", TimeSpan.FromMilliseconds(50)));
+        builder.UseOrleansClient(static client => client.UseSynodClustering());
+        using var host = builder.Build();
+        var error = await Record.ExceptionAsync(host.Services.GetRequiredService<IGatewayListProvider>().GetGateways);
+        Assert.True(await host.Services.GetRequiredService<IClientConnectionRetryFilter>()
+            .ShouldRetryConnectionAttempt(error, CancellationToken.None));
+    }
+
+    [Fact]
     public async Task A_silo_and_a_client_find_each_other()
     {
         await using var cluster = await SynodTestCluster.StartAsync(1);

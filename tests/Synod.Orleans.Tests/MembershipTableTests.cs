@@ -15,8 +15,12 @@ public sealed class MembershipTableTests : IAsyncLifetime
     private SynodTestCluster _cluster = null!;
     private int _silos;
 
-    public async Task InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
-        configure: static options => options.RequestTimeout = TimeSpan.FromSeconds(1));
+    public async Task InitializeAsync()
+    {
+        _cluster = await SynodTestCluster.StartAsync(
+            configure: static options => options.RequestTimeout = TimeSpan.FromSeconds(2));
+        await Table(0).InitializeMembershipTableAsync(true); // The first request of a process can exceed the timeout.
+    }
 
     public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
 

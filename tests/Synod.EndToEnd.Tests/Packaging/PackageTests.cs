@@ -35,6 +35,8 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
     {
         await _feed.PackAllAsync();
         Assert.Equal("chosen: hello", await RunExampleAsync("Synod.Paxos"));
+        Assert.Equal("refused for a higher ballot: True", await RunExampleAsync("Synod.Paxos", 1));
+        Assert.Equal("apply: x = 1\napply: y = 2", await RunExampleAsync("Synod.Paxos", 2));
         Assert.Equal("hello\nlocked, with fencing token True", await RunExampleAsync("Synod"));
         Assert.Equal("synod", await RunExampleAsync(
             "Synod.Aspire.Hosting",
@@ -53,14 +55,17 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _feed.Dispose();
 
-    /// <summary>Runs the example in a package's readme and returns the end of its output.</summary>
-    private async Task<string> RunExampleAsync(string id, params (string Old, string New)[] changes)
+    private Task<string> RunExampleAsync(string id, params (string Old, string New)[] changes) =>
+        RunExampleAsync(id, 0, changes);
+
+    /// <summary>Runs an example in a package's readme and returns the end of its output.</summary>
+    private async Task<string> RunExampleAsync(string id, int index, params (string Old, string New)[] changes)
     {
         using var package = _feed.Open(id);
         AssertMetadata(package, id);
         Assert.Single(package.Entries, entry => entry.FullName.StartsWith("lib/net10.0/", StringComparison.Ordinal)
             && entry.Name.EndsWith(".xml", StringComparison.Ordinal));
-        var code = Example().Match(Read(package, "README.md")).Groups[1].Value;
+        var code = Example().Matches(Read(package, "README.md"))[index].Groups[1].Value;
         foreach (var (old, @new) in changes)
         {
             code = code.Replace(old, @new, StringComparison.Ordinal);
