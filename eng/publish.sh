@@ -14,8 +14,9 @@ take_lock artifacts/.publish.lock
 
 # Checksums, sizes and names of everything that the executable is made from.
 list_sources() {
-  find src tools Directory.Build.props Directory.Packages.props global.json -type f \
+  find src tools eng/BrowserExplorer.targets Directory.Build.props Directory.Packages.props global.json -type f \
     ! -path '*/bin/*' ! -path '*/obj/*' ! -name packages.lock.json -exec cksum {} + | LC_ALL=C sort
+  echo "SkipBrowserExplorer=${SkipBrowserExplorer:-}"
 }
 
 # The way from one absolute directory to another.

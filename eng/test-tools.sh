@@ -10,6 +10,7 @@ test_tools=(
   'redis-tools|command -v redis-cli'
   'python3-redis|/usr/bin/python3 -c "import redis"'
   'python3-zmq|/usr/bin/python3 -c "import zmq"'
+  'chromium|command -v chromium'
   'curl|command -v curl'
   'strace|command -v strace'
   'libzmq5|/usr/bin/python3 -c "import ctypes; ctypes.CDLL(\"libzmq.so.5\")"'

@@ -44,6 +44,9 @@ public record NodeOptions
     /// <summary>The addresses for clients.</summary>
     public IReadOnlyList<string> ClientUrls { get; init; } = [];
 
+    /// <summary>The version of Synod that the node announces to the others, for display.</summary>
+    public string ProductVersion { get; init; } = "";
+
     /// <summary>Limits and times of the replica.</summary>
     public ReplicaOptions Replica { get; init; } = new();
 

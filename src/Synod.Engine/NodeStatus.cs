@@ -39,6 +39,9 @@ public sealed record Member(
     /// <summary>What the member's version of Synod understands.</summary>
     public FeatureLevel Level { get; init; } = MemberAnnouncement.OwnLevel;
 
+    /// <summary>The version of Synod that the member has announced last; empty if it is unknown.</summary>
+    public string ProductVersion { get; init; } = "";
+
     /// <summary>The id of a member that clients see: a hash of cluster and name (FNV-1a), never 0.</summary>
     public static ulong PublicIdOf(ulong clusterId, string name)
     {

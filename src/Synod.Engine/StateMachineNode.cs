@@ -5,6 +5,7 @@ using Synod.Engine.Log;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.Paxos;
+using Synod.Paxos.Multi;
 using Synod.Storage.Identity;
 using Synod.Storage.Journals;
 using Synod.Storage.Recovery;
@@ -137,6 +138,9 @@ public sealed class StateMachineNode : IServiceHost
 
     /// <summary>The last round trip to a peer.</summary>
     public TimeSpan RoundTripOf(NodeId peer) => _host?.RoundTripOf(peer) ?? TimeSpan.Zero;
+
+    /// <inheritdoc cref="Replica.LastHeartbeatOf"/>
+    public Heartbeat? LastHeartbeatOf(NodeId peer) => _host?.LastHeartbeatOf(peer);
 
     /// <summary>How many round trips to a peer were measured.</summary>
     public long RoundTripsMeasured(NodeId peer) => _host?.RoundTripsMeasured(peer) ?? 0;

@@ -6,6 +6,7 @@ using Synod.Hosting.Logging;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;
 using Synod.KeyValue;
+using Synod.KeyValue.Alarms;
 using Synod.Paxos;
 using Synod.Registers;
 
@@ -55,6 +56,9 @@ public sealed class HostedNode
 
     /// <summary>How often this node began to lead or to follow another leader.</summary>
     public long LeaderChanges => _observer.LeaderChanges;
+
+    /// <summary>The active alarms of the cluster, as far as this node has applied them.</summary>
+    public IReadOnlyList<Alarm> Alarms => _observer.AlarmsRaised;
 
     /// <summary>The traffic of the connections to a peer.</summary>
     public PeerTraffic TrafficOf(NodeId peer) => _peers.TrafficOf(peer);

@@ -336,6 +336,7 @@ public sealed class NodeHost : IAsyncDisposable
             ClusterId = clusterId,
             Identity = record.Identity,
             Members = members,
+            ProductVersion = ProductVersion.Text,
             ClientUrls = [.. _options.AdvertiseClientUrls.Select(url => url.ToString())],
             Watches = new WatchLimits
             {

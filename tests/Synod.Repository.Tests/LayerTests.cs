@@ -25,6 +25,7 @@ public sealed class LayerTests
         ["Synod.Aspire.Hosting"] = 0,
         ["Synod.DistributedLock"] = 6,
         ["Synod.Orleans"] = 6,
+        ["Synod.Api.Console"] = 6,
         ["Synod.Api.Etcd"] = 6,
         ["Synod.Api.Redis"] = 6,
         ["Synod.Api.ZeroMq"] = 6,
@@ -41,6 +42,7 @@ public sealed class LayerTests
         ["Synod.Storage"] = "contains the real disks beside the pure recovery table",
         ["Synod.Transport"] = "contains the sockets",
         ["Synod.Transport.ZeroMq"] = "contains the sockets",
+        ["Synod.Api.Console"] = "serves requests asynchronously",
         ["Synod.Api.Etcd"] = "serves requests asynchronously",
         ["Synod.Api.Redis"] = "serves requests asynchronously",
         ["Synod.Api.ZeroMq"] = "serves requests asynchronously",
@@ -108,7 +110,8 @@ public sealed class LayerTests
     public void Every_project_has_a_test_project()
     {
         var tests = ProjectFile.In("tests");
-        foreach (var project in Projects.Concat(Tools))
+        // WebAssembly runs only in a browser, where the tests of the console use it.
+        foreach (var project in Projects.Concat(Tools).Where(project => project.Name != "Synod.Explorer.Browser"))
         {
             var mirror = Assert.Single(tests, test => test.Name == project.Name + ".Tests");
             Assert.Contains(project.Name, mirror.References);

@@ -12,12 +12,12 @@ public sealed partial class LearnTests
     private const int RowsMany = 1000;
 
     [Fact]
-    public async Task Without_arguments_the_first_story_is_told_at_once()
+    public async Task Without_arguments_the_easiest_story_is_told_at_once()
     {
         var (exitCode, output, error) = await RunAsync("learn");
         Assert.Equal((0, ""), (exitCode, error));
-        Assert.StartsWith("Two proposers, three acceptors, one crash", output, StringComparison.Ordinal);
-        Assert.Contains("=> blue is chosen", output, StringComparison.Ordinal);
+        Assert.StartsWith("One proposer without competition", output, StringComparison.Ordinal);
+        Assert.Contains("=> red is chosen", output, StringComparison.Ordinal);
         Assert.EndsWith("docs/algorithms/basic-paxos.md", output.TrimEnd(), StringComparison.Ordinal);
     }
 
@@ -45,6 +45,9 @@ public sealed partial class LearnTests
               9. |     |     o----------->     Accepted 1.p1 red: chosen
 
             => red is chosen
+
+            Next: A later proposer adopts the value that it finds
+            synod learn --scenario adopt
 
             """.ReplaceLineEndings("\n"), output.ReplaceLineEndings("\n"));
     }

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
+using Synod.Hosting.Http;
 
 namespace Synod.Api.Etcd.Gateway;
 
@@ -47,6 +48,7 @@ internal sealed class GatewayOrigins(IReadOnlyList<string> allowed)
     /// </summary>
     private static bool IsSameOrigin(string origin, HostString host) =>
         Uri.TryCreate(origin, UriKind.Absolute, out var page)
+        && DnsRebinding.IsImpossible(page.Host, isTls: page.Scheme == Uri.UriSchemeHttps)
         && string.Equals(page.Host, host.Host, StringComparison.OrdinalIgnoreCase)
         && (host.Port is { } port ? page.Port == port : page.IsDefaultPort);
 }

@@ -50,6 +50,7 @@ internal sealed class SessionBoard(NodeOptions options)
            {
                IsLearner = !m.IsVoter,
                Level = announced?.Level ?? MemberAnnouncement.OwnLevel,
+               ProductVersion = announced?.ProductVersion ?? "",
            },
     ];
 

@@ -60,7 +60,8 @@ internal sealed class CoreActor
         _disks = new DiskSpaceExchange(_options, _peers);
         UseConfiguration();
         _commands = new CommandSender(
-            _options, host, _sessions, node.Draws, MemberAnnouncement.Write(_options.ClientUrls));
+            _options, host, _sessions, node.Draws,
+            MemberAnnouncement.Write(_options.ClientUrls, _options.ProductVersion));
         _held = new HeldCommands(_options.RequestTimeout);
         _reads = new ReadBatcher(node.Draws.Next());
         _leaderQueries = new LeaderQueryExchange(node, host, _disks, _reads, node.Draws.Next());

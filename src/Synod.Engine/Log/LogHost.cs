@@ -201,6 +201,9 @@ public sealed class LogHost
         return true;
     }
 
+    /// <inheritdoc cref="Replica.LastHeartbeatOf"/>
+    public Heartbeat? LastHeartbeatOf(NodeId peer) => _replica.LastHeartbeatOf(peer);
+
     /// <summary>The last round trip to a peer.</summary>
     public TimeSpan RoundTripOf(NodeId peer) => _replica.RoundTripOf(peer);
 

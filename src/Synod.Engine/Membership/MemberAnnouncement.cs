@@ -12,7 +12,10 @@ internal sealed record MemberAnnouncement(NodeId Node, IReadOnlyList<string> Cli
 
     private const byte Version = 1;
 
-    public static ReadOnlyMemory<byte> Write(IReadOnlyList<string> clientUrls)
+    /// <summary>The node's version of Synod, for display; empty if it announces none.</summary>
+    public string ProductVersion { get; init; } = "";
+
+    public static ReadOnlyMemory<byte> Write(IReadOnlyList<string> clientUrls, string productVersion = "")
     {
         var writer = new ByteWriter(256);
         writer.U8(Version);
@@ -22,6 +25,10 @@ internal sealed record MemberAnnouncement(NodeId Node, IReadOnlyList<string> Cli
             writer.Text(url);
         }
         writer.U8((byte)OwnLevel); // Older versions ignore what follows the addresses.
+        if (productVersion.Length > 0)
+        {
+            writer.Text(productVersion);
+        }
         return writer.Memory;
     }
 
@@ -39,6 +46,7 @@ internal sealed record MemberAnnouncement(NodeId Node, IReadOnlyList<string> Cli
             urls.Add(Encoding.UTF8.GetString(r.Bytes().Span));
         }
         var level = r.IsAtEnd ? FeatureLevel.Initial : (FeatureLevel)r.U8();
-        return r.IsBad ? null : new MemberAnnouncement(node, urls, level);
+        var product = r.IsAtEnd ? "" : Encoding.UTF8.GetString(r.Bytes().Span);
+        return r.IsBad ? null : new MemberAnnouncement(node, urls, level) { ProductVersion = product };
     }
 }

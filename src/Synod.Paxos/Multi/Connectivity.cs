@@ -58,6 +58,9 @@ internal sealed partial class Connectivity(ReplicaContext context)
 
     public Instant NextHeartbeat { get; private set; }
 
+    public Heartbeat? LastHeartbeatOf(NodeId peer) =>
+        _configuration.MemberPlaceOf(peer) is var place and >= 0 && IsConnected(place) ? _peers[place].Last : null;
+
     /// <summary>The round trip time of the last echo of a peer, or zero.</summary>
     public TimeSpan RoundTripOf(NodeId peer) =>
         _configuration.MemberPlaceOf(peer) is var place and >= 0 ? _roundTrips[place] : TimeSpan.Zero;

@@ -117,6 +117,12 @@ public sealed partial class Replica
     /// <summary>Whether this node may be elected; false while its disk is stalled.</summary>
     public void SetElectable(bool electable) => _connectivity.Electable = electable;
 
+    /// <summary>
+    /// The last heartbeat of a peer; null if it is not connected. Another thread may read it for display only, because
+    /// it can get fields of two heartbeats.
+    /// </summary>
+    public Heartbeat? LastHeartbeatOf(NodeId peer) => _connectivity.LastHeartbeatOf(peer);
+
     /// <summary>The last round trip time that was measured to a peer; zero if there is none.</summary>
     public TimeSpan RoundTripOf(NodeId peer) => _connectivity.RoundTripOf(peer);
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Synod.Server.CommandLine;
 using Synod.Server.Development;
+using Synod.Server.Development.Live;
 
 namespace Synod.Server.Commands;
 
@@ -14,6 +15,7 @@ internal static class DevCommand
         port higher. For Redis clients they listen on 6379, 26379, 36379, 46379 and 56379, and for ZeroMQ clients on 5555,
         25555, 35555, 45555 and 55555, if these ports are free.
         Each node is a process with its log in DIR/nX/log. A node that dies is restarted after a second.
+        A terminal shows a live view: 1 to 5 kill or revive a node, l moves the leadership, and q quits.
 
         Examples:
           synod dev                     three nodes with data in ./.synod
@@ -38,6 +40,7 @@ internal static class DevCommand
             DefaultValueFactory = _ => "./.synod",
         };
         var noRestart = new Option<bool>("--no-restart") { Description = "Do not restart a node that dies." };
+        var plain = new Option<bool>("--plain") { Description = "Print plain lines instead of the live view." };
         var zodb = new Option<bool>("--zodb")
         {
             Description = "Serve ZODB applications too, on 127.0.0.1:8100, 28100, 38100, 48100 and 58100.",
@@ -50,13 +53,14 @@ internal static class DevCommand
         };
         var command = new Command(Name, "Run a cluster on this machine, to try things out.")
         {
-            nodes, fresh, directory, noRestart, zodb, firstPort,
+            nodes, fresh, directory, noRestart, plain, zodb, firstPort,
         };
         command.SetAction((parsed, _) => DevSupervisor.RunAsync(
             new DevOptions(
                 parsed.GetValue(nodes), parsed.GetValue(fresh), parsed.GetValue(directory)!,
                 !parsed.GetValue(noRestart))
             {
+                IsLive = !parsed.GetValue(plain) && LiveView.IsPossible,
                 FirstClientPort = parsed.GetValue(firstPort),
                 ServesZeo = parsed.GetValue(zodb),
             },

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Synod.Api.Console.Files;
 using Synod.Explorer.Stories;
 using Synod.Server.CommandLine;
 using Synod.Server.Learning;
@@ -24,13 +25,14 @@ internal static class LearnCommand
           1.p2      a ballot: round 1 of proposer p2; 1.p1 < 1.p2 < 2.p1
 
         Examples:
-          synod learn                              a first example: two proposers, three acceptors, a crash
+          synod learn                              the easiest scenario; each one names the next
           synod learn --step                       the same, one row for each press of Enter or space; q quits
           synod learn --list                       all scenarios
           synod learn --scenario duel              one of them
           synod learn --scenario forgotten-promise why a promise must be on disk
           synod learn --scenario bug-ballot-reuse  how a bug loses a value, and the rule that prevents it
           synod learn --seed 7                     a random scenario; the same seed gives the same run
+          synod learn --export site                the explorer for browsers, as static files
         """;
 
     public static Command Build()
@@ -47,13 +49,24 @@ internal static class LearnCommand
             Description = "Play the random scenario with this number.",
             HelpName = "N",
         };
+        var export = new Option<string>("--export")
+        {
+            Description = "Write the explorer for browsers into an empty directory, for any web host.",
+            HelpName = "DIR",
+        };
         var command = new Command(Name, "Show how consensus works, as a diagram in the terminal.")
         {
-            scenario, list, step, seed,
+            scenario, list, step, seed, export,
         };
         command.SetAction(parsed =>
         {
             var output = parsed.InvocationConfiguration.Output;
+            if (parsed.GetValue(export) is { } directory)
+            {
+                Export(directory);
+                output.WriteLine($"The explorer is in {directory}. Serve that directory with any web server.");
+                return SynodCommandLine.ExitCodeDone;
+            }
             var printer = new StoryPrinter(output, StoryPrinter.MayColour(), StoryPrinter.TerminalWidth());
             if (parsed.GetValue(list))
             {
@@ -69,6 +82,12 @@ internal static class LearnCommand
                 printer.PrintBefore(StepReader.Keys);
             }
             var isTold = printer.Print(story, isStepped ? StepReader.OfConsole().WaitForNext : () => true);
+            if (isTold && LearnStories.All.SkipWhile(entry => entry.Title != story.Title).ToList() is [_, .. var later])
+            {
+                printer.PrintAfter(later is [var next, ..]
+                    ? [$"Next: {next.Title}", $"synod learn --scenario {next.Name}"]
+                    : ["Next: Random messages and faults", "synod learn --seed 1"]);
+            }
             if (isTold && parsed.GetValue(scenario) is null && parsed.GetValue(seed) is null)
             {
                 printer.PrintAfter(
@@ -81,6 +100,27 @@ internal static class LearnCommand
         return command;
     }
 
+    private static void Export(string directory)
+    {
+        var site = new SiteFiles(typeof(LearnCommand).Assembly);
+        if (!site.HasExplorer)
+        {
+            throw new UserErrorException(SiteFiles.NoExplorer, SynodCommandLine.ExitCodeFailure);
+        }
+        try
+        {
+            if (Directory.CreateDirectory(directory).EnumerateFileSystemInfos().Any())
+            {
+                throw new UserErrorException([$"{directory} is not empty. Name a new directory."]);
+            }
+            site.ExportExplorer(directory);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new UserErrorException($"cannot write to {directory}: {e.Message}", SynodCommandLine.ExitCodeFailure);
+        }
+    }
+
     private static Story Play(string? name, ulong? seed)
     {
         if (name is null ? seed is not null : name == StoryBook.Random)
@@ -91,7 +131,7 @@ internal static class LearnCommand
         {
             throw new UserErrorException([$"--seed works only with the scenario {StoryBook.Random}, not with {name}."]);
         }
-        if (LearnStories.Find(name ?? StoryBook.First) is { } entry)
+        if (LearnStories.Find(name ?? LearnStories.All[0].Name) is { } entry)
         {
             return entry.Tell();
         }

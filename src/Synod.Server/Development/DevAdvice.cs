@@ -27,6 +27,9 @@ internal static class DevAdvice
             watch prints every later change of the key, until Ctrl-C.
             {RedisAdvice(options)}
             {ZeroMqAdvice(options)}{ZeoAdvice(options)}
+
+            In a browser: the console at {plans[0].ClientUrl}
+                          and Paxos to play with at {plans[0].ClientUrl}/learn
             Ctrl-C here stops the nodes and keeps the data.
             """;
     }

@@ -10,6 +10,7 @@ internal sealed class DevNode : IDisposable
 {
     private static readonly TimeSpan RestartPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
+    private static readonly string[] LinkWarnings = [" Lost the connection to ", " Cannot reach "];
 
     private readonly DevOptions _options;
     private readonly Action<string> _say;
@@ -17,6 +18,7 @@ internal sealed class DevNode : IDisposable
     private readonly DevNodeLog _log;
     private volatile Process? _running;
     private volatile bool _hasServed;
+    private volatile TaskCompletionSource? _revival;
 
     /// <summary>Creates a node; <see cref="RunAsync"/> starts it.</summary>
     /// <param name="options">The cluster.</param>
@@ -35,6 +37,9 @@ internal sealed class DevNode : IDisposable
     /// <summary>The node's name and addresses.</summary>
     public DevNodePlan Plan { get; }
 
+    /// <summary>Whether the node stays dead until <see cref="KillOrRevive"/> is called.</summary>
+    public bool AwaitsRevival => _revival is { Task.IsCompleted: false };
+
     /// <summary>
     /// Marks the cluster as started. From then on, the node is restarted when it dies. Before that, the end of the node
     /// is an error.
@@ -49,6 +54,10 @@ internal sealed class DevNode : IDisposable
         {
             using var process = Start();
             _running = process;
+            if (AwaitsRevival)
+            {
+                Kill(); // The key was pressed while the process was starting.
+            }
             await Task.WhenAll(
                 CopyLogAsync(process.StandardError), CopyLogAsync(process.StandardOutput),
                 WaitForExitAsync(process)).ConfigureAwait(false);
@@ -68,6 +77,14 @@ internal sealed class DevNode : IDisposable
             {
                 return;
             }
+            if (_revival is not null || (_options.IsLive && !_options.Restarts))
+            {
+                if (await WaitForRevivalAsync(process).ConfigureAwait(false))
+                {
+                    continue;
+                }
+                return;
+            }
             if (!_options.Restarts)
             {
                 _say($"{Plan.Name} died ({Ending(process)}); it is not restarted because of --no-restart");
@@ -75,6 +92,18 @@ internal sealed class DevNode : IDisposable
             }
             _say($"{Plan.Name} died ({Ending(process)}) and is restarted");
         }
+    }
+
+    /// <summary>Kills the node and keeps it dead, or starts it again.</summary>
+    public void KillOrRevive()
+    {
+        if (_revival?.TrySetResult() == true)
+        {
+            _say($"{Plan.Name} is starting");
+            return;
+        }
+        KeepDead("is killed");
+        Kill();
     }
 
     /// <summary>Kills the process if it runs.</summary>
@@ -92,6 +121,20 @@ internal sealed class DevNode : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _log.Dispose();
+
+    private TaskCompletionSource KeepDead(string news)
+    {
+        _say($"{Plan.Name} {news}; press {Plan.Name[^1]} to revive it");
+        return _revival = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    private async Task<bool> WaitForRevivalAsync(Process ended)
+    {
+        var revival = _revival ?? KeepDead($"died ({Ending(ended)})");
+        await revival.Task.WaitAsync(_stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Interlocked.CompareExchange(ref _revival, null, revival);
+        return !_stopping.IsCancellationRequested;
+    }
 
     private async Task<bool> StopsWithinAsync(TimeSpan pause)
     {
@@ -172,8 +215,21 @@ internal sealed class DevNode : IDisposable
         {
             if (_log.Append(line) && _hasServed && !_stopping.IsCancellationRequested)
             {
-                _say($"{Plan.Name} | {line}");
+                ShowWarning(line);
             }
+        }
+    }
+
+    // The live view has few rows for events. It shows the time and dead nodes itself.
+    private void ShowWarning(string line)
+    {
+        if (!_options.IsLive)
+        {
+            _say($"{Plan.Name} | {line}");
+        }
+        else if (!LinkWarnings.Any(warning => line.Contains(warning, StringComparison.Ordinal)))
+        {
+            _say(line.Split(' ', 2)[^1]);
         }
     }
 

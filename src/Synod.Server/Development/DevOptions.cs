@@ -37,6 +37,9 @@ internal sealed record DevOptions(int Nodes, bool Fresh, string DataDirectory, b
     /// <summary>Whether the nodes serve ZEO clients, with an object database.</summary>
     public bool ServesZeo { get; init; }
 
+    /// <summary>Whether the terminal shows the live view, in which keys kill and revive nodes.</summary>
+    public bool IsLive { get; init; }
+
     /// <summary>The names and addresses of the nodes. The ports are those of etcd's examples.</summary>
     public IReadOnlyList<DevNodePlan> Plans => [.. Enumerable.Range(1, Nodes).Select(Plan)];
 

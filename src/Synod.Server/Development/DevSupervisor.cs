@@ -1,5 +1,6 @@
 using System.Globalization;
 using Synod.Server.CommandLine;
+using Synod.Server.Development.Live;
 using Synod.Server.Running;
 
 namespace Synod.Server.Development;
@@ -56,9 +57,13 @@ internal static class DevSupervisor
                 waited.Remove(ended);
                 await ended.ConfigureAwait(false);
             }
-            var watching = WatchAsync(options, await greeting.ConfigureAwait(false), screen, stopping.Token);
+            var watch = await greeting.ConfigureAwait(false);
+            using var view = options.IsLive ? new LiveView(nodes, screen, watch) : null;
+            var watching = view?.RunAsync(stopping) ?? WatchAsync(options, watch, screen, stopping.Token);
             // One of the two ends early because of a fault, or because all nodes are dead.
-            await (await Task.WhenAny(Task.WhenAll(running), watching).ConfigureAwait(false)).ConfigureAwait(false);
+            var first = await Task.WhenAny(Task.WhenAll(running), watching).ConfigureAwait(false);
+            screen.ClosePanel();
+            await first.ConfigureAwait(false);
             if (!stopping.IsCancellationRequested)
             {
                 screen.Say("All nodes are dead.");
@@ -123,7 +128,7 @@ internal static class DevSupervisor
         {
             var state = await DevProbe.StateOfAsync(client, plan, stopping).ConfigureAwait(false);
             leader = state.Leads ? plan.Name : leader;
-            screen.Say($"  {plan.Name}  {plan.ClientUrl,-22}  {state.Role}");
+            screen.Say($"  {plan.Name}  {plan.ClientUrl,-22}  {(options.IsLive ? "" : state.Role)}");
         }
         screen.Say(DevAdvice.For(options));
         return new DevWatch(options.Plans.Select(plan => plan.Name), leader);

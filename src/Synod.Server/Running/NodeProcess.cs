@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Logging;
+using Synod.Api.Console;
+using Synod.Api.Console.Files;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Redis;
 using Synod.Api.Redis.Changes;
@@ -127,10 +129,14 @@ internal static class NodeProcess
         {
             connectionApis.Add(hosted => new ZeoApi(hosted, databases, options.ListenZeoUrls, loggers));
         }
+        var site = new SiteFiles(typeof(NodeProcess).Assembly);
+        // The console is a page at the node's own addresses.
+        string[] origins =
+            [.. options.OriginsAllowed, .. options.Node.AdvertiseClientUrls.Select(url => url.ToString())];
         return options.Node with
         {
             Groups = [.. databases.Select(static (database, place) => database.GroupOf((uint)place + 1))],
-            HttpApis = [hosted => EtcdApi.For(hosted, options.OriginsAllowed)],
+            HttpApis = [hosted => EtcdApi.For(hosted, origins), hosted => new ConsoleApi(hosted, site, origins)],
             ConnectionApis = connectionApis,
             Registers = options.ListenRedisUrls.Count == 0
                 ? null

@@ -11,7 +11,7 @@ namespace Synod.Explorer.Stories;
 /// </summary>
 public sealed partial class ScriptedPaxos
 {
-    private const uint FirstProposer = 11;
+    internal const uint FirstProposer = 11;
     private const int AttemptsMax = 3;
     private readonly List<StoryLine> _lines = [];
     private readonly Configuration _configuration;

@@ -6,7 +6,7 @@ namespace Synod.Explorer.Stories;
 /// <summary>The list of scenarios, and random ones.</summary>
 public static class StoryBook
 {
-    /// <summary>The name of the default scenario.</summary>
+    /// <summary>The name of the first scenario with two proposers and a crash.</summary>
     public const string First = "first";
 
     /// <summary>The name of the random scenario, which depends on a seed.</summary>
@@ -17,9 +17,9 @@ public static class StoryBook
     /// <summary>All scenarios in the recommended order, without <see cref="Random"/>.</summary>
     public static IReadOnlyList<StoryEntry> All { get; } =
     [
-        new(First, "Two proposers, three acceptors, one crash", PaxosStories.First),
         new("no-conflict", "One proposer without competition", PaxosStories.NoConflict),
         new("adopt", "A later proposer adopts the value that it finds", PaxosStories.Adopt),
+        new(First, "Two proposers, three acceptors, one crash", PaxosStories.First),
         new("duel", "Dueling proposers: safe, but without progress", PaxosStories.Duel),
         new("lost-promise", "A lost message only costs time", PaxosStories.LostPromise),
         new("crash-before-accepted", "An acceptor crashes before it accepts", PaxosStories.CrashBeforeAccepted),
@@ -29,6 +29,9 @@ public static class StoryBook
         new("bug-timed-out-accept", "Bug 2: a ballot is reused after a timeout", BugStories.TimedOutAccept.Tell),
         new("bug-answer-before-disk", "Bug 3: an answer is sent before its write", BugStories.AnswerBeforeDisk.Tell),
         new("bug-promise-regression", "Bug 4: an Accept lowers the promise", BugStories.PromiseRegression.Tell),
+        new("log", "The log: one command for each slot", LogStories.Slots),
+        new("log-lasting-leader", "The log: a lasting leader needs one round trip", LogStories.LastingLeader),
+        new("log-new-leader", "The log: a new leader completes the open slots", LogStories.NewLeader),
         new("commit", "Paxos Commit: all participants are prepared", CommitStories.Commit),
         new("commit-abort", "Paxos Commit: a participant crashes, a recovery aborts", CommitStories.Abort),
         new("commit-adopt", "Paxos Commit: a recovery finds a vote and commits", CommitStories.Adopt),

@@ -1,0 +1,88 @@
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Synod.Api.Console.Data;
+using Synod.Api.Console.Files;
+using Synod.Api.Console.Status;
+using Synod.Hosting;
+using Synod.Hosting.Http;
+
+namespace Synod.Api.Console;
+
+/// <summary>
+/// Serves the console at <c>/</c> and the explorer at <c>/learn</c>. It changes nothing: the pages read and write keys
+/// through the JSON gateway, which checks origins and rights.
+/// </summary>
+public sealed class ConsoleApi : IHttpApi
+{
+    private const string Policy = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; object-src 'none'; "
+        + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+    private readonly HostedNode _node;
+    private readonly SiteFiles _files;
+    private readonly ConsoleAccess _access;
+    private readonly StatusFeed _feed;
+
+    /// <summary>Creates the console of a node.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="files">The pages.</param>
+    /// <param name="originsAllowed">Origins whose host names may be used without TLS, or <c>*</c>.</param>
+    public ConsoleApi(HostedNode node, SiteFiles files, IReadOnlyList<string> originsAllowed)
+    {
+        _node = node;
+        _files = files;
+        _access = new ConsoleAccess(node.Authenticator, originsAllowed);
+        _feed = new StatusFeed(() => NodeReport.Of(node), node.Http.Time);
+    }
+
+    /// <inheritdoc/>
+    public IReadOnlyDictionary<string, PlainPage> Pages { get; } = new Dictionary<string, PlainPage>();
+
+    /// <inheritdoc/>
+    public IReadOnlyList<KeyValuePair<string, string>> Versions => [];
+
+    /// <inheritdoc/>
+    public Task? TryServe(HttpExchange exchange)
+    {
+        var http = exchange.Http;
+        var path = http.Request.Path;
+        if (!(HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method))
+            || !(path.Value == "/" || path.StartsWithSegments("/console") || path.StartsWithSegments("/learn")))
+        {
+            return null;
+        }
+        http.Response.Headers.ContentSecurityPolicy = Policy;
+        http.Response.Headers.XContentTypeOptions = "nosniff";
+        http.Response.Headers.CacheControl = "no-store";
+        return path.Value switch
+        {
+            "/console/status" => ServeAsync(http, needsRoot: false, () => Answers.Json(http, NodeReport.Of(_node))),
+            "/console/events" => ServeAsync(
+                http, needsRoot: false, () => _feed.StreamAsync(http, () => _access.IsUserAsync(http))),
+            "/console/registers" =>
+                ServeAsync(http, needsRoot: true, () => RegisterPage.ServeAsync(http, _node.Registers)),
+            "/console/objects" => ServeAsync(http, needsRoot: true, () => ObjectPage.ServeAsync(http, _node.Groups)),
+            "/console" or "/console/" => Answers.Redirect(http, "/"),
+            "/learn" => Answers.Redirect(http, "learn/"),
+            "/learn/" when !_files.HasExplorer =>
+                PlainPage.Write(http, StatusCodes.Status404NotFound, PlainPage.Text, SiteFiles.NoExplorer + "\n"),
+            "/learn/" => _files.TryServe(http, "learn/index.html"),
+            "/" => _files.TryServe(http, "console/index.html"),
+            _ => _files.TryServe(http, path.Value![1..]),
+        };
+    }
+
+    /// <inheritdoc/>
+    public void WriteMetrics(StringBuilder text)
+    {
+        // The host counts the connections of consoles with those of all clients.
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _feed.DisposeAsync();
+
+    private async Task ServeAsync(HttpContext http, bool needsRoot, Func<Task> serve)
+    {
+        var refusal = await _access.RefusalAsync(http, needsRoot).ConfigureAwait(false);
+        await (refusal is var (status, why) ? Answers.Error(http, status, why) : serve()).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,64 @@
+// Requests to the node. The token is in the storage of this tab, and no cookie exists that another site could use.
+
+const TOKEN = 'synod-token';
+const REQUEST_MS_MAX = 15000;
+const SILENCE_MS_MAX = 5000;
+
+export const token = () => sessionStorage.getItem(TOKEN);
+
+async function request(path, options) {
+  const headers = token() ? { Authorization: token() } : {};
+  const answer = await fetch(path, { headers, signal: AbortSignal.timeout(REQUEST_MS_MAX), ...options });
+  if (answer.ok) return answer;
+  const isJson = answer.headers.get('Content-Type')?.includes('json');
+  const message = isJson ? (await answer.json()).message : `HTTP status ${answer.status}`;
+  throw Object.assign(new Error(message.replace('etcdserver: ', '')), { status: answer.status });
+}
+
+/** Calls the JSON gateway. Keys and values are Base64, and 64-bit numbers are strings. */
+export const call = async (path, body = {}) =>
+  (await request(`v3/${path}`, { method: 'POST', body: JSON.stringify(body) })).json();
+export const read = async (path, query) => (await request(`console/${path}?${new URLSearchParams(query)}`)).json();
+
+export async function logIn(name, password) {
+  sessionStorage.setItem(TOKEN, (await call('auth/authenticate', { name, password })).token);
+}
+
+export function logOut() {
+  sessionStorage.removeItem(TOKEN);
+  location.reload();
+}
+
+/** Yields the reports of the node. EventSource is not used, because it cannot send a token. */
+export async function* reports() {
+  const end = new AbortController();
+  const guarded = work => {
+    const timer = setTimeout(() => end.abort(), SILENCE_MS_MAX);
+    return work.finally(() => clearTimeout(timer));
+  };
+  try {
+    const { body } = await guarded(request('console/events', { signal: end.signal }));
+    const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+    for (let rest = '', chunk; !(chunk = await guarded(reader.read())).done;) {
+      const events = (rest + chunk.value).split('\n\n');
+      rest = events.pop();
+      for (const event of events) yield JSON.parse(event.slice('data: '.length));
+    }
+  } finally {
+    end.abort();
+  }
+}
+
+/** Watches a range until the signal ends it. */
+export function watch(range, signal, onEvents, onEnd) {
+  const socket = new WebSocket(
+    new URL('v3/watch', location).href.replace(/^http/, 'ws'), token() ? ['Bearer', token()] : []);
+  socket.onopen = () => socket.send(JSON.stringify({ create_request: range }));
+  socket.onclose = () => signal.aborted || onEnd('the connection was closed');
+  socket.onmessage = ({ data }) => {
+    const { result, error } = JSON.parse(data);
+    if (!result || result.canceled) onEnd(result?.cancel_reason ?? error?.message ?? 'the node has cancelled it');
+    else onEvents(result.events ?? []);
+  };
+  signal.addEventListener('abort', () => socket.close());
+}

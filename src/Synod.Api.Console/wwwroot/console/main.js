@@ -1,0 +1,98 @@
+// Follows the reports of the node, and shows the page that the address names.
+// A page is a function that returns its content, and an update(report) that runs for each report.
+import { byId, fill, h, markNavigation, route, say, startHeader } from './shared/dom.js';
+import { logIn, logOut, reports, token } from './api.js';
+import { cluster, healthOf, take } from './cluster.js';
+import { action, heading } from './widgets.js';
+import { overview } from './pages/overview.js';
+import { alarms, groups, members } from './pages/tables.js';
+import { keys } from './pages/keys.js';
+import { objects, registers } from './pages/stores.js';
+import { elections, leases, locks } from './pages/coordination.js';
+
+const RECONNECT_MS = 1000;
+const pages = { overview, members, groups, alarms, keys, registers, objects, leases, locks, elections };
+let page, leaving;
+
+function openPage() {
+  const name = Object.hasOwn(pages, route().page) ? route().page : 'overview';
+  leaving?.abort();
+  leaving = new AbortController();
+  page = pages[name](leaving.signal);
+  markNavigation(name);
+  say(byId('problem'), '');
+  fill(byId('page'), page.content);
+  document.title = `${document.querySelector('h1').textContent} · ${cluster.report.name} · Synod`;
+  page.update(cluster.report);
+}
+
+function showHealth(text, tone) {
+  say(byId('health'), text);
+  byId('health').className = `badge ${tone}`;
+  byId('logout').hidden = !token();
+}
+
+function showReport(report) {
+  take(report);
+  say(byId('offline'), '');
+  say(byId('node'), report.name);
+  showHealth(...healthOf(report));
+  if (page) page.update(report);
+  else openPage();
+}
+
+function showOffline(error) {
+  if (byId('offline').textContent) return;
+  const { report } = cluster;
+  const others = report?.members.filter(m => m.name !== report.name && /^https?:\/\//.test(m.clientUrls[0])) ?? [];
+  cluster.isOnline = false;
+  showHealth('Disconnected', 'bad');
+  fill(byId('offline'), error.status ? error.message : 'This node does not answer. The console keeps trying.',
+    others.map(member => h('a', { href: member.clientUrls[0] }, `Open ${member.name}`)));
+  page?.update(report);
+}
+
+const askForLogin = () => new Promise(done => {
+  const name = h('input', { autocomplete: 'username', required: true });
+  const password = h('input', { type: 'password', autocomplete: 'current-password' });
+  leaving?.abort();
+  page = null;
+  say(byId('offline'), '');
+  showHealth('Not logged in', '');
+  fill(byId('page'),
+    h('form', { class: 'card stack login', onsubmit: action(() => logIn(name.value, password.value).then(done)) },
+      heading('Log in', 'This cluster has users.'), h('label', {}, 'User', name), h('label', {}, 'Password', password),
+      h('button', { class: 'primary' }, 'Log in')));
+  name.focus();
+});
+
+// A hidden tab closes its stream, because a browser opens only six HTTP/1.1 connections to a node.
+async function follow() {
+  while (true) {
+    if (document.hidden) await new Promise(shown => addEventListener('visibilitychange', shown, { once: true }));
+    try {
+      for await (const report of reports()) {
+        queueMicrotask(() => showReport(report)); // A bug in a page must not look like a dead node.
+        if (document.hidden) break;
+      }
+    } catch (error) {
+      if (error.status === 401) {
+        await askForLogin();
+        continue;
+      }
+      showOffline(error);
+    }
+    await new Promise(wake => setTimeout(wake, RECONNECT_MS));
+  }
+}
+
+startHeader();
+byId('logout').onclick = logOut;
+addEventListener('hashchange', () => page && openPage());
+addEventListener('keydown', event => {
+  const search = document.querySelector('[type=search]');
+  if (event.key !== '/' || !search || event.target.matches('input, textarea')) return;
+  event.preventDefault();
+  search.focus();
+});
+follow();

@@ -1,0 +1,84 @@
+import { badge, button, h } from '../shared/dom.js';
+import { call } from '../api.js';
+import { hex, keyAfter, number, rangeOf, shown } from '../format.js';
+import { ROWS_MAX, action, card, code, empty, heading, pagedList, prefixForm, table } from '../widgets.js';
+
+const LEASE_KEYS_MAX = 3;
+const SCAN_KEYS_MAX = 2000;
+const QUEUES_MAX = 10;
+const PLACES_MAX = 10;
+
+export function leases() {
+  const revoke = ID => confirm(`Revoke lease ${hex(ID)} and delete its keys?`) && call('lease/revoke', { ID }).then(list.reload);
+  const rowOf = ({ ID, TTL = 0, grantedTTL, keys = [] }) => [
+    code(hex(ID)),
+    [h('meter', { value: TTL, max: grantedTTL, 'aria-label': 'Time left' }), `${number(TTL)} of ${number(grantedTTL)} s`],
+    [keys.slice(0, LEASE_KEYS_MAX).map(key => code(shown(key))),
+      keys.length > LEASE_KEYS_MAX && `and ${number(keys.length - LEASE_KEYS_MAX)} more`],
+    button('Revoke', action(() => revoke(ID)), { class: 'small danger', 'aria-label': `Revoke ${hex(ID)}` }),
+  ];
+  const list = pagedList(async (first = 0) => {
+    const all = ((await call('lease/leases')).leases ?? []).map(lease => lease.ID).sort();
+    const found = await Promise.all(all.slice(first, first + ROWS_MAX).map(ID => call('lease/timetolive', { ID, keys: true })));
+    return {
+      next: first + ROWS_MAX < all.length ? first + ROWS_MAX : null,
+      content: table('Leases', ['Lease', 'Time left', 'Keys', 'Action'],
+        found.filter(lease => lease.grantedTTL).map(rowOf), 'No leases.'),
+    };
+  });
+  return {
+    content: [
+      h('div', { class: 'row' },
+        h('div', { class: 'grow' }, heading('Leases', 'A lease that is not renewed expires, and its keys are deleted.')),
+        button('Refresh', list.reload)),
+      card(null, list.element),
+    ],
+    update: report => list.follow(report.store.leases),
+  };
+}
+
+/** A place in a queue is a key NAME/LEASE, with an optional ending. Returns NAME as a string of bytes. */
+function queueOf({ key, lease }) {
+  const [, name, id] = atob(key).match(/^(.*)\/(-?[0-9a-f]+)(-\w+)?$/s) ?? [];
+  return lease && (id === hex(lease) || id === lease) ? name : null;
+}
+
+async function placesOf(name) {
+  const range = { key: btoa(`${name}/`), range_end: btoa(`${name}0`), limit: SCAN_KEYS_MAX, keys_only: true };
+  const { kvs = [], more } = await call('kv/range', { ...range, sort_target: 'CREATE', sort_order: 'ASCEND' });
+  const all = kvs.filter(kv => queueOf(kv) === name);
+  const success = all.slice(0, PLACES_MAX).map(({ key }) => ({ request_range: { key } }));
+  const { responses = [] } = success.length ? await call('kv/txn', { success }) : {};
+  return { name, count: `${number(all.length)}${more ? ' or more' : ''}`, places: responses.flatMap(r => r.response_range.kvs ?? []) };
+}
+
+/** Searches a limited number of keys for queues, because the store has no index of them. */
+async function findQueues(range) {
+  const { kvs = [], more } = await call('kv/range', { ...range, limit: SCAN_KEYS_MAX, keys_only: true });
+  const names = [...new Set(kvs.map(queueOf).filter(name => name != null))];
+  return {
+    queues: await Promise.all(names.slice(0, QUEUES_MAX).map(placesOf)),
+    next: names.length > QUEUES_MAX ? kvs.find(kv => queueOf(kv) === names[QUEUES_MAX]).key
+      : more ? keyAfter(kvs.at(-1).key) : null,
+  };
+}
+
+// Locks and elections have the same keys. Only the candidates of an election have values.
+const queuePage = (title, text, isElection) => () => {
+  const form = prefixForm(() => list.restart());
+  const queueCard = ({ name, count, places }) => card([shown(btoa(name)), ' ', badge(`${count} in the queue`)],
+    table(shown(btoa(name)), ['Place', isElection ? 'Candidate' : 'Key', 'Fencing token', 'Lease'], places.map((kv, i) => [
+      i ? i + 1 : badge(isElection ? 'leader' : 'holder', 'good'),
+      code(shown(isElection ? kv.value : kv.key)), number(kv.create_revision), code(hex(kv.lease ?? 0)),
+    ])));
+  const list = pagedList(async from => {
+    const { queues, next } = await findQueues({ ...rangeOf(form.submitted), ...from && { key: from } });
+    const own = queues.filter(({ places }) => places.length && places.some(kv => kv.value) === isElection);
+    const none = `No ${title.toLowerCase()}${next ? ' among these keys. Try the next page or a prefix' : ''}.`;
+    return { next, content: own.length ? own.map(queueCard) : card(null, empty(none)) };
+  });
+  return { content: [heading(title, text), form, list.element], update: report => list.follow(report.store.revision) };
+};
+
+export const locks = queuePage('Locks', 'The oldest key holds the lock. Readers and semaphores share it with the next ones.', false);
+export const elections = queuePage('Elections', 'Applications elect their own leaders here. The oldest candidate leads.', true);

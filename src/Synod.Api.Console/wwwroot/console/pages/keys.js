@@ -1,0 +1,73 @@
+import { badge, button, fill, h, say } from '../shared/dom.js';
+import { call, watch } from '../api.js';
+import { keyAfter, number, rangeOf, shown } from '../format.js';
+import { ROWS_MAX, action, card, code, empty, heading, pagedList, prefixForm, table } from '../widgets.js';
+import { editor } from './editor.js';
+
+const CHANGES_MAX = 10;
+
+function watcher(leaving, prefixOf) {
+  const [state, feed] = [h('span', { class: 'muted grow', role: 'status' }), h('ul', { class: 'feed' })];
+  const toggle = button('', () => running ? stop() : start());
+  let running, changes, frame;
+
+  function stop(why) {
+    running?.abort();
+    running = null;
+    say(toggle, 'Watch');
+    say(state, why ? `The watch has ended: ${why}.` : 'Shows each change below the prefix.');
+  }
+
+  function start() {
+    [running, changes] = [new AbortController(), []];
+    const prefix = prefixOf();
+    say(toggle, 'Stop');
+    watch(rangeOf(prefix), AbortSignal.any([leaving, running.signal]), events => {
+      say(state, `Watching ${prefix || 'all keys'}`);
+      changes = [...events.reverse(), ...changes].slice(0, CHANGES_MAX);
+      cancelAnimationFrame(frame);
+      frame = requestAnimationFrame(() => fill(feed, changes.map(({ type, kv }) => h('li', {},
+        type === 'DELETE' ? [badge('delete', 'bad'), code(shown(kv.key))]
+          : [badge('put', 'good'), code(`${shown(kv.key)} = ${shown(kv.value)}`)]))));
+    }, stop);
+  }
+
+  stop();
+  return card('Changes', h('div', { class: 'row' }, state, toggle), feed);
+}
+
+export function keys(signal) {
+  const detail = h('section', { class: 'card stack', tabindex: -1, 'aria-label': 'Selected key' });
+  const close = () => fill(detail, empty('Select a key to see its value and history.'));
+  const form = prefixForm(() => list.restart(), button('New key', action(open), { class: 'primary' }));
+  const list = pagedList(async from => {
+    const range = { ...rangeOf(form.submitted), ...from && { key: from } };
+    const { kvs = [], more } = await call('kv/range', { ...range, limit: ROWS_MAX, keys_only: true }).catch(error => {
+      throw error.status === 403 ? new Error('Enter a prefix that your roles may read.') : error;
+    });
+    return {
+      next: more ? keyAfter(kvs.at(-1).key) : null,
+      content: table('Keys', ['Key', 'Version', 'Revision', 'Lease'], kvs.map(kv => [
+        button(code(shown(kv.key)), action(() => open(kv.key)), { class: 'link' }),
+        number(kv.version), number(kv.mod_revision), kv.lease ? badge('leased') : '–',
+      ]), 'No keys here yet.'),
+    };
+  });
+
+  async function open(key) {
+    const kv = key && (await call('kv/range', { key })).kvs?.[0];
+    if (key && !kv) return close();
+    fill(detail, editor(kv, form.submitted, changed => Promise.all([list.reload(), open(changed)])));
+    detail.focus();
+  }
+
+  close();
+  return {
+    content: [
+      heading('Keys', 'The store of etcd clients, ZeroMQ clients and .NET applications.'),
+      h('div', { class: 'split' },
+        card(null, form, list.element), h('div', { class: 'stack' }, detail, watcher(signal, () => form.submitted))),
+    ],
+    update: report => list.follow(report.store.revision),
+  };
+}

@@ -1,0 +1,33 @@
+import { fill, h } from '../shared/dom.js';
+import { chart } from '../chart.js';
+import { ballotOf, cluster } from '../cluster.js';
+import { clock, number, size } from '../format.js';
+import { map } from '../map.js';
+import { card, heading } from '../widgets.js';
+
+export function overview(signal) {
+  const [tiles, picture, events] = [h('div', { class: 'tiles' }), h('div'), h('ul', { class: 'feed' })];
+  const charts = [
+    { title: 'Writes', field: 'writes', unit: '/ s', digits: 0 },
+    { title: 'Disk sync', field: 'sync', unit: 'ms', tone: 'good' },
+    { title: 'Slowest round trip', field: 'roundTrip', unit: 'ms', tone: 'warm' },
+  ].map(options => chart(options, signal));
+  return {
+    content: [
+      heading('Overview', `Cluster ${cluster.report.cluster}, as ${cluster.report.name} sees it.`), tiles,
+      h('div', { class: 'split' }, card('Cluster map', picture), card('Events since this page was opened', events)),
+      h('div', { class: 'charts' }, charts.map(each => each.element)),
+    ],
+    update(report) {
+      const { store, groups: [log] } = report;
+      fill(tiles, Object.entries({
+        Leader: log.leader ?? 'none', Ballot: ballotOf(log), Slot: number(log.chosen),
+        Keys: number(store.keys), Leases: number(store.leases), Data: size(store.bytes),
+      }).map(([name, value]) => h('div', { class: 'card' }, h('span', { class: 'muted' }, name), h('b', {}, value))));
+      fill(picture, map(report));
+      fill(events, cluster.events.map(({ time, tone, text }) =>
+        h('li', {}, h('span', { class: 'muted' }, clock(time)), h('span', { class: `dot ${tone}` }), text)));
+      charts.forEach(each => each.show(cluster.points));
+    },
+  };
+}

@@ -1,0 +1,49 @@
+// The data outside the key-value store.
+import { badge, h } from '../shared/dom.js';
+import { read } from '../api.js';
+import { cluster } from '../cluster.js';
+import { encode, number, shown, size } from '../format.js';
+import { card, code, empty, heading, pagedList, prefixForm, table } from '../widgets.js';
+
+// The first byte of a payload; see ValueKind in Synod.Api.Redis.
+const TYPES = { 1: 'string', 2: 'hash', 3: 'list', 4: 'set', 5: 'sorted set', 6: 'lock' };
+
+function registerRow({ key, start, bytes, version, secondsToLive }) {
+  const payload = atob(start);
+  const type = TYPES[payload.charCodeAt(0)] ?? 'other';
+  return [
+    code(shown(key)), badge(type),
+    type === 'string' ? code(shown(btoa(payload.slice(1))) + (bytes > payload.length ? '…' : '')) : '–',
+    size(bytes), number(version), secondsToLive == null ? 'never' : `in ${number(secondsToLive)} s`,
+  ];
+}
+
+export function registers() {
+  const form = prefixForm(() => list.restart());
+  const list = pagedList(async (from = '') => {
+    if (!cluster.report.hasRegisters) return { content: empty('This node has no registers. See --listen-redis-urls.') };
+    const page = await read('registers', { prefix: encode(form.submitted), from });
+    const columns = ['Key', 'Type', 'Value', 'Size', 'Version', 'Expires'];
+    return { next: page.next, content: table('Registers', columns, page.registers.map(registerRow), 'No registers here yet.') };
+  });
+  return {
+    content: [
+      heading('Registers', 'The keys of Redis clients, which need no log and no leader. Press Show to read them again.'),
+      card(null, form, list.element),
+    ],
+    update: report => list.follow(report.hasRegisters),
+  };
+}
+
+export function objects() {
+  const list = pagedList(async () => ({
+    content: table('Objects', ['Database', 'Objects', 'Size', 'Last transaction'],
+      (await read('objects')).databases.map(each => [
+        h('b', {}, each.group), number(each.objects), each.failure ?? size(each.bytes), code(each.lastTransaction),
+      ]), 'This node has no object database. See --listen-zeo-urls, or synod dev --zodb.'),
+  }));
+  return {
+    content: [heading('Objects', 'The databases of ZODB and C# applications.'), card(null, list.element)],
+    update: report => list.follow(report.groups.slice(1).map(group => group.applied).join()),
+  };
+}

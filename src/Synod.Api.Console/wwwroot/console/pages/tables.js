@@ -1,0 +1,51 @@
+// Pages that show a part of the report.
+import { badge, button, fill, h } from '../shared/dom.js';
+import { call } from '../api.js';
+import { ballotOf, lagOf, nameOf, roleOf } from '../cluster.js';
+import { milliseconds, number } from '../format.js';
+import { action, card, code, heading, table } from '../widgets.js';
+
+const TONES = { unreachable: 'bad', 'no leader': 'bad', follower: 'good' };
+const EFFECTS = { NOSPACE: 'Writes that take space are refused.', CORRUPT: 'All changes of keys and leases are refused.' };
+
+const tablePage = (title, text, columns, rowsOf, ifEmpty) => () => {
+  const box = card();
+  return {
+    content: [heading(title, text), box],
+    update(report) {
+      const next = table(title, columns, rowsOf(report), ifEmpty);
+      const isSelected = !getSelection().isCollapsed && box.contains(getSelection().anchorNode);
+      if (!isSelected && !next.isEqualNode(box.firstChild)) fill(box, next);
+    },
+  };
+};
+
+export const members = tablePage(
+  'Members', 'The lag is in slots of the log, as of the last heartbeat.',
+  ['Member', 'Role', 'Version', 'Feature level', 'Lag', 'Round trip', 'For clients', 'For peers'],
+  report => report.members.map(member => [
+    [h('b', {}, member.name), code(member.id)],
+    [badge(roleOf(member, report), TONES[roleOf(member, report)]), member.isDiskFull && badge('disk full', 'bad')],
+    member.version || 'unknown', member.featureLevel, number(lagOf(member, report)),
+    milliseconds(member.roundTripSeconds), member.clientUrls.map(code), member.peerUrls.map(code),
+  ]), 'The cluster has not formed yet.');
+
+export const groups = tablePage(
+  'Groups', 'A group is one log with one state machine. Each group has a leader of its own.',
+  ['Group', 'State', 'Leader', 'Ballot', 'Chosen slot', 'Applied slot'],
+  report => report.groups.map(group => [
+    h('b', {}, group.name),
+    group.fault ? [badge('stopped', 'bad'), ' ', group.fault]
+      : group.isServing && group.leader ? badge('serving', 'good') : badge('waiting'),
+    group.leader ?? 'none', ballotOf(group), number(group.chosen), number(group.applied),
+  ]));
+
+const disarm = ({ kind, member }) => confirm(`Disarm ${kind}? Remove its cause first.`)
+  && call('maintenance/alarm', { action: 'DEACTIVATE', alarm: kind, memberID: `${BigInt(`0x${member}`)}` });
+
+export const alarms = tablePage(
+  'Alarms', 'An alarm restricts writes in the whole cluster until it is disarmed.', ['Alarm', 'Member', 'Effect', 'Action'],
+  report => report.alarms.map(alarm => [
+    badge(alarm.kind, 'bad'), nameOf(report.members.find(m => m.id === alarm.member) ?? { id: alarm.member }),
+    EFFECTS[alarm.kind], button('Disarm', action(() => disarm(alarm)), { class: 'small' }),
+  ]), 'No alarm is raised.');

@@ -1,0 +1,71 @@
+import { button, byId, fill, h, say } from './shared/dom.js';
+
+export const ROWS_MAX = 25;
+const RELOAD_MS_MIN = 3000;
+
+export const code = text => h('code', {}, text);
+export const card = (title, ...content) => h('section', { class: 'card stack' }, title && h('h2', {}, title), content);
+export const heading = (title, text) => h('div', {}, h('h1', {}, title), h('p', { class: 'muted' }, text));
+export const empty = text => h('p', { class: 'empty' }, text);
+
+export const table = (name, columns, rows, ifEmpty) => !rows.length ? empty(ifEmpty)
+  : h('div', { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': name }, h('table', {},
+    h('thead', {}, h('tr', {}, columns.map(column => h('th', { scope: 'col' }, column)))),
+    h('tbody', {}, rows.map(cells => h('tr', {}, cells.map(cell => h('td', {}, cell)))))));
+
+/** Makes an event handler that shows its failure. */
+export const action = work => async event => {
+  event?.preventDefault();
+  say(byId('problem'), '');
+  try {
+    await work();
+  } catch (error) {
+    const isUnknown = error.status >= 500 || ['TimeoutError', 'TypeError'].includes(error.name);
+    say(byId('problem'), error.message + (isUnknown ? '. If this was a change, its outcome is unknown.' : ''));
+    byId('problem').scrollIntoView({ block: 'nearest' });
+  }
+};
+
+/** A list that loads one page at a time. load(cursor) returns its content, and the next cursor if more follows. */
+export function pagedList(load) {
+  const element = h('div', { class: 'stack' }, empty('Loading …'));
+  let cursors = [undefined], latest = 0, reloadAt = 0, shownStamp;
+
+  async function show(wanted = cursors) {
+    const own = ++latest;
+    [cursors, reloadAt] = [wanted, Infinity];
+    const { content, next } = await load(cursors.at(-1)).catch(error => {
+      shownStamp = undefined;
+      return { content: h('p', { class: 'notice bad' }, error.message) };
+    });
+    if (own !== latest) return;
+    reloadAt = Date.now() + RELOAD_MS_MIN;
+    fill(element, content, (next != null || wanted.length > 1) && h('div', { class: 'row' },
+      h('span', { class: 'muted grow' }, `Page ${wanted.length}`),
+      button('Previous', () => show(wanted.slice(0, -1)), { disabled: wanted.length === 1 }),
+      button('Next', () => show([...wanted, next]), { disabled: next == null })));
+  }
+
+  return {
+    element,
+    reload: () => show(),
+    restart: () => show([undefined]),
+    /** Loads again if the stamp has changed. So an idle cluster gets no requests. */
+    follow(stamp) {
+      if (stamp === shownStamp || Date.now() < reloadAt) return;
+      shownStamp = stamp;
+      show();
+    },
+  };
+}
+
+/** A form for a prefix. Its property submitted is the prefix in use. */
+export function prefixForm(onChange, ...more) {
+  const input = h('input', { type: 'search', class: 'grow', 'aria-label': 'Prefix', placeholder: 'Prefix (press /)' });
+  const onsubmit = action(() => {
+    form.submitted = input.value;
+    return onChange();
+  });
+  const form = h('form', { class: 'row', onsubmit }, input, h('button', {}, 'Show'), more);
+  return Object.assign(form, { submitted: '' });
+}

@@ -1,0 +1,39 @@
+// Shows what the address describes. Every control only changes the address.
+import { byId, fill, markNavigation, route, say, startHeader } from './shared/dom.js';
+import { scenario, search } from './player.js';
+import { sandbox } from './sandbox.js';
+import { tasks } from './tasks.js';
+
+const pages = { play: sandbox, scenario, search };
+let leaving;
+
+async function show() {
+  const { page, parameters } = route();
+  const name = Object.hasOwn({ ...pages, ...tasks }, page) ? page : 'rivals';
+  leaving?.abort();
+  const { signal } = leaving = new AbortController();
+  markNavigation(name);
+  say(byId('share'), 'Copy link');
+  const [content, problem] = await (pages[name] ?? sandbox)(parameters, signal, tasks[name])
+    .then(built => [built, ''], error => [[], `This page cannot be shown. ${error.message}`]);
+  if (signal.aborted) return;
+  say(byId('problem'), problem);
+  fill(byId('page'), content);
+  document.querySelector('.quiz')?.scrollIntoView({ block: 'nearest' });
+}
+
+startHeader();
+byId('share').onclick = async () => {
+  try {
+    await navigator.clipboard.writeText(location.href);
+    say(byId('share'), 'Link copied');
+  } catch {
+    prompt('Copy this link:', location.href); // Browsers refuse the clipboard to pages without TLS.
+  }
+};
+addEventListener('keydown', event => {
+  if (!event.key.startsWith('Arrow') || event.altKey || event.metaKey || event.target.matches('select')) return;
+  document.querySelector(`[aria-keyshortcuts=${event.key}]`)?.click();
+});
+addEventListener('hashchange', show);
+show();

@@ -1,0 +1,90 @@
+using System.Globalization;
+using System.Text;
+
+namespace Synod.Server.Development.Live;
+
+/// <summary>
+/// Lays out the live view. It does no input or output. Words have the terminal's own colour, which is readable on every
+/// background. Only symbols are red or green, and a word beside each says the same.
+/// </summary>
+internal sealed class LivePanel(bool colours, int width, int height)
+{
+    public const int EventsMax = 5;
+    public const int RatesMax = 60;
+
+    private const int RuleWidth = 79;
+    private const int Plain = 0, Bold = 1, Dim = 2, Inverse = 7, Red = 31, Green = 32;
+    private const string Bars = "▁▂▃▄▅▆▇█";
+
+    /// <summary>A former leader that does not know of its successor yet has a lower round.</summary>
+    public static NodeRow? LeaderOf(IEnumerable<NodeRow> nodes) =>
+        nodes.Where(static node => node.Sample is { Leads: true }).MaxBy(static node => node.Sample!.Round);
+
+    /// <summary>Returns lines that fit into the terminal.</summary>
+    public IReadOnlyList<string> Draw(
+        IReadOnlyList<NodeRow> nodes, IReadOnlyList<double> rates, IReadOnlyList<string> events)
+    {
+        var leader = LeaderOf(nodes);
+        var up = nodes.Count(static node => node.Sample is not null);
+        var state = up <= nodes.Count / 2 ? "no quorum" : leader is null ? "electing a leader" : $"{leader.Name} leads";
+        var top = rates.Append(1).Max();
+        var bars = string.Concat(rates.Select(rate => Bars[(int)Math.Ceiling(rate / top * (Bars.Length - 1))]));
+        List<string> lines =
+        [
+            Rule(Text($"Synod: {state}, {up} of {nodes.Count} up")),
+            Line((Bold, Text(
+                $"    node  {"role",-10} {"address",-16} {"ballot",7} {"slot",12} {"writes/s",9} {"sync",10}"))),
+            .. nodes.Select(node => Row(node, leader)),
+            "",
+            Line((Plain, "  writes/s "), (Green, bars.PadLeft(RatesMax, Bars[0])),
+                (Plain, Text($"{rates.LastOrDefault(0),8:N0}"))),
+            Rule("Events"),
+        ];
+        var room = Math.Clamp(height - lines.Count - 1, 0, EventsMax);
+        lines.AddRange(events.TakeLast(room).Concat(Enumerable.Repeat("", room)).Take(room)
+            .Select(text => Line((Plain, "  " + text))));
+        lines.Add(Line(
+            (Plain, "  "), (Inverse, nodes.Count == 1 ? " 1 " : Text($" 1-{nodes.Count} ")),
+            (Plain, " kill or revive a node   "), (Inverse, " l "), (Plain, " move the leadership   "),
+            (Inverse, " q "), (Plain, " quit")));
+        return [.. lines.Take(height)];
+    }
+
+    private string Row(NodeRow node, NodeRow? leader)
+    {
+        var (colour, symbol, role) = node switch
+        {
+            { Sample: null } => (Red, "×", node.AwaitsRevival ? "dead" : "no answer"),
+            _ when node == leader => (Green, "◆", "leader"),
+            { Sample.HasLeader: true } => (Green, "●", "follower"),
+            _ => (Red, "○", "no leader"),
+        };
+        var ballot =
+            Text($"{node.Sample?.Round}") + (node.Sample?.Round == leader?.Sample!.Round ? $".{leader?.Name}" : "");
+        var sync = node.SyncSeconds is { } seconds ? Text($"{seconds * 1000:N2} ms") : "-";
+        var figures = node.Sample is { } sample
+            ? Text($" {ballot,7} {sample.Slot,12:N0} {node.WritesPerSecond,9:N0} {sync,10}")
+            : "";
+        return Line(
+            (colour, $"  {symbol} "), (node == leader ? Bold : Plain, $"{node.Name,-5} {role,-10}"),
+            (Plain, $" {node.Url,-16}{figures}"));
+    }
+
+    private string Rule(string title) =>
+        Line((Dim, "── "), (Bold, title), (Dim, " ".PadRight(RuleWidth - title.Length - 3, '─')));
+
+    private string Line(params ReadOnlySpan<(int Style, string Text)> parts)
+    {
+        var (line, room) = (new StringBuilder(), width);
+        foreach (var (style, text) in parts)
+        {
+            // A log line can quote a client, whose control characters must not reach the terminal.
+            var shown = string.Concat(text.Take(room).Select(static c => char.IsControl(c) ? ' ' : c));
+            room -= shown.Length;
+            line.Append(colours && style != Plain ? Text($"\e[{style}m{shown}\e[0m") : shown);
+        }
+        return line.ToString();
+    }
+
+    private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+}

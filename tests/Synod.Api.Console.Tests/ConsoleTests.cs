@@ -1,0 +1,128 @@
+using System.Net.Sockets;
+
+namespace Synod.Api.Console.Tests;
+
+public sealed class ConsoleTests(Site site) : BrowserTest(site)
+{
+    private const string Markup = "<img src=x onerror=alert(1)>";
+
+    [Fact]
+    public async Task Every_page_shows_its_data_as_text_and_is_accessible()
+    {
+        await CallAsync("lease/grant", new { ID = 0xabc, TTL = 3600 });
+        await CallAsync("lock/lock", new { name = Bytes(Markup), lease = 0xabc });
+        await PutAsync(Markup + "/abc-1", "", 0xabc);
+        await CallAsync("election/campaign", new { name = Bytes("scheduler"), lease = 0xabc, value = Bytes(Markup) });
+        await SetRegisterAsync(Markup);
+        await Page.GotoAsync("/");
+        foreach (var (page, text) in new[]
+        {
+            ("Overview", "lag 0"), ("Members", Hosting.ProductVersion.Text.Split('+')[0]), ("Groups", "objects-1"),
+            ("Alarms", "No alarm"), ("Keys", Markup), ("Registers", Markup), ("Objects", "objects-1"),
+            ("Leases", Markup), ("Locks", Markup + " 2 in the queue"), ("Elections", Markup),
+        })
+        {
+            await Page.GetByRole(AriaRole.Link, new() { Name = page }).PressAsync("Enter");
+            await SeeAsync(page, "h1");
+            await SeeAsync(text);
+            await Expect(Page.Locator("main img")).ToHaveCountAsync(0);
+            await AssertAccessibleAsync();
+        }
+        await Page.GotoAsync("/#leases");
+        await Button("Revoke abc").ClickAsync();
+        await SeeAsync("No leases");
+    }
+
+    [Fact]
+    public async Task A_node_that_is_killed_in_the_terminal_shows_on_the_map_and_comes_back()
+    {
+        await Page.GotoAsync("/");
+        await SeeAsync("Healthy", "#health");
+        await Dev.PressAsync("l", "leads now, after");
+        await Dev.PressAsync("3", "2 of 3 up");
+        await SeeAsync("unreachable", "[data-member=n3]");
+        await Dev.PressAsync("1", "no quorum");
+        await SeeAsync("Open n2", "#offline");
+        await Dev.PressAsync("13", "leads, 3 of 3 up");
+        await SeeAsync("Healthy", "#health");
+    }
+
+    [Fact]
+    public async Task A_key_is_created_watched_edited_and_deleted_without_overwriting_another_client()
+    {
+        await ShowKeysAsync("edit/ä");
+        await Button("Watch").ClickAsync();
+        await SeeAsync("Watching edit/ä");
+        await Button("New key").ClickAsync();
+        await SaveAsync("one");
+        await SeeAsync("one", "[aria-label=History]");
+        await PutAsync("edit/ä", Markup);
+        await SeeAsync(Markup, ".feed");
+        await SaveAsync("stale");
+        await SeeAsync("Another client has changed this key");
+        await Button("edit/ä").ClickAsync();
+        await SeeAsync(Markup, "[aria-label=History]");
+        await SaveAsync("three");
+        await Expect(Page.Locator("[aria-label=History] code")).ToHaveTextAsync(["three", Markup, "one"]);
+        await AssertAccessibleAsync();
+        await Button("Delete").ClickAsync();
+        await SeeAsync("No keys here");
+    }
+
+    [Fact]
+    public async Task A_binary_value_is_edited_as_Base64()
+    {
+        await CallAsync("kv/put", new { key = Bytes("binary"), value = "/wAN" });
+        await ShowKeysAsync("binary");
+        await Button("binary").ClickAsync();
+        await Button("Save").ClickAsync();
+        await Expect(Page.Locator("[aria-label=History] code")).ToHaveTextAsync([@"\xff\x00\x0d", @"\xff\x00\x0d"]);
+    }
+
+    [Theory]
+    [InlineData("keys")]
+    [InlineData("registers")]
+    public async Task A_long_list_has_pages(string page)
+    {
+        await Task.WhenAll(Enumerable.Range(10, 27).Select(
+            i => page == "keys" ? PutAsync($"long/{i}", "") : SetRegisterAsync($"long/{i}")));
+        await ShowKeysAsync("long/", page);
+        await SeeAsync("long/34");
+        await Button("Next").ClickAsync();
+        await Expect(Page.Locator("td:first-child")).ToHaveTextAsync(["long/35", "long/36"]);
+        await Button("Previous").ClickAsync();
+        await SeeAsync("long/10");
+    }
+
+    [Fact]
+    public async Task An_alarm_is_shown_and_disarmed()
+    {
+        await Page.GotoAsync("/#alarms");
+        await CallAsync(
+            "maintenance/alarm", new { action = "ACTIVATE", alarm = "NOSPACE", memberID = "18446744073709551613" });
+        await SeeAsync("NOSPACE", "#health");
+        await Button("Disarm").ClickAsync();
+        await SeeAsync("No alarm");
+    }
+
+    private async Task ShowKeysAsync(string prefix, string page = "keys")
+    {
+        await Page.GotoAsync("/#" + page);
+        await Button("Show").PressAsync("/");
+        await Page.Keyboard.TypeAsync(prefix + "\n");
+    }
+
+    private async Task SaveAsync(string value)
+    {
+        await Page.Locator("textarea").FillAsync(value);
+        await Button("Save").ClickAsync();
+    }
+
+    private async Task SetRegisterAsync(string key)
+    {
+        using var redis = new TcpClient("127.0.0.1", Dev.RedisPort);
+        using var answers = new StreamReader(redis.GetStream());
+        await redis.GetStream().WriteAsync(Bytes($"SET \"{key}\" value\r\n"));
+        Assert.Equal("+OK", await answers.ReadLineAsync());
+    }
+}

@@ -1,0 +1,101 @@
+using System.Diagnostics;
+using Synod.EndToEnd.Tests;
+
+namespace Synod.Api.Console.Tests;
+
+public sealed class ExplorerTests(Site site) : BrowserTest(site)
+{
+    [Fact]
+    public async Task The_hints_solve_the_three_tasks_and_lead_to_a_shortest_counter_example()
+    {
+        await Page.GotoAsync("/learn");
+        foreach (var (title, steps, answer) in new[]
+        {
+            ("Two rivals", 8, "have promised to refuse"), ("A forgotten promise", 5, "relies on it"),
+            ("A dead leader", 9, "has red on disk"),
+        })
+        {
+            await SeeAsync(title, "h1");
+            for (var step = 0; step < steps; step++)
+            {
+                await MoveAsync("Show me a step");
+            }
+            await Page.Locator(".quiz").GetByText(answer).ClickAsync();
+            await AssertAccessibleAsync();
+            await Page.GetByRole(AriaRole.Link, new() { Name = "Next" }).ClickAsync();
+        }
+        await SeeAsync("a shortest counter-example has 10 steps");
+        await AssertAccessibleAsync();
+    }
+
+    [Fact]
+    public async Task Every_scenario_of_the_command_line_plays_to_its_end()
+    {
+        var list = (await LearnAsync("--list")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.True(list.Length > 20);
+        foreach (var entry in list.Select(line => line.Split(' ', 2)))
+        {
+            await Page.GotoAsync($"/learn/#scenario?name={entry[0]}&step=999");
+            await SeeAsync(entry[0] == "random" ? "A random run" : entry[1].Trim(), "h1");
+            await Expect(Page.Locator(".closing")).ToBeVisibleAsync();
+        }
+        await Button("Play or pause").ClickAsync();
+        await SeeAsync("begins a ballot", ".diagram");
+    }
+
+    [Fact]
+    public async Task A_shared_link_shows_the_same_run_and_can_step_back()
+    {
+        await Page.GotoAsync("/learn/#play");
+        foreach (var move in new[]
+        {
+            "Begin p1", "Delay Prepare 1.p1 from p1 to a1", "Duplicate Prepare 1.p1 from p1 to a2",
+            "Drop Prepare 1.p1 from p1 to a3", "Deliver next", "Crash a2", "Restart a2",
+        })
+        {
+            await MoveAsync(move);
+        }
+        await SeeAsync("restarts: promised 1.p1");
+        var seen = await Page.Locator("#page").TextContentAsync();
+        await Button("Copy link").ClickAsync();
+        await SeeAsync("Link copied", "#share");
+        var link = await Page.EvaluateAsync<string>("navigator.clipboard.readText()");
+        await Page.GotoAsync(link.Replace(Dev.UrlOf(1), Dev.UrlOf(2), StringComparison.Ordinal));
+        await Expect(Page.Locator("#page")).ToHaveTextAsync(seen!);
+        await Page.Keyboard.PressAsync("ArrowLeft");
+        await SeeAsync("a2", ".process.down");
+        await AssertAccessibleAsync();
+    }
+
+    [Fact]
+    public async Task The_exported_files_work_below_any_path_without_a_node()
+    {
+        const string Home = "http://localhost:8/course/paxos/";
+        var directory = Directory.CreateTempSubdirectory("synod-site-").FullName;
+        await LearnAsync("--export", directory);
+        await Page.Context.RouteAsync(Home + "**", route => route.FulfillAsync(new()
+        {
+            Path = Path.Combine(directory, route.Request.Url[Home.Length..]),
+        }));
+        await Page.GotoAsync(Home + "index.html");
+        await SeeAsync("Two rivals", "h1");
+        await Page.GotoAsync(Home + "index.html#scenario?name=waltz");
+        await SeeAsync("There is no such scenario");
+        Directory.Delete(directory, recursive: true);
+    }
+
+    private async Task MoveAsync(string button)
+    {
+        var before = await Page.Locator(".diagram").TextContentAsync();
+        await Button(button).PressAsync("Enter");
+        await Expect(Page.Locator(".diagram")).Not.ToHaveTextAsync(before!);
+    }
+
+    private static async Task<string> LearnAsync(params string[] arguments)
+    {
+        using var learn = Process.Start(
+            new ProcessStartInfo(
+                await SynodExecutable.PathAsync(), ["learn", .. arguments]) { RedirectStandardOutput = true })!;
+        return await learn.StandardOutput.ReadToEndAsync();
+    }
+}

@@ -1,0 +1,52 @@
+using Synod.Explorer.Playground;
+
+namespace Synod.Explorer.Tests.Playground;
+
+public class SandboxTests
+{
+    public static TheoryData<string> Bugs => [.. PlantedBug.All.Select(bug => bug.Name)];
+
+    [Theory]
+    [InlineData("none", "no counter-example")]
+    [InlineData("small-quorum", "has 10 steps")]
+    [InlineData("counts-twice", "has 12 steps")]
+    [InlineData("ignores-values", "has 14 steps")]
+    [InlineData("forgets-promise", "has 15 steps")]
+    public void The_search_finds_a_shortest_trace(string bug, string closing) =>
+        Assert.Contains(closing, Find(bug).FindCounterExample().Closing, StringComparison.Ordinal);
+
+    [Theory]
+    [MemberData(nameof(Bugs))]
+    public void Random_moves_never_throw_and_choose_two_values_only_with_a_bug(string bug)
+    {
+        string[] ofProcesses = ["begin", "crash", "restart", "restart"];
+        string[] ofMessages = ["deliver", "deliver", "deliver", "deliver", "drop", "duplicate", "delay"];
+        for (var seed = 0; seed < 100; seed++)
+        {
+            var (run, random) = (new Sandbox(Find(bug)), new Random(seed));
+            while (!run.IsOver)
+            {
+                run.TryMove(run.Network.Count == 0 || random.Next(3) == 0
+                    ? $"{Any(ofProcesses)}:{Any(Sandbox.Lanes)}"
+                    : $"{Any(ofMessages)}:{Any(run.Network).Name}");
+            }
+            var hasStopped = run.Lines.Any(each => each.Line.Text.EndsWith("stops", StringComparison.Ordinal));
+            Assert.True(bug != "none" || (run.Chosen.Count() < 2 && !hasStopped), $"seed {seed}");
+            T Any<T>(IReadOnlyList<T> items) => items[random.Next(items.Count)];
+        }
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("begin:a1")]
+    [InlineData("restart:p1")]
+    [InlineData("deliver:Accept-1.p1-a1")]
+    public void An_impossible_move_changes_nothing(string move)
+    {
+        var run = new Sandbox(Find("none"));
+        Assert.False(run.TryMove(move));
+        Assert.Empty(run.Lines);
+    }
+
+    private static PlantedBug Find(string name) => PlantedBug.All.Single(bug => bug.Name == name);
+}

@@ -1,0 +1,33 @@
+using Synod.Server.Development.Live;
+
+namespace Synod.Server.Tests;
+
+public sealed class LivePanelTests
+{
+    private static readonly NodeSample Sample = new(TimeSpan.Zero, true, true, 2, 10, 100, 10, 1);
+    private static readonly NodeRow Node = new NodeRow("n1", "127.0.0.1:2379").After(Sample);
+
+    [Theory]
+    [InlineData(20, 4)]
+    [InlineData(79, 10)]
+    [InlineData(200, 60)]
+    public void The_panel_fits_the_terminal_and_passes_on_no_control_characters(int width, int height)
+    {
+        var lines = new LivePanel(colours: false, width, height).Draw([Node], [0, 5], ["\e[2J" + new string('x', 300)]);
+        Assert.InRange(lines.Count, 1, height);
+        Assert.All(lines, line => Assert.True(line.Length <= width && !line.Any(char.IsControl), line));
+    }
+
+    [Fact]
+    public void Rates_come_from_two_samples_and_a_restart_makes_none_negative()
+    {
+        var later =
+            Node.After(Sample with { At = TimeSpan.FromSeconds(2), Revision = 160, Syncs = 14, SyncSeconds = 2 });
+        Assert.Equal((30, 0.25), (later.WritesPerSecond, later.SyncSeconds!.Value));
+        Assert.Equal(0, later.After(Sample with { At = TimeSpan.FromSeconds(3) }).WritesPerSecond);
+    }
+
+    [Fact]
+    public void Of_two_leaders_the_one_with_the_higher_ballot_is_shown() =>
+        Assert.Equal("n2", LivePanel.LeaderOf([Node, new NodeRow("n2", "").After(Sample with { Round = 3 })])!.Name);
+}
