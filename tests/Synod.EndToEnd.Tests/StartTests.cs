@@ -14,9 +14,7 @@ public sealed class StartTests(ITestOutputHelper output)
     {
         var result = await RunAsync("serve", "--listen-client-urls", "https://127.0.0.1:1");
         Assert.Equal(2, result.ExitCode);
-        Assert.Equal(
-            "synod: --listen-client-urls: \"https://127.0.0.1:1\" needs TLS, which is not supported yet; use http:\n",
-            result.Everything);
+        Assert.Matches(@"^synod: --listen-client-urls: https://127.0.0.1:1 needs .*--cert-file.*\n\z", result.Everything);
     }
 
     [Fact]
