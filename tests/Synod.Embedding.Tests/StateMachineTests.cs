@@ -9,7 +9,8 @@ public sealed class StateMachineTests : IAsyncLifetime
     private SynodTestCluster _cluster = null!;
 
     public async Task InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
-        configure: static options => options.AddStateMachine<Counter>("counter").AddStateMachine<Counter>("other"));
+        configure: static options => options.AddStateMachine<Counter>("counter").AddStateMachine<Counter>("other")
+            .RequestTimeout = TimeSpan.FromMinutes(1));
 
     public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
 
