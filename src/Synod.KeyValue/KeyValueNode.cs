@@ -30,7 +30,6 @@ public interface IKeyValueObserver
 public sealed class KeyValueNode : INode
 {
     private readonly KeyValueService _service;
-    private volatile bool _areAllUpgraded;
 
     /// <summary>Creates a node. It does not start any I/O.</summary>
     /// <param name="options">The identity and limits of the node.</param>
@@ -68,7 +67,8 @@ public sealed class KeyValueNode : INode
     public void Submit(WriteRequest request)
     {
         // An older member would skip a command that names its caller, and its store would differ from then on.
-        if (!request.Caller.IsAnonymous && (Access.IsEnabled || AreAllUpgraded()))
+        // Users can exist only after all members are upgraded.
+        if (Access.Revision != AccessState.Initial.Revision)
         {
             request.NameCaller();
         }
@@ -100,9 +100,6 @@ public sealed class KeyValueNode : INode
 
     /// <inheritdoc/>
     public void TransferLeadership(NodeId to) => Node.TransferLeadership(to);
-
-    private bool AreAllUpgraded() => _areAllUpgraded
-        || (_areAllUpgraded = Members.All(static member => member.Level >= FeatureLevel.Membership));
 }
 
 /// <summary>Gives access to the store in the state of a node.</summary>
