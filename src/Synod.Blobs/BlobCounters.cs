@@ -1,0 +1,17 @@
+namespace Synod.Blobs;
+
+/// <summary>Figures of a node's object store since its start. Any thread may read them.</summary>
+public sealed class BlobCounters
+{
+    /// <summary>Finished passes of repair and collection.</summary>
+    public long Passes { get; internal set; }
+
+    /// <summary>Chunks that were missing or damaged here, and were copied from another node.</summary>
+    public long Repaired { get; internal set; }
+
+    /// <summary>Unreferenced chunks that were deleted.</summary>
+    public long Collected { get; internal set; }
+
+    /// <summary>Chunks that the last pass could not repair.</summary>
+    public long Missing { get; internal set; }
+}

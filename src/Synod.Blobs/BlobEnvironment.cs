@@ -1,0 +1,28 @@
+using Synod.Blobs.Chunks;
+using Synod.Contracts;
+using Synod.Paxos;
+using Synod.Registers;
+
+namespace Synod.Blobs;
+
+/// <summary>The voters, those before the last change, and whether the registers have completed that change.</summary>
+public sealed record BlobMembers(Configuration Voters, Configuration? Previous, bool AreRegistersComplete);
+
+/// <summary>What the object store of a node gets from its host.</summary>
+/// <param name="Self">The node.</param>
+/// <param name="Registers">Registers with <see cref="Metadata.CompareAndSet"/> that nothing else uses.</param>
+/// <param name="Peers">The links for chunks.</param>
+/// <param name="Disk">The chunks of this node.</param>
+/// <param name="Members">Returns the members, never older ones than the registers use; null if unknown.</param>
+/// <param name="Seed">A random number, different at every start.</param>
+/// <param name="Wake">Requests a turn.</param>
+public sealed record BlobEnvironment(
+    NodeId Self, IRegisterNode Registers, IPeers Peers, IChunkDisk Disk, Func<BlobMembers?> Members, ulong Seed,
+    Action Wake)
+{
+    /// <summary>Receives the reason why repair or collection is incomplete.</summary>
+    public Action<string> Warn { get; init; } = static _ => { };
+
+    /// <summary>Returns the used part of the memory for metadata; 1 means full.</summary>
+    public Func<double> MetadataFill { get; init; } = static () => 0;
+}

@@ -1,0 +1,88 @@
+using System.Collections.Concurrent;
+using Synod.Blobs.Chunks;
+using Synod.Blobs.Maintenance;
+using Synod.Blobs.Metadata;
+using Synod.Contracts;
+using Synod.Paxos;
+
+namespace Synod.Blobs;
+
+/// <summary>
+/// One member of the object store. A <i>blob</i> is the content of one put or one part: a list of chunks. The host
+/// calls <see cref="Turn"/>; any thread may call the other members. They throw <see cref="BlobException"/>.
+/// </summary>
+public sealed class BlobNode
+{
+    private readonly Func<Instant> _turnCalls;
+    private readonly MaintenanceSchedule _maintenance;
+    private ulong _lastId;
+
+    /// <summary>Builds a node. It sends nothing before its first turn.</summary>
+    public BlobNode(BlobOptions options, BlobEnvironment environment)
+    {
+        (Options, Environment, _lastId) = (options, environment, environment.Seed);
+        Actor = new ActorContext(environment.Wake);
+        Registers = new RegisterCalls(environment.Registers);
+        Catalog = new Catalog(Registers);
+        Local = new LocalChunks(environment.Disk);
+        Calls = new PeerCalls(this);
+        Copies = new ChunkCopies(this);
+        _turnCalls = Calls.Turn;
+        _maintenance = new MaintenanceSchedule(this);
+        Actor.Post(_ => _maintenance.Start(), null);
+    }
+
+    /// <summary>The buckets and objects.</summary>
+    public Catalog Catalog { get; }
+
+    /// <summary>Figures for metrics.</summary>
+    public BlobCounters Counters { get; } = new();
+
+    /// <summary>
+    /// The newest configuration in which every chunk is known to be on a quorum. The voters must not change again
+    /// before this is their number. Read it between turns.
+    /// </summary>
+    public ulong CompleteAt => _maintenance.CompleteAt;
+
+    /// <summary>The used part of the memory for metadata; 1 means full.</summary>
+    public double MetadataFill => Environment.MetadataFill();
+
+    internal BlobOptions Options { get; }
+
+    internal BlobEnvironment Environment { get; }
+
+    internal ActorContext Actor { get; }
+
+    internal RegisterCalls Registers { get; }
+
+    internal LocalChunks Local { get; }
+
+    internal PeerCalls Calls { get; }
+
+    internal ChunkCopies Copies { get; }
+
+    /// <summary>The uploads that run in this process, by blob.</summary>
+    internal ConcurrentDictionary<ulong, BlobUpload> Uploads { get; } = new();
+
+    internal BlobMembers Members => Environment.Members()
+        ?? throw new BlobException(BlobFailure.Unavailable, "This node does not belong to a cluster yet.");
+
+    /// <summary>One turn. Returns when the next one is due if no input comes.</summary>
+    public Instant Turn(Instant now) => Actor.Turn(now, _turnCalls);
+
+    /// <summary>Returns a random number that this process has not returned before.</summary>
+    public ulong NewId() => SplitMix64.Mix(Interlocked.Increment(ref _lastId));
+
+    /// <summary>Creates an upload for a key. The caller disposes it.</summary>
+    public BlobUpload NewUpload(ObjectKey key) => new(this, key);
+
+    /// <summary>Reads the list of chunks of a blob.</summary>
+    public async Task<IReadOnlyList<ChunkId>> ChunksOfAsync(ObjectKey key, ulong blob) =>
+        (await Registers.ReadAsync(RegisterKeys.OfList(key, blob))).Payload is { } list
+            ? RecordCodec.ReadList(list)
+            : throw new BlobException(BlobFailure.Missing, "The object was replaced or deleted while it was read.");
+
+    /// <summary>Reads a chunk from this node's disk, or else from another node.</summary>
+    public async Task<ReadOnlyMemory<byte>> ReadAsync(ChunkId id) =>
+        await Environment.Disk.ReadAsync(id) ?? await Actor.RunAsync(() => Copies.ReadAsync(id));
+}

@@ -1,0 +1,102 @@
+using Synod.Paxos;
+
+namespace Synod.Blobs.Chunks;
+
+/// <summary>Stores chunks on a quorum, and finds them on other nodes. It runs on the actor.</summary>
+internal sealed class ChunkCopies(BlobNode node)
+{
+    /// <summary>
+    /// Sends a chunk to all voters and waits for a quorum. Without content, existing copies are used.
+    /// </summary>
+    /// <returns>The number of the configuration whose quorum has the chunk.</returns>
+    public async Task<ulong> StoreAsync(ChunkId id, ReadOnlyMemory<byte> content)
+    {
+        var deadline = node.Actor.Now + node.Options.TransferTimeout;
+        while (true)
+        {
+            var voters = node.Members.Voters;
+            switch (await AskVotersAsync(voters, new ChunkPacket(ChunkMessage.Keep, id, content)))
+            {
+                case ChunkStatus.Done:
+                    return voters.Number;
+                case ChunkStatus.NoSpace:
+                    throw new BlobException(BlobFailure.NoSpace, "No quorum of nodes has free disk space.");
+                case ChunkStatus.Missing when content.IsEmpty:
+                    content = await node.ReadAsync(id);
+                    break;
+                case var _ when node.Actor.Now >= deadline:
+                    throw new BlobException(BlobFailure.Unavailable, "No quorum of nodes has stored the content.");
+                default:
+                    await node.Actor.DelayAsync(node.Options.RetryAfter);
+                    break;
+            }
+        }
+    }
+
+    /// <summary>Reads a chunk that this node lacks, and keeps it if possible.</summary>
+    public async Task<ReadOnlyMemory<byte>> ReadAsync(ChunkId id)
+    {
+        var content = await FetchAsync(id)
+            ?? throw new BlobException(BlobFailure.Missing, $"No reachable node has the chunk {id}.");
+        await KeepAsync(id, content);
+        return content;
+    }
+
+    public async Task<bool> TryRepairAsync(ChunkId id) =>
+        await FetchAsync(id) is { } content && await KeepAsync(id, content);
+
+    private async Task<bool> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content)
+    {
+        var isKept = await node.Local.KeepAsync(id, content) == ChunkStatus.Done;
+        node.Counters.Repaired += isKept ? 1 : 0;
+        return isKept;
+    }
+
+    private Task<ChunkStatus> AskVotersAsync(Configuration voters, ChunkPacket request)
+    {
+        var result = new TaskCompletionSource<ChunkStatus>();
+        var (holders, open, failure) = (MemberSet.Empty, voters.Voters.Count, ChunkStatus.Failed);
+        foreach (var voter in voters.Voters)
+        {
+            node.Actor.Start(async () =>
+            {
+                var status = (await node.Calls.CallAsync(voter, request, result.Task)).Status;
+                holders = status == ChunkStatus.Done ? holders.With(voters.PlaceOf(voter)) : holders;
+                failure = status is ChunkStatus.Missing or ChunkStatus.NoSpace ? status : failure;
+                var isStored = voters.Quorums.IsPhase2Quorum(holders);
+                if (--open == 0 || isStored)
+                {
+                    result.TrySetResult(isStored ? ChunkStatus.Done : failure);
+                }
+            });
+        }
+        return result.Task;
+    }
+
+    /// <summary>Asks the old and the new voters in turn. A silent one delays the next only briefly.</summary>
+    private async Task<ReadOnlyMemory<byte>?> FetchAsync(ChunkId id)
+    {
+        var members = node.Members;
+        var found = new TaskCompletionSource<ReadOnlyMemory<byte>>();
+        List<Task> asked = [];
+        foreach (var peer in members.Voters.Voters.Union(members.Previous?.Voters ?? []))
+        {
+            if (peer != node.Environment.Self && !found.Task.IsCompleted)
+            {
+                asked.Add(AskAsync(peer));
+                await Task.WhenAny(found.Task, asked[^1], node.Actor.DelayAsync(node.Options.RetryAfter));
+            }
+        }
+        await Task.WhenAny(found.Task, Task.WhenAll(asked));
+        return found.Task.IsCompleted ? await found.Task : default(ReadOnlyMemory<byte>?);
+
+        async Task AskAsync(NodeId peer)
+        {
+            var answer = await node.Calls.CallAsync(peer, new ChunkPacket(ChunkMessage.Fetch, id), found.Task);
+            if (answer.Status == ChunkStatus.Done && ChunkId.Of(answer.Content.Span) == id)
+            {
+                found.TrySetResult(answer.Content);
+            }
+        }
+    }
+}

@@ -1,0 +1,38 @@
+using Synod.Contracts.Messages;
+
+namespace Synod.Blobs.Chunks;
+
+internal enum ChunkMessage : byte
+{
+    Keep = 1,
+    Fetch = 2,
+    Answer = 3,
+}
+
+/// <summary>A request about one chunk, or the answer with the same ticket.</summary>
+internal readonly record struct ChunkPacket(
+    ChunkMessage Message, ChunkId Id, ReadOnlyMemory<byte> Content = default, ulong Ticket = 0,
+    ChunkStatus Status = ChunkStatus.Failed)
+{
+    private const int IdAt = 1 + 1 + 8;
+    private const int ContentAt = IdAt + ChunkId.Bytes;
+
+    /// <summary>Returns null for a malformed packet.</summary>
+    public static ChunkPacket? Read(ReadOnlyMemory<byte> frame)
+    {
+        var reader = new ByteReader(frame);
+        var (message, status, ticket) = ((ChunkMessage)reader.U8(), (ChunkStatus)reader.U8(), reader.U64());
+        return frame.Length is >= ContentAt and <= ContentAt + ChunkId.ContentBytesMax && Enum.IsDefined(message)
+            ? new ChunkPacket(message, ChunkId.Read(frame.Span[IdAt..]), frame[ContentAt..], ticket, status)
+            : null;
+    }
+
+    public void Write(ByteWriter writer)
+    {
+        writer.U8((byte)Message);
+        writer.U8((byte)Status);
+        writer.U64(Ticket);
+        Id.ToBytes().CopyTo(writer.Take(ChunkId.Bytes));
+        Content.Span.CopyTo(writer.Take(Content.Length));
+    }
+}

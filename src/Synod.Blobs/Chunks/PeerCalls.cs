@@ -1,0 +1,170 @@
+using Synod.Contracts;
+using Synod.Contracts.Messages;
+using Synod.Paxos;
+
+namespace Synod.Blobs.Chunks;
+
+/// <summary>
+/// Sends requests about chunks and answers those of peers. All of them use the bulk lane, so they delay neither
+/// heartbeats nor votes. A small window leaves room on that lane for snapshots.
+/// </summary>
+internal sealed class PeerCalls(BlobNode node)
+{
+    /// <summary>The most requests to one peer that are sent and not answered.</summary>
+    private const int Window = 3;
+
+    /// <summary>
+    /// The most waiting requests to one peer whose operation has ended. A slower peer repairs the rest later.
+    /// </summary>
+    private const int BacklogMax = 12;
+
+    /// <summary>The most requests of peers that wait for the disk. Further ones are dropped, and sent again.</summary>
+    private const int ServedMax = 24;
+
+    private const int EventsPerTurn = 64;
+
+    private readonly SortedDictionary<NodeId, List<Call>> _connected = [];
+    private readonly HashSet<(NodeId, ulong)> _served = [];
+    private readonly ByteWriter _packet = new();
+
+    /// <summary>How often a link came up. This node may have missed chunks before that.</summary>
+    public long LinksOpened { get; private set; }
+
+    /// <summary>Sends a request to any node, including this one. Without an answer the status is Failed.</summary>
+    /// <param name="to">The node.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="operation">Completes when the answer is no longer needed.</param>
+    public Task<ChunkPacket> CallAsync(NodeId to, ChunkPacket request, Task operation)
+    {
+        var calls = CallsTo(to);
+        if (calls is null)
+        {
+            return Task.FromResult(default(ChunkPacket));
+        }
+        calls.Add(new Call(request with { Ticket = node.NewId() }, operation));
+        node.Environment.Wake();
+        return calls[^1].Answer.Task;
+    }
+
+    public Instant Turn()
+    {
+        var taken = 0;
+        for (; taken < EventsPerTurn && node.Environment.Peers.TryTakeEvent(out var e); taken++)
+        {
+            Take(e);
+        }
+        var next = taken == EventsPerTurn ? node.Actor.Now : Instant.Never;
+        foreach (var (peer, calls) in _connected)
+        {
+            next = Instant.Min(next, SendDue(peer, calls));
+        }
+        return next;
+    }
+
+    private static void End(List<Call> calls, IEnumerable<Call> ended, ChunkPacket answer = default)
+    {
+        foreach (var call in ended.ToList())
+        {
+            calls.Remove(call);
+            call.Answer.SetResult(answer);
+        }
+    }
+
+    /// <summary>The node's own disk has a queue like a peer, because it can be the slowest one too.</summary>
+    private List<Call>? CallsTo(NodeId to) =>
+        _connected.GetValueOrDefault(to) ?? (to == node.Environment.Self ? _connected[to] = [] : null);
+
+    private Instant SendDue(NodeId peer, List<Call> calls)
+    {
+        var (now, next) = (node.Actor.Now, Instant.Never);
+        // A peer that has not answered the oldest request would let each waiting one time out in turn.
+        End(calls, calls.Count > 0 && calls[0].Deadline <= now
+            ? calls
+            : calls.Skip(Window).Where(static call => call.Operation.IsCompleted).Skip(BacklogMax));
+        foreach (var call in calls.Take(Window).ToList())
+        {
+            if (call.SendAt <= now)
+            {
+                call.Deadline = Instant.Min(call.Deadline, now + node.Options.TransferTimeout);
+                call.SendAt = now + (Send(peer, call.Request) ? node.Options.ResendAfter : node.Options.RetryAfter);
+            }
+            next = Instant.Min(next, call.SendAt);
+        }
+        return next;
+    }
+
+    private bool Send(NodeId to, ChunkPacket packet)
+    {
+        if (to == node.Environment.Self)
+        {
+            node.Actor.Post(_ => Take(to, packet), null);
+            return true;
+        }
+        _packet.Clear();
+        packet.Write(_packet);
+        return node.Environment.Peers.TrySend(to, PeerLane.Bulk, _packet.Span);
+    }
+
+    private void Take(PeerEvent e)
+    {
+        switch (e.Kind)
+        {
+            case PeerEventKind.Frame when ChunkPacket.Read(e.Frame) is { } packet:
+                Take(e.From, packet);
+                break;
+            case PeerEventKind.Frame:
+                node.Environment.Peers.Refuse(e.From, "malformed packet (chunks): the peer speaks another format");
+                break;
+            case PeerEventKind.LinkUp when e.Lane == PeerLane.Bulk:
+                _connected.TryAdd(e.From, []);
+                LinksOpened++;
+                break;
+            case PeerEventKind.LinkDown when e.Lane == PeerLane.Bulk && _connected.Remove(e.From, out var calls):
+                End(calls, calls);
+                break;
+        }
+    }
+
+    private void Take(NodeId from, ChunkPacket packet)
+    {
+        if (packet.Message == ChunkMessage.Answer)
+        {
+            var calls = CallsTo(from) ?? [];
+            End(calls, calls.Where(call => call.Request.Ticket == packet.Ticket), packet);
+        }
+        else if (_served.Count < ServedMax && _served.Add((from, packet.Ticket)))
+        {
+            node.Actor.Start(() => ServeAsync(from, packet));
+        }
+    }
+
+    private async Task ServeAsync(NodeId from, ChunkPacket request)
+    {
+        var answer = request with { Message = ChunkMessage.Answer, Content = default, Status = ChunkStatus.Missing };
+        if (request.Message == ChunkMessage.Keep)
+        {
+            answer = answer with { Status = await node.Local.KeepAsync(request.Id, request.Content) };
+        }
+        else if (await node.Environment.Disk.ReadAsync(request.Id) is { } content)
+        {
+            answer = answer with { Status = ChunkStatus.Done, Content = content };
+        }
+        _served.Remove((from, request.Ticket));
+        Send(from, answer);
+    }
+
+    private sealed class Call(ChunkPacket request, Task operation)
+    {
+        public ChunkPacket Request => request;
+
+        public Task Operation => operation;
+
+        /// <summary>Its continuation is queued, because it may add calls.</summary>
+        public TaskCompletionSource<ChunkPacket> Answer { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Instant SendAt { get; set; }
+
+        public Instant Deadline { get; set; } = Instant.Never;
+    }
+}

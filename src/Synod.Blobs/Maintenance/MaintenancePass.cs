@@ -1,0 +1,144 @@
+using Synod.Blobs.Chunks;
+using Synod.Blobs.Metadata;
+using Synod.Paxos;
+
+namespace Synod.Blobs.Maintenance;
+
+/// <summary>
+/// Compares the disk of one node with the registers: copies what is missing or damaged, and deletes what no list names.
+/// Decision 0019 says why the order of the steps is safe.
+/// </summary>
+internal sealed class MaintenancePass(BlobNode node)
+{
+    private const int RepairsInFlightMax = 2;
+    private const int WarningsMax = 10;
+
+    /// <summary>When this node first saw that an object no longer refers to a list.</summary>
+    private Dictionary<string, Instant> _unusedSince = [];
+    private HashSet<ChunkId> _intact = [];
+    private UInt128 _scrubbedUpTo = new(node.NewId(), 0);
+    private long _missing;
+    private int _warnings;
+
+    /// <summary>Returns whether this node has all committed chunks.</summary>
+    public async Task<bool> RunAsync(Configuration voters)
+    {
+        await node.Registers.ForEachPageAsync(RegisterKeys.Objects, ReviewObjectsAsync);
+        var chunks = await node.Environment.Disk.ListAsync();
+        (_intact, _missing, _warnings) = ([.. chunks], 0, 0);
+        node.Local.BeginPass(chunks);
+        try
+        {
+            await ScrubAsync(chunks);
+            Dictionary<string, Instant> unused = [];
+            await node.Registers.ForEachPageAsync(RegisterKeys.Lists, keys => VisitListsAsync(keys, unused));
+            _unusedSince = unused;
+            foreach (var id in chunks)
+            {
+                if (await node.Local.DeleteIfUnmarkedAsync(id))
+                {
+                    node.Counters.Collected++;
+                }
+            }
+        }
+        finally
+        {
+            node.Local.EndPass();
+            _intact = [];
+        }
+        node.Counters.Missing = _missing;
+        node.Counters.Passes++;
+        if (_missing == 0)
+        {
+            await node.Registers.UpdateAsync(
+                RegisterKeys.OfProgress(node.Environment.Self), _ => RecordCodec.Write(voters.Number));
+        }
+        return _missing == 0;
+    }
+
+    private async Task ReviewObjectsAsync(string[] keys)
+    {
+        foreach (var group in keys.Select(RegisterKeys.ParseObject).GroupBy(static key => key.Bucket))
+        {
+            // The bucket is read after its objects were seen. So a bucket that is absent now was deleted.
+            var bucket = await node.Catalog.ReadBucketAsync(group.Key);
+            await Task.WhenAll(group.Select(key => node.Catalog.UpdateAsync(key, record => key.BucketId == bucket?.Id
+                ? record.Review(node.Environment.Self, node.Uploads.ContainsKey, node.Members.Voters)
+                : ObjectRecord.Empty)));
+        }
+    }
+
+    private async Task ScrubAsync(IReadOnlyList<ChunkId> chunks)
+    {
+        var start = _scrubbedUpTo + 1;
+        foreach (var id in chunks.OrderBy(id => unchecked(id.High - start)).Take(node.Options.ScrubChunksPerPass))
+        {
+            _scrubbedUpTo = id.High;
+            if (await node.Environment.Disk.ReadAsync(id) is null)
+            {
+                _intact.Remove(id);
+            }
+        }
+    }
+
+    private async Task VisitListsAsync(string[] keys, Dictionary<string, Instant> unused)
+    {
+        // An owner is read after its list was seen, so it has named the blob before. The content of a list is read
+        // after its owner, so the list of a committed blob is complete.
+        var owners = keys.Select(static key => RegisterKeys.ParseList(key).Owner).Distinct().ToList();
+        var records = owners.Zip(await Task.WhenAll(owners.Select(node.Catalog.ReadAsync))).ToDictionary();
+        List<string> expired = [];
+        foreach (var (key, list) in keys.Zip(await Task.WhenAll(keys.Select(node.Registers.ReadAsync))))
+        {
+            var (owner, blob) = RegisterKeys.ParseList(key);
+            var chunks = list.Payload is { } payload ? RecordCodec.ReadList(payload) : [];
+            if (records[owner].IsCommitted(blob))
+            {
+                await RepairAsync(owner, blob, chunks);
+            }
+            else if (!records[owner].IsRunning(blob))
+            {
+                unused[key] = _unusedSince.GetValueOrDefault(key, node.Actor.Now);
+                if (node.Actor.Now - unused[key] >= node.Options.CollectInterval)
+                {
+                    expired.Add(key);
+                    continue;
+                }
+            }
+            foreach (var id in chunks)
+            {
+                node.Local.Mark(id);
+            }
+        }
+        await Task.WhenAll(expired.Select(key => node.Registers.WriteAsync(key, default)));
+    }
+
+    private async Task RepairAsync(ObjectKey owner, ulong blob, IReadOnlyList<ChunkId> chunks)
+    {
+        foreach (var batch in chunks.Distinct().Where(id => !_intact.Contains(id)).Chunk(RepairsInFlightMax))
+        {
+            if ((await Task.WhenAll(batch.Select(TryRepairAsync))).Contains(false))
+            {
+                if (!(await node.Catalog.ReadAsync(owner)).IsCommitted(blob))
+                {
+                    return;
+                }
+            }
+        }
+        var missing = chunks.Count(id => !_intact.Contains(id));
+        _missing += missing;
+        if (missing > 0 && _warnings++ < WarningsMax)
+        {
+            node.Environment.Warn($"{owner.Bucket}/{Uri.EscapeDataString(owner.Name)} lacks {missing} chunks here. "
+                + "No reachable node has them, or this disk cannot take them.");
+        }
+    }
+
+    private async Task<bool> TryRepairAsync(ChunkId id)
+    {
+        // The chunk may have arrived since the disk was listed.
+        var isIntact = await node.Local.KeepAsync(id, default) == ChunkStatus.Done
+            || await node.Copies.TryRepairAsync(id);
+        return isIntact && _intact.Add(id);
+    }
+}

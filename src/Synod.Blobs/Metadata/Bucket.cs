@@ -1,0 +1,36 @@
+namespace Synod.Blobs.Metadata;
+
+/// <summary>Whether a bucket keeps old versions. The numbers are on disk.</summary>
+public enum Versioning : byte
+{
+    /// <summary>It has never kept them.</summary>
+    Off = 0,
+
+    /// <summary>Every put and delete adds a version.</summary>
+    Enabled = 1,
+
+    /// <summary>Existing versions stay; puts and deletes replace the version <c>null</c>.</summary>
+    Suspended = 2,
+}
+
+/// <summary>A bucket. One that is deleted and created again has another id, so it inherits no objects.</summary>
+public sealed record Bucket(string Name, ulong Id, DateTimeOffset Created)
+{
+    /// <summary>Whether old versions are kept.</summary>
+    public Versioning Versioning { get; init; }
+
+    /// <summary>The tags.</summary>
+    public IReadOnlyList<Field> Tags { get; init; } = [];
+
+    /// <summary>The id of a deletion that checks whether the bucket is empty; 0 if there is none.</summary>
+    internal ulong Deletion { get; init; }
+
+    /// <summary>The key of an object in this bucket.</summary>
+    public ObjectKey KeyOf(string name) => new(Name, Id, name);
+}
+
+/// <summary>Identifies the register of an object.</summary>
+public readonly record struct ObjectKey(string Bucket, ulong BucketId, string Name);
+
+/// <summary>A header or a tag.</summary>
+public readonly record struct Field(string Name, string Value);

@@ -1,0 +1,123 @@
+using System.Text;
+
+namespace Synod.Blobs.Metadata;
+
+/// <summary>The buckets and the records of objects. Every operation on one of them is linearizable.</summary>
+public sealed class Catalog
+{
+    private readonly RegisterCalls _registers;
+
+    internal Catalog(RegisterCalls registers) => _registers = registers;
+
+    /// <summary>Reads a bucket; null if it does not exist.</summary>
+    public async Task<Bucket?> ReadBucketAsync(string name) =>
+        RecordCodec.ReadBucket((await _registers.ReadAsync(RegisterKeys.OfBucket(name))).Payload);
+
+    /// <summary>Changes a bucket and returns the result. The function can be called several times.</summary>
+    public async Task<Bucket?> UpdateBucketAsync(string name, Func<Bucket?, Bucket?> change)
+    {
+        Bucket? after = null;
+        await _registers.UpdateAsync(
+            RegisterKeys.OfBucket(name), payload => RecordCodec.Write(after = change(RecordCodec.ReadBucket(payload))));
+        return after;
+    }
+
+    /// <summary>Lists all buckets in order of their names.</summary>
+    public async Task<IReadOnlyList<Bucket>> ListBucketsAsync()
+    {
+        List<Bucket?> buckets = [];
+        await _registers.ForEachPageAsync(RegisterKeys.Buckets, async keys => buckets.AddRange(
+            await Task.WhenAll(keys.Select(key => ReadBucketAsync(key[RegisterKeys.Buckets.Length..])))));
+        return [.. buckets.OfType<Bucket>()];
+    }
+
+    /// <summary>Deletes a bucket unless it has a version of an object.</summary>
+    /// <param name="bucket">The bucket.</param>
+    /// <param name="attempt">A new id.</param>
+    public async Task<bool> TryDeleteBucketAsync(Bucket bucket, ulong attempt)
+    {
+        await UpdateBucketAsync(bucket.Name, b => b?.Id == bucket.Id ? b with { Deletion = attempt } : b);
+        return !await ListAsync(bucket, "", "", "", static record => record.Versions.Count > 0).AnyAsync()
+            && (await UpdateBucketAsync(bucket.Name, b => b?.Deletion == attempt ? null : b))?.Id != bucket.Id;
+    }
+
+    /// <summary>
+    /// Returns whether the bucket still exists. Call it after a put and before its acknowledgement. It cancels a
+    /// running deletion of the bucket, which may have missed the new object.
+    /// </summary>
+    public async Task<bool> ConfirmBucketAsync(Bucket bucket)
+    {
+        var current = await ReadBucketAsync(bucket.Name);
+        if (current is { Deletion: not 0 })
+        {
+            current = await UpdateBucketAsync(bucket.Name, static b => b is null ? null : b with { Deletion = 0 });
+        }
+        return current?.Id == bucket.Id;
+    }
+
+    /// <summary>Reads the record of a key. Nothing is written if a quorum agrees.</summary>
+    public async Task<ObjectRecord> ReadAsync(ObjectKey key) =>
+        RecordCodec.ReadObject((await _registers.ReadAsync(RegisterKeys.OfObject(key))).Payload);
+
+    /// <summary>
+    /// Changes the record of a key and returns the result. The function can be called several times. If it throws,
+    /// nothing changes.
+    /// </summary>
+    public async Task<ObjectRecord> UpdateAsync(ObjectKey key, Func<ObjectRecord, ObjectRecord> change)
+    {
+        var after = ObjectRecord.Empty;
+        await _registers.UpdateAsync(
+            RegisterKeys.OfObject(key), payload => RecordCodec.Write(after = change(RecordCodec.ReadObject(payload))));
+        return after;
+    }
+
+    /// <summary>Lists keys in the order of their UTF-8 bytes.</summary>
+    /// <param name="bucket">The bucket.</param>
+    /// <param name="prefix">All keys begin with it.</param>
+    /// <param name="delimiter">Keys that have it behind the prefix are listed as one name without a record.</param>
+    /// <param name="first">The first possible key.</param>
+    /// <param name="counts">Selects the records.</param>
+    public async IAsyncEnumerable<(string Name, ObjectRecord? Record)> ListAsync(
+        Bucket bucket, string prefix, string delimiter, string first, Func<ObjectRecord, bool> counts)
+    {
+        string? listedGroup = null;
+        for (var from = Later(BytesOf(prefix), BytesOf(first)); from is not null;)
+        {
+            (var keys, from) = await _registers.ScanAsync(RegisterKeys.OfObject(bucket.KeyOf(prefix)), from);
+            var groups = keys.Select(RegisterKeys.ParseObject).GroupBy(key => GroupOf(key.Name) ?? key.Name).ToList();
+            foreach (var (group, record) in groups.Zip(await Task.WhenAll(groups.Select(FindAsync))))
+            {
+                if (record is not null)
+                {
+                    listedGroup = GroupOf(group.Key);
+                    yield return (group.Key, listedGroup is null ? record : null);
+                }
+            }
+            if (from is not null && listedGroup is not null)
+            {
+                from = Later(from, [.. BytesOf(listedGroup), byte.MaxValue]); // UTF-8 never has this byte.
+            }
+        }
+
+        static byte[] Later(byte[] one, byte[] other) => one.AsSpan().SequenceCompareTo(other) > 0 ? one : other;
+
+        byte[] BytesOf(string name) => Encoding.UTF8.GetBytes(RegisterKeys.OfObject(bucket.KeyOf(name)));
+
+        string? GroupOf(string name) =>
+            delimiter.Length > 0 && name.IndexOf(delimiter, prefix.Length, StringComparison.Ordinal) is >= 0 and var at
+                ? name[..(at + delimiter.Length)]
+                : null;
+
+        async Task<ObjectRecord?> FindAsync(IEnumerable<ObjectKey> group)
+        {
+            foreach (var key in group)
+            {
+                if (await ReadAsync(key) is var record && counts(record))
+                {
+                    return record;
+                }
+            }
+            return null;
+        }
+    }
+}

@@ -1,0 +1,130 @@
+using System.Text;
+using Synod.Registers;
+using Synod.Registers.Requests;
+
+namespace Synod.Blobs.Metadata;
+
+/// <summary>Requests to the registers as async methods. Any thread may call them.</summary>
+internal sealed class RegisterCalls(IRegisterNode registers)
+{
+    /// <summary>
+    /// The most keys of a page. Callers read all registers of a page together, so this bounds their memory.
+    /// </summary>
+    private const int PageKeysMax = 64;
+
+    private const int UpdateAttemptsMax = 100;
+
+    /// <summary>The last update of each key on this node. Its result says whether it found no quorum.</summary>
+    private readonly Dictionary<string, Task<bool>> _updates = new(StringComparer.Ordinal);
+
+    public Task<RegisterView> ReadAsync(string key) => CallAsync<RegisterView>(end => new Read(key, end));
+
+    public Task<bool> WriteAsync(string key, ReadOnlyMemory<byte> payload, ulong expected = CompareAndSet.AnyVersion) =>
+        CallAsync<bool>(end => new Change(key, CompareAndSet.Encode(expected, payload.Span), end));
+
+    public Task<(string[] Keys, byte[]? Next)> ScanAsync(string prefix, byte[] from) =>
+        CallAsync<(string[], byte[]?)>(end => new Scan(prefix, from, end));
+
+    public async Task ForEachPageAsync(string prefix, Func<string[], Task> visit)
+    {
+        for (var from = Encoding.UTF8.GetBytes(prefix); from is not null;)
+        {
+            (var keys, from) = await ScanAsync(prefix, from);
+            await visit(keys);
+        }
+    }
+
+    /// <summary>
+    /// Changes a register atomically. Updates of one key on this node take turns, so they do not conflict.
+    /// </summary>
+    public async Task UpdateAsync(string key, Func<ReadOnlyMemory<byte>?, ReadOnlyMemory<byte>> change)
+    {
+        var turn = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task<bool>? before;
+        lock (_updates)
+        {
+            _updates.Remove(key, out before);
+            _updates.Add(key, turn.Task);
+        }
+        var lacksQuorum = false;
+        try
+        {
+            // Otherwise every waiting update would add a timeout of its own.
+            await (before is not null && await before ? throw ErrorOf(RegisterFailure.NoQuorum) : RetryAsync(key, change));
+        }
+        catch (BlobException e) when (e.Failure == BlobFailure.Unavailable)
+        {
+            lacksQuorum = true;
+            throw;
+        }
+        finally
+        {
+            lock (_updates)
+            {
+                if (_updates[key] == turn.Task)
+                {
+                    _updates.Remove(key);
+                }
+            }
+            turn.SetResult(lacksQuorum);
+        }
+    }
+
+    private static BlobException ErrorOf(RegisterFailure failure) => failure switch
+    {
+        RegisterFailure.Unknown => new(BlobFailure.Unknown, "No quorum answered in time. The change may still happen."),
+        RegisterFailure.TooManyRequests => new(BlobFailure.Busy, "Too many requests wait on this node."),
+        RegisterFailure.NoSpace => new(BlobFailure.NoSpace, "The disk of this node is full."),
+        RegisterFailure.TooLarge => new(
+            BlobFailure.TooLarge, "This key has too many versions and parts. Delete versions, or abort uploads."),
+        RegisterFailure.NoQuorum => new(BlobFailure.Unavailable, "No quorum of nodes answers."),
+        _ => new(BlobFailure.Unavailable, $"This node cannot serve objects now ({failure}). Use another one."),
+    };
+
+    private async Task RetryAsync(string key, Func<ReadOnlyMemory<byte>?, ReadOnlyMemory<byte>> change)
+    {
+        for (var attempt = 0; attempt < UpdateAttemptsMax; attempt++)
+        {
+            var current = await ReadAsync(key);
+            var next = change(current.Payload);
+            if (next.Span.SequenceEqual(current.Payload.GetValueOrDefault().Span)
+                || await WriteAsync(key, next, CompareAndSet.VersionOf(current)))
+            {
+                return;
+            }
+        }
+        throw new BlobException(BlobFailure.Busy, "Too many requests change this key at the same time.");
+    }
+
+    private async Task<T> CallAsync<T>(Func<TaskCompletionSource<T>, RegisterRequest> create)
+    {
+        var end = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        registers.Submit(create(end));
+        return await end.Task;
+    }
+
+    private sealed class Read(string key, TaskCompletionSource<RegisterView> end)
+        : ReadRequest(Encoding.UTF8.GetBytes(key))
+    {
+        public override void Done(in RegisterView state) => end.SetResult(state);
+
+        public override void Fail(RegisterFailure failure) => end.SetException(ErrorOf(failure));
+    }
+
+    private sealed class Change(string key, byte[] change, TaskCompletionSource<bool> end)
+        : ChangeRequest(Encoding.UTF8.GetBytes(key), change)
+    {
+        public override void Done(ReadOnlyMemory<byte> outcome) => end.SetResult(!outcome.IsEmpty);
+
+        public override void Fail(RegisterFailure failure) => end.SetException(ErrorOf(failure));
+    }
+
+    private sealed class Scan(string prefix, byte[] from, TaskCompletionSource<(string[], byte[]?)> end)
+        : ScanRequest(Encoding.UTF8.GetBytes(prefix), from, PageKeysMax)
+    {
+        public override void Done(IReadOnlyList<ReadOnlyMemory<byte>> keys, ReadOnlyMemory<byte>? next) =>
+            end.SetResult(([.. keys.Select(static key => Encoding.UTF8.GetString(key.Span))], next?.ToArray()));
+
+        public override void Fail(RegisterFailure failure) => end.SetException(ErrorOf(failure));
+    }
+}

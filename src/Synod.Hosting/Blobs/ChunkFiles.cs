@@ -1,0 +1,187 @@
+using System.Buffers.Binary;
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Synod.Blobs.Chunks;
+using Synod.Contracts;
+using Synod.Storage.Disks;
+
+namespace Synod.Hosting.Blobs;
+
+/// <summary>
+/// One file for each chunk: the content, followed by a CRC-32C of address and content. Each directory belongs to one
+/// thread, so the operations on a chunk keep their order. The limits of the callers bound the queues.
+/// </summary>
+internal sealed class ChunkFiles : IChunkDisk, IDisposable
+{
+    /// <summary>Chunks leave this much of the disk to the journals, so that objects can still be deleted.</summary>
+    private const long ReserveBytes = 512L << 20;
+
+    private const int Threads = 4;
+    private const int Directories = 64;
+    private const string Unfinished = "unfinished";
+
+    private readonly string _root;
+    private readonly ILogger _log;
+    private readonly List<(BlockingCollection<Action> Queue, Thread Thread)> _workers = [];
+    private bool _isDisposed;
+
+    public ChunkFiles(string root, ILogger log)
+    {
+        (_root, _log) = (root, log);
+        for (var number = 0; number < Directories; number++)
+        {
+            Directory.CreateDirectory(DirectoryOf(number));
+            File.Delete(Path.Combine(DirectoryOf(number), Unfinished));
+        }
+        DirectorySync.Run(root);
+        for (var i = 0; i < Threads; i++)
+        {
+            var queue = new BlockingCollection<Action>();
+            _workers.Add((queue, new Thread(() => Work(queue)) { Name = "chunk-files", IsBackground = true }));
+            _workers[i].Thread.Start();
+        }
+    }
+
+    public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id) => RunAsync(NumberOf(id), () => Read(id));
+
+    public Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content) => RunAsync(NumberOf(id), () =>
+    {
+        var status = Read(id) is not null ? ChunkStatus.Done
+            : content.IsEmpty ? ChunkStatus.Missing
+            : Write(id, content);
+        // An existing file needs this too: a killed process may have renamed it without a sync.
+        DirectorySync.Run(DirectoryOf(NumberOf(id)));
+        return status;
+    });
+
+    public Task<ChunkStatus> DeleteAsync(ChunkId id) => RunAsync(NumberOf(id), () =>
+    {
+        File.Delete(PathOf(id));
+        return ChunkStatus.Done;
+    });
+
+    public async Task<IReadOnlyList<ChunkId>> ListAsync()
+    {
+        List<ChunkId> all = [];
+        for (var number = 0; number < Directories; number++)
+        {
+            var directory = DirectoryOf(number);
+            all.AddRange(await RunAsync(number, () => List(directory)).ConfigureAwait(false) ?? []);
+        }
+        return all;
+    }
+
+    /// <summary>Waits for the threads, so that no deletion runs after the directory is unlocked.</summary>
+    public void Dispose()
+    {
+        lock (_workers)
+        {
+            _isDisposed = true;
+        }
+        foreach (var (queue, thread) in _workers)
+        {
+            queue.CompleteAdding();
+            thread.Join();
+            queue.Dispose();
+        }
+    }
+
+    private static void Work(BlockingCollection<Action> queue)
+    {
+        foreach (var work in queue.GetConsumingEnumerable())
+        {
+            work();
+        }
+    }
+
+    private static List<ChunkId> List(string directory)
+    {
+        DirectorySync.Run(directory);
+        return
+        [
+            .. Directory.EnumerateFiles(directory).Select(static path => Path.GetFileName(path))
+                .Where(static name => name.Length == 2 * ChunkId.Bytes && name.All(char.IsAsciiHexDigitLower))
+                .Select(static name => ChunkId.Read(Convert.FromHexString(name))),
+        ];
+    }
+
+    private static int NumberOf(ChunkId id) => (int)(id.Low % Directories);
+
+    private static byte[] ChecksumOf(ChunkId id, ReadOnlySpan<byte> content)
+    {
+        var checksum = new byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(checksum, Crc32C.Of(content, Crc32C.Of(id.ToBytes())));
+        return checksum;
+    }
+
+    private string DirectoryOf(int number) => Path.Combine(_root, $"{number:x2}");
+
+    private string PathOf(ChunkId id) => Path.Combine(DirectoryOf(NumberOf(id)), id.ToString());
+
+    /// <summary>An unreadable file counts as missing, so that a good copy can replace it.</summary>
+    private ReadOnlyMemory<byte>? Read(ChunkId id) => Guarded<ReadOnlyMemory<byte>?>(() =>
+    {
+        var file = new FileInfo(PathOf(id));
+        if (!file.Exists)
+        {
+            return null;
+        }
+        if (file.Length is > sizeof(uint) and <= ChunkId.ContentBytesMax + sizeof(uint))
+        {
+            var bytes = GC.AllocateUninitializedArray<byte>((int)file.Length);
+            using var stream = file.OpenRead();
+            stream.ReadExactly(bytes);
+            var content = bytes.AsMemory(0, bytes.Length - sizeof(uint));
+            if (bytes.AsSpan().EndsWith(ChecksumOf(id, content.Span)))
+            {
+                return content;
+            }
+        }
+        _log.ChunkDamaged(file.FullName);
+        return null;
+    });
+
+    private ChunkStatus Write(ChunkId id, ReadOnlyMemory<byte> content)
+    {
+        if (new DriveInfo(_root).AvailableFreeSpace < ReserveBytes + content.Length)
+        {
+            return ChunkStatus.NoSpace;
+        }
+        var unfinished = Path.Combine(DirectoryOf(NumberOf(id)), Unfinished);
+        using (var file = File.OpenHandle(unfinished, FileMode.Create, FileAccess.Write))
+        {
+            RandomAccess.Write(file, [content, ChecksumOf(id, content.Span)], 0);
+            RandomAccess.FlushToDisk(file);
+        }
+        File.Move(unfinished, PathOf(id), overwrite: true);
+        return ChunkStatus.Done;
+    }
+
+    private Task<T?> RunAsync<T>(int directory, Func<T> work)
+    {
+        var end = new TaskCompletionSource<T?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_workers)
+        {
+            if (_isDisposed)
+            {
+                return Task.FromResult<T?>(default);
+            }
+            _workers[directory % Threads].Queue.Add(() => end.SetResult(Guarded(work)));
+        }
+        return end.Task;
+    }
+
+    /// <summary>After an error the result is the default value, which means failure for every operation.</summary>
+    private T? Guarded<T>(Func<T> work)
+    {
+        try
+        {
+            return work();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            _log.ChunkFileFailed(e.Message);
+            return default;
+        }
+    }
+}

@@ -1,0 +1,16 @@
+using Microsoft.AspNetCore.Http;
+
+namespace Synod.Hosting.Http;
+
+/// <summary>
+/// An HTTP API with addresses of its own, on which it serves every path. Its connections count towards the limit of the
+/// <see cref="HttpHost"/>.
+/// </summary>
+public interface IDedicatedHttpApi
+{
+    /// <summary>Where to listen, as in <see cref="HttpHostOptions.ListenUrls"/>.</summary>
+    IReadOnlyList<string> ListenUrls { get; }
+
+    /// <summary>Serves a request.</summary>
+    Task ServeAsync(HttpContext http);
+}
