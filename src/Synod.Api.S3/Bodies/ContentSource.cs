@@ -1,0 +1,32 @@
+using System.Security.Cryptography;
+
+namespace Synod.Api.S3.Bodies;
+
+/// <summary>The content of a put or a part, with a known length.</summary>
+internal abstract class ContentSource : IDisposable
+{
+    // S3 defines entity tags as MD5. They protect against nothing but accidents.
+    private readonly IncrementalHash _md5 = IncrementalHash.CreateHash(HashAlgorithmName.MD5);
+
+    public long Length { get; protected init; }
+
+    public string ETag => Convert.ToHexStringLower(_md5.GetCurrentHash());
+
+    public async Task FillAsync(Memory<byte> buffer)
+    {
+        while (!buffer.IsEmpty)
+        {
+            var count = await ReadAsync(buffer);
+            _md5.AppendData(buffer.Span[..count]);
+            buffer = buffer[count..];
+        }
+    }
+
+    /// <summary>Verifies the content after its last byte. Nothing may be committed before.</summary>
+    public virtual Task FinishAsync() => Task.CompletedTask;
+
+    public virtual void Dispose() => _md5.Dispose();
+
+    /// <summary>Reads at least one byte, or throws.</summary>
+    protected abstract ValueTask<int> ReadAsync(Memory<byte> buffer);
+}

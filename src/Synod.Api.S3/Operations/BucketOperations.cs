@@ -1,0 +1,83 @@
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+using System.Xml.Schema;
+using Synod.Api.S3.Protocol;
+using Synod.Blobs.Metadata;
+
+namespace Synod.Api.S3.Operations;
+
+internal static partial class BucketOperations
+{
+    public static async Task ListAsync(S3Call call)
+    {
+        var all = (await call.Catalog.ListBucketsAsync())
+            .Where(bucket => call.May(write: false, bucket.Name, "", isPrefix: true)
+                && bucket.Name.StartsWith(call.Target["prefix"] ?? "", StringComparison.Ordinal)
+                && string.CompareOrdinal(bucket.Name, call.Target["continuation-token"]) > 0).ToList();
+        var page = all.Take(Math.Max(1, call.Count("max-buckets", all.Count))).ToList();
+        await call.SendAsync(
+            "ListAllMyBucketsResult", Xml.Owner(),
+            Xml.Of("Buckets", page.Select(static bucket =>
+                new XElement("Bucket", Xml.Of("Name", bucket.Name), Xml.Of("CreationDate", bucket.Created)))),
+            Xml.Of("ContinuationToken", page.Count < all.Count ? page[^1].Name : null));
+    }
+
+    /// <summary>Succeeds for an existing bucket too, so that a client can repeat it.</summary>
+    public static async Task CreateAsync(S3Call call)
+    {
+        var name = call.Target.Bucket;
+        if (!ValidName().IsMatch(name))
+        {
+            throw new S3Exception(
+                400, "InvalidBucketName", "The name of a bucket has 3 to 63 small letters, digits, dots and hyphens.");
+        }
+        await call.Catalog.UpdateBucketAsync(name, existing => existing ?? Create());
+        call.Answer.Location = "/" + name;
+
+        Bucket Create()
+        {
+            call.Demand(write: true, name, "", isPrefix: true);
+            return new Bucket(name, call.Store.NewId(), call.Now);
+        }
+    }
+
+    public static async Task DeleteAsync(S3Call call, Bucket bucket)
+    {
+        if (!await call.Catalog.TryDeleteBucketAsync(bucket, call.Store.NewId()))
+        {
+            throw new S3Exception(409, "BucketNotEmpty", "The bucket has objects or versions, or is in use.");
+        }
+    }
+
+    public static Task GetVersioningAsync(S3Call call, Bucket bucket) => call.SendAsync(
+        "VersioningConfiguration", bucket.Versioning == Versioning.Off ? null : Xml.Of("Status", bucket.Versioning));
+
+    public static async Task PutVersioningAsync(S3Call call, Bucket bucket)
+    {
+        var request = await Xml.ReadAsync(call);
+        var versioning = request.Text("Status") switch
+        {
+            _ when request.Text("MfaDelete") == "Enabled" => throw S3Exception.Unsupported("MfaDelete"),
+            "Enabled" => Versioning.Enabled,
+            "Suspended" => Versioning.Suspended,
+            _ => throw S3Exception.MalformedXml(),
+        };
+        await ChangeAsync(call, bucket, current => current with { Versioning = versioning });
+    }
+
+    public static Task ChangeAsync(S3Call call, Bucket bucket, Func<Bucket, Bucket> change) =>
+        call.Catalog.UpdateBucketAsync(bucket.Name, current => change(current ?? throw S3Exception.NoSuchBucket()));
+
+    /// <summary>Every list is the one that S3 calls private.</summary>
+    public static Task SendAclAsync(S3Call call)
+    {
+        var grantee = Xml.Owner("Grantee");
+        grantee.SetAttributeValue(XNamespace.Xmlns + "xsi", XmlSchema.InstanceNamespace);
+        grantee.SetAttributeValue(XName.Get("type", XmlSchema.InstanceNamespace), "CanonicalUser");
+        var grant = new XElement("Grant", grantee, Xml.Of("Permission", "FULL_CONTROL"));
+        return call.SendAsync("AccessControlPolicy", Xml.Owner(), Xml.Of("AccessControlList", grant));
+    }
+
+    [GeneratedRegex(@"\A(?!(\d+\.){3}\d+\z)(?!.*(\.\.|\.-|-\.))[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]\z")]
+    private static partial Regex ValidName();
+}

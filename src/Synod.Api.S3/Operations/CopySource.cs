@@ -1,0 +1,35 @@
+using Synod.Api.S3.Bodies;
+using Synod.Api.S3.Protocol;
+using Synod.Blobs.Metadata;
+
+namespace Synod.Api.S3.Operations;
+
+/// <summary>The version that a copy reads.</summary>
+internal sealed record CopySource(ObjectKey Key, ObjectVersion Version, bool NamesVersion)
+{
+    private const string Header = "x-amz-copy-source";
+
+    public static bool IsIn(S3Call call) => call.Header(Header) is not null;
+
+    public static async Task<CopySource> FindAsync(S3Call call)
+    {
+        var target = new RequestTarget(call.Header(Header)!);
+        call.Demand(write: false, target.Bucket, target.Key);
+        var key = (await call.BucketAsync(target.Bucket)).KeyOf(target.Key);
+        var version = GetOperations.Find(await call.Catalog.ReadAsync(key), target["versionId"]);
+        if (version.Id != ObjectVersion.NullId)
+        {
+            call.Answer[Header + "-version-id"] = version.Id;
+        }
+        return version.IsDeleteMarker ? throw S3Exception.NoSuchKey()
+            : Conditions.AllowRead(call, version, Header + "-") ? new(key, version, target["versionId"] is not null)
+            : throw S3Exception.ConditionFailed();
+    }
+
+    public async Task<StoredContent> OpenAsync(S3Call call, string? range = null)
+    {
+        var size = Version.Size;
+        await call.ReserveAsync(size);
+        return new(call.Store, Key, Version, range is null ? new(0, size) : ByteRange.ParseExact(range, size));
+    }
+}

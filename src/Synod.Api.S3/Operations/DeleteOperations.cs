@@ -1,0 +1,77 @@
+using System.Xml.Linq;
+using Synod.Api.S3.Protocol;
+using Synod.Blobs.Metadata;
+
+namespace Synod.Api.S3.Operations;
+
+internal static class DeleteOperations
+{
+    private const int KeysMax = 1000;
+    private const int KeysInFlightMax = 64;
+
+    public static async Task DeleteAsync(S3Call call, Bucket bucket)
+    {
+        if (await DeleteAsync(call, bucket, call.Target.Key, call.Target["versionId"], call.Header("if-match"))
+            is { } version)
+        {
+            ObjectHeaders.WriteVersion(call, version);
+        }
+    }
+
+    public static async Task DeleteManyAsync(S3Call call, Bucket bucket)
+    {
+        var request = await Xml.ReadAsync(call);
+        var items = request.All("Object").ToList();
+        if (items.Count is 0 or > KeysMax || items.Any(static item => item.Text("Key") is null or ""))
+        {
+            throw S3Exception.MalformedXml();
+        }
+        if (items.Any(static item => (item.Text("Size") ?? item.Text("LastModifiedTime")) is not null))
+        {
+            throw S3Exception.Unsupported("conditions on size and time");
+        }
+        List<XElement> results = [];
+        foreach (var batch in items.Chunk(KeysInFlightMax))
+        {
+            results.AddRange(await Task.WhenAll(batch.Select(item => DeleteItemAsync(call, bucket, item))));
+        }
+        var isQuiet = request.Text("Quiet") == "true";
+        await call.SendAsync("DeleteResult", results.Where(result => !isQuiet || result.Name == "Error"));
+    }
+
+    private static async Task<XElement> DeleteItemAsync(S3Call call, Bucket bucket, XElement item)
+    {
+        var (name, id) = (item.Text("Key")!, item.Text("VersionId"));
+        var result = new XElement("Deleted", Xml.Of("Key", name), Xml.Of("VersionId", id));
+        try
+        {
+            RequestTarget.CheckKey(name);
+            call.Demand(write: true, bucket.Name, name);
+            if (await DeleteAsync(call, bucket, name, id, item.Text("ETag")) is { IsDeleteMarker: true } marker)
+            {
+                result.Add(Xml.Of("DeleteMarker", true), Xml.Of("DeleteMarkerVersionId", marker.Id));
+            }
+        }
+        catch (Exception e) when (S3Exception.From(e) is { } error)
+        {
+            result.Name = "Error";
+            result.Add(Xml.Of("Code", error.Code), Xml.Of("Message", error.Message));
+        }
+        return result;
+    }
+
+    /// <summary>Returns the new delete marker, or the removed version, or null.</summary>
+    private static async Task<ObjectVersion?> DeleteAsync(S3Call call, Bucket bucket, string name, string? id, string? etag)
+    {
+        var marker = id is null && bucket.Versioning != Versioning.Off ? PutOperations.NewVersion(call, bucket) : null;
+        ObjectVersion? found = null;
+        await call.Catalog.UpdateAsync(bucket.KeyOf(name), record =>
+        {
+            found = record.Versions.FirstOrDefault(version => id is null || version.Id == id);
+            return etag is not null && found is not null && !Conditions.Matches(etag, found)
+                ? throw S3Exception.ConditionFailed()
+                : marker is null ? record.WithoutVersion(id ?? ObjectVersion.NullId) : record.With(marker);
+        });
+        return marker ?? found;
+    }
+}

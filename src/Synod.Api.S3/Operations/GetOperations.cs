@@ -1,0 +1,84 @@
+using System.Globalization;
+using Synod.Api.S3.Bodies;
+using Synod.Api.S3.Protocol;
+using Synod.Blobs.Metadata;
+
+namespace Synod.Api.S3.Operations;
+
+internal static class GetOperations
+{
+    private const int WriteBytesMax = 256 << 10;
+
+    public static async Task GetAsync(S3Call call, ObjectKey key)
+    {
+        var version = Select(call, await call.Catalog.ReadAsync(key));
+        var (response, size) = (call.Http.Response, version.Size);
+        call.Answer.ETag = Xml.Quote(version.ETag);
+        call.Answer.LastModified = version.Modified.ToString("R", CultureInfo.InvariantCulture);
+        if (!Conditions.AllowRead(call, version))
+        {
+            response.StatusCode = 304;
+            return;
+        }
+        var part = RangeOf(call, version);
+        var range = part ?? new ByteRange(0, size);
+        var isHead = call.Method == "HEAD";
+        await call.ReserveAsync(isHead ? 0 : size); // A short range needs a whole chunk too.
+        using var content = new StoredContent(call.Store, key, version, isHead ? default : range);
+        var piece = await content.NextAsync(WriteBytesMax); // Until here a failure gets a proper error.
+        ObjectHeaders.Write(call, version, isWhole: part is null);
+        response.ContentLength = range.Length;
+        if (part is { Length: > 0 })
+        {
+            response.StatusCode = 206;
+            call.Answer.ContentRange = $"bytes {range.Start}-{range.End - 1}/{size}";
+        }
+        for (; !piece.IsEmpty; piece = await content.NextAsync(WriteBytesMax))
+        {
+            await response.Body.WriteAsync(piece, call.RestartIdleTimeout());
+        }
+    }
+
+    public static async Task GetAclAsync(S3Call call, ObjectKey key)
+    {
+        Select(call, await call.Catalog.ReadAsync(key));
+        await BucketOperations.SendAclAsync(call);
+    }
+
+    /// <summary>Finds the version that the request names, and names it in the answer.</summary>
+    public static ObjectVersion Select(S3Call call, ObjectRecord record)
+    {
+        var id = call.Target["versionId"];
+        var version = Find(record, id);
+        ObjectHeaders.WriteVersion(call, version);
+        return !version.IsDeleteMarker ? version
+            : id is null ? throw S3Exception.NoSuchKey()
+            : throw new S3Exception(405, "MethodNotAllowed", "This version is a delete marker.");
+    }
+
+    /// <summary>Finds a version, or the newest one. It can be a delete marker.</summary>
+    public static ObjectVersion Find(ObjectRecord record, string? id) =>
+        record.Versions.FirstOrDefault(version => id is null || version.Id == id)
+        ?? throw (id is null ? S3Exception.NoSuchKey() : new(404, "NoSuchVersion", "The version does not exist."));
+
+    private static ByteRange? RangeOf(S3Call call, ObjectVersion version)
+    {
+        if (call.Target["partNumber"] is null)
+        {
+            return call.Header("if-range") is { } tag && !Conditions.Matches(tag, version)
+                ? null
+                : ByteRange.Parse(call.Header("range"), version.Size);
+        }
+        var (index, parts) = (call.Count("partNumber", 0) - 1, version.Extents);
+        if (index < 0 || index >= Math.Max(1, parts.Count))
+        {
+            throw new S3Exception(400, "InvalidPart", "The object has no part with this number.");
+        }
+        if (version.UploadId.Length == 0)
+        {
+            return new ByteRange(0, version.Size);
+        }
+        call.Answer["x-amz-mp-parts-count"] = parts.Count.ToString(CultureInfo.InvariantCulture);
+        return new ByteRange(parts.Take(index).Sum(static extent => extent.Size), parts[index].Size);
+    }
+}

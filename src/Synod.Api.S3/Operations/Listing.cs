@@ -1,0 +1,107 @@
+using System.Xml.Linq;
+using Synod.Api.S3.Protocol;
+using Synod.Blobs.Metadata;
+
+namespace Synod.Api.S3.Operations;
+
+/// <summary>One page of the objects, versions or multipart uploads of a bucket.</summary>
+internal sealed class Listing(S3Call call, Bucket bucket)
+{
+    private const int EntriesMax = 1000;
+
+    private readonly string _prefix = call.Target["prefix"] ?? "";
+    private readonly string _delimiter = call.Target["delimiter"] ?? "";
+    private readonly List<Entry> _entries = [];
+
+    /// <summary>The last entry, if more follow.</summary>
+    private Entry? _next;
+
+    public static int CountMaxOf(S3Call call, string parameter) => Math.Min(EntriesMax, call.Count(parameter, EntriesMax));
+
+    public async Task SendObjectsAsync()
+    {
+        var (query, countMax) = (call.Target, CountMaxOf(call, "max-keys"));
+        var (isV2, token) = (query["list-type"] == "2", query["continuation-token"]);
+        var after = (!isV2 ? query["marker"] : token is null or "" ? query["start-after"] : RequestTarget.Decode(token)) ?? "";
+        var withOwner = !isV2 || query["fetch-owner"] == "true";
+        await FillAsync(after, countMax, static record => record.Current is not null, (name, record) => name == after
+            ? []
+            : [new(name, null, new("Contents", Describe(name, record.Current!), withOwner ? Xml.Owner() : null))]);
+        XElement?[] markers = isV2
+            ? [
+                Xml.Of("KeyCount", _entries.Count), Name("StartAfter", query["start-after"]),
+                Xml.Of("ContinuationToken", token),
+                Xml.Of("NextContinuationToken", _next is null ? null : Uri.EscapeDataString(_next.Name)),
+            ]
+            : [Name("Marker", after), Name("NextMarker", _next?.Name)];
+        await SendAsync("ListBucketResult", Xml.Of("Name", bucket.Name), Xml.Of("MaxKeys", countMax), markers);
+    }
+
+    public async Task SendVersionsAsync()
+    {
+        var (after, id) = (call.Target["key-marker"] ?? "", call.Target["version-id-marker"] ?? "");
+        var countMax = CountMaxOf(call, "max-keys");
+        await FillAsync(after, countMax, static record => record.Versions.Count > 0, (name, record) => record.Versions
+            // If the marked version was deleted, the key begins again, so that no version is skipped.
+            .Skip(name != after ? 0 : id.Length == 0 ? int.MaxValue : record.Versions.ToList().FindIndex(v => v.Id == id) + 1)
+            .Select(version => new Entry(name, version.Id, new(
+                version.IsDeleteMarker ? "DeleteMarker" : "Version", Describe(name, version), Xml.Owner(),
+                Xml.Of("VersionId", version.Id), Xml.Of("IsLatest", version.Id == record.Versions[0].Id)))));
+        await SendAsync(
+            "ListVersionsResult", Xml.Of("Name", bucket.Name), Xml.Of("MaxKeys", countMax), Name("KeyMarker", after),
+            Xml.Of("VersionIdMarker", id), Name("NextKeyMarker", _next?.Name), Xml.Of("NextVersionIdMarker", _next?.Id));
+    }
+
+    public async Task SendUploadsAsync()
+    {
+        var (after, id) = (call.Target["key-marker"] ?? "", call.Target["upload-id-marker"] ?? "");
+        var countMax = CountMaxOf(call, "max-uploads");
+        await FillAsync(after, countMax, static record => record.Multiparts.Count > 0, (name, record) => record.Multiparts
+            .Where(upload => name != after || (id.Length > 0 && string.CompareOrdinal(upload.Id, id) > 0))
+            .OrderBy(static upload => upload.Id, StringComparer.Ordinal)
+            .Select(upload => new Entry(name, upload.Id, new(
+                "Upload", Name("Key", name), Xml.Of("UploadId", upload.Id), Xml.Owner(), Xml.Owner("Initiator"),
+                Xml.Of("StorageClass", "STANDARD"), Xml.Of("Initiated", upload.Draft.Modified)))));
+        await SendAsync(
+            "ListMultipartUploadsResult", Xml.Of("Bucket", bucket.Name), Xml.Of("MaxUploads", countMax),
+            Name("KeyMarker", after), Xml.Of("UploadIdMarker", id), Name("NextKeyMarker", _next?.Name),
+            Xml.Of("NextUploadIdMarker", _next?.Id));
+    }
+
+    private async Task FillAsync(
+        string after, int countMax, Func<ObjectRecord, bool> counts, Func<string, ObjectRecord, IEnumerable<Entry>> expand)
+    {
+        await foreach (var (name, record) in call.Catalog.ListAsync(bucket, _prefix, _delimiter, after, counts))
+        {
+            var entries = record is not null ? expand(name, record)
+                : after.StartsWith(name, StringComparison.Ordinal) ? []
+                : [new Entry(name, null, new("CommonPrefixes", Name("Prefix", name)))];
+            foreach (var entry in entries)
+            {
+                if (_entries.Count == countMax)
+                {
+                    _next = _entries.LastOrDefault();
+                    return;
+                }
+                _entries.Add(entry);
+            }
+        }
+    }
+
+    private Task SendAsync(string root, params object?[] fields) => call.SendAsync(
+        root, fields, Name("Prefix", _prefix), Name("Delimiter", _delimiter.Length > 0 ? _delimiter : null),
+        Xml.Of("EncodingType", call.Target["encoding-type"]), Xml.Of("IsTruncated", _next is not null),
+        _entries.Select(static entry => entry.Element).OrderBy(static element => element.Name == "CommonPrefixes"));
+
+    private XElement? Name(string element, string? name) =>
+        Xml.Of(element, name is not null && call.Target["encoding-type"] == "url" ? RequestTarget.EncodePath(name) : name);
+
+    private XElement?[] Describe(string name, ObjectVersion version) => version.IsDeleteMarker
+        ? [Name("Key", name), Xml.Of("LastModified", version.Modified)]
+        : [
+            Name("Key", name), Xml.Of("LastModified", version.Modified), Xml.Of("ETag", Xml.Quote(version.ETag)),
+            Xml.Of("Size", version.Size), Xml.Of("StorageClass", "STANDARD"),
+        ];
+
+    private sealed record Entry(string Name, string? Id, XElement Element);
+}

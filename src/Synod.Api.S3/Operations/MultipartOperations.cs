@@ -1,0 +1,127 @@
+using System.Security.Cryptography;
+using System.Xml.Linq;
+using Synod.Api.S3.Bodies;
+using Synod.Api.S3.Protocol;
+using Synod.Blobs.Metadata;
+
+namespace Synod.Api.S3.Operations;
+
+/// <summary>
+/// Multipart uploads. The parts lie in the register of their key, so completing is one atomic change.
+/// </summary>
+internal static class MultipartOperations
+{
+    private const int PartsMax = 10_000;
+    private const int PartBytesMin = 5 << 20;
+
+    public static async Task CreateAsync(S3Call call, ObjectKey key)
+    {
+        var draft = new ObjectVersion(ObjectVersion.NullId, call.Now)
+        {
+            // Uploads are listed in the order of their ids, and clients expect the oldest first.
+            UploadId = $"{call.Now.ToUnixTimeMilliseconds():x12}{call.NewId()}",
+            Headers = ObjectHeaders.Read(call),
+            Tags = TagOperations.Read(call),
+        };
+        await call.Catalog.UpdateAsync(key, record => record.With(new Multipart(draft, [])));
+        await call.SendAsync("InitiateMultipartUploadResult", Names(key), Xml.Of("UploadId", draft.UploadId));
+    }
+
+    public static async Task PutPartAsync(S3Call call, ObjectKey key)
+    {
+        var number = call.Count("partNumber", 0);
+        if (number is < 1 or > PartsMax)
+        {
+            throw S3Exception.Argument($"Parts have the numbers 1 to {PartsMax}.");
+        }
+        Find(call, await call.Catalog.ReadAsync(key));
+        using ContentSource content = CopySource.IsIn(call)
+            ? await (await CopySource.FindAsync(call)).OpenAsync(call, call.Header("x-amz-copy-source-range"))
+            : new RequestBody(call);
+        using var upload = call.Store.NewUpload(key);
+        var part = new Part(number, await PutOperations.UploadAsync(call, upload, content), content.ETag, call.Now);
+        await upload.CommitAsync(record =>
+        {
+            var (draft, parts) = Find(call, record);
+            return record.With(new Multipart(
+                draft, [.. parts.Where(p => p.Number < number), part, .. parts.Where(p => p.Number > number)]));
+        });
+        if (content is RequestBody body)
+        {
+            body.WriteDigests();
+            return;
+        }
+        await call.SendAsync("CopyPartResult", Xml.Of("ETag", Xml.Quote(part.ETag)), Xml.Of("LastModified", call.Now));
+    }
+
+    public static async Task CompleteAsync(S3Call call, Bucket bucket, ObjectKey key)
+    {
+        var request = await Xml.ReadAsync(call, checksumIsOfBody: false);
+        var after = await call.Catalog.UpdateAsync(key, record =>
+        {
+            if (record.Versions.Any(IsResult))
+            {
+                return record; // The client has missed the first answer.
+            }
+            var upload = Find(call, record);
+            Conditions.CheckWrite(call, record.Current);
+            return record.WithoutMultipart(upload.Id)
+                .With(Assemble(upload, request) with { Id = PutOperations.NewVersion(call, bucket).Id });
+        });
+        var version = after.Versions.First(IsResult);
+        await PutOperations.AcknowledgeAsync(call, bucket, version);
+        await call.SendAsync(
+            "CompleteMultipartUploadResult", Names(key), Xml.Of("ETag", Xml.Quote(version.ETag)),
+            Xml.Of("Location", $"{call.Http.Request.Scheme}://{call.Header("host")}{call.Target.RawPath}"));
+
+        bool IsResult(ObjectVersion v) => v.UploadId.Length > 0 && v.UploadId == call.Target["uploadId"];
+    }
+
+    public static Task AbortAsync(S3Call call, ObjectKey key) =>
+        call.Catalog.UpdateAsync(key, record => record.WithoutMultipart(Find(call, record).Id));
+
+    public static async Task ListPartsAsync(S3Call call, ObjectKey key)
+    {
+        var upload = Find(call, await call.Catalog.ReadAsync(key));
+        var (marker, countMax) = (call.Count("part-number-marker", 0), Listing.CountMaxOf(call, "max-parts"));
+        var rest = upload.Parts.Where(part => part.Number > marker).ToList();
+        await call.SendAsync(
+            "ListPartsResult", Names(key), Xml.Of("UploadId", upload.Id), Xml.Owner(), Xml.Owner("Initiator"),
+            Xml.Of("PartNumberMarker", marker), Xml.Of("MaxParts", countMax), Xml.Of("IsTruncated", rest.Count > countMax),
+            Xml.Of("NextPartNumberMarker", rest.Take(countMax).LastOrDefault()?.Number),
+            rest.Take(countMax).Select(static part => new XElement(
+                "Part", Xml.Of("PartNumber", part.Number), Xml.Of("LastModified", part.Modified),
+                Xml.Of("ETag", Xml.Quote(part.ETag)), Xml.Of("Size", part.Extent.Size))));
+    }
+
+    private static XElement[] Names(ObjectKey key) => [new("Bucket", key.Bucket), new("Key", key.Name)];
+
+    private static Multipart Find(S3Call call, ObjectRecord record) =>
+        record.Multiparts.FirstOrDefault(upload => upload.Id == call.Target["uploadId"])
+        ?? throw new S3Exception(404, "NoSuchUpload", "The upload does not exist. It may be completed or aborted.");
+
+    private static ObjectVersion Assemble(Multipart upload, XElement request)
+    {
+        var stored = upload.Parts.ToDictionary(static part => (long)part.Number);
+        var parts = request.All("Part").Select(named =>
+            stored.TryGetValue(S3Call.Number(named.Text("PartNumber")) ?? 0, out var part)
+            && part.ETag == named.Text("ETag")?.Trim('"')
+                ? part
+                : throw new S3Exception(400, "InvalidPart", "A part is missing, or has another entity tag.")).ToList();
+        if (parts.Zip(parts.Skip(1)).Any(static pair => pair.First.Number >= pair.Second.Number))
+        {
+            throw new S3Exception(400, "InvalidPartOrder", "The numbers of the parts must ascend.");
+        }
+        if (parts.SkipLast(1).Any(static part => part.Extent.Size < PartBytesMin))
+        {
+            throw new S3Exception(400, "EntityTooSmall", "Every part but the last needs at least 5 MiB.");
+        }
+        var hash = CryptographicOperations.HashData(
+            HashAlgorithmName.MD5, Convert.FromHexString(string.Concat(parts.Select(static part => part.ETag))));
+        return parts.Count == 0 ? throw S3Exception.MalformedXml() : upload.Draft with
+        {
+            ETag = $"{Convert.ToHexStringLower(hash)}-{parts.Count}",
+            Extents = [.. parts.Select(static part => part.Extent)],
+        };
+    }
+}

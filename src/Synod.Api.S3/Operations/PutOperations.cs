@@ -1,0 +1,118 @@
+using Synod.Api.S3.Bodies;
+using Synod.Api.S3.Protocol;
+using Synod.Blobs;
+using Synod.Blobs.Chunks;
+using Synod.Blobs.Metadata;
+
+namespace Synod.Api.S3.Operations;
+
+internal static class PutOperations
+{
+    /// <summary>The longest put or part.</summary>
+    private const long BlobBytesMax = 5L << 30;
+
+    /// <summary>Up to this length the content lies in the register, which saves a file and two rounds.</summary>
+    private const int InlineBytesMax = 4096;
+
+    /// <summary>Registers are in memory. Above this fill, small objects get chunks too.</summary>
+    private const double InlineFillMax = 0.5;
+
+    public static async Task PutAsync(S3Call call, Bucket bucket, ObjectKey key)
+    {
+        var draft = NewVersion(call, bucket) with { Headers = ObjectHeaders.Read(call), Tags = TagOperations.Read(call) };
+        using var body = new RequestBody(call);
+        using var upload = call.Store.NewUpload(key);
+        var version = await StoreAsync(call, upload, draft, body);
+        await CommitAsync(call, bucket, upload, version with { Headers = [.. draft.Headers, .. body.Checksums] });
+        body.WriteDigests();
+    }
+
+    public static async Task CopyAsync(S3Call call, Bucket bucket, ObjectKey key)
+    {
+        var source = await CopySource.FindAsync(call);
+        var (old, replaces) = (source.Version, call.Header("x-amz-metadata-directive") == "REPLACE");
+        if (source.Key == key && !replaces && !source.NamesVersion)
+        {
+            throw S3Exception.Request("A copy of an object onto itself must replace the metadata.");
+        }
+        var version = NewVersion(call, bucket) with
+        {
+            Headers = replaces ? ObjectHeaders.Read(call) : old.Headers,
+            Tags = call.Header("x-amz-tagging-directive") == "REPLACE" ? TagOperations.Read(call) : old.Tags,
+        };
+        using var content = await source.OpenAsync(call);
+        using var upload = call.Store.NewUpload(key);
+        if (old is { UploadId: "", Extents: [{ Size: > 0 } extent] })
+        {
+            await upload.ShareAsync(await call.Store.ChunksOfAsync(source.Key, extent.Blob));
+            version = version with { ETag = old.ETag, Extents = [extent with { Blob = upload.Blob }] };
+        }
+        else
+        {
+            version = await StoreAsync(call, upload, version, content);
+        }
+        await CommitAsync(call, bucket, upload, version);
+        await call.SendAsync("CopyObjectResult", Xml.Of("ETag", Xml.Quote(version.ETag)), Xml.Of("LastModified", call.Now));
+    }
+
+    public static ObjectVersion NewVersion(S3Call call, Bucket bucket) =>
+        new(bucket.Versioning == Versioning.Enabled ? call.NewId() : ObjectVersion.NullId, call.Now);
+
+    /// <summary>Adds the whole content to an upload, and verifies it.</summary>
+    public static async Task<Extent> UploadAsync(S3Call call, BlobUpload upload, ContentSource content)
+    {
+        await call.ReserveAsync(content.Length <= BlobBytesMax
+            ? content.Length
+            : throw new S3Exception(400, "EntityTooLarge", "One request stores at most 5 GiB. Use several parts."));
+        // The last chunk is hashed and listed while the next one is read.
+        var adding = Task.CompletedTask;
+        for (var left = content.Length; left > 0; left -= ChunkId.ContentBytesMax)
+        {
+            call.Http.RequestAborted.ThrowIfCancellationRequested();
+            var chunk = GC.AllocateUninitializedArray<byte>((int)Math.Min(left, ChunkId.ContentBytesMax));
+            await Task.WhenAll(adding, content.FillAsync(chunk));
+            adding = Task.Run(() => upload.AddAsync(chunk));
+        }
+        await Task.WhenAll(adding, content.FinishAsync());
+        return new Extent(upload.Blob, content.Length);
+    }
+
+    public static async Task AcknowledgeAsync(S3Call call, Bucket bucket, ObjectVersion version)
+    {
+        try
+        {
+            ObjectHeaders.WriteVersion(
+                call, await call.Catalog.ConfirmBucketAsync(bucket) ? version : throw S3Exception.NoSuchBucket());
+        }
+        catch (BlobException e)
+        {
+            // The object is written, so the client must not hear "not done".
+            throw new BlobException(BlobFailure.Unknown, $"The object may be stored. {e.Message}");
+        }
+    }
+
+    private static async Task<ObjectVersion> StoreAsync(
+        S3Call call, BlobUpload upload, ObjectVersion draft, ContentSource content)
+    {
+        // All versions of a key share one register, so only one of them may be inline.
+        if (content.Length > InlineBytesMax || draft.Id != ObjectVersion.NullId || call.Store.MetadataFill > InlineFillMax)
+        {
+            var extent = await UploadAsync(call, upload, content);
+            return draft with { Extents = [extent], ETag = content.ETag };
+        }
+        var bytes = new byte[content.Length];
+        await content.FillAsync(bytes);
+        await content.FinishAsync();
+        return draft with { Inline = bytes, ETag = content.ETag };
+    }
+
+    private static async Task CommitAsync(S3Call call, Bucket bucket, BlobUpload upload, ObjectVersion version)
+    {
+        await upload.CommitAsync(record =>
+        {
+            Conditions.CheckWrite(call, record.Current);
+            return record.With(version);
+        });
+        await AcknowledgeAsync(call, bucket, version);
+    }
+}

@@ -1,0 +1,44 @@
+using Microsoft.Net.Http.Headers;
+using Synod.Blobs.Metadata;
+
+namespace Synod.Api.S3.Protocol;
+
+/// <summary>The headers <c>If-Match</c>, <c>If-None-Match</c> and their relatives.</summary>
+internal static class Conditions
+{
+    /// <summary>
+    /// Returns false for "not modified", and throws for the other failures. Tags take precedence over times.
+    /// </summary>
+    public static bool AllowRead(S3Call call, ObjectVersion version, string prefix = "")
+    {
+        if (call.Header(prefix + "if-match") is { } required
+            ? !Matches(required, version)
+            : IsModifiedSince(call.Header(prefix + "if-unmodified-since"), version) == true)
+        {
+            throw S3Exception.ConditionFailed();
+        }
+        return call.Header(prefix + "if-none-match") is { } known
+            ? !Matches(known, version)
+            : IsModifiedSince(call.Header(prefix + "if-modified-since"), version) != false;
+    }
+
+    /// <summary>
+    /// Call it inside the change of the register, so that only one of several competing writers succeeds.
+    /// </summary>
+    public static void CheckWrite(S3Call call, ObjectVersion? current)
+    {
+        if ((call.Header("if-match") is { } required && !Matches(required, current ?? throw S3Exception.NoSuchKey()))
+            || (call.Header("if-none-match") is { } refused && current is not null && Matches(refused, current)))
+        {
+            throw S3Exception.ConditionFailed();
+        }
+    }
+
+    public static bool Matches(string tags, ObjectVersion version) =>
+        tags.Split(',', StringSplitOptions.TrimEntries).Any(tag => tag == "*" || tag.Trim('"') == version.ETag);
+
+    private static bool? IsModifiedSince(string? date, ObjectVersion version) =>
+        HeaderUtilities.TryParseDate(date, out var time)
+            ? version.Modified.ToUnixTimeSeconds() > time.ToUnixTimeSeconds()
+            : null;
+}

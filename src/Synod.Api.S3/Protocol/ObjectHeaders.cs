@@ -1,0 +1,99 @@
+using System.Globalization;
+using System.Text;
+using Synod.Api.S3.Bodies;
+using Synod.Blobs.Metadata;
+
+namespace Synod.Api.S3.Protocol;
+
+/// <summary>The headers that are stored with an object.</summary>
+internal static class ObjectHeaders
+{
+    private const string UserPrefix = "x-amz-meta-";
+    private const int BytesMax = 8 << 10;
+
+    private static readonly string[] Standard =
+        ["content-type", "content-encoding", "content-language", "content-disposition", "cache-control", "expires"];
+
+    /// <summary>
+    /// Ignoring one of these would let a client trust in a protection or a behaviour that does not exist.
+    /// </summary>
+    private static readonly string[] UnsupportedPrefixes =
+    [
+        "x-amz-server-side-encryption", "x-amz-object-lock-", "x-amz-bucket-object-lock-", "x-amz-grant-", "x-amz-acl",
+        "x-amz-write-offset-bytes", "x-amz-if-match-",
+    ];
+
+    public static void RefuseUnsupported(S3Call call)
+    {
+        foreach (var (name, value) in call.Http.Request.Headers)
+        {
+            if (UnsupportedPrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase))
+                && value.ToString().ToLowerInvariant() is not ("" or "private" or "bucket-owner-full-control" or "false"))
+            {
+                throw S3Exception.Unsupported($"the header {name}");
+            }
+        }
+    }
+
+    public static IReadOnlyList<Field> Read(S3Call call)
+    {
+        List<Field> fields = [];
+        foreach (var header in call.Http.Request.Headers)
+        {
+            var (name, value) = (header.Key.ToLowerInvariant(), header.Value.ToString());
+            if (name == "content-encoding")
+            {
+                value = string.Join(',', value.Split(',').Where(static part => part.Trim() != "aws-chunked")).Trim();
+            }
+            if (name.StartsWith(UserPrefix, StringComparison.Ordinal) || (Standard.Contains(name) && value.Length > 0))
+            {
+                // The server accepts more characters in the names of requests than it can send.
+                fields.Add(name.All(static c => char.IsAsciiLetterOrDigit(c) || "!#$%&'*+-.^_`|~".Contains(c))
+                    ? new Field(name, value)
+                    : throw S3Exception.Argument("The name of a header has a character that HTTP does not allow."));
+            }
+        }
+        return fields.Sum(static field => field.Name.Length + Encoding.UTF8.GetByteCount(field.Value)) <= BytesMax
+            ? fields
+            : throw new S3Exception(400, "MetadataTooLarge", $"The metadata of an object has at most {BytesMax} bytes.");
+    }
+
+    public static void Write(S3Call call, ObjectVersion version, bool isWhole)
+    {
+        call.Answer.ContentType = "binary/octet-stream";
+        call.Answer.AcceptRanges = "bytes";
+        var withChecksum = isWhole && call.Header("x-amz-checksum-mode") == "ENABLED";
+        foreach (var (name, value) in version.Headers.Where(field => withChecksum || !Checksum.IsHeader(field.Name)))
+        {
+            call.Answer[name] = Printable(value);
+        }
+        foreach (var name in Standard)
+        {
+            if (call.Target["response-" + name] is { } value)
+            {
+                call.Answer[name] = Printable(value);
+            }
+        }
+        if (version.Tags.Count > 0)
+        {
+            call.Answer["x-amz-tagging-count"] = version.Tags.Count.ToString(CultureInfo.InvariantCulture);
+        }
+    }
+
+    public static void WriteVersion(S3Call call, ObjectVersion version)
+    {
+        if (version.Id != ObjectVersion.NullId || version.IsDeleteMarker || call.Target["versionId"] is not null)
+        {
+            call.Answer["x-amz-version-id"] = version.Id;
+        }
+        if (version.IsDeleteMarker)
+        {
+            call.Answer["x-amz-delete-marker"] = "true";
+        }
+    }
+
+    /// <summary>Other characters than printable ASCII are encoded as in RFC 2047.</summary>
+    private static string Printable(string value) => value.AsSpan().ContainsAnyExceptInRange(' ', '~')
+        ? $"=?UTF-8?B?{Convert.ToBase64String(Encoding.UTF8.GetBytes(value))}?="
+        : value;
+}

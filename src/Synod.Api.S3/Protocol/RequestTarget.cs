@@ -1,0 +1,77 @@
+using System.Net;
+using System.Text;
+using System.Text.Unicode;
+
+namespace Synod.Api.S3.Protocol;
+
+/// <summary>
+/// The path and query of a request or of a copy source. Segments such as <c>..</c> are ordinary parts of a key.
+/// </summary>
+internal sealed class RequestTarget
+{
+    private const int KeyBytesMax = 1024;
+
+    private static readonly string[] OptionalParameters =
+    [
+        "prefix", "delimiter", "marker", "continuation-token", "start-after", "key-marker", "version-id-marker",
+        "upload-id-marker", "encoding-type", "fetch-owner", "max-keys", "versionId",
+    ];
+
+    public RequestTarget(string raw)
+    {
+        (RawPath, var query) = Split(raw, '?');
+        Path = Decode(RawPath);
+        (Bucket, Key) = Split(Path.StartsWith('/') ? Path[1..] : Path, '/');
+        CheckKey(Key);
+        foreach (var parameter in query.Replace('+', ' ').Split('&', StringSplitOptions.RemoveEmptyEntries))
+        {
+            var (name, value) = Split(parameter, '=');
+            if (!Query.TryAdd(Decode(name), Decode(value)))
+            {
+                throw S3Exception.Argument("A parameter of the query is repeated.");
+            }
+        }
+    }
+
+    public string RawPath { get; }
+
+    public string Path { get; }
+
+    public string Bucket { get; }
+
+    public string Key { get; }
+
+    public Dictionary<string, string> Query { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>
+    /// The parameter that selects the operation, or null. Unknown ones count too; otherwise the deletion of an unknown
+    /// setting would delete the bucket.
+    /// </summary>
+    public string? Subresource => Query.ContainsKey("uploadId") ? "uploadId" : Query.FirstOrDefault(
+        static parameter => parameter.Value.Length == 0 && !OptionalParameters.Contains(parameter.Key)).Key;
+
+    public string? this[string name] => Query.GetValueOrDefault(name);
+
+    public static (string Before, string After) Split(string text, char separator) =>
+        text.IndexOf(separator, StringComparison.Ordinal) is >= 0 and var at ? (text[..at], text[(at + 1)..]) : (text, "");
+
+    public static string EncodePath(string path) =>
+        Uri.EscapeDataString(path).Replace("%2F", "/", StringComparison.Ordinal);
+
+    public static void CheckKey(string key)
+    {
+        if (Encoding.UTF8.GetByteCount(key) > KeyBytesMax)
+        {
+            throw new S3Exception(400, "KeyTooLongError", $"A key has at most {KeyBytesMax} bytes.");
+        }
+    }
+
+    public static string Decode(string text)
+    {
+        var encoded = Encoding.UTF8.GetBytes(text.Replace("+", "%2B", StringComparison.Ordinal));
+        var bytes = WebUtility.UrlDecodeToBytes(encoded, 0, encoded.Length);
+        return Utf8.IsValid(bytes)
+            ? Encoding.UTF8.GetString(bytes)
+            : throw new S3Exception(400, "InvalidURI", "The address is not valid UTF-8.");
+    }
+}

@@ -1,0 +1,104 @@
+using System.Globalization;
+using System.Text;
+using System.Threading.RateLimiting;
+using System.Xml.Linq;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Synod.Api.S3.Signatures;
+using Synod.Blobs;
+using Synod.Blobs.Metadata;
+using Synod.KeyValue.Access;
+
+namespace Synod.Api.S3.Protocol;
+
+/// <summary>One request with its caller and its answer.</summary>
+internal sealed class S3Call(HttpContext http, BlobNode store, RateLimiter transfers, DateTimeOffset now) : IDisposable
+{
+    /// <summary>Roles grant access to the object <c>b/k</c> as if it were the key <c>s3/b/k</c>.</summary>
+    private const string RightsPrefix = "s3/";
+
+    /// <summary>Shorter transfers need no permit. The limit on connections bounds their memory.</summary>
+    private const int SmallBytesMax = 64 << 10;
+
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
+
+    private RateLimitLease? _permit;
+    private CancellationTokenSource? _idle;
+
+    public HttpContext Http => http;
+
+    public BlobNode Store => store;
+
+    public Catalog Catalog => store.Catalog;
+
+    public DateTimeOffset Now => now;
+
+    public string Method => http.Request.Method;
+
+    public IHeaderDictionary Answer => http.Response.Headers;
+
+    public RequestTarget Target { get; } = new(http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
+
+    public Rights Rights { get; set; } = null!;
+
+    /// <summary>Verifies the signatures inside the body; null while authentication is off.</summary>
+    public SignatureChain? Signatures { get; set; }
+
+    public static long? Number(string? text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    public string? Header(string name) => http.Request.Headers.TryGetValue(name, out var value) ? value.ToString() : null;
+
+    public int Count(string parameter, int otherwise) => Target[parameter] is not { } text ? otherwise
+        : Number(text) is <= int.MaxValue and var number ? (int)number
+        : throw S3Exception.Argument($"{parameter} must be a whole number from 0.");
+
+    public string NewId() => store.NewId().ToString("x16", CultureInfo.InvariantCulture);
+
+    /// <summary>Whether the caller may use one key, or all keys with a prefix.</summary>
+    public bool May(bool write, string bucket, string name, bool isPrefix = false)
+    {
+        var key = Encoding.UTF8.GetBytes($"{RightsPrefix}{bucket}/{name}");
+        byte[] end = isPrefix ? [.. key[..^1], (byte)(key[^1] + 1)] : [];
+        return write ? Rights.MayWrite(key, end) : Rights.MayRead(key, end);
+    }
+
+    public void Demand(bool write, string bucket, string name, bool isPrefix = false)
+    {
+        if (!May(write, bucket, name, isPrefix))
+        {
+            throw S3Exception.Denied($"No role of the user may {(write ? "write" : "read")} "
+                + $"{RightsPrefix}{RequestTarget.EncodePath($"{bucket}/{name}")}");
+        }
+    }
+
+    public async Task<Bucket> BucketAsync(string name) =>
+        await Catalog.ReadBucketAsync(name) ?? throw S3Exception.NoSuchBucket();
+
+    /// <summary>Waits until the node has memory for a transfer.</summary>
+    public async Task ReserveAsync(long bytes)
+    {
+        if (bytes > SmallBytesMax && !(_permit ??= await transfers.AcquireAsync(1, http.RequestAborted)).IsAcquired)
+        {
+            throw new S3Exception(503, "SlowDown", "Too many uploads and downloads wait on this node.");
+        }
+    }
+
+    /// <summary>
+    /// The token for the next read or write. It ends a stalled transfer, which would keep its permit.
+    /// </summary>
+    public CancellationToken RestartIdleTimeout()
+    {
+        (_idle ??= CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted)).CancelAfter(IdleTimeout);
+        return _idle.Token;
+    }
+
+    public Task SendAsync(string root, params object?[] content) =>
+        Xml.SendAsync(http, Xml.InNamespace(new XElement(root, content)));
+
+    public void Dispose()
+    {
+        _permit?.Dispose();
+        _idle?.Dispose();
+    }
+}

@@ -1,0 +1,86 @@
+using System.Globalization;
+using System.Text;
+using System.Xml;
+using System.Xml.Linq;
+using Microsoft.AspNetCore.Http;
+using Synod.Api.S3.Bodies;
+
+namespace Synod.Api.S3.Protocol;
+
+/// <summary>The XML of requests and answers.</summary>
+internal static class Xml
+{
+    private const int BytesMax = 3 << 20;
+    private const int DepthMax = 8;
+    private const int NodesMax = 200_000;
+
+    private static readonly XNamespace Namespace = "http://s3.amazonaws.com/doc/2006-03-01/";
+
+    // Keys can contain control characters.
+    private static readonly XmlWriterSettings Writing = new()
+    {
+        Encoding = new UTF8Encoding(false),
+        CheckCharacters = false,
+        NewLineHandling = NewLineHandling.Entitize,
+    };
+
+    private static readonly XmlReaderSettings Reading = new() { CheckCharacters = false };
+
+    /// <summary>Creates an element, or nothing for null.</summary>
+    public static XElement? Of(string name, object? value) => value switch
+    {
+        null => null,
+        DateTimeOffset time => new(name, time.ToString("yyyy-MM-dd'T'HH:mm:ss'.000Z'", CultureInfo.InvariantCulture)),
+        _ => new(name, value),
+    };
+
+    public static string Quote(string etag) => $"\"{etag}\"";
+
+    /// <summary>Everything has the same owner, because roles decide the access.</summary>
+    public static XElement Owner(string name = "Owner") => new(name, Of("ID", "synod"), Of("DisplayName", "synod"));
+
+    public static IEnumerable<XElement> All(this XElement parent, string name) =>
+        parent.Elements().Where(element => element.Name.LocalName == name);
+
+    public static string? Text(this XElement parent, string name) => parent.All(name).FirstOrDefault()?.Value;
+
+    public static XElement InNamespace(XElement root)
+    {
+        foreach (var element in root.DescendantsAndSelf())
+        {
+            element.Name = Namespace + element.Name.LocalName;
+        }
+        return root;
+    }
+
+    public static async Task<XElement> ReadAsync(S3Call call, bool checksumIsOfBody = true)
+    {
+        using var body = new RequestBody(call, checksumIsOfBody);
+        await call.ReserveAsync(body.Length <= BytesMax ? body.Length : throw S3Exception.MalformedXml());
+        var bytes = new byte[body.Length];
+        await body.FillAsync(bytes);
+        await body.FinishAsync();
+        using var probe = XmlReader.Create(new MemoryStream(bytes), Reading);
+        for (var nodes = 0; probe.Read(); nodes++)
+        {
+            // The text of an element is collected by recursion, so a deep document would overflow the stack.
+            if (probe.Depth > DepthMax || nodes > NodesMax)
+            {
+                throw S3Exception.MalformedXml();
+            }
+        }
+        using var reader = XmlReader.Create(new MemoryStream(bytes), Reading);
+        return XElement.Load(reader);
+    }
+
+    public static async Task SendAsync(HttpContext http, XElement root)
+    {
+        using var bytes = new MemoryStream();
+        using (var writer = XmlWriter.Create(bytes, Writing))
+        {
+            root.Save(writer);
+        }
+        (http.Response.ContentType, http.Response.ContentLength) = ("application/xml", bytes.Length);
+        await http.Response.Body.WriteAsync(bytes.GetBuffer().AsMemory(0, (int)bytes.Length));
+    }
+}

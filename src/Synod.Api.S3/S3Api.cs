@@ -1,0 +1,97 @@
+using System.Threading.RateLimiting;
+using Microsoft.AspNetCore.Http;
+using Synod.Api.S3.Operations;
+using Synod.Api.S3.Protocol;
+using Synod.Api.S3.Signatures;
+using Synod.Blobs;
+using Synod.Blobs.Chunks;
+using Synod.Hosting;
+using Synod.Hosting.Http;
+
+namespace Synod.Api.S3;
+
+/// <summary>Serves S3 clients. The bucket is the first segment of the path.</summary>
+public sealed class S3Api : IDedicatedHttpApi
+{
+    /// <summary>The memory of one large upload or download.</summary>
+    private const int TransferBytes = (BlobUpload.ChunksInFlightMax + 2) * ChunkId.ContentBytesMax;
+
+    private const int TransfersMin = 2;
+    private const int TransfersMax = 64;
+    private const int WaitingTransfersMax = 256;
+
+    private readonly BlobNode _store;
+    private readonly TimeProvider _time;
+    private readonly RequestAuthenticator _authenticator;
+    private readonly ConcurrencyLimiter _transfers;
+
+    /// <summary>Creates the API for a node that has an object store.</summary>
+    public S3Api(HostedNode node, IReadOnlyList<string> listenUrls)
+    {
+        _store = node.Blobs ?? throw new ArgumentException("The node has no object store.", nameof(node));
+        (_time, ListenUrls) = (node.Http.Time, listenUrls);
+        _authenticator = new RequestAuthenticator(node.Authenticator);
+        _transfers = new ConcurrencyLimiter(new ConcurrencyLimiterOptions
+        {
+            PermitLimit = (int)Math.Clamp(node.Memory.RequestsBytesMax / TransferBytes, TransfersMin, TransfersMax),
+            QueueLimit = WaitingTransfersMax,
+        });
+    }
+
+    /// <inheritdoc/>
+    public IReadOnlyList<string> ListenUrls { get; }
+
+    /// <inheritdoc/>
+    public async Task ServeAsync(HttpContext http)
+    {
+        http.Response.Headers["x-amz-request-id"] = http.TraceIdentifier;
+        if (http.Request is { Headers.Expect.Count: > 0, ContentLength: 0 })
+        {
+            CloseAfterAnswer(http);
+        }
+        try
+        {
+            using var call = new S3Call(http, _store, _transfers, _time.GetUtcNow());
+            if (call is { Method: "POST", Target: { Bucket: "", Subresource: "access-key" } })
+            {
+                await _authenticator.SendAccessKeyAsync(call);
+                return;
+            }
+            await _authenticator.IdentifyAsync(call);
+            await Router.RunAsync(call);
+        }
+        catch (Exception e) when (S3Exception.From(e) is { } error)
+        {
+            await SendErrorAsync(http, error);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _transfers.Dispose();
+
+    /// <summary>Some clients misread the next answer on a connection if they got no <c>100 Continue</c>.</summary>
+    private static void CloseAfterAnswer(HttpContext http)
+    {
+        if (HttpProtocol.IsHttp11(http.Request.Protocol))
+        {
+            http.Response.Headers.Connection = "close";
+        }
+    }
+
+    private static async Task SendErrorAsync(HttpContext http, S3Exception error)
+    {
+        if (http.Response.HasStarted)
+        {
+            http.Abort(); // The client notices that the body is too short.
+            return;
+        }
+        if (http.Request.Headers.Expect.Count > 0)
+        {
+            CloseAfterAnswer(http);
+        }
+        http.Response.StatusCode = error.Status;
+        await Xml.SendAsync(http, new(
+            "Error", Xml.Of("Code", error.Code), Xml.Of("Message", error.Message),
+            Xml.Of("RequestId", http.TraceIdentifier)));
+    }
+}
