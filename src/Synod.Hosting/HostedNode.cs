@@ -1,3 +1,4 @@
+using Synod.Blobs;
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Hosting.Http;
@@ -34,6 +35,9 @@ public sealed class HostedNode
 
     /// <summary>The leaderless key-value store of the node; null if it has none.</summary>
     public IRegisterNode? Registers { get; init; }
+
+    /// <summary>The object store of the node; null if it has none.</summary>
+    public BlobNode? Blobs { get; init; }
 
     /// <summary>The nodes of the groups beside the key-value store, by the name of the group.</summary>
     public IReadOnlyDictionary<string, StateMachineNode> Groups { get; init; } =

@@ -11,6 +11,7 @@ using Synod.Engine.Log;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.Engine.Snapshots;
+using Synod.Hosting.Blobs;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
@@ -56,6 +57,7 @@ public sealed class NodeHost : IAsyncDisposable
     private KeyValueNode? _node;
     private readonly List<GroupHost> _groups = [];
     private RegisterHost? _registers;
+    private BlobHost? _blobs;
     private RegisterMetrics? _registerMetrics;
     private SharedLinks? _links;
     private readonly PumpThread? _linksThread;
@@ -68,7 +70,7 @@ public sealed class NodeHost : IAsyncDisposable
         _loggers = loggers;
         _log = loggers.CreateLogger("Synod.Hosting");
         _threads = new ActorThreads(_log, Fault);
-        if (options.Groups.Count > 0 || options.Registers is not null)
+        if (options.Groups.Count > 0 || options.Registers is not null || options.Blobs is not null)
         {
             _linksThread = new PumpThread("links", new MonotonicClock(), now => _links!.Turn(now), LinksFailed);
         }
@@ -204,6 +206,7 @@ public sealed class NodeHost : IAsyncDisposable
             await NodeFiles.FlushAsync(_node!.Node).ConfigureAwait(false);
         }
         _registers?.Dispose();
+        _blobs?.Dispose();
         foreach (var group in _groups)
         {
             await group.DisposeAsync().ConfigureAwait(false);
@@ -280,6 +283,12 @@ public sealed class NodeHost : IAsyncDisposable
             _registers = await RegisterHost.OpenAsync(
                 registers, directory, _node.Node, memory, _links!, _loggers, cancellationToken).ConfigureAwait(false);
         }
+        if (_options.Blobs is { } blobs)
+        {
+            _blobs = new BlobHost(_node.Node, _loggers, LinksFailed);
+            observer.MemberListChanged += _blobs.Wake;
+            await _blobs.OpenAsync(blobs, directory, memory, _links!, _loggers, cancellationToken).ConfigureAwait(false);
+        }
         _peers.Start();
         _discovery.Start(_node.Node, _peers, Fault);
         _roundTrips = new RoundTripSampler(_node.Node);
@@ -292,6 +301,7 @@ public sealed class NodeHost : IAsyncDisposable
             Memory = memory,
             Clients = clients,
             Registers = _registers?.Node,
+            Blobs = _blobs?.Node,
             Groups = _groups.ToDictionary(static group => group.Name, static group => group.Node),
         };
         _tls.Measure(_http.MeterScope, hosted.Authenticator);
@@ -303,11 +313,16 @@ public sealed class NodeHost : IAsyncDisposable
         {
             _http.Add(create(hosted));
         }
+        foreach (var create in _options.DedicatedHttpApis)
+        {
+            _http.Add(create(hosted));
+        }
         await _http.StartAsync(cancellationToken).ConfigureAwait(false);
         _isRunning = true;
         _threads.Start(_node.Node);
         _groups.ForEach(static group => group.Start());
         _registers?.Start();
+        _blobs?.Start(_http.MeterScope);
         _linksThread?.Start();
         var urls = string.Join(',', _options.ListenClientUrls);
         _log.Started(urls, _options.ListenPeerUrl);

@@ -1,3 +1,4 @@
+using Synod.Blobs;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
 using Synod.Hosting.Security;
@@ -80,6 +81,12 @@ public sealed record NodeHostOptions
 
     /// <summary>The leaderless key-value store of the node; null if it has none. The same on every member.</summary>
     public RegisterHostOptions? Registers { get; init; }
+
+    /// <summary>The object store of the node; null if it has none. All members have one, or none.</summary>
+    public BlobOptions? Blobs { get; init; }
+
+    /// <summary>Creates the HTTP APIs that have addresses of their own.</summary>
+    public IReadOnlyList<Func<HostedNode, IDedicatedHttpApi>> DedicatedHttpApis { get; init; } = [];
 
     /// <summary>Creates the client APIs that have a protocol and addresses of their own.</summary>
     public IReadOnlyList<Func<HostedNode, IConnectionApi>> ConnectionApis { get; init; } = [];

@@ -28,14 +28,15 @@ internal sealed class RegisterHost : IDisposable
     public const uint Group = SharedLinks.GroupsMax - 1;
 
     /// <summary>
-    /// The file in the data directory that shows that the journal of the registers exists. If this file exists but the
+    /// Ends the name of the file that shows that the journal of the registers exists. If this file exists but the
     /// journal is missing, the node does not start.
     /// </summary>
-    private const string BegunFile = "registers-begun";
+    private const string BegunSuffix = "-begun";
 
     private static readonly TimeSpan AdmissionPollEvery = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
+    private readonly RegisterHostOptions _options;
     private readonly StateMachineNode _log;
     private readonly SharedLinks _links;
     private readonly ILogger _logger;
@@ -48,16 +49,19 @@ internal sealed class RegisterHost : IDisposable
     private bool _isFaultLogged;
     private string? _diskTrouble;
 
-    private RegisterHost(NodeDirectory directory, StateMachineNode log, SharedLinks links, ILoggerFactory loggers)
+    private RegisterHost(
+        RegisterHostOptions options, NodeDirectory directory, StateMachineNode log, SharedLinks links,
+        ILoggerFactory loggers)
     {
+        _options = options;
         _log = log;
         _links = links;
         _logger = loggers.CreateLogger("Synod.Registers");
-        _core = new PumpThread("registers", _clock, TurnCore, Faulted);
-        _journal = new PumpThread("registers-journal", _clock, now => Node.JournalTurn(now), Faulted);
-        _files = directory.OpenBelow("registers");
+        _core = new PumpThread(options.Name, _clock, TurnCore, Faulted);
+        _journal = new PumpThread($"{options.Name}-journal", _clock, now => Node.JournalTurn(now), Faulted);
+        _files = directory.OpenBelow(options.Name);
         _identity = directory.Record.Identity;
-        log.Membership.RegistersCompleteAt = 0;
+        options.Completed(log.Membership, 0);
     }
 
     /// <summary>The registers.</summary>
@@ -75,7 +79,7 @@ internal sealed class RegisterHost : IDisposable
         RegisterHostOptions options, NodeDirectory directory, StateMachineNode log, MemoryBudget memory,
         SharedLinks links, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
-        var opened = new RegisterHost(directory, log, links, loggers);
+        var opened = new RegisterHost(options, directory, log, links, loggers);
         try
         {
             await opened.OpenAsync(options, directory, memory, cancellationToken).ConfigureAwait(false);
@@ -122,10 +126,11 @@ internal sealed class RegisterHost : IDisposable
     {
         var identity = directory.Record.Identity;
         var marks = directory.Files.OpenDisk();
-        var hasBegun = marks.List().Contains(BegunFile);
+        var begunFile = options.Name + BegunSuffix;
+        var hasBegun = marks.List().Contains(begunFile);
         var journal = memory.Limit(new JournalOptions { Identity = identity, MustExist = hasBegun });
         Node = new RegisterNode(options.Limits, options.Function, new RegisterEnvironment(
-            directory.Record.Node, journal, _links.Open(Group, identity, _core.Wake),
+            directory.Record.Node, journal, _links.Open(options.Group, identity, _core.Wake),
             BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)), _core.Wake, _journal.Wake)
         {
             WakeRequests = new CoalescedWake(_core.Wake).Request,
@@ -140,11 +145,11 @@ internal sealed class RegisterHost : IDisposable
         Node.Start(opening, disk);
         if (!hasBegun)
         {
-            marks.Submit(new DiskRequest(1, DiskOperation.ReplaceWhole, BegunFile, 0, default, 0));
+            marks.Submit(new DiskRequest(1, DiskOperation.ReplaceWhole, begunFile, 0, default, 0));
             if (!marks.TryTakeCompletion(out var saved) || saved.Error is not null)
             {
                 throw new NodeStartException(
-                    $"the file {BegunFile} in {directory.Files.Path} cannot be written: {saved.Error}");
+                    $"the file {begunFile} in {directory.Files.Path} cannot be written: {saved.Error}");
             }
         }
     }
@@ -159,12 +164,12 @@ internal sealed class RegisterHost : IDisposable
         var next = Node.Turn(now);
         if (Node.Membership is { IsComplete: true } complete)
         {
-            _log.Membership.RegistersCompleteAt = complete.Configuration;
+            _options.Completed(_log.Membership, complete.Configuration);
         }
         if (Node.Fault is { } fault && !_isFaultLogged)
         {
             _isFaultLogged = true;
-            _links.Close(Group);
+            _links.Close(_options.Group);
             _logger.RegistersStopped(fault);
         }
         if (Node.DiskTrouble != _diskTrouble)

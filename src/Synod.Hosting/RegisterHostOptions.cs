@@ -1,3 +1,4 @@
+using Synod.Engine.Membership;
 using Synod.Registers;
 
 namespace Synod.Hosting;
@@ -12,4 +13,14 @@ public sealed record RegisterHostOptions
 
     /// <summary>Limits and times.</summary>
     public RegisterOptions Limits { get; init; } = new();
+
+    /// <summary>The name of the directory and of the threads.</summary>
+    internal string Name { get; init; } = "registers";
+
+    /// <summary>The number in the shared links.</summary>
+    internal uint Group { get; init; } = RegisterHost.Group;
+
+    /// <summary>Reports the newest configuration under which all registers are written.</summary>
+    internal Action<MemberBoard, ulong> Completed { get; init; } =
+        static (board, number) => board.RegistersCompleteAt = number;
 }

@@ -19,6 +19,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Stands for the name of each node in the flags that all get.</summary>
     public const string NodeName = "{node}";
 
+    /// <summary>Stands for the number in that name.</summary>
+    public const string NodeNumber = "{number}";
+
     private const int LogLinesShown = 60;
 
     // Below the system's ephemeral ports, so that no other process gets one of them by chance. Those of
@@ -107,7 +110,8 @@ internal sealed class TestCluster : IAsyncDisposable
             foreach (var node in cluster.Nodes)
             {
                 node.Start([.. more.Select(
-                    argument => argument.Replace(NodeName, node.Name, StringComparison.Ordinal))]);
+                    argument => argument.Replace(NodeName, node.Name, StringComparison.Ordinal)
+                        .Replace(NodeNumber, node.Name[1..], StringComparison.Ordinal))]);
             }
             await cluster.WaitUntilServingAsync([.. cluster.Nodes]);
             return cluster;

@@ -117,12 +117,10 @@ internal sealed class MaintenancePass(BlobNode node)
     {
         foreach (var batch in chunks.Distinct().Where(id => !_intact.Contains(id)).Chunk(RepairsInFlightMax))
         {
-            if ((await Task.WhenAll(batch.Select(TryRepairAsync))).Contains(false))
+            if ((await Task.WhenAll(batch.Select(TryRepairAsync))).Contains(false)
+                && !(await node.Catalog.ReadAsync(owner)).IsCommitted(blob))
             {
-                if (!(await node.Catalog.ReadAsync(owner)).IsCommitted(blob))
-                {
-                    return;
-                }
+                return;
             }
         }
         var missing = chunks.Count(id => !_intact.Contains(id));

@@ -11,6 +11,7 @@ public sealed class MemberBoard
     private volatile MembershipView? _view;
     private volatile MemberBoard[] _groups = [];
     private ulong _registersCompleteAt = ulong.MaxValue;
+    private ulong _chunksCompleteAt = ulong.MaxValue;
 
     internal MemberBoard(Action wakeCore) => Offers = new Mailbox<MemberList>(OffersMax, wakeCore);
 
@@ -29,6 +30,13 @@ public sealed class MemberBoard
     {
         get => Volatile.Read(ref _registersCompleteAt);
         set => Volatile.Write(ref _registersCompleteAt, value);
+    }
+
+    /// <summary>The same for the registers and chunks of the object store, if the node has one.</summary>
+    public ulong ChunksCompleteAt
+    {
+        get => Volatile.Read(ref _chunksCompleteAt);
+        set => Volatile.Write(ref _chunksCompleteAt, value);
     }
 
     /// <summary>The voters that are connected and not far behind; empty while the node knows no leader.</summary>

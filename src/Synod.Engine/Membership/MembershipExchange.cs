@@ -134,7 +134,7 @@ internal sealed class MembershipExchange
 
     private bool AreRegistersChanging(MemberList list) =>
         list.PreviousVoters is not null && list.Voters.IsVoter(_node.Options.Self)
-        && _board.RegistersCompleteAt < list.Voters.Number;
+        && Math.Min(_board.RegistersCompleteAt, _board.ChunksCompleteAt) < list.Voters.Number;
 
     private void Propose(Instant now, MemberList next, NodeId via)
     {

@@ -11,7 +11,10 @@ internal static class DamagedFiles
     /// an identity and repairs again. It never votes with a part of the files.
     /// </summary>
     private static readonly string[] PatternsInOrder =
-        ["identity", "identity-copy", "snapshot-*", "chosen", "state", "registers", "registers-begun", "journal-*"];
+    [
+        "identity", "identity-copy", "snapshot-*", "chosen", "state", "registers", "registers-begun", "s3-registers",
+        "s3-registers-begun", "journal-*",
+    ];
 
     /// <summary>Returns the new directory with the files. The caller holds the lock of the directory.</summary>
     /// <exception cref="NodeStartException">A file cannot be moved.</exception>

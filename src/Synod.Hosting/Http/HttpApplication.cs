@@ -16,6 +16,9 @@ internal sealed class HttpApplication(IReadOnlyList<IHttpApi> apis, IReadOnlyDic
     private readonly IHttpApi[] _apis = [.. apis];
     private readonly FrozenDictionary<string, PlainPage> _pages = pages.ToFrozenDictionary(StringComparer.Ordinal);
 
+    /// <summary>Whether connections can belong to an <see cref="IDedicatedHttpApi"/>.</summary>
+    public bool HasDedicatedApis { get; init; }
+
     /// <inheritdoc/>
     public HttpExchange CreateContext(IFeatureCollection contextFeatures)
     {
@@ -32,6 +35,10 @@ internal sealed class HttpApplication(IReadOnlyList<IHttpApi> apis, IReadOnlyDic
     /// <inheritdoc/>
     public Task ProcessRequestAsync(HttpExchange context)
     {
+        if (HasDedicatedApis && context.Http.Features.Get<IDedicatedHttpApi>() is { } dedicated)
+        {
+            return dedicated.ServeAsync(context.Http);
+        }
         foreach (var api in _apis)
         {
             if (api.TryServe(context) is { } serving)

@@ -33,6 +33,8 @@ public sealed class HttpHost : IAsyncDisposable
     private readonly KestrelServer _server;
     private readonly List<IHttpApi> _apis = [];
     private readonly List<ConnectionEndpoint> _endpoints = [];
+    private readonly List<IDedicatedHttpApi> _dedicated = [];
+    private readonly List<ListenAddress> _dedicatedAddresses = [];
     private readonly List<ListenAddress> _addresses;
     private MetricsListener? _metricsListener;
     private Task? _stopped;
@@ -82,6 +84,19 @@ public sealed class HttpHost : IAsyncDisposable
     /// <summary>Adds an API. The host disposes it.</summary>
     public void Add(IHttpApi api) => _apis.Add(api);
 
+    /// <summary>Adds an HTTP API with addresses of its own. The host disposes it.</summary>
+    /// <exception cref="NodeStartException">An address is malformed.</exception>
+    public void Add(IDedicatedHttpApi api)
+    {
+        _dedicated.Add(api);
+        _dedicatedAddresses.AddRange(api.ListenUrls.Select(url => KestrelSetup.Listen(
+            _server.Options, url, Uri.UriSchemeHttp, _options.Tls, listen => listen.Use(next => connection =>
+            {
+                connection.Features.Set(api);
+                return PrefaceDetection.Middleware(next)(connection);
+            }))));
+    }
+
     /// <summary>Adds an API with a protocol and addresses of its own. The host disposes it.</summary>
     /// <returns>Its addresses. After the start of the host, port 0 is replaced by the selected port.</returns>
     /// <exception cref="NodeStartException">An address is malformed.</exception>
@@ -108,12 +123,16 @@ public sealed class HttpHost : IAsyncDisposable
         var pages = Pages();
         var use = "clients";
         IReadOnlyList<string> urls =
-            [.. _options.ListenUrls, .. _endpoints.SelectMany(endpoint => endpoint.Api.ListenUrls)];
+        [
+            .. _options.ListenUrls, .. _endpoints.SelectMany(endpoint => endpoint.Api.ListenUrls),
+            .. _dedicated.SelectMany(static api => api.ListenUrls),
+        ];
         try
         {
             if (urls.Count > 0) // Kestrel without addresses would listen on port 5000.
             {
-                await _server.StartAsync(new HttpApplication(_apis, pages), cancellationToken).ConfigureAwait(false);
+                var application = new HttpApplication(_apis, pages) { HasDedicatedApis = _dedicated.Count > 0 };
+                await _server.StartAsync(application, cancellationToken).ConfigureAwait(false);
                 Addresses = [.. _addresses.Select(static address => address.Url)];
             }
             if (_options.MetricsUrls.Count > 0)
@@ -128,7 +147,8 @@ public sealed class HttpHost : IAsyncDisposable
         {
             throw ListenProblem.Of(use, string.Join(", ", urls), e);
         }
-        foreach (var address in _addresses.Concat(_endpoints.SelectMany(static endpoint => endpoint.Listening)))
+        foreach (var address in _addresses.Concat(_dedicatedAddresses)
+            .Concat(_endpoints.SelectMany(static endpoint => endpoint.Listening)))
         {
             _log.Serving(address.Url);
             if (!address.IsTls)
@@ -190,6 +210,7 @@ public sealed class HttpHost : IAsyncDisposable
         using var grace = new CancellationTokenSource(_options.CloseGrace);
         await _server.StopAsync(grace.Token).ConfigureAwait(false);
         _server.Dispose();
+        _dedicated.ForEach(static api => api.Dispose());
         _sockets.Dispose();
         _inlineSockets.Dispose();
         if (_metricsListener is not null)

@@ -61,6 +61,9 @@ public sealed record MemoryBudget(long MemoryBytes, long QuotaBytes = 0)
     /// <summary>The limit for events that wait for the clients of watches.</summary>
     public long WatchBacklogsBytesMax => Math.Max(MemoryBytes / 16, 4 * MiB);
 
+    /// <summary>The most bytes in the registers of the object store.</summary>
+    public long ObjectMetadataBytesMax => MemoryBytes / 8;
+
     /// <summary>
     /// The budget of each of several groups beside the store. Together they may use as much for decrees in progress as
     /// the store does.

@@ -45,6 +45,10 @@ internal static class DevCommand
         {
             Description = "Serve ZODB applications too, on 127.0.0.1:8100, 28100, 38100, 48100 and 58100.",
         };
+        var s3 = new Option<bool>("--s3")
+        {
+            Description = "Serve S3 clients too, on 127.0.0.1:9000, 29000, 39000, 49000 and 59000.",
+        };
         // For tests: etcd's ports may be in use.
         var firstPort = new Option<int>("--first-client-port")
         {
@@ -53,7 +57,7 @@ internal static class DevCommand
         };
         var command = new Command(Name, "Run a cluster on this machine, to try things out.")
         {
-            nodes, fresh, directory, noRestart, plain, zodb, firstPort,
+            nodes, fresh, directory, noRestart, plain, zodb, s3, firstPort,
         };
         command.SetAction((parsed, _) => DevSupervisor.RunAsync(
             new DevOptions(
@@ -63,6 +67,7 @@ internal static class DevCommand
                 IsLive = !parsed.GetValue(plain) && LiveView.IsPossible,
                 FirstClientPort = parsed.GetValue(firstPort),
                 ServesZeo = parsed.GetValue(zodb),
+                ServesS3 = parsed.GetValue(s3),
             },
             parsed.InvocationConfiguration.Output));
         HelpWithExamples.AddTo(command, Examples);

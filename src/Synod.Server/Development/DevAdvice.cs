@@ -26,7 +26,7 @@ internal static class DevAdvice
 
             watch prints every later change of the key, until Ctrl-C.
             {RedisAdvice(options)}
-            {ZeroMqAdvice(options)}{ZeoAdvice(options)}
+            {ZeroMqAdvice(options)}{ZeoAdvice(options)}{S3Advice(options)}
 
             In a browser: the console at {plans[0].ClientUrl}
                           and Paxos to play with at {plans[0].ClientUrl}/learn
@@ -52,6 +52,14 @@ internal static class DevAdvice
         : string.Create(
             CultureInfo.InvariantCulture,
             $"ZeroMQ clients are not served, because port {options.Plans[0].ZeroMqPort} or another one for them is in use.");
+
+    private static string S3Advice(DevOptions options) => !options.ServesS3 ? "" : $"""
+
+        S3 clients work with any key (docs/object-store.md, package awscli):
+          aws s3 mb s3://demo --no-sign-request --endpoint-url {options.Plans[0].S3Url}
+          echo hello | aws s3 cp - s3://demo/greeting --no-sign-request --endpoint-url {options.Plans[0].S3Url}
+          aws s3 cp s3://demo/greeting - --no-sign-request --endpoint-url {options.Plans[^1].S3Url}
+        """;
 
     private static string ZeoAdvice(DevOptions options) => !options.ServesZeo ? "" : string.Create(
         CultureInfo.InvariantCulture,

@@ -199,6 +199,7 @@ internal sealed class DevNode : IDisposable
                 string.Create(CultureInfo.InvariantCulture, $"tcp://127.0.0.1:{Plan.ZeroMqPort}"),
             }
             : [],
+        .. _options.ServesS3 ? new[] { "--" + ServeSettings.ListenS3Urls, Plan.S3Url.ToString() } : [],
         .. _options.ServesZeo
             ? new[]
             {

@@ -40,6 +40,9 @@ internal sealed record DevOptions(int Nodes, bool Fresh, string DataDirectory, b
     /// <summary>Whether the terminal shows the live view, in which keys kill and revive nodes.</summary>
     public bool IsLive { get; init; }
 
+    /// <summary>Whether the nodes serve S3 clients, with an object store.</summary>
+    public bool ServesS3 { get; init; }
+
     /// <summary>The names and addresses of the nodes. The ports are those of etcd's examples.</summary>
     public IReadOnlyList<DevNodePlan> Plans => [.. Enumerable.Range(1, Nodes).Select(Plan)];
 
@@ -71,4 +74,9 @@ internal sealed record DevNodePlan(string Name, NodeUrl ClientUrl, NodeUrl PeerU
 
     /// <summary>The port for ZEO clients: 8100 for 2379, 28100 for 22379.</summary>
     public int ZeoPort => ClientUrl.Port + ZeoPortOffset;
+
+    private const int S3PortOffset = 6_621;
+
+    /// <summary>The address for S3 clients: port 9000 for 2379, 29000 for 22379.</summary>
+    public NodeUrl S3Url => ClientUrl with { Port = ClientUrl.Port + S3PortOffset };
 }

@@ -12,11 +12,11 @@ internal static class DevPorts
 {
     /// <summary>Checks all ports.</summary>
     /// <exception cref="UserErrorException">A port is in use.</exception>
-    public static void Check(IEnumerable<DevNodePlan> plans)
+    public static void Check(IEnumerable<DevNodePlan> plans, bool withS3)
     {
         foreach (var plan in plans)
         {
-            foreach (var url in new[] { plan.ClientUrl, plan.PeerUrl })
+            foreach (var url in new[] { plan.ClientUrl, plan.PeerUrl }.Concat(withS3 ? [plan.S3Url] : []))
             {
                 if (!IsFree(url.Port))
                 {

@@ -19,7 +19,7 @@ internal static class DevSupervisor
     public static async Task<int> RunAsync(DevOptions options, TextWriter output)
     {
         using var directory = DevDirectory.Open(options);
-        DevPorts.Check(options.Plans);
+        DevPorts.Check(options.Plans, options.ServesS3);
         options = options with
         {
             ServesRedis = DevPorts.HasRedisPorts(options.Plans),

@@ -4,9 +4,11 @@ using Synod.Api.Console.Files;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Redis;
 using Synod.Api.Redis.Changes;
+using Synod.Api.S3;
 using Synod.Api.Zeo;
 using Synod.Api.Zeo.Databases;
 using Synod.Api.ZeroMq;
+using Synod.Blobs;
 using Synod.Hosting;
 using Synod.Hosting.Http;
 using Synod.Server.CommandLine;
@@ -138,6 +140,8 @@ internal static class NodeProcess
             Groups = [.. databases.Select(static (database, place) => database.GroupOf((uint)place + 1))],
             HttpApis = [hosted => EtcdApi.For(hosted, origins), hosted => new ConsoleApi(hosted, site, origins)],
             ConnectionApis = connectionApis,
+            DedicatedHttpApis = options.ListenS3Urls is [] ? [] : [hosted => new S3Api(hosted, options.ListenS3Urls)],
+            Blobs = options.ListenS3Urls is [] ? null : new BlobOptions { CollectInterval = options.S3CollectInterval },
             Registers = options.ListenRedisUrls.Count == 0
                 ? null
                 : new RegisterHostOptions { Function = new RedisChanges() },

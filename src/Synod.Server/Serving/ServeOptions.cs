@@ -31,6 +31,12 @@ internal sealed record ServeOptions
     /// <summary>The names of the object databases.</summary>
     public required IReadOnlyList<string> ZeoStorages { get; init; }
 
+    /// <summary>Where to listen for S3 clients; empty for a node without an object store.</summary>
+    public required IReadOnlyList<string> ListenS3Urls { get; init; }
+
+    /// <summary>The pause between two passes of repair and collection.</summary>
+    public required TimeSpan S3CollectInterval { get; init; }
+
     /// <summary>Origins of other web sites whose pages may use the JSON gateway.</summary>
     public required IReadOnlyList<string> OriginsAllowed { get; init; }
 

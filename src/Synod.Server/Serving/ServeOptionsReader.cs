@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
+using Synod.Blobs;
 using Synod.Hosting;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
@@ -24,7 +25,7 @@ internal sealed partial class ServeOptionsReader
 
     private static readonly NodeUrl DefaultClientUrl = new("localhost", 2379);
     private static readonly NodeUrl DefaultPeerUrl = new("localhost", 2380);
-    private static readonly TimeSpan WatchProgressIntervalMin = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan IntervalMin = TimeSpan.FromMilliseconds(100);
 
     private readonly SettingSources _sources;
     private readonly List<string> _errors;
@@ -83,12 +84,15 @@ internal sealed partial class ServeOptionsReader
                 QuotaBytes = ReadQuota(),
                 RequestBytesMax = ReadRequestBytes(),
                 StreamsPerConnectionMax = ReadMaxConcurrentStreams(),
-                WatchProgressInterval = ReadWatchProgressInterval(),
+                WatchProgressInterval =
+                    ReadInterval(ServeSettings.WatchProgressInterval, new WatchLimits().ProgressInterval),
             },
             ListenRedisUrls = ReadConnectionUrls(ServeSettings.ListenRedisUrls, "redis://", "127.0.0.1:6379"),
             ListenZeroMqUrls = [.. ReadConnectionUrls(ServeSettings.ListenZeroMqUrls, "tcp://", "127.0.0.1:5555")],
             ListenZeoUrls = ReadConnectionUrls(ServeSettings.ListenZeoUrls, "zeo://", "127.0.0.1:8100"),
             ZeoStorages = ReadStorageNames(),
+            ListenS3Urls = ReadConnectionUrls(ServeSettings.ListenS3Urls, "http://", "127.0.0.1:9000"),
+            S3CollectInterval = ReadInterval(ServeSettings.S3CollectInterval, new BlobOptions().CollectInterval),
             OriginsAllowed = ReadOrigins(),
             LogLevel = ReadLogLevel(),
             LogFormat = ReadLogFormat(),
@@ -268,19 +272,17 @@ internal sealed partial class ServeOptionsReader
         return null;
     }
 
-    private TimeSpan ReadWatchProgressInterval()
+    private TimeSpan ReadInterval(string setting, TimeSpan defaultValue)
     {
-        var defaultValue = new WatchLimits().ProgressInterval;
-        if (_sources.Find(ServeSettings.WatchProgressInterval) is not { } value)
+        if (_sources.Find(setting) is not { } value)
         {
             return defaultValue;
         }
-        if (DurationSetting.TryRead(value.Text, out var interval) && interval >= WatchProgressIntervalMin)
+        if (DurationSetting.TryRead(value.Text, out var interval) && interval >= IntervalMin)
         {
             return interval;
         }
-        Refuse(ServeSettings.WatchProgressInterval,
-            $"\"{value.Text}\" is not a time of at least 100ms, such as 30s or 10m");
+        Refuse(setting, $"\"{value.Text}\" is not a time of at least 100ms, such as 30s or 10m");
         return defaultValue;
     }
 

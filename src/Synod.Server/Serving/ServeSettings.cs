@@ -36,6 +36,8 @@ internal static class ServeSettings
     public const string ListenZeroMqUrls = "listen-zeromq-urls";
     public const string ListenZeoUrls = "listen-zeo-urls";
     public const string ZeoStorages = "zeo-storages";
+    public const string ListenS3Urls = "listen-s3-urls";
+    public const string S3CollectInterval = "s3-collect-interval";
     public const string InitialAdvertisePeerUrls = "initial-advertise-peer-urls";
     public const string InitialCluster = "initial-cluster";
     public const string InitialClusterState = "initial-cluster-state";
@@ -83,6 +85,12 @@ internal static class ServeSettings
         new(ListenZeroMqUrls, "URLS",
             "Addresses to listen on for ZeroMQ clients, comma-separated, e.g. tcp://127.0.0.1:5555 or "
             + "ipc:///run/synod.sock. [default: none]"),
+        new(ListenS3Urls, "URLS",
+            "Addresses to listen on for S3 clients, comma-separated, e.g. http://127.0.0.1:9000. Set it on all "
+            + "members or on none."),
+        new(S3CollectInterval, "TIME",
+            "How often the object store repairs and collects chunks. Deleted content stays at least this long. "
+            + "[default: 10m]"),
         new(ListenZeoUrls, "URLS",
             "Addresses to listen on for ZEO clients (ZODB), comma-separated, e.g. zeo://127.0.0.1:8100. Set it on all "
             + "nodes or on none. [default: none]"),

@@ -89,7 +89,7 @@ internal static class RandomRegisterWorld
         return world;
     }
 
-    private static void Roughen(RegisterWorld world, Chance chance)
+    public static void Roughen(RegisterWorld world, Chance chance)
     {
         var (isRough, loss, duplication) = (chance.Below(3) > 0, chance.Unit() * 0.1, chance.Unit() * 0.2);
         var (reorders, isLate) = (chance.OneIn(2), chance.OneIn(2));

@@ -1,3 +1,4 @@
+using Synod.Simulation.Blobs;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Judges;
 using Synod.Simulation.Network;
@@ -43,6 +44,9 @@ internal sealed class RegisterWorld
     public IReadOnlyList<RegisterMachine> Machines { get; }
 
     public RegisterMembers Members { get; }
+
+    /// <summary>The object store that uses the registers, or null.</summary>
+    public BlobWorld? Blobs { get; set; }
 
     /// <summary>The machines of the newest members.</summary>
     public IReadOnlyList<RegisterMachine> Core => [.. Machines.Where(machine => Members.Current.IsVoter(machine.Id))];

@@ -18,12 +18,16 @@ internal sealed class RegisterMembers(RegisterWorld world, Chance chance)
     /// <summary>The newest configuration.</summary>
     public Configuration Current => _all[^1];
 
+    /// <summary>The configuration before it, or null.</summary>
+    public Configuration? Previous => Changes > 0 ? _all[^2] : null;
+
     /// <summary>How often the members have changed.</summary>
     public int Changes => _all.Count - 1;
 
     /// <summary>Whether the newest change is complete.</summary>
     public bool IsSettled => world.Machines.Any(machine => machine.IsWell && Current.IsVoter(machine.Id)
-        && machine.Process!.Node.Membership is { IsComplete: true } progress && progress.Configuration == Current.Number);
+        && machine.Process!.Node.Membership is { IsComplete: true } progress && progress.Configuration == Current.Number
+        && !(machine.Process.Blobs?.Node.CompleteAt < Current.Number));
 
     /// <summary>Whether a machine must run: it is a member, or the newest change still needs it.</summary>
     public bool Needs(RegisterMachine machine) =>
@@ -117,6 +121,7 @@ internal sealed class RegisterMembers(RegisterWorld world, Chance chance)
         if (process.IsRunning && !process.IsPaused
             && (_all[place].IsVoter(process.Machine.Id) || previous?.IsVoter(process.Machine.Id) == true))
         {
+            process.Blobs?.Configure(_all[place], previous);
             process.Node.Configure(_all[place], previous);
             process.WakeAll();
         }

@@ -1,6 +1,8 @@
+using Synod.Blobs.Metadata;
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers;
+using Synod.Simulation.Blobs;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Network;
 using Synod.Simulation.Nodes;
@@ -28,10 +30,13 @@ internal sealed class RegisterProcess : IActorProcess, IDiskProcess
         _journal = new Actor(this, "journal", now => Node!.JournalTurn(now));
         _journalDisk = machine.OpenDisk(this);
         var options = machine.World.Options;
-        _peers = machine.World.Network.Attach(machine.Index, machine.Identity, _core.Wake);
+        Blobs = machine.World.Blobs is { } blobs ? new BlobProcess(blobs, this) : null;
+        _peers = machine.World.Network.Attach(machine.Index, machine.Identity, Blobs is null ? _core.Wake : Blobs.Wake);
+        var peers = Blobs?.Open(_peers, _core.Wake) ?? _peers;
+        IChangeFunction function = Blobs is null ? new SimulatedFunction() : new CompareAndSet();
         var journal = options.Journal with { Identity = machine.Identity, MustExist = machine.HasJournal };
-        Node = new RegisterNode(options.Registers, new SimulatedFunction(), new RegisterEnvironment(
-            machine.Id, journal, _peers, machine.DrawSeed(), _core.Wake, _journal.Wake)
+        Node = new RegisterNode(options.Registers, function, new RegisterEnvironment(
+            machine.Id, journal, peers, machine.DrawSeed(), _core.Wake, _journal.Wake)
         {
             Checkpoints = options.Checkpoints,
         });
@@ -46,6 +51,8 @@ internal sealed class RegisterProcess : IActorProcess, IDiskProcess
     public DriftingClock Clock { get; }
 
     public RegisterNode Node { get; }
+
+    public BlobProcess? Blobs { get; }
 
     public bool IsRunning { get; private set; }
 
@@ -93,6 +100,7 @@ internal sealed class RegisterProcess : IActorProcess, IDiskProcess
     public void WakeAll()
     {
         ReadySince = Scheduler.Now;
+        Blobs?.Wake();
         _core.Wake();
         _journal.Wake();
     }

@@ -1,0 +1,52 @@
+using System.Collections.Concurrent;
+using Synod.Simulation.Blobs;
+using Xunit.Abstractions;
+
+namespace Synod.Simulation.Tests.Worlds;
+
+/// <summary>Chunks, registers and collection under all faults.</summary>
+public sealed class BlobWorldTests(ITestOutputHelper output)
+{
+    private const int SeedsPerBugMax = 200;
+
+    [Fact]
+    public void Committed_chunks_stay_on_a_quorum_and_all_others_are_collected()
+    {
+        ConcurrentQueue<string> violations = [];
+        var (commits, failures, changes) = (0, 0, 0);
+        SeedRange.FromEnvironment(30).ForEach((seed, state) =>
+        {
+            var world = new BlobWorld(seed).Run();
+            Interlocked.Add(ref commits, world.Clients.Sum(client => client.Commits));
+            Interlocked.Add(ref failures, world.Clients.Sum(client => client.Failures));
+            Interlocked.Add(ref changes, world.Registers.Members.Changes);
+            if (world.Registers.Violations is [var first, ..])
+            {
+                violations.Enqueue($"SYNOD_SEED={seed}: {first}");
+                state.Stop();
+            }
+        });
+        output.WriteLine($"{commits} commits, {failures} failures, {changes} changes of members");
+        Assert.True(violations.IsEmpty, string.Join('\n', violations));
+        Assert.NotEqual(0, commits);
+    }
+
+    [Fact]
+    public void A_seed_repeats_its_world() => Assert.Equal(
+        new BlobWorld(3).Run().Registers.Scheduler.TraceHash, new BlobWorld(3).Run().Registers.Scheduler.TraceHash);
+
+    [Theory]
+    [InlineData(nameof(BlobBug.CollectorIgnoresRunningUploads))]
+    [InlineData(nameof(BlobBug.DeletionsAreLate))]
+    [InlineData(nameof(BlobBug.MembersDoNotWaitForRepair))]
+    public void A_planted_bug_is_found(string name)
+    {
+        var bug = Enum.Parse<BlobBug>(name);
+        var found = Enumerable.Range(1, SeedsPerBugMax).Select(seed => new BlobWorld((ulong)seed, bug))
+            .Where(world => bug != BlobBug.MembersDoNotWaitForRepair || world.Registers.Options.Spares > 0)
+            .Select(world => world.Run().Registers)
+            .First(world => world.Violations.Any(line => line.StartsWith("copies", StringComparison.Ordinal)));
+        output.WriteLine($"seed {found.Options.Seed}: {found.Violations[0]}");
+        Assert.Empty(new BlobWorld(found.Options.Seed).Run().Registers.Violations);
+    }
+}

@@ -1,0 +1,122 @@
+using Synod.Blobs;
+using Synod.Blobs.Chunks;
+using Synod.Blobs.Metadata;
+using Synod.Simulation.Time;
+
+namespace Synod.Simulation.Blobs;
+
+#pragma warning disable CA2007 // The client runs on the actor of its node.
+
+/// <summary>
+/// The only writer of one key: it puts, copies, deletes, and abandons uploads. Each chunk is one letter, so uploads
+/// often share chunks with each other and with garbage. The entity tag is the content.
+/// </summary>
+internal sealed class BlobClient(BlobWorld world, ObjectKey key, Chance chance)
+{
+    private const int Letters = 40;
+
+    /// <summary>Contents whose writes have not been acknowledged. An absent object has the empty one.</summary>
+    private readonly HashSet<string> _uncertain = [];
+    private string _acknowledged = "";
+
+    public ObjectKey Key => key;
+
+    public int Commits { get; private set; }
+
+    public int Failures { get; private set; }
+
+    public static ChunkId IdOf(char letter) => ChunkId.Of([(byte)letter]);
+
+    public async Task RunAsync(BlobNode node)
+    {
+        for (var hasBucket = false; !world.Registers.ClientsRest; await ThinkAsync(node))
+        {
+            try
+            {
+                hasBucket = hasBucket || await node.Catalog.UpdateBucketAsync(key.Bucket, _ => BlobWorld.Bucket) != null;
+                Judge((await node.Catalog.ReadAsync(key)).Current?.ETag ?? "");
+                await (chance.OneIn(4) ? DeleteAsync(node) : PutAsync(node));
+                await JudgeCopiesAsync(node, key);
+                await JudgeCopiesAsync(node, chance.Pick(world.Clients).Key);
+            }
+            catch (BlobException)
+            {
+                Failures++;
+            }
+        }
+    }
+
+    /// <summary>Reads the whole object. A last write may still run.</summary>
+    public async Task<string> ReadBackAsync(BlobNode node)
+    {
+        HashSet<string> before = [_acknowledged, .. _uncertain];
+        var (version, content) = ((await node.Catalog.ReadAsync(key)).Current, "");
+        foreach (var id in version is null ? [] : await node.ChunksOfAsync(key, version.Extents[0].Blob))
+        {
+            content += (char)(await node.ReadAsync(id)).Span[0];
+        }
+        if (!before.Contains(content))
+        {
+            Judge(content);
+        }
+        return content;
+    }
+
+    private void Judge(string content)
+    {
+        if (content != _acknowledged && !_uncertain.Contains(content))
+        {
+            world.Registers.Verdicts.Add("objects", $"{key.Name} is '{content}', but '{_acknowledged}' was acknowledged");
+        }
+    }
+
+    /// <summary>If two reads return the same blob, it was committed all the time between them.</summary>
+    private async Task JudgeCopiesAsync(BlobNode node, ObjectKey judged)
+    {
+        if ((await node.Catalog.ReadAsync(judged)).Current is { } version
+            && !version.ETag.Select(IdOf).All(world.IsOnQuorum)
+            && (await node.Catalog.ReadAsync(judged)).IsCommitted(version.Extents[0].Blob))
+        {
+            world.Registers.Verdicts.Add("copies", $"a chunk of {judged.Name} ('{version.ETag}') is on no quorum");
+        }
+    }
+
+    private Task ThinkAsync(BlobNode node) =>
+        node.Actor.DelayAsync(TimeSpan.FromMilliseconds(chance.Between(1, chance.OneIn(10) ? 1000 : 20)));
+
+    private async Task DeleteAsync(BlobNode node)
+    {
+        _uncertain.Add("");
+        await node.Catalog.UpdateAsync(key, static record => record.WithoutVersion(ObjectVersion.NullId));
+        _acknowledged = "";
+    }
+
+    private async Task PutAsync(BlobNode node)
+    {
+        using var upload = node.NewUpload(key);
+        world.Uncommitted.Add(upload.Blob);
+        var (source, content) = (chance.Pick(world.Clients).Key, "");
+        if (chance.OneIn(3) && (await node.Catalog.ReadAsync(source)).Current is { } original)
+        {
+            var chunks = await node.ChunksOfAsync(source, original.Extents[0].Blob);
+            await ThinkAsync(node);
+            await upload.ShareAsync(chunks);
+            content = original.ETag;
+        }
+        for (var left = content.Length > 0 ? 0 : chance.Between(1, 4); left > 0; left--)
+        {
+            content += (char)('A' + chance.Below(Letters));
+            await upload.AddAsync(new[] { (byte)content[^1] });
+            await ThinkAsync(node);
+        }
+        if (!chance.OneIn(8))
+        {
+            var version = new ObjectVersion(ObjectVersion.NullId, DateTimeOffset.UnixEpoch) { ETag = content };
+            _uncertain.Add(content);
+            world.Uncommitted.Remove(upload.Blob);
+            await upload.CommitAsync(r => r.With(version with { Extents = [new(upload.Blob, content.Length)] }));
+            _uncertain.Clear();
+            (_acknowledged, Commits) = (content, Commits + 1);
+        }
+    }
+}
