@@ -33,6 +33,8 @@ run_long_tests() {
       random_worlds Registers_show_nothing_wrong SYNOD_FIRST="$first" SYNOD_SEEDS="$slice"
     run_long "Random worlds of objects $first to $((first + slice - 1)) of $seeds" \
       random_worlds Objects_show_nothing_wrong SYNOD_FIRST="$first" SYNOD_SEEDS="$slice"
+    run_long "Random worlds of the object store, $((slice / 4)) from $first" \
+      random_worlds Committed_chunks_stay_on_a_quorum SYNOD_FIRST="$first" SYNOD_SEEDS="$((slice / 4))"
     run_long "Random worlds with changes of members $first to $((first + slice - 1)) of $seeds" \
       random_worlds Changes_of_members_show_nothing_wrong SYNOD_FIRST="$first" SYNOD_SEEDS="$slice"
   done

@@ -38,6 +38,9 @@ public sealed class BlobNode
     /// <summary>Figures for metrics.</summary>
     public BlobCounters Counters { get; } = new();
 
+    /// <summary>Why the registers of the object store have stopped, or null.</summary>
+    public string? Fault => Environment.Registers.Fault;
+
     /// <summary>
     /// The newest configuration in which every chunk is known to be on a quorum. The voters must not change again
     /// before this is their number. Read it between turns.

@@ -72,7 +72,8 @@ public sealed class BlobUpload : IDisposable
     {
         if (_chunks.Count == 0)
         {
-            await _node.Catalog.UpdateAsync(_key, record => record.Begin(Blob, _node.Environment.Self, _node.Uploads.ContainsKey));
+            await _node.Catalog.UpdateAsync(
+                _key, record => record.Begin(Blob, _node.Environment.Self, _node.Uploads.ContainsKey));
         }
         _chunks.AddRange(chunks);
         await _node.Registers.WriteAsync(RegisterKeys.OfList(_key, Blob), RecordCodec.Write(_chunks));

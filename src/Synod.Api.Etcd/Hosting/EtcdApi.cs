@@ -81,7 +81,7 @@ public sealed class EtcdApi : IHttpApi
             AnswerBytesMax = node.Memory.AnswersBytesMax,
             AnswersBytesMax = node.Memory.AnswersBytesMax,
             WatchBacklogsBytesMax = node.Memory.WatchBacklogsBytesMax,
-            FaultElsewhere = () => node.Registers?.Fault is null
+            FaultElsewhere = () => (node.Registers?.Fault ?? node.Blobs?.Fault) is null
                 ? null : "REGISTERS STOPPED after a fault, which the log shows; restart this member",
         };
         return new EtcdApi(node.Node, options, node.Http, new EtcdMetrics(node), node.Authenticator);

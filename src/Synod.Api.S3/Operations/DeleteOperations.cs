@@ -61,7 +61,8 @@ internal static class DeleteOperations
     }
 
     /// <summary>Returns the new delete marker, or the removed version, or null.</summary>
-    private static async Task<ObjectVersion?> DeleteAsync(S3Call call, Bucket bucket, string name, string? id, string? etag)
+    private static async Task<ObjectVersion?> DeleteAsync(
+        S3Call call, Bucket bucket, string name, string? id, string? etag)
     {
         var marker = id is null && bucket.Versioning != Versioning.Off ? PutOperations.NewVersion(call, bucket) : null;
         ObjectVersion? found = null;

@@ -16,13 +16,15 @@ internal sealed class Listing(S3Call call, Bucket bucket)
     /// <summary>The last entry, if more follow.</summary>
     private Entry? _next;
 
-    public static int CountMaxOf(S3Call call, string parameter) => Math.Min(EntriesMax, call.Count(parameter, EntriesMax));
+    public static int CountMaxOf(S3Call call, string parameter) =>
+        Math.Min(EntriesMax, call.Count(parameter, EntriesMax));
 
     public async Task SendObjectsAsync()
     {
         var (query, countMax) = (call.Target, CountMaxOf(call, "max-keys"));
         var (isV2, token) = (query["list-type"] == "2", query["continuation-token"]);
-        var after = (!isV2 ? query["marker"] : token is null or "" ? query["start-after"] : RequestTarget.Decode(token)) ?? "";
+        var after =
+            (!isV2 ? query["marker"] : token is null or "" ? query["start-after"] : RequestTarget.Decode(token)) ?? "";
         var withOwner = !isV2 || query["fetch-owner"] == "true";
         await FillAsync(after, countMax, static record => record.Current is not null, (name, record) => name == after
             ? []
@@ -43,20 +45,22 @@ internal sealed class Listing(S3Call call, Bucket bucket)
         var countMax = CountMaxOf(call, "max-keys");
         await FillAsync(after, countMax, static record => record.Versions.Count > 0, (name, record) => record.Versions
             // If the marked version was deleted, the key begins again, so that no version is skipped.
-            .Skip(name != after ? 0 : id.Length == 0 ? int.MaxValue : record.Versions.ToList().FindIndex(v => v.Id == id) + 1)
+            .Skip(name != after ? 0 : id.Length == 0 ? int.MaxValue
+                : record.Versions.ToList().FindIndex(v => v.Id == id) + 1)
             .Select(version => new Entry(name, version.Id, new(
                 version.IsDeleteMarker ? "DeleteMarker" : "Version", Describe(name, version), Xml.Owner(),
                 Xml.Of("VersionId", version.Id), Xml.Of("IsLatest", version.Id == record.Versions[0].Id)))));
         await SendAsync(
             "ListVersionsResult", Xml.Of("Name", bucket.Name), Xml.Of("MaxKeys", countMax), Name("KeyMarker", after),
-            Xml.Of("VersionIdMarker", id), Name("NextKeyMarker", _next?.Name), Xml.Of("NextVersionIdMarker", _next?.Id));
+            Xml.Of("VersionIdMarker", id), Name("NextKeyMarker", _next?.Name),
+            Xml.Of("NextVersionIdMarker", _next?.Id));
     }
 
     public async Task SendUploadsAsync()
     {
         var (after, id) = (call.Target["key-marker"] ?? "", call.Target["upload-id-marker"] ?? "");
         var countMax = CountMaxOf(call, "max-uploads");
-        await FillAsync(after, countMax, static record => record.Multiparts.Count > 0, (name, record) => record.Multiparts
+        await FillAsync(after, countMax, static r => r.Multiparts.Count > 0, (name, record) => record.Multiparts
             .Where(upload => name != after || (id.Length > 0 && string.CompareOrdinal(upload.Id, id) > 0))
             .OrderBy(static upload => upload.Id, StringComparer.Ordinal)
             .Select(upload => new Entry(name, upload.Id, new(
@@ -69,7 +73,8 @@ internal sealed class Listing(S3Call call, Bucket bucket)
     }
 
     private async Task FillAsync(
-        string after, int countMax, Func<ObjectRecord, bool> counts, Func<string, ObjectRecord, IEnumerable<Entry>> expand)
+        string after, int countMax, Func<ObjectRecord, bool> counts,
+        Func<string, ObjectRecord, IEnumerable<Entry>> expand)
     {
         await foreach (var (name, record) in call.Catalog.ListAsync(bucket, _prefix, _delimiter, after, counts))
         {
@@ -94,7 +99,8 @@ internal sealed class Listing(S3Call call, Bucket bucket)
         _entries.Select(static entry => entry.Element).OrderBy(static element => element.Name == "CommonPrefixes"));
 
     private XElement? Name(string element, string? name) =>
-        Xml.Of(element, name is not null && call.Target["encoding-type"] == "url" ? RequestTarget.EncodePath(name) : name);
+        Xml.Of(
+            element, name is not null && call.Target["encoding-type"] == "url" ? RequestTarget.EncodePath(name) : name);
 
     private XElement?[] Describe(string name, ObjectVersion version) => version.IsDeleteMarker
         ? [Name("Key", name), Xml.Of("LastModified", version.Modified)]

@@ -87,7 +87,8 @@ internal static class MultipartOperations
         var rest = upload.Parts.Where(part => part.Number > marker).ToList();
         await call.SendAsync(
             "ListPartsResult", Names(key), Xml.Of("UploadId", upload.Id), Xml.Owner(), Xml.Owner("Initiator"),
-            Xml.Of("PartNumberMarker", marker), Xml.Of("MaxParts", countMax), Xml.Of("IsTruncated", rest.Count > countMax),
+            Xml.Of("PartNumberMarker", marker), Xml.Of("MaxParts", countMax),
+            Xml.Of("IsTruncated", rest.Count > countMax),
             Xml.Of("NextPartNumberMarker", rest.Take(countMax).LastOrDefault()?.Number),
             rest.Take(countMax).Select(static part => new XElement(
                 "Part", Xml.Of("PartNumber", part.Number), Xml.Of("LastModified", part.Modified),

@@ -19,7 +19,8 @@ internal static class PutOperations
 
     public static async Task PutAsync(S3Call call, Bucket bucket, ObjectKey key)
     {
-        var draft = NewVersion(call, bucket) with { Headers = ObjectHeaders.Read(call), Tags = TagOperations.Read(call) };
+        var draft =
+            NewVersion(call, bucket) with { Headers = ObjectHeaders.Read(call), Tags = TagOperations.Read(call) };
         using var body = new RequestBody(call);
         using var upload = call.Store.NewUpload(key);
         var version = await StoreAsync(call, upload, draft, body);
@@ -52,7 +53,8 @@ internal static class PutOperations
             version = await StoreAsync(call, upload, version, content);
         }
         await CommitAsync(call, bucket, upload, version);
-        await call.SendAsync("CopyObjectResult", Xml.Of("ETag", Xml.Quote(version.ETag)), Xml.Of("LastModified", call.Now));
+        await call.SendAsync(
+            "CopyObjectResult", Xml.Of("ETag", Xml.Quote(version.ETag)), Xml.Of("LastModified", call.Now));
     }
 
     public static ObjectVersion NewVersion(S3Call call, Bucket bucket) =>
@@ -95,7 +97,8 @@ internal static class PutOperations
         S3Call call, BlobUpload upload, ObjectVersion draft, ContentSource content)
     {
         // All versions of a key share one register, so only one of them may be inline.
-        if (content.Length > InlineBytesMax || draft.Id != ObjectVersion.NullId || call.Store.MetadataFill > InlineFillMax)
+        if (content.Length > InlineBytesMax || draft.Id != ObjectVersion.NullId
+            || call.Store.MetadataFill > InlineFillMax)
         {
             var extent = await UploadAsync(call, upload, content);
             return draft with { Extents = [extent], ETag = content.ETag };

@@ -16,9 +16,11 @@ internal static class Router
             return;
         }
         Authorize(call);
-        if (call is { Store.MetadataFill: >= 1 } and ({ Method: "PUT" } or { Method: "POST", Target.Subresource: "uploads" }))
+        if (call is { Store.MetadataFill: >= 1 }
+            and ({ Method: "PUT" } or { Method: "POST", Target.Subresource: "uploads" }))
         {
-            throw new BlobException(BlobFailure.NoSpace, "The memory for metadata is full. Delete objects, or add memory.");
+            throw new BlobException(
+                BlobFailure.NoSpace, "The memory for metadata is full. Delete objects, or add memory.");
         }
         if (call is { Method: "PUT", Target: { Key: "", Subresource: null } })
         {
@@ -74,7 +76,8 @@ internal static class Router
         return (call.Method, call.Target.Subresource) switch
         {
             ("GET" or "HEAD", null) => GetOperations.GetAsync(call, key),
-            ("PUT", null) when call.Target["partNumber"] is not null => throw S3Exception.Argument("uploadId is missing."),
+            ("PUT", null) when call.Target["partNumber"] is not null =>
+                throw S3Exception.Argument("uploadId is missing."),
             ("PUT", null) when CopySource.IsIn(call) => PutOperations.CopyAsync(call, bucket, key),
             ("PUT", null) => PutOperations.PutAsync(call, bucket, key),
             ("DELETE", null) => DeleteOperations.DeleteAsync(call, bucket),

@@ -13,15 +13,17 @@ internal static class TagOperations
 
     /// <summary>Reads the tags in the header of a put.</summary>
     public static IReadOnlyList<Field> Read(S3Call call) => call.Header("x-amz-tagging") is { } text
-        ? Checked(new RequestTarget("?" + text).Query.Select(static tag => new Field(tag.Key, tag.Value)), ObjectTagsMax)
+        ? Checked(
+            new RequestTarget("?" + text).Query.Select(static tag => new Field(tag.Key, tag.Value)), ObjectTagsMax)
         : [];
 
     public static async Task OnBucketAsync(S3Call call, Bucket bucket)
     {
         if (call.Method == "GET")
         {
-            await SendAsync(
-                call, bucket.Tags is [] ? throw new S3Exception(404, "NoSuchTagSet", "The bucket has no tags.") : bucket.Tags);
+            await SendAsync(call, bucket.Tags is []
+                ? throw new S3Exception(404, "NoSuchTagSet", "The bucket has no tags.")
+                : bucket.Tags);
             return;
         }
         var tags = await ReadBodyAsync(call, BucketTagsMax);
@@ -58,7 +60,8 @@ internal static class TagOperations
     {
         var tags = given.OrderBy(static tag => tag.Name, StringComparer.Ordinal).ToList();
         return tags.Count <= countMax && tags.DistinctBy(static tag => tag.Name).Count() == tags.Count
-            && tags.All(static tag => tag is { Name.Length: > 0 and <= NameCharactersMax, Value.Length: <= ValueCharactersMax })
+            && tags.All(
+                static tag => tag is { Name.Length: > 0 and <= NameCharactersMax, Value.Length: <= ValueCharactersMax })
             ? tags
             : throw new S3Exception(400, "InvalidTag", $"There can be {countMax} different tags, with names of "
                 + $"{NameCharactersMax} and values of {ValueCharactersMax} characters.");

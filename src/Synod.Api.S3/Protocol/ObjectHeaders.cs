@@ -28,7 +28,8 @@ internal static class ObjectHeaders
         foreach (var (name, value) in call.Http.Request.Headers)
         {
             if (UnsupportedPrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase))
-                && value.ToString().ToLowerInvariant() is not ("" or "private" or "bucket-owner-full-control" or "false"))
+                && value.ToString().ToLowerInvariant()
+                    is not ("" or "private" or "bucket-owner-full-control" or "false"))
             {
                 throw S3Exception.Unsupported($"the header {name}");
             }
@@ -55,7 +56,8 @@ internal static class ObjectHeaders
         }
         return fields.Sum(static field => field.Name.Length + Encoding.UTF8.GetByteCount(field.Value)) <= BytesMax
             ? fields
-            : throw new S3Exception(400, "MetadataTooLarge", $"The metadata of an object has at most {BytesMax} bytes.");
+            : throw new S3Exception(
+                400, "MetadataTooLarge", $"The metadata of an object has at most {BytesMax} bytes.");
     }
 
     public static void Write(S3Call call, ObjectVersion version, bool isWhole)

@@ -53,7 +53,9 @@ internal sealed class RequestTarget
     public string? this[string name] => Query.GetValueOrDefault(name);
 
     public static (string Before, string After) Split(string text, char separator) =>
-        text.IndexOf(separator, StringComparison.Ordinal) is >= 0 and var at ? (text[..at], text[(at + 1)..]) : (text, "");
+        text.IndexOf(separator, StringComparison.Ordinal) is >= 0 and var at
+            ? (text[..at], text[(at + 1)..])
+            : (text, "");
 
     public static string EncodePath(string path) =>
         Uri.EscapeDataString(path).Replace("%2F", "/", StringComparison.Ordinal);

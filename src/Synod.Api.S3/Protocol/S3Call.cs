@@ -47,7 +47,8 @@ internal sealed class S3Call(HttpContext http, BlobNode store, RateLimiter trans
     public static long? Number(string? text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 
-    public string? Header(string name) => http.Request.Headers.TryGetValue(name, out var value) ? value.ToString() : null;
+    public string? Header(string name) =>
+        http.Request.Headers.TryGetValue(name, out var value) ? value.ToString() : null;
 
     public int Count(string parameter, int otherwise) => Target[parameter] is not { } text ? otherwise
         : Number(text) is <= int.MaxValue and var number ? (int)number

@@ -26,7 +26,8 @@ internal sealed class S3Exception(int status, string code, string message) : Exc
 
     public static S3Exception MalformedXml() => new(400, "MalformedXML", "The XML does not have the expected form.");
 
-    public static S3Exception IncompleteBody() => new(400, "IncompleteBody", "The body differs from its stated length.");
+    public static S3Exception IncompleteBody() =>
+        new(400, "IncompleteBody", "The body differs from its stated length.");
 
     public static S3Exception ConditionFailed() => new(412, "PreconditionFailed", "A condition does not hold.");
 

@@ -50,13 +50,15 @@ internal sealed class RequestAuthenticator(Authenticator users)
         var (name, password) = Convert.TryFromBase64String(encoded, bytes, out var length) && length > 0
             ? RequestTarget.Split(Encoding.UTF8.GetString(bytes, 0, length), ':')
             : throw S3Exception.Denied("Send name and password with basic authentication: curl -u NAME.");
-        var login = await users.LogInAsync(name, password, call.Http.Connection.RemoteIpAddress, call.Http.RequestAborted);
+        var login =
+            await users.LogInAsync(name, password, call.Http.Connection.RemoteIpAddress, call.Http.RequestAborted);
         ThrowIfFailed(login.Failure);
         if (login.Caller.IsAnonymous)
         {
             throw S3Exception.Request("Authentication is off, so any key works.");
         }
-        ThrowIfFailed((await users.CreateTokenAsync(login.Caller)).Failure); // The first token creates the cluster's key.
+        // The first token creates the cluster's key.
+        ThrowIfFailed((await users.CreateTokenAsync(login.Caller)).Failure);
         call.Answer.ContentType = "text/plain; charset=utf-8";
         call.Answer.CacheControl = "no-store";
         await call.Http.Response.WriteAsync($"aws_access_key_id={Uri.EscapeDataString(name)}\n"

@@ -22,7 +22,8 @@ internal sealed class SignatureChain(string secret, string time, string scope)
     public void VerifyTrailer(string trailer, string signature) =>
         Verify("-TRAILER", $"{_previous}\n{HashOf(trailer)}", signature);
 
-    private static string HashOf(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    private static string HashOf(string text) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
     private static byte[] Sign(byte[] key, string text) => HMACSHA256.HashData(key, Encoding.UTF8.GetBytes(text));
 

@@ -50,7 +50,9 @@ internal sealed class RegisterCalls(IRegisterNode registers)
         try
         {
             // Otherwise every waiting update would add a timeout of its own.
-            await (before is not null && await before ? throw ErrorOf(RegisterFailure.NoQuorum) : RetryAsync(key, change));
+            await (before is not null && await before
+                ? throw ErrorOf(RegisterFailure.NoQuorum)
+                : RetryAsync(key, change));
         }
         catch (BlobException e) when (e.Failure == BlobFailure.Unavailable)
         {

@@ -30,5 +30,6 @@ internal static class RegisterKeys
     public static (ObjectKey Owner, ulong Blob) ParseList(string key) =>
         (ParseObject(key[Lists.Length..^IdDigits]), ParseId(key[^IdDigits..]));
 
-    private static ulong ParseId(string text) => ulong.Parse(text, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+    private static ulong ParseId(string text) =>
+        ulong.Parse(text, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 }

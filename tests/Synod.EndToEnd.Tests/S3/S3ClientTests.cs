@@ -47,7 +47,8 @@ public sealed class S3ClientTests(ITestOutputHelper output)
             program, [Path.Combine(SynodExecutable.Root, "tests", "clients", "s3", script), argument],
             [
                 ("S3_URL", s3.UrlOf(s3.Nodes[0])), ("ETCDCTL_ENDPOINTS", s3.Cluster.Endpoints),
-                ("AWS_ACCESS_KEY_ID", "root"), ("AWS_SECRET_ACCESS_KEY", s3.Secret), ("AWS_DEFAULT_REGION", "us-east-1"),
+                ("AWS_ACCESS_KEY_ID", "root"), ("AWS_SECRET_ACCESS_KEY", s3.Secret),
+                ("AWS_DEFAULT_REGION", "us-east-1"),
             ],
             "");
         Assert.True(result.ExitCode == 0, result.Everything);

@@ -89,7 +89,8 @@ internal sealed class S3Cluster : IAsyncDisposable
     {
         await EtcdctlAsync("user add root:secret");
         await EtcdctlAsync("auth enable");
-        var keys = await RunningCommand.RunAsync("curl", "-su", "root:secret", "-d", "", $"{UrlOf(Nodes[0])}/?access-key");
+        var keys =
+            await RunningCommand.RunAsync("curl", "-su", "root:secret", "-d", "", $"{UrlOf(Nodes[0])}/?access-key");
         Assert.StartsWith("aws_access_key_id=root", keys.Output);
         Secret = keys.Output.Split('=')[^1].Trim();
     }

@@ -37,13 +37,15 @@ public sealed class S3FaultTests(ITestOutputHelper output)
             await running;
         }
         await Task.WhenAll(writers.Select(writer => writer.JudgeAsync()));
-        await Task.WhenAll(writers.SelectMany(w => w.Keys).Select(key => clients[0].DeleteObjectAsync(S3Cluster.Bucket, key)));
+        await Task.WhenAll(
+            writers.SelectMany(w => w.Keys).Select(key => clients[0].DeleteObjectAsync(S3Cluster.Bucket, key)));
         await WaitForChunksAsync(s3, 0);
 
         Task ProgressAsync()
         {
             var wanted = writers.Sum(writer => writer.Acknowledged) + 8;
-            return TestCluster.WaitAsync("writes go on", () => Task.FromResult(writers.Sum(w => w.Acknowledged) >= wanted));
+            return TestCluster.WaitAsync(
+                "writes go on", () => Task.FromResult(writers.Sum(w => w.Acknowledged) >= wanted));
         }
     }
 
@@ -78,7 +80,8 @@ public sealed class S3FaultTests(ITestOutputHelper output)
         var (old, added) = (s3.Nodes[0], await s3.Cluster.NewNodeAsync("n2"));
         await S3Cluster.PutAsync(s3.Client(old), "kept", Content);
         var chunks = Directory.CreateDirectory(Path.Combine(added.DataDirectory, "chunks")).FullName;
-        Assert.Equal("", (await RunningCommand.RunAsync("mount", "-t", "tmpfs", "-osize=1m", "tmpfs", chunks)).Everything);
+        Assert.Equal(
+            "", (await RunningCommand.RunAsync("mount", "-t", "tmpfs", "-osize=1m", "tmpfs", chunks)).Everything);
         try
         {
             await RunningCommand.EtcdctlAsync(old.ClientUrl, "member", "add", "n2", $"--peer-urls={added.PeerUrl}");
@@ -146,7 +149,8 @@ public sealed class S3FaultTests(ITestOutputHelper output)
             {
                 foreach (var content in await Task.WhenAll(clients.Select(client => S3Cluster.GetAsync(client, key))))
                 {
-                    Assert.Contains(seeds, s => content?.SequenceEqual(S3Cluster.Content(s, ObjectBytes)) ?? s == Deleted);
+                    Assert.Contains(
+                        seeds, s => content?.SequenceEqual(S3Cluster.Content(s, ObjectBytes)) ?? s == Deleted);
                 }
             }
         }

@@ -33,7 +33,8 @@ internal sealed class BlobClient(BlobWorld world, ObjectKey key, Chance chance)
         {
             try
             {
-                hasBucket = hasBucket || await node.Catalog.UpdateBucketAsync(key.Bucket, _ => BlobWorld.Bucket) != null;
+                hasBucket = hasBucket
+                    || await node.Catalog.UpdateBucketAsync(key.Bucket, _ => BlobWorld.Bucket) != null;
                 Judge((await node.Catalog.ReadAsync(key)).Current?.ETag ?? "");
                 await (chance.OneIn(4) ? DeleteAsync(node) : PutAsync(node));
                 await JudgeCopiesAsync(node, key);
@@ -66,7 +67,8 @@ internal sealed class BlobClient(BlobWorld world, ObjectKey key, Chance chance)
     {
         if (content != _acknowledged && !_uncertain.Contains(content))
         {
-            world.Registers.Verdicts.Add("objects", $"{key.Name} is '{content}', but '{_acknowledged}' was acknowledged");
+            world.Registers.Verdicts.Add(
+                "objects", $"{key.Name} is '{content}', but '{_acknowledged}' was acknowledged");
         }
     }
 

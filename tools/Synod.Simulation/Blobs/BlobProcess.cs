@@ -68,7 +68,8 @@ internal sealed class BlobProcess : IRegisterNode
     {
         BlobBug.CollectorIgnoresRunningUploads when key.StartsWith(RegisterKeys.Lists, StringComparison.Ordinal)
             && _world.Uncommitted.Contains(RegisterKeys.ParseList(key).Blob) => RecordCodec.Write([]),
-        BlobBug.MembersDoNotWaitForRepair when _world.Registers.Machines.Any(m => key == RegisterKeys.OfProgress(m.Id)) =>
+        BlobBug.MembersDoNotWaitForRepair
+            when _world.Registers.Machines.Any(m => key == RegisterKeys.OfProgress(m.Id)) =>
             RecordCodec.Write(_members!.Voters.Number),
         _ => default,
     };

@@ -73,7 +73,8 @@ internal sealed class BlobWorld
         Registers.ClientsRest = true;
         if (Registers.Violations.Count == 0 && !Registers.Until(Patience, IsTidy))
         {
-            Registers.Verdicts.Add("repair", $"the disks do not hold exactly the referenced chunks: {Registers.Describe()}");
+            Registers.Verdicts.Add(
+                "repair", $"the disks do not hold exactly the referenced chunks: {Registers.Describe()}");
         }
         return this;
     }
