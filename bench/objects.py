@@ -6,6 +6,7 @@ is not on the same machine. Needs ZEO and msgpack for Python, and strace. See be
 """
 
 import argparse
+import multiprocessing
 import os
 import signal
 import socket
@@ -69,10 +70,10 @@ class Client:
                     raise OSError(f"{method}: {value}")
                 return value
 
-    def commit(self, number, oids, seen):
+    def commit(self, number, oids, seen, size=OBJECT_BYTES):
         self.tell("tpc_begin", number, b"", b"", {}, None, " ")
         for oid in oids:
-            self.tell("storea", struct.pack(">Q", oid), seen, os.urandom(OBJECT_BYTES), number)
+            self.tell("storea", struct.pack(">Q", oid), seen, os.urandom(size), number)
         conflicts = self.call("vote", number)
         if conflicts:
             raise OSError(f"conflicts: {conflicts}")
@@ -128,7 +129,7 @@ def load_times(port, seconds):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--synod", required=True, help="the synod executable")
-    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=3)
     parser.add_argument("--port", type=int, default=24800, help="the first of 20 free ports")
     parser.add_argument("--no-delay", action="store_true", help="syncs take as long as they take")
@@ -154,6 +155,8 @@ def main():
             systems = {"ZEO": [options.port + 9], "Synod": [options.port + 5 + i for i in range(NODES)]}
             for ports in systems.values():
                 connect(ports[0]).commit(1, range(1, OBJECTS + 1), ZERO)
+                for port in ports:
+                    load_times(port, options.seconds / 2)  # Warms up caches and compilers.
             compare(systems, options)
         finally:
             for process in processes:
@@ -173,7 +176,8 @@ def compare(systems, options):
             print(f"\rround {round_number + 1} of {options.rounds}: {name}   ", end="", file=sys.stderr, flush=True)
             port = ports[round_number % len(ports)]
             for kind in ("reads", "reads during commits"):
-                writers = threading.Thread(target=commit_rate, args=(ports, 2, options.seconds, oid))
+                # A process, because a thread would delay the reader through the lock of the interpreter.
+                writers = multiprocessing.Process(target=commit_rate, args=(ports, 2, options.seconds, oid))
                 if kind != "reads":
                     writers.start()
                 times = sorted(load_times(port, options.seconds))

@@ -128,4 +128,7 @@ internal static partial class ZeoLog
 {
     [LoggerMessage(LogLevel.Information, "Connection {Id} of a ZEO client is closed: {Reason}")]
     public static partial void ConnectionClosed(this ILogger log, string id, string reason);
+
+    [LoggerMessage(LogLevel.Warning, "A pack of database {Name} has failed: {Reason}")]
+    public static partial void PackFailed(this ILogger log, string name, string reason);
 }

@@ -23,6 +23,9 @@ public interface IServiceHost
     /// <summary>A recent picture of the node.</summary>
     NodeStatus Status { get; }
 
+    /// <summary>The configuration in force.</summary>
+    Configuration Configuration { get; }
+
     /// <summary>The ballot under which this node leads; none if it does not lead.</summary>
     Ballot LeaderBallot { get; }
 
@@ -31,6 +34,9 @@ public interface IServiceHost
 
     /// <summary>Submits a command as a client would.</summary>
     void Submit(CommandRequest request);
+
+    /// <summary>Submits a question for the leader.</summary>
+    void Submit(LeaderQuery request);
 
     /// <summary>
     /// Proposes a command that only a leader may propose, outside of any session. It is dropped if this node no longer

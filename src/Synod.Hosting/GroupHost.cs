@@ -9,6 +9,7 @@ using Synod.Hosting.Logging;
 using Synod.Hosting.Threads;
 using Synod.Paxos;
 using Synod.Storage.Disks;
+using Synod.Storage.Identity;
 using Synod.Storage.Journals;
 
 namespace Synod.Hosting;
@@ -64,6 +65,11 @@ internal sealed class GroupHost : IAsyncDisposable
         {
             await opened.OpenAsync(host, node, memory, loggers, cancellationToken).ConfigureAwait(false);
             return opened;
+        }
+        catch (InvalidDataException damage)
+        {
+            await opened.DisposeAsync().ConfigureAwait(false);
+            throw new DirectoryRefusedException(damage.Message) { IsDamage = true };
         }
         catch
         {

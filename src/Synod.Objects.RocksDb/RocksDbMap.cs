@@ -14,25 +14,22 @@ namespace Synod.Objects.RocksDb;
 /// </remarks>
 public sealed class RocksDbMap : IOrderedMap
 {
-    /// <summary>Values from this size on are stored in files of their own.</summary>
-    private const ulong LargeValueBytes = 64 * 1024;
-
     private static readonly byte[] InUseKey = "in use"u8.ToArray();
     private static readonly WriteOptions Unlogged = new WriteOptions().DisableWal(1);
+    private static readonly FlushOptions Waiting = RocksDbSettings.ForFlush();
     private static readonly WriteOptions Synced = new WriteOptions().SetSync(true);
 
     private readonly Shared _shared;
     private readonly ulong _state;
     private readonly ColumnFamilyHandle _entries;
     private readonly RocksDbReader _present;
-    private bool _isInUse;
     private bool _isDisposed;
 
-    private RocksDbMap(Shared shared, ulong state, bool isInUse)
+    private RocksDbMap(Shared shared, ulong state)
     {
-        (_shared, _state, _isInUse) = (shared, state, isInUse);
+        (_shared, _state) = (shared, state);
         _entries = shared.Open(state);
-        _present = new RocksDbReader(shared.Database, _entries, null);
+        _present = new RocksDbReader(shared.Database, shared.Guard, _entries, null);
     }
 
     /// <inheritdoc/>
@@ -41,11 +38,12 @@ public sealed class RocksDbMap : IOrderedMap
     /// <summary>Opens a directory, or creates it.</summary>
     /// <param name="directory">The directory. Nothing else may use it.</param>
     /// <param name="memoryBytes">The memory for blocks of the files, and as much for new entries.</param>
+    /// <exception cref="InvalidDataException">The files are damaged. Every other method can throw it too.</exception>
     public static RocksDbMap Open(string directory, long memoryBytes)
     {
         var shared = new Shared(directory, memoryBytes);
         shared.DropClosed();
-        return new RocksDbMap(shared, shared.InUse, isInUse: true);
+        return new RocksDbMap(shared, shared.InUse);
     }
 
     /// <inheritdoc/>
@@ -82,30 +80,27 @@ public sealed class RocksDbMap : IOrderedMap
                 batch.Delete(change.Key, _entries);
             }
         }
-        _shared.Database.Write(batch, Unlogged);
+        _shared.Guard.Run(() => _shared.Database.Write(batch, Unlogged));
     }
 
     /// <inheritdoc/>
-    public IMapReader Freeze()
-    {
-        _shared.Open(_state); // Another thread may read it after this map is closed.
-        return new RocksDbReader(
-            _shared.Database, _entries, _shared.Database.CreateSnapshot(), () => _shared.Close(_state));
-    }
+    public IMapReader Freeze() => OpenReader(_shared.Database.CreateSnapshot());
 
     /// <inheritdoc/>
-    public void Flush() => Native.Instance.rocksdb_flush_cf(
-        _shared.Database.Handle, new FlushOptions().SetWaitForFlush(true).Handle, _entries.Handle);
+    public IMapReader Share() => OpenReader(null);
 
     /// <inheritdoc/>
-    public IOrderedMap CreateEmpty() => new RocksDbMap(_shared, _state + 1, isInUse: false);
+    public void Flush() => _shared.Guard.Run(
+        () => Native.Instance.rocksdb_flush_cf(_shared.Database.Handle, Waiting.Handle, _entries.Handle));
+
+    /// <inheritdoc/>
+    public IOrderedMap CreateEmpty() => new RocksDbMap(_shared, _shared.UnusedState());
 
     /// <inheritdoc/>
     public void Replace()
     {
         Flush();
         _shared.Database.Put(InUseKey, BitConverter.GetBytes(_state), writeOptions: Synced);
-        _isInUse = true;
         _shared.InUse = _state;
         _shared.DropClosed();
     }
@@ -118,11 +113,13 @@ public sealed class RocksDbMap : IOrderedMap
             return;
         }
         _isDisposed = true;
-        if (_isInUse && _shared.InUse == _state)
-        {
-            Flush();
-        }
-        _shared.Close(_state);
+        _shared.Close(_state); // RocksDB flushes when it is closed. If it cannot, the log has the commands.
+    }
+
+    private RocksDbReader OpenReader(Snapshot? snapshot)
+    {
+        _shared.Open(_state); // Another thread may read it after this map is closed.
+        return new RocksDbReader(_shared.Database, _shared.Guard, _entries, snapshot, () => _shared.Close(_state));
     }
 
     /// <summary>The first key after all keys with a prefix.</summary>
@@ -150,18 +147,11 @@ public sealed class RocksDbMap : IOrderedMap
 
         public Shared(string directory, long memoryBytes)
         {
-            var options = new DbOptions().SetCreateIfMissing();
-            var tables = new BlockBasedTableOptions()
-                .SetBlockCache(Cache.CreateLru((ulong)memoryBytes))
-                .SetFilterPolicy(BloomFilterPolicy.Create());
-            FamilyOptions = new ColumnFamilyOptions()
-                .SetBlockBasedTableFactory(tables)
-                .SetWriteBufferSize((ulong)memoryBytes / 4)
-                .SetMaxWriteBufferNumber(4);
-            // Otherwise every search that passes a large value would read its whole block.
-            Native.Instance.rocksdb_options_set_enable_blob_files(FamilyOptions.Handle, 1);
-            Native.Instance.rocksdb_options_set_min_blob_size(FamilyOptions.Handle, LargeValueBytes);
-            Native.Instance.rocksdb_options_set_enable_blob_gc(FamilyOptions.Handle, 1);
+            Directory.CreateDirectory(directory);
+            Guard = new DamageGuard(directory);
+            Guard.CheckDirectory();
+            var options = RocksDbSettings.ForDatabase();
+            FamilyOptions = RocksDbSettings.ForEntries(memoryBytes);
             var families = new ColumnFamilies();
             if (RocksDbSharp.RocksDb.TryListColumnFamilies(options, directory, out var names))
             {
@@ -171,15 +161,33 @@ public sealed class RocksDbMap : IOrderedMap
                     _states.Add(ulong.Parse(name, CultureInfo.InvariantCulture));
                 }
             }
-            Database = RocksDbSharp.RocksDb.Open(options, directory, families);
-            InUse = Database.Get(InUseKey) is { } bytes ? BitConverter.ToUInt64(bytes) : 0;
+            try
+            {
+                Database = RocksDbSharp.RocksDb.Open(options, directory, families);
+                InUse = Database.Get(InUseKey) is { } bytes ? BitConverter.ToUInt64(bytes) : 0;
+            }
+            catch (RocksDbException error) when (DamageGuard.IsDamage(error))
+            {
+                Database?.Dispose();
+                throw Guard.Describe(error.Message);
+            }
         }
+
+        public DamageGuard Guard { get; }
 
         public RocksDbSharp.RocksDb Database { get; }
 
         public ulong InUse { get; set; }
 
         private ColumnFamilyOptions FamilyOptions { get; }
+
+        public ulong UnusedState()
+        {
+            lock (_lock)
+            {
+                return _states.Max + 1;
+            }
+        }
 
         public ColumnFamilyHandle Open(ulong state)
         {

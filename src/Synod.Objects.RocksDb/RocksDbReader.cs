@@ -8,18 +8,21 @@ internal sealed class RocksDbReader : IMapReader
 {
     private readonly RocksDbSharp.RocksDb _database;
     private readonly ColumnFamilyHandle _entries;
+    private readonly DamageGuard _guard;
     private readonly Snapshot? _snapshot;
     private readonly ReadOptions _options = new();
     private Action? _closed;
 
     /// <param name="database">The database.</param>
+    /// <param name="guard">Reports damage.</param>
     /// <param name="entries">The column family.</param>
     /// <param name="snapshot">What to read; null for the present state.</param>
     /// <param name="closed">Called once, when the reader is disposed.</param>
     public RocksDbReader(
-        RocksDbSharp.RocksDb database, ColumnFamilyHandle entries, Snapshot? snapshot, Action? closed = null)
+        RocksDbSharp.RocksDb database, DamageGuard guard, ColumnFamilyHandle entries, Snapshot? snapshot,
+        Action? closed = null)
     {
-        (_database, _entries, _snapshot, _closed) = (database, entries, snapshot, closed);
+        (_database, _guard, _entries, _snapshot, _closed) = (database, guard, entries, snapshot, closed);
         if (snapshot is not null)
         {
             _options.SetSnapshot(snapshot);
@@ -29,7 +32,8 @@ internal sealed class RocksDbReader : IMapReader
     /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
-        var found = _database.Get(key.ToArray(), _entries, _options);
+        var bytes = key.ToArray();
+        var found = _guard.Run(() => _database.Get(bytes, _entries, _options));
         value = found;
         return found is not null;
     }
@@ -45,7 +49,7 @@ internal sealed class RocksDbReader : IMapReader
     public bool TryFindFirstKey(ReadOnlySpan<byte> from, out ReadOnlyMemory<byte> key)
     {
         using var iterator = _database.NewIterator(_entries, _options);
-        var exists = iterator.Seek(from.ToArray()).Valid();
+        var exists = HasEntry(iterator.Seek(from.ToArray()));
         key = exists ? iterator.Key() : default;
         return exists;
     }
@@ -55,6 +59,16 @@ internal sealed class RocksDbReader : IMapReader
     {
         using var iterator = _database.NewIterator(_entries, _options);
         return TryTake(iterator.SeekForPrev(upTo.ToArray()), out entry);
+    }
+
+    public IEnumerable<MapEntry> Scan(byte[] prefix)
+    {
+        using var iterator = _database.NewIterator(_entries, _options);
+        for (iterator.Seek(prefix); TryTake(iterator, out var entry) && entry.Key.Span.StartsWith(prefix);
+            iterator.Next())
+        {
+            yield return entry;
+        }
     }
 
     /// <inheritdoc/>
@@ -67,10 +81,17 @@ internal sealed class RocksDbReader : IMapReader
         }
     }
 
-    private static bool TryTake(Iterator iterator, out MapEntry entry)
+    private bool TryTake(Iterator iterator, out MapEntry entry)
     {
-        var isValid = iterator.Valid();
+        var isValid = HasEntry(iterator);
         entry = isValid ? new MapEntry(iterator.Key(), iterator.Value()) : default;
         return isValid;
     }
+
+    /// <summary>An iterator also ends at an error. That must not look like the end of the entries.</summary>
+    private bool HasEntry(Iterator iterator) => _guard.Run(() =>
+    {
+        Native.Instance.rocksdb_iter_get_error(iterator.Handle);
+        return iterator.Valid();
+    });
 }

@@ -17,6 +17,11 @@ public interface IObjectObserver
 
     /// <summary>A transaction has ended without a commit, or lost its locks because its process did not continue it.</summary>
     void Ended(TransactionKey key);
+
+    /// <summary>A pack has removed objects.</summary>
+    void Packed()
+    {
+    }
 }
 
 /// <summary>The outcome of <see cref="ObjectCommands.ReserveOids"/>.</summary>

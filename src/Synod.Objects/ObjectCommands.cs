@@ -39,6 +39,12 @@ internal enum CommandKind : byte
 
     /// <summary>Adds transactions of another database, with their numbers.</summary>
     RestoreTransactions = 11,
+
+    /// <summary>Marks objects that a pack could not reach.</summary>
+    Mark = 12,
+
+    /// <summary>Declares all marked objects removed, unless a transaction has used one of them.</summary>
+    Seal = 13,
 }
 
 /// <summary>Collects the operations of a transaction in pieces, so that no command is too long.</summary>
@@ -51,26 +57,26 @@ public sealed class OperationWriter
 
     /// <summary>Writes an object, if the client has seen its newest revision.</summary>
     public void Store(ulong oid, ulong seen, ReadOnlyMemory<byte> data) =>
-        Operation.Write(_writer, new Operation(OperationKind.Store, oid, seen, data));
+        Operation.Write(_writer, OperationKind.Store, oid, seen, data);
 
     /// <summary>Requires that the client has seen the newest revision of an object.</summary>
     public void Check(ulong oid, ulong seen) =>
-        Operation.Write(_writer, new Operation(OperationKind.Check, oid, seen, null));
+        Operation.Write(_writer, OperationKind.Check, oid, seen, null);
 
     /// <summary>Deletes an object, if the client has seen its newest revision.</summary>
     public void Delete(ulong oid, ulong seen) =>
-        Operation.Write(_writer, new Operation(OperationKind.Delete, oid, seen, null));
+        Operation.Write(_writer, OperationKind.Delete, oid, seen, null);
 
     /// <summary>Writes an object without a check; null deletes it.</summary>
     public void Restore(ulong oid, ulong dataTid, ReadOnlyMemory<byte>? data) =>
-        Operation.Write(_writer, new Operation(OperationKind.Restore, oid, dataTid, data));
+        Operation.Write(_writer, OperationKind.Restore, oid, dataTid, data);
 
     /// <summary>Undoes a committed transaction.</summary>
-    public void Undo(ulong tid) => Operation.Write(_writer, new Operation(OperationKind.Undo, 0, tid, null));
+    public void Undo(ulong tid) => Operation.Write(_writer, OperationKind.Undo, 0, tid, null);
 
     /// <summary>Gives an object the blob whose chunks were added under this number.</summary>
     public void Blob(ulong oid, uint number, uint chunks) =>
-        Operation.Write(_writer, new Operation(OperationKind.Blob, oid, ((ulong)number << 32) | chunks, null));
+        Operation.Write(_writer, OperationKind.Blob, oid, ((ulong)number << 32) | chunks, null);
 
     /// <summary>Returns the operations in pieces of at most this size. An operation can be in several pieces.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> TakePieces(int bytesMax)
@@ -174,18 +180,19 @@ public static class ObjectCommands
 
     /// <summary>Removes objects that cannot be reached, unless they were written since.</summary>
     /// <param name="objects">The objects and their newest revisions.</param>
-    public static byte[] Collect(IReadOnlyCollection<(ulong Oid, ulong Tid)> objects)
-    {
-        ArgumentNullException.ThrowIfNull(objects);
-        var writer = new ByteWriter(1 + (16 * objects.Count));
-        writer.U8((byte)CommandKind.Collect);
-        foreach (var (oid, tid) in objects)
-        {
-            writer.U64(oid);
-            writer.U64(tid);
-        }
-        return writer.Span.ToArray();
-    }
+    public static byte[] Collect(IReadOnlyCollection<(ulong Oid, ulong Tid)> objects) =>
+        WithObjects(CommandKind.Collect, [], objects);
+
+    /// <summary>Marks objects that cannot be reached. It fails if a later scan has marked objects.</summary>
+    /// <param name="scan">The slot of the state that was scanned.</param>
+    /// <param name="objects">The objects with their newest revisions in that state.</param>
+    public static byte[] Mark(ulong scan, IReadOnlyCollection<(ulong Oid, ulong Tid)> objects) =>
+        WithObjects(CommandKind.Mark, [scan], objects);
+
+    /// <summary>Declares the marked objects removed. It fails if a transaction has used one of them.</summary>
+    /// <param name="scan">The slot of the state that was scanned.</param>
+    /// <param name="checkedUpTo">The caller knows that no transaction up to this one has used them.</param>
+    public static byte[] Seal(ulong scan, ulong checkedUpTo) => WithObjects(CommandKind.Seal, [scan, checkedUpTo], []);
 
     /// <summary>
     /// Adds transactions of another database, with their numbers. Nothing happens if there is a newer transaction than
@@ -225,5 +232,23 @@ public static class ObjectCommands
         writer.U64(key.Owner);
         writer.U64(key.Number);
         return writer;
+    }
+
+    private static byte[] WithObjects(
+        CommandKind kind, ReadOnlySpan<ulong> numbers, IReadOnlyCollection<(ulong Oid, ulong Tid)> objects)
+    {
+        ArgumentNullException.ThrowIfNull(objects);
+        var writer = new ByteWriter(32 + (16 * objects.Count));
+        writer.U8((byte)kind);
+        foreach (var number in numbers)
+        {
+            writer.U64(number);
+        }
+        foreach (var (oid, tid) in objects)
+        {
+            writer.U64(oid);
+            writer.U64(tid);
+        }
+        return writer.Span.ToArray();
     }
 }

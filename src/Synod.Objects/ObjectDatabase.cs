@@ -15,7 +15,7 @@ namespace Synod.Objects;
 /// The database implements the rules of ZODB's storages. Each command changes the map in atomic steps that contain its
 /// slot. Votes that have waited for locks continue in steps of their own; a start after a crash repeats missing ones.
 /// </remarks>
-public sealed class ObjectDatabase : IStateMachine, IDisposable
+public sealed class ObjectDatabase : IStoredStateMachine, IDisposable
 {
     /// <summary>The most numbers that one command reserves.</summary>
     public const uint NewOidsMax = 100_000;
@@ -25,28 +25,37 @@ public sealed class ObjectDatabase : IStateMachine, IDisposable
 
     private readonly IOrderedMap _map;
     private readonly TransactionBoard _board;
+    private readonly GarbageMarks _marks;
+    private readonly Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? _open;
     private readonly MapChanges _changes = new();
     private readonly List<Action<IObjectObserver>> _events = [];
     private RevisionRemoval? _removal;
     private bool _isReplacement;
 
     /// <summary>Opens the database of a map.</summary>
-    public ObjectDatabase(IOrderedMap map)
-        : this(map, isReplacement: false)
+    /// <param name="map">The map.</param>
+    /// <param name="open">Returns the pickles of a record, alike on all replicas; null if records are pickles.</param>
+    public ObjectDatabase(IOrderedMap map, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? open = null)
+        : this(map, open, isReplacement: false)
     {
     }
 
-    private ObjectDatabase(IOrderedMap map, bool isReplacement)
+    private ObjectDatabase(IOrderedMap map, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? open, bool isReplacement)
     {
-        (_map, _isReplacement) = (map, isReplacement);
+        (_map, _open, _isReplacement) = (map, open, isReplacement);
+        _marks = new GarbageMarks(map, open);
         Progress = Progress.Read(map);
-        DurableUpTo = map.IsPersistent ? Progress.Slot : Slot.Zero;
+        var flushed = map.TryGet(Keys.Flushed, out var value) ? BitConverter.ToUInt64(value.Span) : 0;
+        DurableUpTo = map.IsPersistent ? Slot.Max(Progress.Slot, new Slot(flushed)) : Slot.Zero;
         _board = new TransactionBoard(map, Progress.PackedUpTo);
         ContinueWaiting();
     }
 
     /// <inheritdoc/>
     public Slot DurableUpTo { get; private set; }
+
+    /// <inheritdoc/>
+    public bool IsStored => _map.IsPersistent;
 
     /// <inheritdoc/>
     public ulong EffectSum => Progress.EffectSum;
@@ -91,14 +100,13 @@ public sealed class ObjectDatabase : IStateMachine, IDisposable
     /// <summary>Returns the present content, which later commands do not affect. Dispose it soon.</summary>
     public IMapReader Freeze() => _map.Freeze();
 
+    /// <inheritdoc cref="IOrderedMap.Share"/>
+    public IMapReader Share() => _map.Share();
+
     /// <inheritdoc/>
     public Outcome? Apply(Slot slot, ReadOnlySpan<byte> command, bool wantOutcome)
     {
-        if (_isReplacement)
-        {
-            _map.Replace();
-            _isReplacement = false;
-        }
+        TakeEffect();
         Progress = Progress with { Slot = slot };
         var reader = new ByteReader(command.ToArray());
         var outcome = Run((CommandKind)reader.U8(), ref reader);
@@ -108,20 +116,33 @@ public sealed class ObjectDatabase : IStateMachine, IDisposable
     }
 
     /// <inheritdoc/>
-    public ISnapshotCursor OpenSnapshot()
+    public ISnapshotCursor OpenSnapshot() => new SnapshotCursor(_map.Freeze());
+
+    /// <inheritdoc/>
+    public void Flush(Slot slot)
     {
-        // With this, the next start needs no entry of the snapshot.
+        _changes.Put(Keys.Flushed, BitConverter.GetBytes(slot.Number));
+        Save();
         _map.Flush();
-        DurableUpTo = _map.IsPersistent ? Progress.Slot : Slot.Zero;
-        return new SnapshotCursor(_map.Freeze());
+        TakeEffect();
+        DurableUpTo = IsStored ? slot : Slot.Zero;
     }
 
     /// <inheritdoc/>
     public ISnapshotBuilder? BuildFromSnapshot(byte formatVersion) => formatVersion == FormatVersion
-        ? new SnapshotBuilder(_map.CreateEmpty(), static map => new ObjectDatabase(map, isReplacement: true)) : null;
+        ? new SnapshotBuilder(_map.CreateEmpty(), map => new ObjectDatabase(map, _open, isReplacement: true)) : null;
 
     /// <inheritdoc/>
     public void Dispose() => _map.Dispose();
+
+    private void TakeEffect()
+    {
+        if (_isReplacement)
+        {
+            _map.Replace();
+            _isReplacement = false;
+        }
+    }
 
     private Outcome Run(CommandKind kind, ref ByteReader reader)
     {
@@ -134,6 +155,10 @@ public sealed class ObjectDatabase : IStateMachine, IDisposable
                 return new NewOids(first);
             case CommandKind.Pack:
                 return new CommandDone(TryPack(reader.U64()) && !reader.IsBad);
+            case CommandKind.Mark:
+                return new CommandDone(_marks.TryMark(ref reader, _changes));
+            case CommandKind.Seal:
+                return new CommandDone(TrySeal(ref reader));
             case CommandKind.Collect:
                 return new CommandDone(Collect(ref reader));
             case CommandKind.RestoreTransactions:
@@ -190,7 +215,8 @@ public sealed class ObjectDatabase : IStateMachine, IDisposable
     /// <summary>Adds a piece of operations. The vote ends the transaction if one is missing.</summary>
     private bool TryAdd(OpenTransaction open, uint piece, ReadOnlyMemory<byte> operations)
     {
-        if (open.State is OpenState.Voted or OpenState.Waiting || piece > PiecesMax || !open.TryAdd(piece, operations))
+        if (open.State is OpenState.Voted or OpenState.Waiting || piece > PiecesMax
+            || !open.Pieces.TryAdd(piece, operations))
         {
             return false;
         }
@@ -231,6 +257,7 @@ public sealed class ObjectDatabase : IStateMachine, IDisposable
             return;
         }
         var result = plan.Judge();
+        result = result is VoteGranted ? _marks.Judge(open, plan) ?? result : result;
         if (result is VoteRefused)
         {
             End(open, result);
@@ -270,8 +297,14 @@ public sealed class ObjectDatabase : IStateMachine, IDisposable
         }
         var last = Progress.LastTid;
         var tid = open.DemandedTid > last ? open.DemandedTid : now > last ? now : TransactionTime.Next(last);
-        var step = new CommitStep(Tables, _changes, Progress);
+        var step = new CommitStep(_map, _changes, Progress);
         var committed = step.Add(tid, open.Info, open.Writes);
+        var blobs = open.Operations.Where(static each => each.Kind == OperationKind.Blob)
+            .Select(each => (BlobPlace?)new BlobPlace(key, (uint)(each.Tid >> 32), (uint)each.Tid));
+        foreach (var replaced in blobs.Except(open.Writes.Select(static write => write.Blob)))
+        {
+            _changes.DeletePrefix(Keys.ChunksOf(replaced.GetValueOrDefault()));
+        }
         _board.Remove(open, _changes, keepsChunks: open.Writes.Any(write => write.Blob?.Upload == key));
         Progress = step.Progress;
         _events.Add(observer => observer.Committed(key, committed));
@@ -287,7 +320,7 @@ public sealed class ObjectDatabase : IStateMachine, IDisposable
         {
             return false;
         }
-        var step = new CommitStep(Tables, _changes, Progress);
+        var step = new CommitStep(_map, _changes, Progress);
         foreach (var (tid, info, writes) in restored)
         {
             var committed = step.Add(tid, info, writes);
@@ -338,6 +371,17 @@ public sealed class ObjectDatabase : IStateMachine, IDisposable
         var packed = Math.Max(Progress.PackedUpTo, Math.Min(upTo, Progress.LastTid));
         Progress = (Progress with { PackedUpTo = packed }).With(packed);
         _board.MayContinue = true; // An undo that waits has nothing to undo any more.
+        return true;
+    }
+
+    private bool TrySeal(ref ByteReader reader)
+    {
+        if (!_marks.TrySeal(ref reader, _board.All, _changes))
+        {
+            return false;
+        }
+        Progress = Progress.With(Progress.Slot.Number);
+        _events.Add(static observer => observer.Packed());
         return true;
     }
 

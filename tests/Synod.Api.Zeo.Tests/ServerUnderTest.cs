@@ -49,7 +49,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
     /// <summary>The name of a database that no test has used.</summary>
     internal string NewDatabase() => Names[Interlocked.Increment(ref _used) - 1];
 
-    private static NodeUrl FreeUrl()
+    internal static NodeUrl FreeUrl()
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));

@@ -19,9 +19,14 @@ internal sealed class TestClient : IDisposable
     private int _lastId;
 
     public TestClient(ServerUnderTest server, string? database = null)
+        : this(server.SocketPath, database)
+    {
+    }
+
+    public TestClient(string socketPath, string? database)
     {
         _socket.ReceiveTimeout = (int)Patience.TotalMilliseconds;
-        _socket.Connect(new UnixDomainSocketEndPoint(server.SocketPath));
+        _socket.Connect(new UnixDomainSocketEndPoint(socketPath));
         Assert.Equal("M5"u8, ReadMessage());
         if (database is not null)
         {

@@ -142,4 +142,25 @@ public sealed class IndexTests
         await store.WriteAsync(shop => shop.Orders.RebuildIndexesAsync());
         Assert.InRange(await FindAsync(), 3, 8);
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task New_indexes_contain_an_object_that_is_added_while_they_are_built(bool isAddedFirst)
+    {
+        await using var store = _database.Open<Shop>();
+        static Task AddAsync(Shop shop) => shop.Orders.AddAsync(new Order { City = "Oslo" });
+        static Task RebuildAsync(Shop shop) => shop.Orders.RebuildIndexesAsync();
+        await store.WriteAsync(AddAsync);
+        var runs = 0;
+        await store.WriteAsync(async shop =>
+        {
+            await (isAddedFirst ? RebuildAsync(shop) : AddAsync(shop));
+            if (runs++ == 0)
+            {
+                await store.WriteAsync(other => isAddedFirst ? AddAsync(other) : RebuildAsync(other));
+            }
+        });
+        Assert.Equal(2, await store.ReadAsync(async shop => await shop.Orders.Where(o => o.City == "Oslo").CountAsync()));
+    }
 }

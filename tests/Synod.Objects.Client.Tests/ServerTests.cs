@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Synod.Objects.Client.Remote;
 
 namespace Synod.Objects.Client.Tests;
 
@@ -11,6 +12,8 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
         public int Value { get; set; }
 
         public Ref<Counter>? Next { get; set; }
+
+        public Ref<Counter>? Other { get; set; }
     }
 
     private static Task<int> ReadAsync(ObjectStore<Counter> store) =>
@@ -105,5 +108,34 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
         var refused = await Assert.ThrowsAnyAsync<ObjectStoreException>(() => ReadAsync(store));
         Assert.Contains("unknown storage: nothing", refused.Message, StringComparison.Ordinal);
         Assert.Throws<FormatException>(() => ObjectStore.Connect<Counter>("zeo://nowhere"));
+    }
+
+    [Fact]
+    public async Task A_transaction_runs_again_if_a_pack_removes_an_object_that_it_links()
+    {
+        await using var store = ObjectStore.Connect<Counter>(server.Address, server.NewDatabase());
+        await store.WriteAsync(root => Task.FromResult(root.Next = new Counter { Next = new Counter() }));
+        var runs = 0;
+        await store.WriteAsync(async root =>
+        {
+            root.Other = (await root.Next!.LoadAsync()).Next;
+            if (runs++ == 0)
+            {
+                await store.WriteAsync(async other => (await other.Next!.LoadAsync()).Next = null);
+                await store.PackAsync(TimeSpan.Zero);
+            }
+        });
+        Assert.Equal(2, runs);
+        Assert.Null(await store.ReadAsync(root => Task.FromResult(root.Other)));
+    }
+
+    [Fact]
+    public async Task A_lost_commit_is_unknown_if_the_history_does_not_reach_back_to_it()
+    {
+        var storage = server.NewDatabase();
+        await using var store = ObjectStore.Connect<Counter>(server.Address, storage);
+        await CountAsync(store);
+        var lost = new LostCommit(new ServerList([server.Server], storage, new()), TimeSpan.Zero, "id", new(0, 1, default));
+        await Assert.ThrowsAsync<ObjectStoreException>(lost.FindAsync);
     }
 }

@@ -92,4 +92,49 @@ public sealed class CrashTests : IDisposable
         using var again = RocksDbMap.Open(Path.Combine(_directory, "map"), 1 << 20);
         Assert.False(again.TryGet(Key(9), out _));
     }
+
+    [Fact]
+    public void Two_new_states_share_no_entries()
+    {
+        using var map = RocksDbMap.Open(_directory, 1 << 20);
+        using var one = map.CreateEmpty();
+        Put(one, 0, 1);
+        using var other = map.CreateEmpty();
+        Assert.False(other.TryGet(Key(0), out _));
+    }
+
+    [Fact]
+    public void A_damaged_block_is_not_the_end_of_the_entries_and_the_next_start_knows_of_it()
+    {
+        Fill();
+        using (var table = File.OpenWrite(Assert.Single(Directory.GetFiles(_directory, "*.sst"))))
+        {
+            table.Position = table.Length / 2;
+            table.Write("damage"u8);
+        }
+        using (var map = RocksDbMap.Open(_directory, 64 << 20))
+        {
+            using var frozen = map.Freeze();
+            Assert.Throws<InvalidDataException>(() => frozen.Scan([]).Count());
+            Assert.Throws<InvalidDataException>(() => map.TryGet(Key(0), out _));
+        }
+        Assert.Throws<InvalidDataException>(() => RocksDbMap.Open(_directory, 64 << 20));
+    }
+
+    [Theory]
+    [InlineData("*.sst")]
+    [InlineData("CURRENT")]
+    [InlineData("MANIFEST-*")]
+    public void A_missing_file_is_damage(string pattern)
+    {
+        Fill();
+        Array.ForEach(Directory.GetFiles(_directory, pattern), File.Delete);
+        Assert.Throws<InvalidDataException>(() => RocksDbMap.Open(_directory, 64 << 20));
+    }
+
+    private void Fill()
+    {
+        using var map = RocksDbMap.Open(_directory, 64 << 20);
+        Put(map, 0, 100);
+    }
 }

@@ -130,5 +130,96 @@ public sealed class PackTests : IDisposable
         Assert.True(_objects.Database.Tables.TryGetTransaction(second, out _));
     }
 
+    /// <summary>Leaves objects 1 and 2 unreachable, packs, and returns the commands that would remove them.</summary>
+    private byte[][] PrepareRemoval()
+    {
+        Store(2);
+        Store(1, 2);
+        Store(0, 1);
+        var time = Store(0);
+        _objects.Apply(ObjectCommands.Pack(time));
+        using var frozen = _objects.Database.Freeze();
+        var (scan, garbage) = (_objects.Database.Progress.Slot.Number, new GarbageScan(frozen, time).Find().ToList());
+        Assert.Equal(2, garbage.Count);
+        return [ObjectCommands.Mark(scan, garbage), ObjectCommands.Seal(scan, time), ObjectCommands.Collect(garbage)];
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    [InlineData(1, false)]
+    public void A_new_reference_before_the_seal_keeps_the_object(int stepsBefore, bool commits)
+    {
+        var steps = PrepareRemoval();
+        Assert.All(steps[..stepsBefore], step => Assert.True(_objects.Apply(step)));
+        var key = _objects.Begin();
+        Assert.IsType<VoteGranted>(_objects.Vote(key, writer => writer.Store(7, 0, RecordOf(1))));
+        if (commits)
+        {
+            _objects.Commit(key);
+        }
+        Assert.All(steps[stepsBefore..1], step => Assert.True(_objects.Apply(step)));
+        Assert.False(_objects.Apply(steps[1]));
+        Store(8, 2);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_use_of_a_removed_object_is_a_conflict(int stepsBefore)
+    {
+        Assert.All(PrepareRemoval()[..stepsBefore], step => Assert.True(_objects.Apply(step)));
+        var removed = new VoteRefused(VoteRefusal.Removed, 1, 0, 0);
+        var seen = _objects.Commits[1].Tid;
+        Assert.Equal(removed, _objects.Vote(_objects.Begin(), writer => writer.Store(7, 0, RecordOf(1))));
+        Assert.Equal(removed, _objects.Vote(_objects.Begin(), writer => writer.Store(1, seen, RecordOf())));
+        Store(7, 0);
+    }
+
+    [Fact]
+    public void Only_the_latest_scan_can_be_sealed()
+    {
+        var steps = PrepareRemoval();
+        Assert.True(_objects.Apply(steps[0]));
+        Assert.True(_objects.Apply(ObjectCommands.Mark(_objects.Database.Progress.Slot.Number, [])));
+        Assert.All(steps[..2], step => Assert.False(_objects.Apply(step)));
+    }
+
+    [Fact]
+    public void An_object_that_stays_keeps_what_it_refers_to()
+    {
+        Store(0);
+        var time = Store(2);
+        Store(1, 2);
+        using var frozen = _objects.Database.Freeze();
+        Assert.Empty(new GarbageScan(frozen, time).Find());
+    }
+
+    [Fact]
+    public void The_second_pickle_can_use_the_memo_of_the_first()
+    {
+        var scanner = new PickleReferences();
+        Assert.True(scanner.TryScan("C\b\0\0\0\0\0\0\0\tq\0.h\0Q."u8));
+        Assert.Equal([9UL], scanner.Found);
+    }
+
+    [Fact]
+    public void A_blob_that_its_own_transaction_replaces_leaves_no_chunks()
+    {
+        var key = _objects.Begin();
+        _objects.Apply(ObjectCommands.AddChunk(key, 0, 0, "first"u8));
+        _objects.Apply(ObjectCommands.AddChunk(key, 1, 0, "second"u8));
+        _objects.Vote(key, writer =>
+        {
+            writer.Store(5, 0, RecordOf());
+            writer.Blob(5, 0, 1);
+            writer.Blob(5, 1, 1);
+        });
+        _objects.Commit(key);
+        using var frozen = _objects.Database.Freeze();
+        Assert.Equal("second"u8, Assert.Single(frozen.Scan([(byte)'x'])).Value.Span);
+    }
+
     public void Dispose() => _objects.Dispose();
 }

@@ -1,5 +1,6 @@
 using MessagePack;
 using Synod.Api.Zeo.Protocol;
+using Synod.Hosting.Limits;
 using Synod.Objects;
 using Synod.Objects.Storage;
 
@@ -109,7 +110,7 @@ internal sealed class CopyCalls(ZeoConnection connection)
                     bytes += RecordBytes + revision.Data.GetValueOrDefault().Length;
                 }
             }
-            bytes += RecordBytes;
+            bytes += RecordBytes + found.Info.User.Length + found.Info.Description.Length + found.Info.Extension.Length;
             parts.Add(new Part(found, records, place < found.Oids.Count ? place : 0));
             (tid, place) = (found.Tid + 1, 0);
         }
@@ -134,7 +135,17 @@ internal sealed class CopyCalls(ZeoConnection connection)
         {
             transactions.Add(ReadTransaction(ref reader));
         }
-        connection.Submit(ObjectCommands.RestoreTransactions(lastTid, transactions), outcome =>
+        var command = ObjectCommands.RestoreTransactions(lastTid, transactions);
+        var problem = command.Length > MemoryBudget.RequestBytesMost
+            ? $"the transactions have more than {MemoryBudget.RequestBytesMost} bytes"
+            : connection.Database!.Hub.Clock.ProblemOf(transactions.LastOrDefault().Tid);
+        if (problem is not null)
+        {
+            connection.Send(ZeoErrors.Transaction(request.Id, problem));
+            connection.RequestEnded();
+            return;
+        }
+        connection.Submit(command, outcome =>
         {
             connection.Send(ZeoMessage.Answer(
                 request.Id, (ref MessagePackWriter writer) => writer.Write(((CommandDone)outcome).IsDone)));

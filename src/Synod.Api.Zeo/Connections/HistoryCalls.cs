@@ -32,24 +32,24 @@ internal sealed class HistoryCalls(ZeoConnection connection)
         var reader = request.Read();
         var oid = reader.ReadId();
         var most = request.Count > 1 ? reader.ReadInt32() : 1;
-        connection.Query(request, linearizable: false, database =>
+        connection.Search(request, (tables, progress) =>
         {
-            var found = new List<(Revision Revision, CommittedTransaction Transaction)>();
+            var found = new List<(int Size, CommittedTransaction Transaction)>();
             for (var before = ulong.MaxValue; found.Count < most
-                && database.Tables.TryGetBefore(oid, before, out var revision, out _); before = revision.Tid)
+                && tables.TryGetBefore(oid, before, out var revision, out _); before = revision.Tid)
             {
-                if (database.Tables.TryGetTransaction(revision.Tid, out var transaction))
+                if (tables.TryGetTransaction(revision.Tid, out var transaction))
                 {
-                    found.Add((revision, transaction));
+                    found.Add((revision.Data.GetValueOrDefault().Length, transaction with { Oids = [] }));
                 }
             }
             return found.Count == 0 ? ZeoErrors.Missing(request.Id, oid)
                 : ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
                 {
                     writer.WriteArrayHeader(found.Count);
-                    foreach (var (revision, transaction) in found)
+                    foreach (var (size, transaction) in found)
                     {
-                        Describe(ref writer, transaction, revision.Data.GetValueOrDefault().Length, "tid");
+                        Describe(ref writer, transaction, size, "tid");
                     }
                 });
         });
@@ -108,6 +108,7 @@ internal sealed class HistoryCalls(ZeoConnection connection)
         {
             connection.Send(answer);
         }
+        await connection.Database!.Packs.WaitAsync().ConfigureAwait(false);
         try
         {
             await new Databases.PackJob(connection.Node).RunAsync(TransactionTime.Of(time)).ConfigureAwait(false);
@@ -115,12 +116,17 @@ internal sealed class HistoryCalls(ZeoConnection connection)
         catch (Exception failed) when (failed is Databases.PackFailedException or Objects.Packing.UnreadableRecordException)
         {
             answer = ZeoErrors.WithText(id, "ZODB.POSException.StorageError", failed.Message);
+            connection.PackFailed(failed.Message); // A client that does not wait gets no error.
         }
 #pragma warning disable CA1031 // Without an answer, the client would wait without end.
         catch (Exception failed)
 #pragma warning restore CA1031
         {
             connection.Close($"a pack has failed: {failed}");
+        }
+        finally
+        {
+            connection.Database.Packs.Release();
         }
         if (waits)
         {

@@ -8,6 +8,8 @@ namespace Synod.Api.Zeo.Connections;
 /// <summary>Calls that go through all transactions, for copies of a database.</summary>
 internal sealed class IteratorCalls(ZeoConnection connection)
 {
+    private const int IteratorsMax = 10_000;
+
     private sealed class Iterator
     {
         public ulong Next;
@@ -101,6 +103,11 @@ internal sealed class IteratorCalls(ZeoConnection connection)
 
     private byte[] Add(in ZeoRequest request, Iterator iterator)
     {
+        if (_iterators.Count == IteratorsMax)
+        {
+            return ZeoErrors.WithText(
+                request.Id, "ZODB.POSException.StorageError", $"the client has {IteratorsMax} open iterators");
+        }
         var id = _last++;
         _iterators.Add(id, iterator);
         return ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) => writer.Write(id));

@@ -71,24 +71,30 @@ internal sealed class ReadCalls(ZeoConnection connection)
         var reader = request.Read();
         var (oid, before) = (reader.ReadId(), reader.ReadId());
         connection.Database!.Hub.Counters.Loaded();
-        connection.Query(request, linearizable: before == NewestTid, database =>
+        if (before == NewestTid || !connection.TryAnswerNow(tables => LoadNewest(request, tables, oid, before)))
         {
-            var tables = database.Tables;
-            if (tables.TryGetBefore(oid, before, out var revision, out var end))
-            {
-                return revision.Data is { } data
-                    ? ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
-                    {
-                        writer.WriteArrayHeader(3);
-                        writer.Write(data.Span);
-                        ZeoMessage.WriteId(ref writer, revision.Tid);
-                        WriteIdOrNil(ref writer, end);
-                    })
-                    : ZeoErrors.Missing(request.Id, oid);
-            }
-            return tables.NewestOf(oid, out _) == 0 ? ZeoErrors.Missing(request.Id, oid) : Nil(request);
-        });
+            connection.Query(request, linearizable: before == NewestTid, database =>
+                database.Tables.TryGetBefore(oid, before, out var revision, out var end)
+                    ? Loaded(request, database.Tables, oid, revision, end)
+                : database.Tables.NewestOf(oid, out _) == 0 ? ZeoErrors.Missing(request.Id, oid)
+                : Nil(request));
+        }
     }
+
+    /// <summary>Answers the usual load while commands change the tables. Null for all other cases.</summary>
+    private byte[]? LoadNewest(in ZeoRequest request, ObjectTables tables, ulong oid, ulong before) =>
+        tables.NewestOf(oid, out _) is var tid && tid < before && tid <= connection.Database!.Hub.ReportedTid
+        && tables.TryGet(oid, tid, out var revision) ? Loaded(request, tables, oid, revision, 0) : null;
+
+    private static byte[] Loaded(in ZeoRequest request, ObjectTables tables, ulong oid, Revision revision, ulong end) =>
+        revision.Data is not { } data || tables.IsRemoved(oid) ? ZeoErrors.Missing(request.Id, oid)
+        : ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
+        {
+            writer.WriteArrayHeader(3);
+            writer.Write(data.Span);
+            ZeoMessage.WriteId(ref writer, revision.Tid);
+            WriteIdOrNil(ref writer, end);
+        });
 
     private void LoadSerial(ZeoRequest request)
     {

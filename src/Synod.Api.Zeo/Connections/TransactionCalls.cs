@@ -16,7 +16,7 @@ internal sealed class TransactionCalls(ZeoConnection connection)
     /// <summary>Operations above this size are sent to the cluster before the vote.</summary>
     private const int PieceBytes = 512 * 1024;
 
-    /// <summary>The members keep a transaction in memory until its commit. Blobs do not count.</summary>
+    /// <summary>Other commits wait while the records of a transaction are copied. Blobs do not count.</summary>
     private const long TransactionBytesMax = 256L * 1024 * 1024;
 
     private static ulong s_lastNumber;
@@ -27,7 +27,7 @@ internal sealed class TransactionCalls(ZeoConnection connection)
     private ClientTransaction? _current;
 
     /// <summary>Pieces that were not sent to the cluster. Only the connection's thread uses them.</summary>
-    private readonly Queue<(ClientTransaction Open, ReadOnlyMemory<byte> Operations)> _pieces = new();
+    private readonly Queue<(ClientTransaction Open, byte[] Command)> _pieces = new();
 
     public ZeoCall[] All =>
     [
@@ -73,8 +73,7 @@ internal sealed class TransactionCalls(ZeoConnection connection)
         {
             return false;
         }
-        var (open, operations) = piece;
-        Submit(open, ObjectCommands.Add(open.Key, open.Pieces++, operations.Span));
+        Submit(piece.Open, piece.Command);
         return true;
     }
 
@@ -152,15 +151,7 @@ internal sealed class TransactionCalls(ZeoConnection connection)
             (request, open.Step) = (open.Request, ClientStep.Ended);
         }
         connection.Database!.Hub.Counters.Committed();
-        connection.Send(ZeoMessage.Push("info", (ref MessagePackWriter writer) =>
-        {
-            writer.WriteArrayHeader(1);
-            writer.WriteMapHeader(2);
-            writer.Write("length");
-            writer.Write(progress.Objects);
-            writer.Write("size");
-            writer.Write(progress.Bytes);
-        }));
+        connection.Send(ZeoMessage.Info(progress));
         connection.Send(ZeoMessage.Answer(
             request, (ref MessagePackWriter writer) => ZeoMessage.WriteId(ref writer, tid)));
         connection.RequestEnded();
@@ -201,7 +192,12 @@ internal sealed class TransactionCalls(ZeoConnection connection)
             }
             var key = new TransactionKey(connection.Database!.Hub.Owner, Interlocked.Increment(ref s_lastNumber));
             _current = new ClientTransaction(
-                number, key, new TransactionInfo(status, user, description, hasExtension ? extension : default), tid);
+                number, key, new TransactionInfo(status, user, description, hasExtension ? extension : default), tid)
+            {
+                Problem = user.Length + description.Length + extension.Length > PieceBytes
+                    ? $"user, description and extension have more than {PieceBytes} bytes"
+                    : connection.Database.Hub.Clock.ProblemOf(tid),
+            };
         }
     }
 
@@ -231,7 +227,7 @@ internal sealed class TransactionCalls(ZeoConnection connection)
         {
             foreach (var piece in open.Operations.TakePieces(PieceBytes))
             {
-                _pieces.Enqueue((open, piece));
+                _pieces.Enqueue((open, ObjectCommands.Add(open.Key, open.Pieces++, piece.Span)));
             }
         }
     }
@@ -275,8 +271,15 @@ internal sealed class TransactionCalls(ZeoConnection connection)
         return oid;
     }
 
-    private void AddChunk(ref MessagePackReader reader, ClientTransaction open) =>
-        Submit(open, ObjectCommands.AddChunk(open.Key, open.Blobs, open.Chunks++, reader.ReadData().Span));
+    private void AddChunk(ref MessagePackReader reader, ClientTransaction open)
+    {
+        for (var rest = reader.ReadData(); !rest.IsEmpty;)
+        {
+            var chunk = rest[..Math.Min(rest.Length, PieceBytes)];
+            _pieces.Enqueue((open, ObjectCommands.AddChunk(open.Key, open.Blobs, open.Chunks++, chunk.Span)));
+            rest = rest[chunk.Length..];
+        }
+    }
 
     private static void EndBlob(ref MessagePackReader reader, ClientTransaction open)
     {
@@ -337,7 +340,13 @@ internal sealed class TransactionCalls(ZeoConnection connection)
         {
             open.Step = ClientStep.Committing;
         }
-        connection.Submit(ObjectCommands.Commit(open.Key, TransactionTime.Of(DateTime.UtcNow)), outcome =>
+        _ = CommitAsync(open, connection.Database!.Hub.Clock);
+    }
+
+    private async Task CommitAsync(ClientTransaction open, Databases.ClusterClock clock)
+    {
+        await clock.Known.ConfigureAwait(false);
+        connection.Submit(ObjectCommands.Commit(open.Key, TransactionTime.Of(clock.Now)), outcome =>
         {
             if (!((CommandDone)outcome).IsDone)
             {

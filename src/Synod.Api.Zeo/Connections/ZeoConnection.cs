@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Threading.Channels;
 using MessagePack;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
@@ -30,17 +29,8 @@ internal sealed class ZeoConnection
     /// <summary>The longest message before a registration, so that strangers take little memory.</summary>
     private const int UnregisteredBytesMax = 16 * 1024;
 
-    /// <summary>A client that has not taken this many bytes of answers is disconnected.</summary>
-    private const long UnsentBytesMax = 256L * 1024 * 1024;
-
-    /// <summary>A blob is sent while there are fewer bytes than this in front of it.</summary>
-    private const long UnsentBytesForBlobs = 4L * 1024 * 1024;
-
     /// <summary>The client's next message waits while the cluster has not carried out this many bytes of commands.</summary>
     private const long UnappliedBytesMax = 4L * 1024 * 1024;
-
-    /// <summary>The sender flushes after this many bytes.</summary>
-    private const int FlushBytes = 1024 * 1024;
 
     /// <summary>The most requests of a client in progress.</summary>
     private const int RequestsMax = 512;
@@ -48,21 +38,23 @@ internal sealed class ZeoConnection
     private readonly ConnectionContext _connection;
     private readonly ZeoApi _api;
     private readonly ILogger _log;
-    private readonly Channel<byte[]> _outbox = Channel.CreateUnbounded<byte[]>(new() { SingleReader = true });
+    private readonly ConnectionOutbox _outbox;
     private readonly SemaphoreSlim _room = new(RequestsMax);
-    private readonly ByteWindow _unsent = new(UnsentBytesForBlobs);
     private readonly ByteWindow _unapplied = new(UnappliedBytesMax);
     private readonly Dictionary<string, ZeoCall> _calls;
     private readonly TransactionCalls _transactions;
     private long _lastHeard = Environment.TickCount64;
+    private IMapReader? _reader;
     private long _skip;
     private bool _isGreeted;
     private volatile bool _isClosed;
+    private volatile bool _hasEnded;
 
     public ZeoConnection(ConnectionContext connection, ZeoApi api, ILogger log)
     {
         (_connection, _api, _log) = (connection, api, log);
         Access = new DatabaseAccess(api.Authenticator, connection.Features.Get<Caller>());
+        _outbox = new ConnectionOutbox(connection, api.Unsent, Close);
         _transactions = new TransactionCalls(this);
         _calls = new[]
             {
@@ -94,7 +86,7 @@ internal sealed class ZeoConnection
     public async Task RunAsync()
     {
         Send(ZeoMessage.Greeting);
-        var sending = SendAllAsync();
+        var sending = _outbox.RunAsync();
         try
         {
             await ReadAllAsync().ConfigureAwait(false);
@@ -103,35 +95,38 @@ internal sealed class ZeoConnection
         {
             _isClosed = true;
             _transactions.AbortAll();
-            _outbox.Writer.TryComplete();
+            _hasEnded = true;
+            Interlocked.Exchange(ref _reader, null)?.Dispose();
+            _outbox.Complete();
             await sending.ConfigureAwait(false);
-            while (_outbox.Reader.TryRead(out var unsent))
-            {
-                _api.Unsent.Remove(unsent.Length);
-            }
         }
     }
 
     /// <summary>Sends a message after all earlier ones. Any thread may call it.</summary>
     public void Send(byte[] message)
     {
-        if (!IsStillOpen())
+        if (IsStillOpen())
         {
-            return;
-        }
-        _api.Unsent.Add(message.Length);
-        if (_unsent.Add(message.Length) > UnsentBytesMax || (_api.Unsent.IsFull && _unsent.IsFull))
-        {
-            Close("the client does not read its answers");
-        }
-        if (!_outbox.Writer.TryWrite(message))
-        {
-            _api.Unsent.Remove(message.Length);
+            _outbox.Send(message);
         }
     }
 
+    /// <summary>Answers on the connection's thread, so that the request does not wait for commits.</summary>
+    /// <returns>False if it needs a <see cref="Query"/>.</returns>
+    public bool TryAnswerNow(Func<ObjectTables, byte[]?> answer)
+    {
+        if (Volatile.Read(ref _reader) is not { } reader || !_outbox.TrySendNow(() => answer(new ObjectTables(reader))))
+        {
+            return false;
+        }
+        RequestEnded();
+        return true;
+    }
+
+    public void PackFailed(string reason) => _log.PackFailed(Database!.Name, reason);
+
     /// <summary>Waits until the client has taken most of what was sent.</summary>
-    public Task HasRoomAsync() => _unsent.WaitAsync(_connection.ConnectionClosed);
+    public Task HasRoomAsync() => _outbox.HasRoomAsync();
 
     /// <summary>Closes the connection. The client connects again, to this node or another one.</summary>
     public void Close(string reason)
@@ -425,50 +420,14 @@ internal sealed class ZeoConnection
         Query(request, linearizable: true, state =>
         {
             database.Hub.Register(this);
+            Interlocked.Exchange(ref _reader, state.Share());
+            if (_hasEnded)
+            {
+                Interlocked.Exchange(ref _reader, null)?.Dispose();
+            }
             return ZeoMessage.Answer(
                 id, (ref MessagePackWriter writer) => ZeoMessage.WriteId(ref writer, state.Progress.LastTid));
         });
-    }
-
-    private async Task SendAllAsync()
-    {
-        try
-        {
-            while (await _outbox.Reader.WaitToReadAsync().ConfigureAwait(false))
-            {
-                if (await SendSomeAsync().ConfigureAwait(false))
-                {
-                    return;
-                }
-            }
-        }
-        catch (Exception e) when (e is IOException or OperationCanceledException or ConnectionAbortedException
-            or InvalidOperationException)
-        {
-            // The client has closed the connection.
-            _isClosed = true;
-        }
-    }
-
-    /// <summary>Sends waiting messages.</summary>
-    /// <returns>Whether the client takes no more.</returns>
-    private async ValueTask<bool> SendSomeAsync()
-    {
-        var bytes = 0;
-        try
-        {
-            while (bytes < FlushBytes && _outbox.Reader.TryRead(out var message))
-            {
-                bytes += message.Length;
-                _connection.Transport.Output.Write(message);
-            }
-            return (await _connection.Transport.Output.FlushAsync().ConfigureAwait(false)).IsCompleted;
-        }
-        finally
-        {
-            _unsent.Remove(bytes);
-            _api.Unsent.Remove(bytes);
-        }
     }
 }
 

@@ -19,14 +19,14 @@ internal static class CompressedRecord
         {
             using var compressed = new ZLibStream(new MemoryStream(record[2..].ToArray()), CompressionMode.Decompress);
             using var content = new MemoryStream();
-            var part = new byte[64 * 1024];
+            Span<byte> part = stackalloc byte[4096];
             while (compressed.Read(part) is > 0 and var count)
             {
                 if (content.Length + count > BytesMax)
                 {
                     return record;
                 }
-                content.Write(part, 0, count);
+                content.Write(part[..count]);
             }
             return content.ToArray();
         }

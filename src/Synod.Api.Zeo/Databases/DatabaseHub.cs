@@ -14,11 +14,10 @@ using Synod.Paxos;
 namespace Synod.Api.Zeo.Databases;
 
 /// <summary>
-/// Tells the connections of this node what happens in a database. Everything that a client must hear in order comes from
-/// the thread that applies commands: invalidations, the ends of its own transactions, and what it loads. The same thread
-/// calls all methods.
+/// Tells the connections of this node what happens in a database. Invalidations and the ends of a client's own
+/// transactions come from the thread that applies commands, so they keep their order. That thread calls all methods.
 /// </summary>
-internal sealed class DatabaseHub : StateMachineService, IObjectObserver
+internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObjectObserver
 {
     /// <summary>Clients send a message at least every 60 seconds. Without one for this time they are gone.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(3);
@@ -38,6 +37,12 @@ internal sealed class DatabaseHub : StateMachineService, IObjectObserver
     private ObjectDatabase _database = null!;
     private Instant _lookDue;
     private Instant? _lastLeader;
+    private ulong _reportedTid;
+
+    public ClusterClock Clock { get; } = new(time);
+
+    /// <summary>The last transaction that is in the outboxes of all connections. Any thread may read it.</summary>
+    public ulong ReportedTid => Volatile.Read(ref _reportedTid);
 
     /// <summary>Identifies this process in the keys of its transactions.</summary>
     public ulong Owner => _watch.Owner;
@@ -61,6 +66,7 @@ internal sealed class DatabaseHub : StateMachineService, IObjectObserver
         _database = (ObjectDatabase)state;
         _database.Observer = this;
         CloseAll("a snapshot has replaced the state, with transactions that clients have not heard of");
+        Volatile.Write(ref _reportedTid, _database.Progress.LastTid);
     }
 
     /// <inheritdoc/>
@@ -88,10 +94,20 @@ internal sealed class DatabaseHub : StateMachineService, IObjectObserver
                 connection.Send(invalidation ??= InvalidationOf(transaction));
             }
         }
+        Volatile.Write(ref _reportedTid, transaction.Tid);
     }
 
     /// <inheritdoc/>
     public void Ended(TransactionKey key) => OwnerOf(key)?.TransactionEnded(key);
+
+    public void Packed()
+    {
+        var info = ZeoMessage.Info(_database.Progress);
+        _connections.ForEach(connection => connection.Send(info));
+    }
+
+    public override ReadOnlyMemory<byte> Answer(ReadOnlyMemory<byte> question) =>
+        Clock.Answer(question, _host.Configuration.Voters);
 
     /// <inheritdoc/>
     public override Instant Turn(Instant now, bool isIdle)
@@ -123,7 +139,7 @@ internal sealed class DatabaseHub : StateMachineService, IObjectObserver
                 }));
             }
         }
-        return hasMore ? now : _lookDue;
+        return Instant.Min(hasMore ? now : _lookDue, Clock.Turn(now, _host));
     }
 
     /// <summary>Describes the database, as monitoring tools of ZEO expect it. Call it within a query.</summary>

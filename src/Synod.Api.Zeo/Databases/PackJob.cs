@@ -1,8 +1,8 @@
-using Synod.Contracts;
 using Synod.Engine;
-using Synod.Engine.Requests;
+using Synod.Engine.Membership;
 using Synod.Objects;
 using Synod.Objects.Packing;
+using Synod.Objects.Storage;
 
 namespace Synod.Api.Zeo.Databases;
 
@@ -15,6 +15,9 @@ internal sealed class PackJob(StateMachineNode node)
     /// <summary>Commits wait for the removal of this many objects at most.</summary>
     private const int ObjectsPerCommand = 500;
 
+    private const int ScansMax = 3;
+    private const int CheckRounds = 3;
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Packs up to a time.</summary>
@@ -23,21 +26,71 @@ internal sealed class PackJob(StateMachineNode node)
     public async Task RunAsync(ulong upTo)
     {
         // A transaction that undoes another one needs old revisions until it is committed.
-        while (!((CommandDone)await SubmitAsync(ObjectCommands.Pack(upTo)).ConfigureAwait(false)).IsDone)
+        while (!await SubmitAsync(ObjectCommands.Pack(upTo)).ConfigureAwait(false))
         {
             await Task.Delay(RetryAfter).ConfigureAwait(false);
         }
-        using var frozen = await QueryAsync(static database => database.Freeze()).ConfigureAwait(false);
-        foreach (var garbage in new GarbageScan(frozen, upTo, CompressedRecord.Open).Find().Chunk(ObjectsPerCommand))
+        if (node.Members.Any(static member => member.Level < FeatureLevel.Membership))
         {
-            await SubmitAsync(ObjectCommands.Collect(garbage)).ConfigureAwait(false);
+            throw new PackFailedException("objects are removed only after all members are upgraded");
+        }
+        for (var scans = 1; !await TryCollectAsync().ConfigureAwait(false); scans++)
+        {
+            if (scans == ScansMax)
+            {
+                throw new PackFailedException("clients still use unreachable objects, or another pack is running");
+            }
         }
     }
 
-    private Task<Outcome> SubmitAsync(byte[] command)
+    /// <summary>Removes the objects that cannot be reached, or none if a transaction uses one meanwhile.</summary>
+    private async Task<bool> TryCollectAsync()
     {
-        var ended = new TaskCompletionSource<Outcome>(TaskCreationOptions.RunContinuationsAsynchronously);
-        node.Submit(new ObjectCommand(command, ended.SetResult, failure => ended.SetException(new PackFailedException(failure))));
+        using var frozen = await QueryAsync(static database => database.Freeze()).ConfigureAwait(false);
+        var progress = Progress.Read(frozen);
+        // Not the client's time, which can be in the future.
+        var garbage = new GarbageScan(frozen, progress.PackedUpTo, CompressedRecord.Open).Find().Chunk(ObjectsPerCommand);
+        var hasGarbage = false;
+        foreach (var objects in garbage)
+        {
+            hasGarbage = true;
+            if (!await SubmitAsync(ObjectCommands.Mark(progress.Slot.Number, objects)).ConfigureAwait(false))
+            {
+                return false;
+            }
+        }
+        if (!hasGarbage || !await TrySealAsync(progress.Slot.Number, progress.LastTid).ConfigureAwait(false))
+        {
+            return !hasGarbage;
+        }
+        foreach (var objects in garbage)
+        {
+            await SubmitAsync(ObjectCommands.Collect(objects)).ConfigureAwait(false);
+        }
+        return true;
+    }
+
+    /// <summary>Checks most transactions since the scan here, because commits wait while the log checks the rest.</summary>
+    private async Task<bool> TrySealAsync(ulong scan, ulong checkedUpTo)
+    {
+        for (var round = 0; round < CheckRounds; round++)
+        {
+            using var frozen = await QueryAsync(static database => database.Freeze()).ConfigureAwait(false);
+            if (new GarbageMarks(frozen, CompressedRecord.Open).AreUsedSince(scan, checkedUpTo))
+            {
+                return false;
+            }
+            checkedUpTo = Progress.Read(frozen).LastTid;
+        }
+        return await SubmitAsync(ObjectCommands.Seal(scan, checkedUpTo)).ConfigureAwait(false);
+    }
+
+    private Task<bool> SubmitAsync(byte[] command)
+    {
+        var ended = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        node.Submit(new ObjectCommand(
+            command, outcome => ended.SetResult(((CommandDone)outcome).IsDone),
+            failure => ended.SetException(new PackFailedException($"{failure}"))));
         return ended.Task;
     }
 
@@ -46,10 +99,10 @@ internal sealed class PackJob(StateMachineNode node)
         var ended = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         node.Submit(new ObjectQuery(
             linearizable: false, database => ended.SetResult(read(database)),
-            failure => ended.SetException(new PackFailedException(failure))));
+            failure => ended.SetException(new PackFailedException($"{failure}"))));
         return ended.Task;
     }
 }
 
 /// <summary>The cluster has not carried out a step of a pack.</summary>
-internal sealed class PackFailedException(Failure failure) : Exception($"The database could not be packed: {failure}.");
+internal sealed class PackFailedException(string reason) : Exception($"The database could not be packed: {reason}.");

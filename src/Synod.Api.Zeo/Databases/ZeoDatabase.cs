@@ -7,7 +7,8 @@ namespace Synod.Api.Zeo.Databases;
 
 /// <summary>A database that ZEO clients can use. Add its group to the node.</summary>
 /// <param name="name">The name that clients give, usually <c>1</c>.</param>
-public sealed class ZeoDatabase(string name)
+/// <param name="time">The clock of this node; null for that of the system.</param>
+public sealed class ZeoDatabase(string name, TimeProvider? time = null)
 {
     /// <summary>The name that clients give.</summary>
     public string Name => name;
@@ -21,7 +22,13 @@ public sealed class ZeoDatabase(string name)
     private const long MemoryBytesMin = 16L << 20;
     private const long MemoryBytesMax = 512L << 20;
 
-    internal DatabaseHub Hub { get; } = new();
+    /// <summary>Fewer than for keys, because a decree can have a megabyte and a start reads all of them.</summary>
+    private const int TailDecrees = 100;
+
+    internal DatabaseHub Hub { get; } = new(time ?? TimeProvider.System);
+
+    /// <summary>One pack at a time, because each scans the whole database.</summary>
+    internal SemaphoreSlim Packs { get; } = new(1);
 
     /// <summary>Returns the group that replicates the database.</summary>
     /// <param name="number">The number of the group, the same on every member.</param>
@@ -30,8 +37,22 @@ public sealed class ZeoDatabase(string name)
     {
         Number = number,
         Name = GroupName,
-        Create = directory => new ObjectDatabase(isInMemory ? new MemoryMap() : RocksDbMap.Open(directory, Math.Clamp(
+        Create = directory => Open(isInMemory ? new MemoryMap() : RocksDbMap.Open(directory, Math.Clamp(
             GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MemoryParts, MemoryBytesMin, MemoryBytesMax))),
+        Snapshots = new() { TailDecrees = TailDecrees },
         CreateService = () => Hub,
     };
+
+    private static ObjectDatabase Open(IOrderedMap map)
+    {
+        try
+        {
+            return new ObjectDatabase(map, CompressedRecord.Open);
+        }
+        catch
+        {
+            map.Dispose(); // Otherwise the directory stays locked, and cannot be repaired.
+            throw;
+        }
+    }
 }

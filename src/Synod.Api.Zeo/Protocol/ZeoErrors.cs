@@ -41,7 +41,7 @@ internal static class ZeoErrors
     public static byte[] Refused(ReadOnlyMemory<byte> id, VoteRefused refused) => refused.Reason switch
     {
         VoteRefusal.Missing => Missing(id, refused.Oid),
-        VoteRefusal.ReadConflict => Conflict(id, "ReadConflictError", refused),
+        VoteRefusal.ReadConflict or VoteRefusal.Removed => Conflict(id, "ReadConflictError", refused),
         VoteRefusal.DeleteConflict => Conflict(id, "ConflictError", refused),
         VoteRefusal.UndoConflict => Undo(id, refused.Oid, "Some data were modified by a later transaction"),
         VoteRefusal.NothingToUndo => Undo(id, refused.Oid, "Undoing a non-undoable transaction"),
@@ -54,7 +54,7 @@ internal static class ZeoErrors
         {
             writer.WriteMapHeader(3);
             writer.Write("message");
-            writer.WriteNil();
+            writer.Write(refused.Reason == VoteRefusal.Removed ? "a pack has removed the object" : null);
             writer.Write("oid");
             ZeoMessage.WriteId(ref writer, refused.Oid);
             writer.Write("serials");

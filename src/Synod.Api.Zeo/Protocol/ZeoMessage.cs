@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using MessagePack;
+using Synod.Objects.Storage;
 
 namespace Synod.Api.Zeo.Protocol;
 
@@ -43,6 +44,17 @@ internal static class ZeoMessage
     /// <param name="name">The name of the client's method.</param>
     /// <param name="arguments">Writes the array of arguments.</param>
     public static byte[] Push(string name, ValueWriter arguments) => Create(new byte[1], 1, name, arguments);
+
+    /// <summary>The size of the database, after a commit of the client and after a pack.</summary>
+    public static byte[] Info(Progress progress) => Push("info", (ref MessagePackWriter writer) =>
+    {
+        writer.WriteArrayHeader(1);
+        writer.WriteMapHeader(2);
+        writer.Write("length");
+        writer.Write(progress.Objects);
+        writer.Write("size");
+        writer.Write(progress.Bytes);
+    });
 
     /// <summary>Writes a number of an object or a transaction.</summary>
     public static void WriteId(ref MessagePackWriter writer, ulong id)

@@ -65,6 +65,9 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
     /// </summary>
     internal ulong? DecreeTime { get; private set; }
 
+    /// <summary>The state machine, if its own files take the place of periodic snapshots; otherwise null.</summary>
+    internal IStoredStateMachine? Stored => Machine is IStoredStateMachine { IsStored: true } stored ? stored : null;
+
     /// <summary>
     /// Whether a snapshot can hold the current state. New snapshots cannot store a <see cref="DecreeTime"/>. That value
     /// becomes null with the first decree of a later format.
@@ -95,7 +98,7 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
     internal StateMachineService? Service { get; set; }
 
     /// <summary>Opens a cursor over the state as it is now.</summary>
-    internal StateCursor OpenCursor(ulong clusterId, Configuration configuration)
+    internal StateCursor OpenCursor(ulong clusterId, Configuration configuration, bool isWhole = true)
     {
         Check.That(FitsIntoSnapshot); // Otherwise the snapshot would contain effects of later slots.
         return new StateCursor(
@@ -103,7 +106,8 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
                 clusterId, group, configuration.Number, configuration.Voters, AppliedUpTo, Machine.EffectSum)
             {
                 Changed = configuration.Number > 1 ? configuration : null,
-            });
+            },
+            isWhole);
     }
 
     /// <summary>Replaces the state with that of a snapshot, which must be newer.</summary>
@@ -119,6 +123,7 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
             (Machine as IDisposable)?.Dispose();
             Machine = built;
             _durableUpTo = Slot.Zero;
+            Stored?.Flush(AppliedUpTo); // Otherwise the next start would build the state again.
         }
         OnInstalled?.Invoke(AppliedUpTo);
     }

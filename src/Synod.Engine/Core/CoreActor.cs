@@ -136,7 +136,7 @@ internal sealed class CoreActor
             UseConfiguration();
             _membership.Reconfigured();
         }
-        _snapshots.Offer();
+        _snapshots.Offer(now);
         _node.Leadership.Leader = _host.IsLeading ? _host.LeaderBallot : Ballot.None;
         PostBatch(now);
         _queues.Commands.BytesTaken = _commands.Bytes + _held.Bytes;

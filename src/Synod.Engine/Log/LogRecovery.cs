@@ -17,7 +17,7 @@ namespace Synod.Engine.Log;
 public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<LearnedDecree> apply) : IRecordVisitor
 {
     private const string WhatToDo =
-        " A snapshot file is missing or damaged, so this node cannot tell what it has applied.";
+        " A snapshot file is missing or damaged, or the stored state is, so this node cannot tell what it has applied.";
     private const byte CarryVersion = 2;
     private const byte CarryVersionWithoutSlot = 1;
 

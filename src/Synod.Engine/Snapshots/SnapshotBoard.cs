@@ -30,6 +30,9 @@ internal sealed class SnapshotBoard(Action wakeCore, Action wakeApply)
     /// <summary>The results, from the apply actor to the core.</summary>
     public Mailbox<BuildReport> Built { get; } = new(BuildReportsMax, wakeCore);
 
+    /// <summary>Whether peers need a copy of a state that stores itself.</summary>
+    public CopyDemand Copy { get; } = new(wakeApply);
+
     /// <summary>The last snapshot of this node's own state that was completed or failed.</summary>
     public Slot OwnEnded
     {

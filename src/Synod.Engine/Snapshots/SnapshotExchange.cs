@@ -19,6 +19,7 @@ internal sealed class SnapshotExchange
     private readonly INodeObserver _observer;
     private readonly SnapshotSource _source;
     private readonly SnapshotTarget _target;
+    private readonly CopyDemand? _copy;
     private Slot _installed;
 
     public SnapshotExchange(
@@ -28,6 +29,7 @@ internal sealed class SnapshotExchange
         _host = host;
         _sessions = node.Sessions;
         _board = board;
+        _copy = node.State.Stored is null ? null : board.Copy;
         _files = files;
         _observer = node.Observer;
         _source = new SnapshotSource(node.Options, node.Peers, files.Reads) { Newest = newest };
@@ -55,6 +57,7 @@ internal sealed class SnapshotExchange
                 }
                 break;
             case SnapshotMessageKind.Fetch:
+                _copy?.Use(now);
                 _source.Fetch(from, packet);
                 break;
             case SnapshotMessageKind.Piece:
@@ -76,8 +79,10 @@ internal sealed class SnapshotExchange
     {
         while (_files.Events.TryTake(out var e))
         {
+            _copy?.Take(now, e);
             Take(now, e);
         }
+        _copy?.Turn(now);
         while (_board.Built.TryTake(out var report))
         {
             _target.Built(now, report);
@@ -95,11 +100,14 @@ internal sealed class SnapshotExchange
     /// <summary>
     /// After the turn: offers snapshots to peers that need decrees which are no longer in the journal.
     /// </summary>
-    public void Offer()
+    public void Offer(Instant now)
     {
         foreach (var peer in _host.SnapshotsWanted)
         {
-            _source.Offer(peer);
+            if (_copy?.TryOffer(now, _source.Newest) != false)
+            {
+                _source.Offer(peer);
+            }
         }
         _host.SnapshotsWanted.Clear();
     }
@@ -134,7 +142,7 @@ internal sealed class SnapshotExchange
 
     private void Durable(in SnapshotEvent e)
     {
-        if (e.File.Slot > _source.Newest.Slot)
+        if (e.File.Slot >= _source.Newest.Slot) // A copy for a peer can replace a snapshot of the same slot.
         {
             _source.Newest = e.File;
         }

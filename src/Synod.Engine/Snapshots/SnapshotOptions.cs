@@ -9,6 +9,12 @@ public sealed record SnapshotOptions
     public ulong EveryDecrees { get; init; } = 100_000;
 
     /// <summary>
+    /// A state machine that stores itself is also flushed after so many bytes of decrees. This limits the journal, and
+    /// the time of a start.
+    /// </summary>
+    public long FlushEveryBytes { get; init; } = 256L << 20;
+
+    /// <summary>
     /// A due snapshot waits until the decrees since the last snapshot are this many times as large as that snapshot.
     /// With 0 it never waits. Without this limit, snapshots of a large state could write more bytes than the decrees.
     /// </summary>
@@ -42,6 +48,6 @@ public sealed record SnapshotOptions
     public void Validate()
     {
         Paxos.Check.That(EveryDecrees > 0 && JournalPerSnapshotMin >= 0 && VerifyEvery > TimeSpan.Zero && SliceBytes > 0
-            && PieceBytes is > 0 and <= SnapshotPacket.PieceBytesMax);
+            && FlushEveryBytes > 0 && PieceBytes is > 0 and <= SnapshotPacket.PieceBytesMax);
     }
 }

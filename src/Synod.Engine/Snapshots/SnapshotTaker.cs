@@ -35,12 +35,16 @@ internal sealed class SnapshotTaker(
     {
         _bytesSince += bytes;
         var every = options.Snapshots.EveryDecrees;
-        if (IsTaking || !state.FitsIntoSnapshot || state.AppliedUpTo.Number / every <= _lookedAt.Number / every)
+        var isDue = state.AppliedUpTo.Number / every > _lookedAt.Number / every
+            || (_bytesSince >= options.Snapshots.FlushEveryBytes && state.Stored is not null);
+        if (IsTaking || !state.FitsIntoSnapshot || !isDue)
         {
             return;
         }
         _lookedAt = state.AppliedUpTo;
-        if (_bytesSince >= _lastBytes * options.Snapshots.JournalPerSnapshotMin)
+        // While a peer catches up from a copy, a flush would trim the decrees that the peer needs next.
+        var isCheap = state.Stored is not null && !board.Copy.IsInUse;
+        if (isCheap || _bytesSince >= _lastBytes * options.Snapshots.JournalPerSnapshotMin)
         {
             Begin(state);
         }
@@ -51,8 +55,16 @@ internal sealed class SnapshotTaker(
     private void Begin(ReplicatedState state)
     {
         board.IsOwnWanted = false;
-        _cursor = state.OpenCursor(options.ClusterId, state.Configuration!);
-        _trial = _wasTried ? null : new StateInstaller(state.Machine);
+        var isWhole = state.Stored is null || board.Copy.IsWanted;
+        if (state.Stored is { } stored)
+        {
+            stored.Flush(state.AppliedUpTo);
+            board.Copy.Begun = isWhole ? state.AppliedUpTo : Slot.Zero;
+            // The last snapshot can have the same slot, and its end must not count for this one.
+            (board.OwnDurable, board.OwnEnded) = (Slot.Zero, Slot.Zero);
+        }
+        _cursor = state.OpenCursor(options.ClusterId, state.Configuration!, isWhole);
+        _trial = _wasTried || state.Stored is not null ? null : new StateInstaller(state.Machine);
         (_offset, _bytesBefore, _bytesSince) = (0, _bytesSince, 0);
     }
 
@@ -67,7 +79,9 @@ internal sealed class SnapshotTaker(
         {
             End(board.OwnDurable >= _waitsFor);
         }
-        if (!IsTaking && state.FitsIntoSnapshot && board.IsOwnWanted && state.AppliedUpTo > board.NewestSound)
+        var isWanted = (board.IsOwnWanted && state.AppliedUpTo > board.NewestSound)
+            || (board.Copy.IsWanted && state.AppliedUpTo > Slot.Zero);
+        if (!IsTaking && state.FitsIntoSnapshot && isWanted)
         {
             Begin(state);
         }

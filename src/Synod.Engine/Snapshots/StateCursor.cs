@@ -12,7 +12,7 @@ namespace Synod.Engine.Snapshots;
 /// </summary>
 internal sealed class StateCursor
 {
-    private readonly ISnapshotCursor _machine;
+    private readonly ISnapshotCursor? _machine;
     private readonly byte _machineFormat;
     private readonly ByteWriter _scratch = new();
     private readonly Queue<(SnapshotChunkKind Kind, byte[] Payload)> _first = new();
@@ -20,14 +20,14 @@ internal sealed class StateCursor
     private ulong _chunks;
     private bool _machineIsWritten;
 
-    public StateCursor(ReplicatedState state, SnapshotHeader header)
+    public StateCursor(ReplicatedState state, SnapshotHeader header, bool isWhole)
     {
         Header = header;
         header.Write(_scratch);
         Keep(SnapshotChunkKind.Header);
         state.Sessions.Write(_scratch);
         Keep(SnapshotChunkKind.Sessions);
-        _machine = state.Machine.OpenSnapshot();
+        _machine = isWhole ? state.Machine.OpenSnapshot() : null;
         _machineFormat = state.Machine.FormatVersion;
     }
 
@@ -52,15 +52,15 @@ internal sealed class StateCursor
             return Seal(first.Kind, first.Payload);
         }
         _scratch.Clear();
-        if (!_machineIsWritten)
+        if (_machine is not null && !_machineIsWritten)
         {
             _machineIsWritten = !_machine.WriteSlice(_scratch, bytesMax);
             return Seal(SnapshotChunkKind.State, _scratch.Span);
         }
         _scratch.U64(_chunks);
-        _scratch.U64((ulong)_machine.Written);
+        _scratch.U64((ulong)(_machine?.Written ?? 0));
         IsAtEnd = true;
-        _machine.Close();
+        _machine?.Close();
         return Seal(SnapshotChunkKind.End, _scratch.Span);
     }
 
@@ -69,7 +69,7 @@ internal sealed class StateCursor
     {
         if (!IsAtEnd)
         {
-            _machine.Close();
+            _machine?.Close();
         }
     }
 

@@ -174,6 +174,9 @@ public sealed class StateInstaller(IStateMachine present, bool isPadded = false,
     private void End(ref ByteReader reader)
     {
         _isAtEnd = true;
+        RefuseIf(
+            _builder is null && present is IStoredStateMachine,
+            $"it relies on the files of the state machine, which reach only to slot {present.DurableUpTo}");
         var isWhole = reader.U64() == _chunks && reader.U64() == (ulong)(_builder?.Taken ?? 0) && reader.IsAtEnd;
         RefuseIf(!isWhole || reader.IsBad || _sessions is null || _builder is null, "parts of it are missing");
         Machine = Error is null ? _builder!.Finish() : null;

@@ -60,7 +60,7 @@ internal sealed class LostCommit(ServerList servers, TimeSpan timeout, string id
     {
         try
         {
-            return await connection.CallAsync(
+            var (tid, isComplete) = await connection.CallAsync(
                 new(), "history", 2,
                 (ref MessagePackWriter writer) =>
                 {
@@ -68,6 +68,9 @@ internal sealed class LostCommit(ServerList servers, TimeSpan timeout, string id
                     writer.Write(HistoryMax);
                 },
                 FindTransaction, CancellationToken.None).ConfigureAwait(false);
+            // A transaction that is taken for lost runs again, so this must not be a guess.
+            return tid is not null || isComplete ? tid
+                : throw new ObjectStoreException("The history of its objects is packed, or has grown too long.");
         }
         catch (ServerErrorException e) when (e.IsMissing)
         {
@@ -75,10 +78,12 @@ internal sealed class LostCommit(ServerList servers, TimeSpan timeout, string id
         }
     }
 
-    private ulong? FindTransaction(ref MessagePackReader reader)
+    private (ulong? Tid, bool IsComplete) FindTransaction(ref MessagePackReader reader)
     {
         ulong? found = null;
-        for (var revisions = reader.ReadArrayHeader(); revisions > 0; revisions--)
+        var count = reader.ReadArrayHeader();
+        var isComplete = write.Seen == 0 && count < HistoryMax;
+        for (var revisions = count; revisions > 0; revisions--)
         {
             var (tid, isFound) = (0UL, false);
             for (var entries = reader.ReadMapHeader(); entries > 0; entries--)
@@ -97,7 +102,8 @@ internal sealed class LostCommit(ServerList servers, TimeSpan timeout, string id
                 }
             }
             found = isFound ? tid : found;
+            isComplete |= tid <= write.Seen;
         }
-        return found;
+        return (found, isComplete);
     }
 }

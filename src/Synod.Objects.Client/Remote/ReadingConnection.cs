@@ -30,6 +30,7 @@ internal sealed class ReadingConnection : IAsyncDisposable
         var reading = new ReadingConnection(cacheBytesMax);
         reading._connection = await servers.ConnectAsync(reading.Changed, reading.Reached, cancellationToken)
             .ConfigureAwait(false);
+        reading._connection.SizeChanged = reading._cache.Clear; // The server does not say what a pack has removed.
         return reading;
     }
 

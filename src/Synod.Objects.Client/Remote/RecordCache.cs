@@ -52,6 +52,15 @@ internal sealed class RecordCache(long bytesMax)
         }
     }
 
+    /// <summary>Forgets all objects.</summary>
+    public void Clear()
+    {
+        lock (_lock)
+        {
+            (_older, _recent, _recentBytes) = ([], [], 0);
+        }
+    }
+
     private void Put(ulong oid, StoredObject stored)
     {
         _recent[oid] = stored;

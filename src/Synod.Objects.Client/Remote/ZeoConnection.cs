@@ -39,6 +39,9 @@ internal sealed class ZeoConnection : IAsyncDisposable
         _ = ReadAllAsync();
     }
 
+    /// <summary>Called after a commit of this connection, and after a pack that has removed objects.</summary>
+    public Action? SizeChanged { get; set; }
+
     /// <summary>Completes when the connection has ended.</summary>
     public Task Ended => _ended.Task;
 
@@ -226,6 +229,10 @@ internal sealed class ZeoConnection : IAsyncDisposable
                 oids[i] = reader.ReadNumber();
             }
             _changed(tid, oids);
+        }
+        else if (method == "info")
+        {
+            SizeChanged?.Invoke();
         }
     }
 

@@ -137,28 +137,32 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
             var writes = changes.Select(static change => new ObjectWrite(
                 change.Object.Oid!.Value, change.Object.Tid,
                 RecordOf(change.Object, change.Json, change.References).ToBytes())).ToList();
-            if (isolation == Isolation.Serializable)
+            // New indexes of a set must not miss a change of its members. So their transaction checks all that it has
+            // read, and every other one checks that it has used the present indexes.
+            var checksAll = isolation == Isolation.Serializable
+                || written.Any(static each => each is { Value: SetContent, Stored: not null });
+            var reads = _loaded.Where(each => !written.Contains(each) && (checksAll || each.Value is SetContent))
+                .Select(static each => new ObjectRead(each.Oid!.Value, each.Tid)).ToList();
+            if (checksAll)
             {
-                var reads = _loaded.Where(each => !written.Contains(each))
-                    .Select(static each => new ObjectRead(each.Oid!.Value, each.Tid));
-                await channel.CommitAsync(new Changes(writes, [.. reads]), cancellationToken).ConfigureAwait(false);
+                await channel.CommitAsync(new Changes(writes, reads), cancellationToken).ConfigureAwait(false);
             }
             else
             {
-                await CommitAsync(writes, cancellationToken).ConfigureAwait(false);
+                await CommitAsync(writes, reads, cancellationToken).ConfigureAwait(false);
             }
         }
         IsCommitted = true;
     }
 
     /// <summary>Stores records. If others have changed the same parts of collections, the changes are merged.</summary>
-    private async Task CommitAsync(List<ObjectWrite> writes, CancellationToken cancellationToken)
+    private async Task CommitAsync(List<ObjectWrite> writes, List<ObjectRead> reads, CancellationToken cancellationToken)
     {
         for (var merges = 0; ; merges++)
         {
             try
             {
-                await channel.CommitAsync(new Changes(writes, []), cancellationToken).ConfigureAwait(false);
+                await channel.CommitAsync(new Changes(writes, reads), cancellationToken).ConfigureAwait(false);
                 return;
             }
             catch (ConflictException conflict) when (merges < MergesMax && conflict.Oids.Count > 0

@@ -1,3 +1,4 @@
+using Synod.Contracts.Messages;
 using Synod.Objects.Storage;
 
 namespace Synod.Objects.Packing;
@@ -19,34 +20,38 @@ public sealed class GarbageScan(IMapReader map, ulong upTo, Func<ReadOnlyMemory<
     /// <exception cref="UnreadableRecordException">The references of an object are not known.</exception>
     public IEnumerable<(ulong Oid, ulong Tid)> Find()
     {
-        Mark();
-        var next = 0UL;
-        while (_tables.TryGetNewestFrom(next, out var oid, out var tid, out var hasData))
+        Mark(0);
+        // Objects that were written after the time of the pack stay, so everything that they refer to must stay.
+        foreach (var (oid, _, _) in AllObjects().Where(each => each.Tid > upTo))
         {
-            // A deleted object needs no revision any more after its deletion is packed.
-            if (tid <= upTo && (!hasData || !_reachable.Contains(oid)))
-            {
-                yield return (oid, tid);
-            }
-            if (oid == ulong.MaxValue)
-            {
-                break;
-            }
-            next = oid + 1;
+            Mark(oid);
         }
+        // A deleted object needs no revision any more after its deletion is packed.
+        return AllObjects().Where(each => each.Tid <= upTo && (!each.HasData || !_reachable.Contains(each.Oid)))
+            .Select(static each => (each.Oid, each.Tid));
     }
 
-    private void Mark()
+    private IEnumerable<(ulong Oid, ulong Tid, bool HasData)> AllObjects() =>
+        map.Scan(Keys.AllCurrent).Select(static entry =>
+        {
+            var reader = new ByteReader(entry.Value);
+            return (Keys.OidOf(entry.Key.Span), reader.U64(), reader.Flag());
+        });
+
+    private void Mark(ulong start)
     {
-        var waiting = new Stack<ulong>();
-        _reachable.Add(0);
-        waiting.Push(0);
+        if (!_reachable.Add(start))
+        {
+            return;
+        }
+        var waiting = new Stack<ulong>([start]);
         while (waiting.TryPop(out var oid))
         {
             for (var before = ulong.MaxValue; _tables.TryGetBefore(oid, before, out var revision, out _);
                 before = revision.Tid)
             {
-                if (revision.Data is { } record && !_references.TryScan((open?.Invoke(record) ?? record).Span))
+                if (revision.Data is { } record && !_references.TryScan((open?.Invoke(record) ?? record).Span)
+                    && start == 0)
                 {
                     throw new UnreadableRecordException(oid, revision.Tid);
                 }

@@ -39,6 +39,7 @@ public sealed class PickleReferences
     public bool TryScan(ReadOnlySpan<byte> record)
     {
         _found.Clear();
+        _memo.Clear(); // Only here, because ZODB writes both pickles with one memo.
         var position = 0;
         return TryScanPickle(record, ref position) && TryScanPickle(record, ref position);
     }
@@ -46,7 +47,6 @@ public sealed class PickleReferences
     private bool TryScanPickle(ReadOnlySpan<byte> record, ref int position)
     {
         _stack.Clear();
-        _memo.Clear();
         while (position < record.Length)
         {
             var code = record[position++];

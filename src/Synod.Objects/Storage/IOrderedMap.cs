@@ -19,6 +19,16 @@ public interface IMapReader : IDisposable
 
     /// <summary>Finds the last entry whose key is not above <paramref name="upTo"/>.</summary>
     bool TryFindLast(ReadOnlySpan<byte> upTo, out MapEntry entry);
+
+    /// <summary>Lists the entries whose keys begin with a prefix. The map must not change meanwhile.</summary>
+    IEnumerable<MapEntry> Scan(byte[] prefix)
+    {
+        for (var next = prefix; TryFindFirst(next, out var entry) && entry.Key.Span.StartsWith(prefix);
+            next = [.. entry.Key.Span, 0])
+        {
+            yield return entry;
+        }
+    }
 }
 
 /// <summary>
@@ -37,6 +47,12 @@ public interface IOrderedMap : IMapReader
 
     /// <summary>Returns the present content, which later changes do not affect.</summary>
     IMapReader Freeze();
+
+    /// <summary>
+    /// Returns a reader for another thread, which sees every completed write. It works until it is disposed, also after
+    /// the map is disposed.
+    /// </summary>
+    IMapReader Share();
 
     /// <summary>Makes all changes so far durable.</summary>
     void Flush();

@@ -11,6 +11,12 @@ internal static class Keys
     /// <summary>The time of the last pack whose old revisions this replica has removed completely.</summary>
     public static readonly byte[] Packed = "!packed"u8.ToArray();
 
+    /// <summary>The slot of this replica's last flush, which can be later than that of the last command.</summary>
+    public static readonly byte[] Flushed = "!flushed"u8.ToArray();
+
+    /// <summary>The last scan that has marked objects.</summary>
+    public static readonly byte[] LastScan = "!scan"u8.ToArray();
+
     /// <summary>The prefix of <see cref="Revision"/>.</summary>
     public static readonly byte[] FirstRevision = "r"u8.ToArray();
 
@@ -34,6 +40,12 @@ internal static class Keys
 
     /// <summary>Where the blob of a revision is.</summary>
     public static byte[] Blob(ulong oid, ulong tid) => Of('b', oid, tid);
+
+    /// <summary>The scan that could not reach an object, and the newest revision at that time.</summary>
+    public static byte[] Mark(ulong oid) => Of('g', oid);
+
+    /// <summary>Exists if the objects that a scan has marked are removed.</summary>
+    public static byte[] Sealed(ulong scan) => Of('h', scan);
 
     /// <summary>A committed transaction.</summary>
     public static byte[] Transaction(ulong tid) => Of('t', tid);

@@ -5,7 +5,7 @@ namespace Synod.Objects.Storage;
 /// <summary>A map in memory, for small databases, tests and the simulator.</summary>
 public sealed class MemoryMap : IOrderedMap
 {
-    private ImmutableSortedSet<MapEntry> _entries = ImmutableSortedSet.Create<MapEntry>(KeyOrder.Instance);
+    private volatile ImmutableSortedSet<MapEntry> _entries = ImmutableSortedSet.Create<MapEntry>(KeyOrder.Instance);
 
     /// <inheritdoc/>
     public bool IsPersistent => false;
@@ -56,6 +56,9 @@ public sealed class MemoryMap : IOrderedMap
 
     /// <inheritdoc/>
     public IMapReader Freeze() => Frozen;
+
+    /// <inheritdoc/>
+    public IMapReader Share() => this;
 
     /// <inheritdoc/>
     public void Flush()

@@ -54,6 +54,18 @@ public readonly struct ObjectTables(IMapReader map)
         return true;
     }
 
+    /// <summary>Whether a pack has removed an object. Its revisions can still be in the map.</summary>
+    public bool IsRemoved(ulong oid)
+    {
+        if (!map.TryGet(Keys.Mark(oid), out var mark))
+        {
+            return false;
+        }
+        var reader = new ByteReader(mark);
+        // An import can have written the object again.
+        return map.TryGet(Keys.Sealed(reader.U64()), out _) && NewestOf(oid, out _) <= reader.U64();
+    }
+
     /// <summary>Finds a committed transaction.</summary>
     public bool TryGetTransaction(ulong tid, out CommittedTransaction transaction)
     {
@@ -151,7 +163,13 @@ public readonly struct ObjectTables(IMapReader map)
     internal void Delete(MapChanges changes, ulong oid)
     {
         changes.Delete(Keys.Current(oid));
-        changes.DeletePrefix(Keys.AllRevisions(oid));
+        // One by one: each deleted range would slow down all later reads.
+        var newest = NewestOf(oid, out _);
+        for (var tid = 0UL; tid < newest && map.TryFindFirstKey(Keys.Revision(oid, tid + 1), out var revision)
+            && revision.Span.StartsWith(Keys.AllRevisions(oid)); tid = Keys.TidOf(revision.Span))
+        {
+            changes.Delete(revision.ToArray());
+        }
         var next = Keys.Blob(oid, 0);
         while (map.TryFindFirstKey(next, out var key) && key.Span.StartsWith(next.AsSpan(0, 9)))
         {
@@ -169,9 +187,13 @@ public readonly struct ObjectTables(IMapReader map)
         writer.U64(revision.DataTid);
         revision.Data.GetValueOrDefault().Span.CopyTo(writer.Take(revision.Data.GetValueOrDefault().Length));
         changes.Put(Keys.Revision(oid, revision.Tid), writer.Memory);
+    }
+
+    internal static void PutNewest(MapChanges changes, ulong oid, ulong tid, bool hasData)
+    {
         var current = new ByteWriter(16);
-        current.U64(revision.Tid);
-        current.U8(revision.Data is null ? (byte)0 : HasData);
+        current.U64(tid);
+        current.U8(hasData ? HasData : (byte)0);
         changes.Put(Keys.Current(oid), current.Memory);
     }
 

@@ -46,8 +46,10 @@ public sealed record Progress(
         changes.Put(Keys.Progress, writer.Memory);
     }
 
-    internal static Progress Read(IMapReader map)
+    /// <summary>Reads the numbers of a map.</summary>
+    public static Progress Read(IMapReader map)
     {
+        ArgumentNullException.ThrowIfNull(map);
         if (!map.TryGet(Keys.Progress, out var value))
         {
             return None;

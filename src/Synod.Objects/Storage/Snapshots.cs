@@ -9,7 +9,8 @@ internal sealed class SnapshotCursor(IMapReader map) : ISnapshotCursor
 {
     private const int PartBytes = 1 << 20;
 
-    private byte[]? _next = [];
+    private readonly IEnumerator<MapEntry> _entries = map.Scan([]).GetEnumerator();
+    private bool _hasMore = true;
     private MapEntry? _entry;
 
     /// <inheritdoc/>
@@ -28,11 +29,15 @@ internal sealed class SnapshotCursor(IMapReader map) : ISnapshotCursor
             Written++;
             _entry = rest.IsEmpty ? null : entry with { Value = rest };
         }
-        return _next is not null;
+        return _hasMore;
     }
 
     /// <inheritdoc/>
-    public void Close() => map.Dispose();
+    public void Close()
+    {
+        _entries.Dispose();
+        map.Dispose();
+    }
 
     private bool TryReadEntry(out MapEntry entry)
     {
@@ -41,14 +46,9 @@ internal sealed class SnapshotCursor(IMapReader map) : ISnapshotCursor
             entry = begun;
             return true;
         }
-        entry = default;
-        if (_next is null || !map.TryFindFirst(_next, out entry))
-        {
-            _next = null;
-            return false;
-        }
-        _next = [.. entry.Key.Span, 0];
-        return true;
+        _hasMore = _hasMore && _entries.MoveNext();
+        entry = _hasMore ? _entries.Current : default;
+        return _hasMore;
     }
 }
 

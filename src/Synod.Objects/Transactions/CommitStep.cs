@@ -4,11 +4,14 @@ using Synod.Objects.Storage;
 namespace Synod.Objects.Transactions;
 
 /// <summary>Writes committed transactions in one step.</summary>
-/// <param name="tables">The content before the step.</param>
+/// <param name="map">The content before the step.</param>
 /// <param name="changes">Receives the changes.</param>
 /// <param name="progress">The numbers before the step.</param>
-internal sealed class CommitStep(ObjectTables tables, MapChanges changes, Progress progress)
+internal sealed class CommitStep(IOrderedMap map, MapChanges changes, Progress progress)
 {
+    /// <summary>Records are written ahead of the step in batches of this size.</summary>
+    private const int BatchBytes = 4 << 20;
+
     /// <summary>The newest revisions of the objects that this step has written.</summary>
     private readonly Dictionary<ulong, (ulong Tid, bool HasData)> _written = [];
 
@@ -18,33 +21,61 @@ internal sealed class CommitStep(ObjectTables tables, MapChanges changes, Progre
     /// <summary>Adds a transaction.</summary>
     /// <param name="tid">Its number, which is higher than all others.</param>
     /// <param name="info">What the client says about it.</param>
-    /// <param name="writes">Its objects, in ascending order.</param>
+    /// <param name="writes">Its objects, each once.</param>
     public CommittedTransaction Add(ulong tid, TransactionInfo info, IReadOnlyList<PlannedWrite> writes)
     {
         var next = (Progress with { LastTid = tid }).With(tid);
-        foreach (var write in writes)
+        var records = PutRevisions(tid, writes).OrderBy(static each => each.Write.Oid).ToList();
+        foreach (var (write, length, checksum) in records)
         {
             if (!_written.TryGetValue(write.Oid, out var before))
             {
-                before = (tables.NewestOf(write.Oid, out var hadData), hadData);
+                before = (new ObjectTables(map).NewestOf(write.Oid, out var hadData), hadData);
             }
-            ObjectTables.Put(changes, write.Oid, new Revision(tid, write.Data, write.DataTid));
+            ObjectTables.PutNewest(changes, write.Oid, tid, write.Data is not null);
             if (write.Blob is { } blob)
             {
                 ObjectTables.Put(changes, write.Oid, tid, blob);
             }
-            var length = write.Data.GetValueOrDefault().Length;
             next = (next with
             {
                 LastOid = Math.Max(next.LastOid, write.Oid),
                 Objects = next.Objects + (write.Data is null ? 0 : 1) - (before.HasData ? 1 : 0),
                 Bytes = next.Bytes + length,
-            }).With(write.Oid, before.Tid, Crc32C.Of(write.Data.GetValueOrDefault().Span));
+            }).With(write.Oid, before.Tid, checksum);
             _written[write.Oid] = (tid, write.Data is not null);
         }
-        var committed = new CommittedTransaction(tid, info, [.. writes.Select(static write => write.Oid)]);
+        var committed = new CommittedTransaction(tid, info, [.. records.Select(static each => each.Write.Oid)]);
         ObjectTables.Put(changes, committed);
         Progress = next;
         return committed;
+    }
+
+    /// <summary>
+    /// Readers find a revision only after the step has made it the newest one. After a crash before the step, the same
+    /// command writes the same revisions again.
+    /// </summary>
+    private List<(PlannedWrite Write, int Length, uint Checksum)> PutRevisions(
+        ulong tid, IReadOnlyList<PlannedWrite> writes)
+    {
+        var records = new List<(PlannedWrite, int, uint)>(writes.Count);
+        var (batch, bytes) = (new MapChanges(), 0L);
+        foreach (var write in writes)
+        {
+            var data = write.Data?.Invoke();
+            ObjectTables.Put(batch, write.Oid, new Revision(tid, data, write.DataTid));
+            records.Add((write, data.GetValueOrDefault().Length, Crc32C.Of(data.GetValueOrDefault().Span)));
+            bytes += data.GetValueOrDefault().Length;
+            if (bytes >= BatchBytes)
+            {
+                map.Write(batch);
+                (batch, bytes) = (new MapChanges(), 0);
+            }
+        }
+        foreach (var rest in batch.All)
+        {
+            changes.Put(rest.Key, rest.Value.GetValueOrDefault());
+        }
+        return records;
     }
 }

@@ -20,7 +20,7 @@ public enum OpenState : byte
 }
 
 /// <summary>A transaction that is not committed.</summary>
-internal sealed class OpenTransaction(TransactionKey key)
+internal sealed class OpenTransaction(IMapReader map, TransactionKey key)
 {
     public TransactionKey Key => key;
 
@@ -29,11 +29,8 @@ internal sealed class OpenTransaction(TransactionKey key)
     /// <summary>Grows with each command of the transaction, so that others can see whether its process is alive.</summary>
     public ulong Step { get; set; }
 
-    /// <summary>The number of pieces with operations.</summary>
-    public uint Pieces { get; private set; }
-
-    /// <summary>All pieces have lower numbers. It is above <see cref="Pieces"/> if some have not arrived.</summary>
-    public uint PiecesEnd { get; private set; }
+    /// <summary>The bytes of the operations. An operation can begin in one piece and end in another one.</summary>
+    public PieceSequence Pieces { get; } = new(map, key);
 
     /// <summary>The number of chunks of blobs that were uploaded.</summary>
     public uint Chunks { get; set; }
@@ -69,42 +66,12 @@ internal sealed class OpenTransaction(TransactionKey key)
     public bool HasAllChunks =>
         Chunks == Operations.Where(static each => each.Kind == OperationKind.Blob).Sum(static each => (uint)each.Tid);
 
-    private readonly SortedDictionary<uint, ReadOnlyMemory<byte>> _unread = [];
-    private uint _readUpTo;
-
-    /// <summary>
-    /// Adds a piece, in any order. An operation can begin in one piece and end in the next one.
-    /// </summary>
-    /// <returns>False if it was added before.</returns>
-    public bool TryAdd(uint number, ReadOnlyMemory<byte> piece)
-    {
-        if (number < _readUpTo || !_unread.TryAdd(number, piece))
-        {
-            return false;
-        }
-        Pieces++;
-        PiecesEnd = Math.Max(PiecesEnd, number + 1);
-        return true;
-    }
-
     /// <summary>Reads the operations of the pieces since the last vote.</summary>
     /// <returns>False if they are malformed, or if a piece is missing.</returns>
     public bool TryReadOperations()
     {
-        if (Pieces != PiecesEnd)
-        {
-            return false;
-        }
-        var all = new byte[_unread.Values.Sum(static piece => piece.Length)];
-        var length = 0;
-        foreach (var piece in _unread.Values)
-        {
-            piece.CopyTo(all.AsMemory(length));
-            length += piece.Length;
-        }
-        _unread.Clear();
-        _readUpTo = PiecesEnd;
-        return Operation.TryRead(all, Operations);
+        var from = Pieces.Length;
+        return Pieces.TryJoin() && Operation.TryRead(Pieces.Read, from, Pieces.Length, Operations);
     }
 
     public ReadOnlyMemory<byte> Header()
@@ -124,12 +91,13 @@ internal sealed class OpenTransaction(TransactionKey key)
     }
 
     /// <summary>Reads a transaction without its pieces.</summary>
+    /// <param name="map">Where the pieces are.</param>
     /// <param name="key">Its key.</param>
     /// <param name="header">What <see cref="Header"/> returned.</param>
-    public static OpenTransaction Read(TransactionKey key, ReadOnlyMemory<byte> header)
+    public static OpenTransaction Read(IMapReader map, TransactionKey key, ReadOnlyMemory<byte> header)
     {
         var reader = new ByteReader(header);
-        var open = new OpenTransaction(key)
+        var open = new OpenTransaction(map, key)
         {
             State = (OpenState)reader.U8(),
             Step = reader.U64(),
@@ -151,4 +119,4 @@ internal sealed class OpenTransaction(TransactionKey key)
 /// <param name="Data">The new content; null deletes it.</param>
 /// <param name="DataTid">The transaction whose content an undo uses again, or 0.</param>
 /// <param name="Blob">The blob of the new revision, or null.</param>
-internal readonly record struct PlannedWrite(ulong Oid, ReadOnlyMemory<byte>? Data, ulong DataTid, BlobPlace? Blob);
+internal readonly record struct PlannedWrite(ulong Oid, LazyRecord? Data, ulong DataTid, BlobPlace? Blob);

@@ -24,6 +24,9 @@ internal enum OperationKind : byte
     Blob = 6,
 }
 
+/// <summary>Reads a record when it is needed, because a transaction can be larger than the memory.</summary>
+internal delegate ReadOnlyMemory<byte> LazyRecord();
+
 /// <summary>An operation of a transaction.</summary>
 /// <param name="Kind">What it does.</param>
 /// <param name="Oid">The object.</param>
@@ -33,34 +36,45 @@ internal enum OperationKind : byte
 /// <see cref="OperationKind.Blob"/> the number of the blob and of its chunks.
 /// </param>
 /// <param name="Data">The content; null for none.</param>
-internal readonly record struct Operation(OperationKind Kind, ulong Oid, ulong Tid, ReadOnlyMemory<byte>? Data)
+internal readonly record struct Operation(OperationKind Kind, ulong Oid, ulong Tid, LazyRecord? Data)
 {
-    public static void Write(ByteWriter writer, in Operation operation)
+    private const int HeaderBytesMax = 22;
+
+    public static void Write(ByteWriter writer, OperationKind kind, ulong oid, ulong tid, ReadOnlyMemory<byte>? data)
     {
-        writer.U8((byte)operation.Kind);
-        writer.U64(operation.Oid);
-        writer.U64(operation.Tid);
-        writer.U8(operation.Data is null ? (byte)0 : (byte)1);
-        if (operation.Data is { } data)
+        writer.U8((byte)kind);
+        writer.U64(oid);
+        writer.U64(tid);
+        writer.U8(data is null ? (byte)0 : (byte)1);
+        if (data is { } bytes)
         {
-            writer.Bytes(data.Span);
+            writer.Bytes(bytes.Span);
         }
     }
 
     /// <summary>Reads all operations of a piece.</summary>
     /// <returns>False if the piece is malformed.</returns>
-    public static bool TryRead(ReadOnlyMemory<byte> piece, List<Operation> into)
+    public static bool TryRead(ReadOnlyMemory<byte> piece, List<Operation> into) =>
+        TryRead((from, length) => piece.Slice((int)from, length), 0, piece.Length, into);
+
+    /// <summary>Reads the operations in a part of a sequence of bytes, without their records.</summary>
+    /// <returns>False if they are malformed.</returns>
+    public static bool TryRead(Func<long, int, ReadOnlyMemory<byte>> read, long from, long end, List<Operation> into)
     {
-        var reader = new ByteReader(piece);
-        while (!reader.IsAtEnd)
+        while (from < end)
         {
-            var kind = (OperationKind)reader.U8();
-            if (kind is < OperationKind.Store or > OperationKind.Blob)
+            var reader = new ByteReader(read(from, (int)Math.Min(HeaderBytesMax, end - from)));
+            var (kind, oid, tid, hasData) = ((OperationKind)reader.U8(), reader.U64(), reader.U64(), reader.Flag());
+            var length = hasData ? reader.U32() : 0;
+            var start = from + reader.Position;
+            from = start + length;
+            if (reader.IsBad || kind is < OperationKind.Store or > OperationKind.Blob || from > end
+                || length > Array.MaxLength)
             {
                 return false;
             }
-            into.Add(new Operation(kind, reader.U64(), reader.U64(), reader.Flag() ? reader.Bytes() : default(ReadOnlyMemory<byte>?)));
+            into.Add(new Operation(kind, oid, tid, hasData ? () => read(start, (int)length) : null));
         }
-        return !reader.IsBad;
+        return true;
     }
 }

@@ -21,12 +21,12 @@ internal sealed class TransactionBoard
         while (map.TryFindFirst(next, out var found) && found.Key.Span[0] == Keys.AllOpen[0])
         {
             var key = new TransactionKey(Keys.OidOf(found.Key.Span), Keys.TidOf(found.Key.Span));
-            var open = OpenTransaction.Read(key, found.Value);
+            var open = OpenTransaction.Read(map, key, found.Value);
             var pieces = Keys.Pieces(key);
             for (var from = pieces; map.TryFindFirst(from, out var piece) && piece.Key.Span.StartsWith(pieces);
                 from = [.. piece.Key.Span, 0])
             {
-                Check.That(open.TryAdd(Keys.PieceOf(piece.Key.Span), piece.Value));
+                Check.That(open.Pieces.TryAdd(Keys.PieceOf(piece.Key.Span), piece.Value));
             }
             Check.That(open.State is OpenState.Collecting or OpenState.Conflicting || open.TryReadOperations());
             _open.Add(key, open);
@@ -59,7 +59,7 @@ internal sealed class TransactionBoard
     {
         if (!_open.TryGetValue(key, out var open))
         {
-            _open.Add(key, open = new OpenTransaction(key));
+            _open.Add(key, open = new OpenTransaction(_map, key));
         }
         return open;
     }
@@ -81,7 +81,7 @@ internal sealed class TransactionBoard
         MayContinue |= open.State == OpenState.Waiting; // Others had to wait behind it.
         _open.Remove(open.Key);
         changes.Delete(Keys.Open(open.Key));
-        for (var piece = 0u; piece < open.PiecesEnd; piece++)
+        for (var piece = 0u; piece < open.Pieces.End; piece++)
         {
             changes.Delete(Keys.Piece(open.Key, piece)); // One by one: deleted ranges would slow down later reads.
         }

@@ -1,4 +1,5 @@
 using Synod.Objects.Storage;
+using Synod.Paxos;
 
 namespace Synod.Objects.Transactions;
 
@@ -14,6 +15,9 @@ internal sealed class VotePlan
     private readonly SortedDictionary<ulong, PlannedWrite> _writes = [];
     private readonly SortedDictionary<ulong, Operation> _stores = [];
     private readonly SortedSet<ulong> _undone = [];
+
+    /// <summary>The place of each object's last write. In this order, a commit reads every piece only once.</summary>
+    private readonly Dictionary<ulong, int> _places = [];
 
     public VotePlan(ObjectTables tables, ulong packedUpTo, OpenTransaction open)
     {
@@ -46,7 +50,8 @@ internal sealed class VotePlan
     public IReadOnlyCollection<ulong> Reads { get; }
 
     /// <summary>What the transaction writes, after <see cref="Judge"/>.</summary>
-    public IReadOnlyList<PlannedWrite> Planned => [.. _writes.Values];
+    public IReadOnlyList<PlannedWrite> Planned =>
+        [.. _writes.Values.OrderBy(write => _places.GetValueOrDefault(write.Oid))];
 
     /// <summary>Compares the transaction with the newest revisions. The caller holds all locks.</summary>
     public VoteResult Judge()
@@ -55,8 +60,12 @@ internal sealed class VotePlan
         {
             return new VoteRefused(VoteRefusal.NumberTooHigh, 0, _open.DemandedTid, 0);
         }
-        foreach (var operation in _open.Operations)
+        foreach (var (place, operation) in _open.Operations.Index())
         {
+            if (operation.Data is not null)
+            {
+                _places[operation.Oid] = place;
+            }
             if (Take(operation) is { } refused)
             {
                 return refused;
@@ -69,7 +78,7 @@ internal sealed class VotePlan
             var newest = _tables.NewestOf(oid, out _);
             if (newest != 0 && newest != store.Tid)
             {
-                conflicts.Add(new StoreConflict(oid, newest, store.Tid, store.Data.GetValueOrDefault()));
+                conflicts.Add(new StoreConflict(oid, newest, store.Tid, store.Data?.Invoke() ?? default));
             }
         }
         return conflicts.Count > 0 ? new VoteConflicts(conflicts) : new VoteGranted([.. _undone]);
@@ -132,7 +141,7 @@ internal sealed class VotePlan
         {
             _tables.TryGet(oid, tid, out var written);
             var newest = _tables.NewestOf(oid, out _);
-            var present = _writes.TryGetValue(oid, out var planned) ? planned.Data
+            var present = _writes.TryGetValue(oid, out var planned) ? planned.Data?.Invoke()
                 : _tables.TryGet(oid, newest, out var revision) ? revision.Data : null;
             var isUnchanged = newest == tid && !_writes.ContainsKey(oid);
             if (!isUnchanged && !HaveSameContent(present, written.Data))
@@ -142,7 +151,7 @@ internal sealed class VotePlan
             _tables.TryGetBefore(oid, tid, out var before, out _);
             var source = before.DataTid == 0 ? before.Tid : before.DataTid;
             _writes[oid] = new PlannedWrite(
-                oid, before.Data, before.Data is null ? 0 : source,
+                oid, before.Data is null ? null : RecordOf(_tables, oid, before.Tid), before.Data is null ? 0 : source,
                 _tables.TryGetBlob(oid, before.Tid, out var blob) ? blob : null);
             _stores.Remove(oid);
             _undone.Add(oid);
@@ -152,4 +161,11 @@ internal sealed class VotePlan
 
     private static bool HaveSameContent(ReadOnlyMemory<byte>? x, ReadOnlyMemory<byte>? y) =>
         x is { } one && y is { } other ? one.Span.SequenceEqual(other.Span) : x is null && y is null;
+
+    /// <summary>The revision stays until the commit, because a pack waits for transactions with an undo.</summary>
+    private static LazyRecord RecordOf(ObjectTables tables, ulong oid, ulong tid) => () =>
+    {
+        Check.That(tables.TryGet(oid, tid, out var revision));
+        return revision.Data.GetValueOrDefault();
+    };
 }

@@ -51,4 +51,7 @@ public enum VoteRefusal : byte
 
     /// <summary>The number of an object or transaction is so high that no later one would have a number.</summary>
     NumberTooHigh,
+
+    /// <summary>The transaction writes an object that a pack has removed, or a reference to one.</summary>
+    Removed,
 }

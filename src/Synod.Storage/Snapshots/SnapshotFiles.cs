@@ -97,7 +97,7 @@ public sealed class SnapshotFiles
         {
             Answer(read, now);
         }
-        if (_scrub?.Turn(now, _kept, out var damaged) is { } error)
+        if (!_isFinishing && _scrub?.Turn(now, _kept, out var damaged) is { } error)
         {
             ReportDamage(damaged, error);
         }
@@ -227,7 +227,9 @@ public sealed class SnapshotFiles
     {
         var slot = read.Slot;
         var file = _kept.Find(kept => kept.Slot == slot);
-        if (file.Slot == Slot.Zero || read.Offset < 0 || read.Offset >= file.Bytes)
+        // A file that is opened just before it is replaced would keep its old content for all later reads.
+        var isReplaced = _isFinishing && _current.Slot == slot;
+        if (file.Slot == Slot.Zero || isReplaced || read.Offset < 0 || read.Offset >= file.Bytes)
         {
             _unposted.Enqueue(new SnapshotEvent(
                 SnapshotEventKind.Gone, default, new SnapshotFile(read.Slot, 0), read.Reader, read.Offset));

@@ -194,7 +194,8 @@ internal sealed class ObjectWorld
     {
         using var map = ((ObjectDatabase)machine.Life!.Node!.State.Machine).Freeze();
         var entries = new List<string>();
-        for (byte[] next = []; map.TryFindFirst(next, out var entry); next = [.. entry.Key.Span, 0])
+        // Each node flushes at slots of its own.
+        foreach (var entry in map.Scan([]).Where(static each => !each.Key.Span.SequenceEqual("!flushed"u8)))
         {
             var (kind, key) = ((char)entry.Key.Span[0], Convert.ToHexString(entry.Key.Span[1..]));
             entries.Add($"{kind} {key} = {Convert.ToHexString(entry.Value.Span)}");

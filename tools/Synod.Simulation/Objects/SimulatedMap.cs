@@ -49,6 +49,8 @@ internal sealed class SimulatedMap : IOrderedMap
 
     public IMapReader Freeze() => _entries.Freeze();
 
+    public IMapReader Share() => _entries.Share();
+
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value) => _entries.TryGet(key, out value);
 
     public bool TryFindFirst(ReadOnlySpan<byte> from, out MapEntry entry) => _entries.TryFindFirst(from, out entry);
