@@ -106,15 +106,17 @@ class Node:
         seconds = time.monotonic() - self.begun
         with open(f"/proc/{self.process.pid}/status", encoding="ascii") as status:
             peak = next(int(line.split()[1]) for line in status if line.startswith("VmHWM")) // 1024
+        with open(f"/proc/{self.process.pid}/stat", encoding="ascii") as stat:
+            cpu = sum(map(int, stat.read().split()[13:15])) / os.sysconf("SC_CLK_TCK")
         disk = int(subprocess.run(["du", "-sm", self.data], capture_output=True, check=False).stdout.split()[0])
-        print(f"| {step} | {seconds:.1f} s | {peak:,} MiB | {disk:,} MiB |", flush=True)
+        print(f"| {step} | {seconds:.1f} s | {cpu:.1f} s | {peak:,} MiB | {disk:,} MiB |", flush=True)
         self.begun = time.monotonic()
 
 
 def measure(node, options):
     batches = max(1, int(OBJECTS * options.scale) // OBJECTS_PER_BATCH)
     objects = batches * OBJECTS_PER_BATCH
-    print("| step | time | peak memory since the start | disk |\n|---|---:|---:|---:|", flush=True)
+    print("| step | time | CPU since the start | peak memory | disk |\n|---|---:|---:|---:|---:|", flush=True)
     fill(node.start(), batches)
     node.report(f"write {objects:,} objects")
     node.kill()
