@@ -5,13 +5,13 @@ namespace Synod.Objects.RocksDb;
 /// <summary>Settings with which neither memory nor the time of a start grow with the database.</summary>
 internal static class RocksDbSettings
 {
-    /// <summary>Values from this size on are stored in files of their own. ZEO's blob chunks have 59,000 bytes.</summary>
+    /// <summary>Values from this size on get files of their own. ZEO's blob chunks have 59,000 bytes.</summary>
     private const ulong LargeValueBytes = 32 * 1024;
 
     /// <summary>Commits wait while a buffer is flushed for a snapshot.</summary>
     private const long WriteBufferBytesMax = 32L << 20;
 
-    /// <summary>Tables are written in such steps, so that a sync of the journal never waits for a whole table.</summary>
+    /// <summary>Tables are written in such steps, so that the journal never waits for a whole table.</summary>
     private const ulong SyncBytes = 1 << 20;
 
     private const int WriteBuffers = 4;

@@ -135,7 +135,8 @@ public sealed class ClusterTests : IAsyncLifetime
                 InitialCluster = _members,
                 Groups = [group],
                 ConnectionApis =
-                    [hosted => new ZeoApi(hosted, [database], [$"unix://{SocketOf(node)}"], NullLoggerFactory.Instance)],
+                    [hosted => new ZeoApi(
+                        hosted, [database], [$"unix://{SocketOf(node)}"], NullLoggerFactory.Instance)],
             },
             NullLoggerFactory.Instance);
     }

@@ -161,6 +161,7 @@ public sealed class IndexTests
                 await store.WriteAsync(other => isAddedFirst ? AddAsync(other) : RebuildAsync(other));
             }
         });
-        Assert.Equal(2, await store.ReadAsync(async shop => await shop.Orders.Where(o => o.City == "Oslo").CountAsync()));
+        Assert.Equal(
+            2, await store.ReadAsync(async shop => await shop.Orders.Where(o => o.City == "Oslo").CountAsync()));
     }
 }

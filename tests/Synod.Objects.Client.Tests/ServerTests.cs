@@ -135,7 +135,8 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
         var storage = server.NewDatabase();
         await using var store = ObjectStore.Connect<Counter>(server.Address, storage);
         await CountAsync(store);
-        var lost = new LostCommit(new ServerList([server.Server], storage, new()), TimeSpan.Zero, "id", new(0, 1, default));
+        var lost = new LostCommit(
+            new ServerList([server.Server], storage, new()), TimeSpan.Zero, "id", new(0, 1, default));
         await Assert.ThrowsAsync<ObjectStoreException>(lost.FindAsync);
     }
 }

@@ -12,11 +12,11 @@ namespace Synod.Api.Zeo.Databases;
 /// </summary>
 internal sealed class ClusterClock(TimeProvider time)
 {
-    /// <summary>Members of earlier builds report no time. After so many answers without one, the own clock counts.</summary>
+    /// <summary>Earlier builds report no time. After so many answers without one, the own clock counts.</summary>
     private const int EmptyAnswersMax = 30;
 
-    /// <summary>The own clock is used within this difference, because the time of the cluster arrives late.</summary>
-    private static readonly TimeSpan SkewMax = TimeSpan.FromSeconds(2);
+    /// <summary>The own clock is used within this difference, because reports can be many seconds late.</summary>
+    private static readonly TimeSpan SkewMax = TimeSpan.FromSeconds(30);
 
     /// <summary>How far ahead a copied transaction may be. It allows for a source with a wrong time zone.</summary>
     private static readonly TimeSpan DemandAheadMax = TimeSpan.FromDays(1);

@@ -49,7 +49,8 @@ internal sealed class PackJob(StateMachineNode node)
         using var frozen = await QueryAsync(static database => database.Freeze()).ConfigureAwait(false);
         var progress = Progress.Read(frozen);
         // Not the client's time, which can be in the future.
-        var garbage = new GarbageScan(frozen, progress.PackedUpTo, CompressedRecord.Open).Find().Chunk(ObjectsPerCommand);
+        var garbage = new GarbageScan(frozen, progress.PackedUpTo, CompressedRecord.Open).Find()
+            .Chunk(ObjectsPerCommand);
         var hasGarbage = false;
         foreach (var objects in garbage)
         {
@@ -70,7 +71,7 @@ internal sealed class PackJob(StateMachineNode node)
         return true;
     }
 
-    /// <summary>Checks most transactions since the scan here, because commits wait while the log checks the rest.</summary>
+    /// <summary>Checks most new transactions here, because commits wait while the log checks the rest.</summary>
     private async Task<bool> TrySealAsync(ulong scan, ulong checkedUpTo)
     {
         for (var round = 0; round < CheckRounds; round++)

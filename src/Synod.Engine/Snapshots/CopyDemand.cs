@@ -31,7 +31,7 @@ internal sealed class CopyDemand(Action wakeApply)
     /// <summary>A peer catches up from the last copy.</summary>
     public bool IsInUse => _isInUse;
 
-    /// <summary>The slot of the snapshot that the apply actor has begun last, if it is a copy; otherwise zero.</summary>
+    /// <summary>The slot of the snapshot that was begun last, if it is a copy; otherwise zero.</summary>
     public Slot Begun
     {
         get => new(Volatile.Read(ref _begun));

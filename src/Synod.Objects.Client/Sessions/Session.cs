@@ -156,7 +156,8 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
     }
 
     /// <summary>Stores records. If others have changed the same parts of collections, the changes are merged.</summary>
-    private async Task CommitAsync(List<ObjectWrite> writes, List<ObjectRead> reads, CancellationToken cancellationToken)
+    private async Task CommitAsync(
+        List<ObjectWrite> writes, List<ObjectRead> reads, CancellationToken cancellationToken)
     {
         for (var merges = 0; ; merges++)
         {
