@@ -7,6 +7,7 @@ namespace Synod.Explorer.Multi;
 internal static class LogCodes
 {
     public const byte NoOp = 1;
+    public const byte Change = 254;
     public const byte Unknown = 255;
     public const int CommandsMax = 8;
 
@@ -26,12 +27,14 @@ internal static class LogCodes
         var text = decree.Value.Span;
         return decree.Kind == DecreeKind.Command && text.Length == 2
             ? (byte)(FirstCommand + ((text[0] - 'a') * CommandsMax) + (text[1] - '1'))
-            : Unknown;
+            : decree.Kind == DecreeKind.Configuration ? Change : Unknown;
     }
 
     /// <summary>The node and the number of a command; (-1, 0) for other decrees.</summary>
     public static (int Place, int Count) CommandOf(byte code) =>
-        code is NoOp or Unknown ? (-1, 0) : ((code - FirstCommand) / CommandsMax, (code - FirstCommand) % CommandsMax);
+        code is NoOp or Change or Unknown
+            ? (-1, 0)
+            : ((code - FirstCommand) / CommandsMax, (code - FirstCommand) % CommandsMax);
 
     /// <summary>
     /// Encodes a durable acceptance: the slot, the ballot (two bytes), the decree and the node. Acceptances of one slot

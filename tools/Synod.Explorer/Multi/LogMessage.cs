@@ -12,6 +12,12 @@ namespace Synod.Explorer.Multi;
 /// <param name="To">The receiver.</param>
 public sealed record LogMessage(MessageKind Kind, NodeId From, NodeId To)
 {
+    /// <summary>The incarnation of the sender.</summary>
+    public uint Incarnation { get; init; } = Configuration.FirstIncarnation;
+
+    /// <summary>The configuration of the sender.</summary>
+    public ulong ConfigurationNumber { get; init; } = 1;
+
     /// <summary>The content of a Prepare.</summary>
     public Prepare Prepare { get; init; }
 
@@ -46,6 +52,8 @@ public sealed record LogMessage(MessageKind Kind, NodeId From, NodeId To)
         writer.WriteByte((byte)Kind);
         writer.Write(From);
         writer.Write(To);
+        writer.WriteNumber(Incarnation);
+        writer.WriteNumber(ConfigurationNumber);
         switch (Kind)
         {
             case MessageKind.Prepare:
@@ -107,7 +115,9 @@ public sealed record LogMessage(MessageKind Kind, NodeId From, NodeId To)
     };
 
     internal static string Describe(Decree decree) =>
-        decree.Kind == DecreeKind.NoOp ? "no-op" : decree.Value.ToString();
+        decree.Kind == DecreeKind.NoOp ? "no-op"
+        : decree.Kind == DecreeKind.Configuration ? "new members"
+        : decree.Value.ToString();
 
     private static string Describe(AcceptedEntry entry) => string.Create(
         CultureInfo.InvariantCulture,

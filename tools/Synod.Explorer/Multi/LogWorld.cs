@@ -136,7 +136,7 @@ public sealed partial class LogWorld : IWorld
     private void UpdateHistory(int place)
     {
         var node = _nodes[place];
-        foreach (var record in node.Written)
+        foreach (var (record, _) in node.Written)
         {
             if (record.Kind == StateRecordKind.Accepted)
             {

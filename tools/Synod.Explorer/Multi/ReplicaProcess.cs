@@ -10,8 +10,8 @@ internal sealed class ReplicaProcess
 
     private readonly ReplicaRole _role;
     private readonly ReplicaOutput _output = new();
-    private readonly LogDisk _disk = new();
-    private readonly List<StateRecord> _underWay = [];
+    private readonly LogDisk[] _disks = [new(), new()]; // The records of configurations 1 and 2.
+    private readonly List<(StateRecord Record, ulong Configuration)> _underWay = [];
     private readonly List<Held> _held = [];
     private readonly MessageTable _messages;
     private readonly byte[] _initial;
@@ -28,7 +28,7 @@ internal sealed class ReplicaProcess
 
     public Replica Replica => _role.Replica;
 
-    public LogDisk Disk => _disk;
+    public LogDisk Disk => _disks[0];
 
     public int RecordsUnderWay => _underWay.Count;
 
@@ -40,18 +40,32 @@ internal sealed class ReplicaProcess
     public List<LearnedDecree> Learned { get; } = [];
 
     /// <summary>The records that have become durable since the last step.</summary>
-    public List<StateRecord> Written { get; } = [];
+    public List<(StateRecord Record, ulong Configuration)> Written { get; } = [];
 
     public void Campaign()
     {
         Campaigns++;
-        Replica.Campaign(ReplicaRole.Now, _output);
+        _role.Campaign(_output);
     }
 
     public void Propose(Value command)
     {
         Commands++;
         Check.That(Replica.Propose(ReplicaRole.Now, command, _output) == Proposal.Taken);
+    }
+
+    public void Propose(Configuration next) => _role.Propose(next, _output);
+
+    /// <summary>Asks another process for the next chosen decree, and takes the answer.</summary>
+    public void FetchFrom(ReplicaProcess other)
+    {
+        var next = Replica.ChosenUpTo.Next;
+        other.Replica.Step(ReplicaRole.Now, Replica.Sender, new CatchUp(next, next), other._output);
+        foreach (var learn in other._output.Learns)
+        {
+            Replica.Step(ReplicaRole.Now, other.Replica.Sender, learn, _output);
+        }
+        other._output.Clear();
     }
 
     public void ResetCounts() => (Campaigns, Commands) = (0, 0);
@@ -62,6 +76,7 @@ internal sealed class ReplicaProcess
     public void EndTurn(MessagePool pool)
     {
         Replica.Finish(ReplicaRole.Now, 0, _output);
+        var (_, incarnation, configuration) = Replica.Sender;
         foreach (var outgoing in _output.Outgoing)
         {
             if (LogMessage.Of(Replica.Self, outgoing, _output) is not { } message)
@@ -69,7 +84,8 @@ internal sealed class ReplicaProcess
                 continue;
             }
             var after = (long)_role.WaitsFor(outgoing) - (long)_persistedUpTo;
-            var number = _messages.NumberOf(message);
+            var number = _messages.NumberOf(
+                message with { Incarnation = incarnation, ConfigurationNumber = configuration });
             if (after <= 0)
             {
                 pool.Send(number);
@@ -79,9 +95,17 @@ internal sealed class ReplicaProcess
                 Hold(new Held((int)after, number));
             }
         }
-        _underWay.AddRange(_output.Records);
+        foreach (var record in _output.Records)
+        {
+            _underWay.Add((record, configuration));
+        }
         Learned.AddRange(_output.Decrees);
         _output.Clear();
+        if (Replica.NextConfiguration is not null)
+        {
+            Replica.Reconfigure();
+            EndTurn(pool);
+        }
     }
 
     /// <summary>Completes all writes in progress, and sends the messages that waited for them.</summary>
@@ -110,8 +134,16 @@ internal sealed class ReplicaProcess
         var number = _output.LastRecord;
         var reader = new StateReader(_initial);
         Replica.Read(ref reader, ReplicaRole.Now, number);
-        foreach (var record in _disk.Records())
+        foreach (var record in Disk.Records())
         {
+            _role.Recover(record, ++number, _output);
+        }
+        foreach (var record in _disks[1].Records())
+        {
+            if (Replica.Configuration.Number == 1)
+            {
+                Replica.Reconfigure(); // Its check fails unless the disk shows the end of configuration 1.
+            }
             _role.Recover(record, ++number, _output);
         }
         _output.ContinueAfter(number);
@@ -122,17 +154,19 @@ internal sealed class ReplicaProcess
     public void Write(StateWriter writer)
     {
         Replica.Write(writer, ReplicaRole.Now);
-        _disk.Write(writer);
+        _disks[0].Write(writer);
+        _disks[1].Write(writer);
         writer.WriteByte((byte)Campaigns);
         writer.WriteByte((byte)Commands);
         writer.WriteByte((byte)_underWay.Count);
         writer.WriteByte((byte)_held.Count);
-        foreach (var record in _underWay)
+        foreach (var (record, configuration) in _underWay)
         {
             writer.WriteByte((byte)record.Kind);
             writer.Write(record.Ballot);
             writer.Write(record.Slot);
             LogMessage.Write(writer, record.Decree);
+            writer.WriteNumber(configuration);
         }
         foreach (var held in _held)
         {
@@ -146,7 +180,8 @@ internal sealed class ReplicaProcess
         _output.Clear();
         _persistedUpTo = _output.LastRecord;
         Replica.Read(ref reader, ReplicaRole.Now, _persistedUpTo);
-        _disk.Read(ref reader);
+        _disks[0].Read(ref reader);
+        _disks[1].Read(ref reader);
         Campaigns = reader.ReadByte();
         Commands = reader.ReadByte();
         var (underWay, held) = (reader.ReadByte(), reader.ReadByte());
@@ -155,8 +190,8 @@ internal sealed class ReplicaProcess
         for (; underWay > 0; underWay--)
         {
             var kind = (StateRecordKind)reader.ReadByte();
-            _underWay.Add(
-                new StateRecord(kind, reader.ReadBallot(), reader.ReadSlot(), LogDisk.ReadDecree(ref reader)));
+            var record = new StateRecord(kind, reader.ReadBallot(), reader.ReadSlot(), LogDisk.ReadDecree(ref reader));
+            _underWay.Add((record, reader.ReadNumber()));
         }
         for (; held > 0; held--)
         {
@@ -185,7 +220,7 @@ internal sealed class ReplicaProcess
     {
         for (var i = 0; i < records; i++)
         {
-            _disk.Add(_underWay[i]);
+            _disks[_underWay[i].Configuration - 1].Add(_underWay[i].Record);
             Written.Add(_underWay[i]);
         }
         _persistedUpTo += (ulong)records;

@@ -18,10 +18,20 @@ public class ReplicaRole(NodeId self, Configuration configuration, ReplicaOption
     /// <summary>The replica.</summary>
     public Replica Replica { get; } = new(self, configuration, options);
 
+    /// <summary>Takes its incarnation, before the first step.</summary>
+    public virtual void Join(uint incarnation) => Replica.Join(configuration, incarnation);
+
+    /// <summary>Begins phase 1.</summary>
+    public virtual void Campaign(ReplicaOutput output) => Replica.Campaign(Now, output);
+
+    /// <summary>Proposes a change of the members.</summary>
+    public virtual void Propose(Configuration after, ReplicaOutput output) =>
+        Check.That(Replica.ProposeConfiguration(Now, after, output) == Proposal.Taken);
+
     /// <summary>Receives a message.</summary>
     public virtual void Step(LogMessage message, ReplicaOutput output)
     {
-        var from = new Sender(message.From, Configuration.FirstIncarnation, configuration.Number);
+        var from = new Sender(message.From, message.Incarnation, message.ConfigurationNumber);
         switch (message.Kind)
         {
             case MessageKind.Prepare:
