@@ -102,8 +102,8 @@ BUGS = [
         (ENGINE + "Log/JournalReadBack.cs", "if (record.Slot <= replica.SnapshotFloor)",
          "if (record.Slot <= replica.SnapshotFloor && !BUG)")]),
     ("jump taken for a prefix", "after a restart, acceptances below an installed snapshot count as chosen", [
-        (PAXOS + "LogLearner.cs", "while (record.Kind == StateRecordKind.ChosenUpTo && ChosenUpTo < record.Slot &&",
-         "while (ChosenUpTo < record.Slot && (record.Kind == StateRecordKind.ChosenUpTo || BUG) &&")]),
+        (PAXOS + "LogLearner.cs", "while (record.Kind == StateRecordKind.ChosenUpTo && ChosenUpTo < record.Slot",
+         "while (ChosenUpTo < record.Slot && (record.Kind == StateRecordKind.ChosenUpTo || BUG)")]),
     ("one slot too many trimmed", "a segment is deleted although its last slot is still needed", [
         (STORAGE + "Journals/SegmentTrimmer.cs", "range.HighestKey > _unneededUpTo)",
          "range.HighestKey > _unneededUpTo && !(range.HighestKey == _unneededUpTo + 1 && BUG))")]),
@@ -207,8 +207,8 @@ REGISTER_BUGS = [
          "if ((highest.Round <= _highestBefore || !context.Configuration.Quorums.IsPhase2Quorum(holders))\n"
          "                && !(holders.Count > 1 && BUG))")]),
     ("phase 1 without the old members", "while members change, phase 1 asks only the new ones", [
-        (REGISTER_RULES + "MembershipChange.cs", "before.Quorums.IsPhase1Quorum(In(_before, set)) &&",
-         "(before.Quorums.IsPhase1Quorum(In(_before, set)) || BUG) &&")]),
+        (REGISTER_RULES + "MembershipChange.cs", "MeetsEveryOldQuorum(set) &&",
+         "(MeetsEveryOldQuorum(set) || BUG) &&")]),
     ("low ballots after a change", "an acceptor does not refuse the rounds of older configurations", [
         (REGISTERS + "Core/RegisterAcceptor.cs", "_refused = Ballot.Max(_refused, new",
          "_refused = BUG ? _refused : Ballot.Max(_refused, new")]),

@@ -2,6 +2,8 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Contracts;
+using Synod.Engine.Membership;
+using Synod.Engine.Requests;
 using Synod.Hosting.Cluster;
 using Synod.KeyValue;
 using Synod.Paxos;
@@ -53,6 +55,23 @@ public sealed class NodeHostTests : IDisposable
             Assert.DoesNotContain('\n', error.Message);
         }
         await using var node = await NodeHost.StartAsync(options, NullLoggerFactory.Instance);
+    }
+
+    [Fact]
+    public async Task A_new_member_with_a_group_joins_after_it_was_started_as_a_founder_by_mistake()
+    {
+        var first = Options("first") with { Groups = [Group("group", 1)] };
+        var second = Options("second") with { Groups = first.Groups };
+        second = second with { InitialCluster = [.. first.InitialCluster, .. second.InitialCluster] };
+        await (await NodeHost.StartAsync(second, NullLoggerFactory.Instance)).StopAsync();
+        await using var founder = await NodeHost.StartAsync(first, NullLoggerFactory.Instance);
+        await LeaderAsync(founder);
+        var addition = new Addition(second.ListenPeerUrl);
+        founder.Store.Submit(addition);
+        Assert.Null(await addition.Problem.Task);
+        second = second with { ExpectsExistingCluster = true };
+        await using var joiner = await NodeHost.StartAsync(second, NullLoggerFactory.Instance);
+        await LeaderAsync(joiner);
     }
 
     [Fact]
@@ -128,6 +147,17 @@ public sealed class NodeHostTests : IDisposable
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         return new NodeUrl("127.0.0.1", ((IPEndPoint)socket.LocalEndPoint!).Port);
+    }
+
+    private sealed class Addition(NodeUrl peer) : MemberChangeRequest(new AddMember(peer.ToString(), false))
+    {
+        public TaskCompletionSource<Enum?> Problem { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override void Done(MemberList list) => Problem.SetResult(null);
+
+        public override void Refused(MemberRefusal refusal) => Problem.SetResult(refusal);
+
+        public override void Fail(Failure failure) => Problem.SetResult(failure);
     }
 
     /// <summary>A state machine that finds the effects of five slots on its disk.</summary>

@@ -34,6 +34,7 @@ public sealed class LogHost
     private readonly RecordOutbox _records;
     private readonly JournalReadBack _readBack;
     private Instant _recordChosenAt = Instant.Never;
+    private ulong _configurationRecord;
 
     /// <summary>Creates the host of a recovered replica.</summary>
     /// <param name="group">The group.</param>
@@ -90,10 +91,13 @@ public sealed class LogHost
     /// <summary>The most bytes of a command, its envelope included.</summary>
     public int CommandBytesMax => _replica.CommandBytesMax;
 
-    /// <summary>Whether this node may become leader; a node with a stalled disk may not.</summary>
+    /// <summary>
+    /// Whether this node may become leader or voter; a node with a stalled disk may not. In each configuration this
+    /// holds only after the end of the previous one is durable, because a promotion is faster than noticing a stall.
+    /// </summary>
     public bool IsElectable
     {
-        set => _replica.SetElectable(value);
+        set => _replica.SetElectable(value && PersistedUpTo >= _configurationRecord);
     }
 
     /// <summary>While it is true, the replica requests no old decrees from peers.</summary>
@@ -171,7 +175,7 @@ public sealed class LogHost
     public bool InstallSnapshot(Instant now, Slot slot, Configuration? configuration = null) =>
         _replica.InstallSnapshot(now, slot, Output, configuration);
 
-    /// <summary>Whether a member is connected and not far behind.</summary>
+    /// <inheritdoc cref="Replica.KeepsUp"/>
     public bool KeepsUp(NodeId member) => _replica.KeepsUp(member);
 
     /// <summary>Proposes the next configuration; only a leader can.</summary>
@@ -197,6 +201,7 @@ public sealed class LogHost
             return false;
         }
         _replica.Reconfigure();
+        _configurationRecord = Output.LastRecord;
         _packets.Header = HeaderOf(_packets.Header.Group);
         return true;
     }

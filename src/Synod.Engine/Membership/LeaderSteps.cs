@@ -38,7 +38,7 @@ internal static class LeaderSteps
         .Select(member => member.Role switch
         {
             MemberRole.Joining when view.IsReady(member) => view.List.With(member with { Role = MemberRole.Voter }),
-            MemberRole.Leaving when view.Groups.All(g => g is not null && g.List.Find(member.Id) is null) =>
+            MemberRole.Leaving when view.GroupLists.All(list => list is not null && list.Find(member.Id) is null) =>
                 view.List.Without(member),
             _ => null,
         })
@@ -63,8 +63,11 @@ internal static class LeaderSteps
                     return list.With(member with { Role = MemberRole.Voter });
             }
         }
+        // Otherwise a group that copies slowly would lose one copy of its data with each replaced member.
+        var hasSpareVoter = list.Voters.Voters.Count > target.Voters.Voters.Count;
         var surplus = list.Members.FirstOrDefault(
-            m => m.Id <= target.HighestId && target.Find(m.Id)?.Role is null or MemberRole.Leaving && view.CanSpare(m));
+            m => m.Id <= target.HighestId && target.Find(m.Id)?.Role is null or MemberRole.Leaving
+                && (hasSpareVoter || !m.IsVoter) && view.CanSpare(m));
         return surplus is null ? null
             : surplus.IsVoter ? list.With(surplus with { Role = MemberRole.Leaving })
             : list.Without(surplus);

@@ -5,13 +5,15 @@ namespace Synod.Engine.Membership;
 /// <summary>What the core actor of one log shares about its members with the host and with other groups.</summary>
 public sealed class MemberBoard
 {
+    internal const ulong NoRegisters = ulong.MaxValue;
+
     private const int OffersMax = 32;
 
     private volatile MemberList? _list;
     private volatile MembershipView? _view;
     private volatile MemberBoard[] _groups = [];
-    private ulong _registersCompleteAt = ulong.MaxValue;
-    private ulong _chunksCompleteAt = ulong.MaxValue;
+    private ulong _registersCompleteAt = NoRegisters;
+    private ulong _chunksCompleteAt = NoRegisters;
 
     internal MemberBoard(Action wakeCore) => Offers = new Mailbox<MemberList>(OffersMax, wakeCore);
 
@@ -24,7 +26,7 @@ public sealed class MemberBoard
 
     /// <summary>
     /// The number of the newest <see cref="MemberList.Voters"/> under which all registers are written. The voters do
-    /// not change again before that. The host sets it if the node votes on registers.
+    /// not change again before that. The host sets it if the node has registers.
     /// </summary>
     public ulong RegistersCompleteAt
     {
@@ -57,7 +59,14 @@ public sealed class MemberBoard
         set => _view = value;
     }
 
-    private uint Group { get; set; }
+    /// <summary>Like <see cref="View"/>, but it outlasts an election, such as the one after each change.</summary>
+    internal MembershipView? RecentView
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    internal uint Group { get; private set; }
 
     /// <summary>Makes this group follow the members of group 0. Call it before the group's actors run.</summary>
     /// <param name="first">The board of group 0 on this node.</param>

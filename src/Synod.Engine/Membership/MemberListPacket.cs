@@ -17,6 +17,12 @@ internal enum MemberListMessage : byte
 
     /// <summary>A list that the leader should propose.</summary>
     Proposal = 4,
+
+    /// <summary>The number names the newest voters under which all registers and chunks are written.</summary>
+    Registers = 5,
+
+    /// <summary>The list that the group with this number has reached at the sender.</summary>
+    Group = 6,
 }
 
 /// <summary>
@@ -39,7 +45,8 @@ internal readonly record struct MemberListPacket(
         packet = new MemberListPacket(
             (MemberListMessage)r.U8(), MemberListCodec.Read(r.Bytes()), r.U64(), r.Identity(), r.Text());
         return !r.IsBad && r.IsAtEnd && Enum.IsDefined(packet.Message)
-            && (packet.List is not null) == packet.Message is MemberListMessage.Chosen or MemberListMessage.Proposal;
+            && (packet.List is not null)
+                == packet.Message is MemberListMessage.Chosen or MemberListMessage.Proposal or MemberListMessage.Group;
     }
 
     public ReadOnlySpan<byte> ToBytes()

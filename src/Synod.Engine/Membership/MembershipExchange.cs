@@ -11,13 +11,18 @@ namespace Synod.Engine.Membership;
 /// </summary>
 internal sealed class MembershipExchange
 {
+    /// <summary>A group that has no leader for so many election timeouts no longer delays a promotion.</summary>
+    private const int LeaderlessTimeoutsMax = 3;
+
     private readonly NodeContext _node;
     private readonly MemberBoard _board;
     private readonly LogHost _host;
     private readonly PeerIdentities _peers;
     private readonly OperatorChanges _changes;
+    private readonly ChangeProgress _progress;
     private readonly Slot _durableAtStart;
     private Instant _decideAt;
+    private Instant _viewExpiresAt;
 
     public MembershipExchange(NodeContext node, LogHost host, DataDirectory directory)
     {
@@ -25,6 +30,7 @@ internal sealed class MembershipExchange
         _durableAtStart = node.State.Machine.DurableUpTo;
         Own = new OwnMembership(node, host, directory);
         _peers = new PeerIdentities(node.Options, node.Peers);
+        _progress = new ChangeProgress(node.Options, _board, node.Peers);
         _changes = new OperatorChanges(node, (now, list) => Propose(now, list, host.WayToLeader));
         Reconfigured();
     }
@@ -41,6 +47,10 @@ internal sealed class MembershipExchange
     {
         var isNewDirectory = _peers.LinkUp(now, e);
         Own.LinkUp(e);
+        if (e.Lane == PeerLane.Control)
+        {
+            _progress.LinkUp(e.From);
+        }
         if (isNewDirectory && Own.IsActive && !Admits(e) && _board.List!.Find(e.From)?.Incarnation > 0)
         {
             _node.Observer.IdentityRefused(
@@ -67,6 +77,9 @@ internal sealed class MembershipExchange
             case MemberListMessage.Proposal when Admits(e) && e.From != _host.Leader:
                 Propose(now, packet.List!, _host.Leader);
                 break;
+            case MemberListMessage.Registers or MemberListMessage.Group when Admits(e):
+                _progress.Take(e.From, packet);
+                break;
             case MemberListMessage.Known or MemberListMessage.Application:
                 _peers.Take(e.From, packet);
                 break;
@@ -81,6 +94,7 @@ internal sealed class MembershipExchange
         {
             Own.Adopt(QuorumRecovery.ListAfter(list, _board.List));
             _changes.Chosen(list);
+            _progress.Reconfigured();
         }
     }
 
@@ -95,6 +109,7 @@ internal sealed class MembershipExchange
         if (Own.IsActive)
         {
             _peers.SendList(now, _board.List!);
+            _progress.Send(now, _board.List!);
             QuorumRecovery.Turn(now, _board.List!, _node.Options.Self, _host, _durableAtStart);
         }
         if (now >= _decideAt)
@@ -106,13 +121,18 @@ internal sealed class MembershipExchange
 
     public void Stop()
     {
-        _board.View = null;
+        _board.View = _board.RecentView = null;
         _changes.Stop();
     }
 
     private void Decide(Instant now)
     {
         var view = _board.View = Current is { } list && _host.WayToLeader != NodeId.None ? ViewOf(now, list) : null;
+        if (view is not null || now >= _viewExpiresAt)
+        {
+            _board.RecentView = view;
+            _viewExpiresAt = now + _node.Options.Replica.ElectionTimeout * LeaderlessTimeoutsMax;
+        }
         _changes.Turn(now, view);
         // Without the list of group 0, another group would take the steps of group 0.
         if (_host.IsLeading && view is not null && (_board.Followed is null || view.Target is not null)
@@ -127,14 +147,11 @@ internal sealed class MembershipExchange
         {
             Applicants = _peers.Applicants(now, list),
             Outdated = list.Number > 1 ? [] : _node.Sessions.Below(FeatureLevel.Membership),
-            Groups = [.. _board.Groups.Select(static group => group.View)],
-            AreRegistersChanging = AreRegistersChanging(list),
+            Groups = [.. _board.Groups.Select(static group => group.RecentView)],
+            GroupLists = _progress.GroupLists,
+            AreRegistersChanging = _progress.AreRegistersChanging(list),
             Target = _board.Followed?.List,
         };
-
-    private bool AreRegistersChanging(MemberList list) =>
-        list.PreviousVoters is not null && list.Voters.IsVoter(_node.Options.Self)
-        && Math.Min(_board.RegistersCompleteAt, _board.ChunksCompleteAt) < list.Voters.Number;
 
     private void Propose(Instant now, MemberList next, NodeId via)
     {
@@ -143,10 +160,8 @@ internal sealed class MembershipExchange
             var packet = new MemberListPacket(MemberListMessage.Proposal, next);
             _node.Peers.TrySend(via, PeerLane.Control, packet.ToBytes());
         }
-        else if (Current is { } list && next.Origin == list.Origin && _host.CanTakeInput
-            && (next.Voters.Number == list.Voters.Number || !AreRegistersChanging(list)))
+        else if (Current is { } list && _host.CanTakeInput && ViewOf(now, list).Allows(next))
         {
-            // The leader checks the registers itself, because a learner that made the list has none.
             _host.ProposeConfiguration(now, next.ToConfiguration());
         }
     }

@@ -8,7 +8,7 @@ internal readonly record struct Applicant(NodeId Id, DataIdentity Identity, stri
 
 /// <summary>What one node knows about the members of one log. Every decision on members follows from it.</summary>
 /// <param name="List">The list of the configuration that the node's log has reached.</param>
-/// <param name="KeepingUp">The members that are connected and not far behind, the node itself included.</param>
+/// <param name="KeepingUp">The members that could vote now, the node itself included.</param>
 internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> KeepingUp)
 {
     public IReadOnlyList<Applicant> Applicants { get; init; } = [];
@@ -16,8 +16,11 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
     /// <summary>The members whose version of Synod would ignore a new configuration and continue to vote.</summary>
     public IReadOnlyList<NodeId> Outdated { get; init; } = [];
 
-    /// <summary>In group 0: the views of the node's other groups; null for a group without a leader.</summary>
+    /// <summary>In group 0: the views of the node's other groups; null after long without a leader.</summary>
     public IReadOnlyList<MembershipView?> Groups { get; init; } = [];
+
+    /// <summary>In group 0: the current lists of those groups; null if no member reports one.</summary>
+    public IReadOnlyList<MemberList?> GroupLists { get; init; } = [];
 
     /// <summary>In group 0: the registers still need the previous voters, so the voters must not change.</summary>
     public bool AreRegistersChanging { get; init; }
@@ -36,6 +39,13 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
     /// <summary>Whether the log could continue if this member lost its vote.</summary>
     public bool CanSpare(MemberEntry member) =>
         !member.IsVoter || HasQuorumWithout(member, List.Voters.Voters.Count - 1);
+
+    /// <summary>
+    /// Whether the leader may propose a list. Another node may have made it seconds ago, before a voter failed.
+    /// </summary>
+    public bool Allows(MemberList next) =>
+        next.Origin == List.Origin && (next.Voters.Number == List.Voters.Number
+            || (!AreRegistersChanging && KeepingUp.Count(next.Voters.IsVoter) > next.Voters.Voters.Count / 2));
 
     /// <summary>Whether all other members understand a change of members.</summary>
     public bool IsUpgradedExcept(NodeId member) => Outdated.All(outdated => outdated == member);

@@ -36,13 +36,19 @@ internal sealed class ClusterJoin(NodeHostOptions options, ClusterInquiry inquir
             directory.Save(record with { MemberList = MemberListCodec.Write(list) });
             return directory;
         }
-        if (options.ExpectsExistingCluster && record is not { Active: true } && record?.ClusterId != founder.ClusterId)
+        if (options.ExpectsExistingCluster && record is not { Active: true }
+            && (record?.ClusterId != founder.ClusterId || await IsAwaitedAsync(cancellation).ConfigureAwait(false)))
         {
             NodeDirectory.RefuseEtcdData(files);
             var joiner = await AwaitPlaceAsync(null, needsQuorum: false, cancellation).ConfigureAwait(false);
             if (record is not null)
             {
-                log.FilesMovedAside(DamagedFiles.MoveAside(files.Path)); // It was started as a founder by mistake.
+                // It was started as a founder by mistake. Group 0 goes last, so that a restart repeats all of this.
+                var groups = options.Groups.Select(group => GroupHost.DirectoryOf(options, group));
+                foreach (var path in groups.Where(Directory.Exists).Append(files.Path))
+                {
+                    log.FilesMovedAside(DamagedFiles.MoveAside(path));
+                }
             }
             return NodeDirectory.Open(files, options, joiner);
         }
@@ -95,6 +101,11 @@ internal sealed class ClusterJoin(NodeHostOptions options, ClusterInquiry inquir
         await inquiry.AskAsync(inquiry.InitialPeers, [], cancellation).Select(static answer => answer.Report?.List)
             .FirstOrDefaultAsync(list => list?.Number > 1 && list.Find(record.Node)?.Identity == record.Identity,
                 cancellation).ConfigureAwait(false);
+
+    /// <summary>Whether a running cluster has added this node's address, and has admitted no directory for it.</summary>
+    private ValueTask<bool> IsAwaitedAsync(CancellationToken cancellation) =>
+        inquiry.AskAsync(inquiry.InitialPeers, [], cancellation).AnyAsync(
+            answer => answer.Report is { } report && OwnEntry(report.List, null) is { Incarnation: 0 }, cancellation);
 
     /// <summary>Asks until a member confirms this node's place, and returns the record of an empty directory.</summary>
     private async Task<DirectoryRecord> AwaitPlaceAsync(

@@ -71,10 +71,11 @@ internal sealed partial class Connectivity(ReplicaContext context)
     public long RoundTripsMeasured(NodeId peer) =>
         _configuration.MemberPlaceOf(peer) is var place and >= 0 ? Volatile.Read(ref _roundTripsMeasured[place]) : 0;
 
-    /// <summary>Whether a member is connected and lacks at most so many slots that it could still campaign.</summary>
+    /// <summary>Whether a member is connected, its disk works, and it lacks so few slots that it could campaign.</summary>
     public bool KeepsUp(int place, Slot chosenUpTo) =>
-        place == context.Place || (IsConnected(place)
-            && chosenUpTo.Number <= _peers[place].Last.ChosenUpTo.Number + (ulong)context.Options.CampaignLagSlotsMax);
+        place == context.Place ? _isElectable : IsConnected(place)
+            && (context.Votes(place) ? _peers[place].Last.Electable : _peers[place].Last.QuorumConnected)
+            && chosenUpTo.Number <= _peers[place].Last.ChosenUpTo.Number + (ulong)context.Options.CampaignLagSlotsMax;
 
     public void Step(int place, in Heartbeat heartbeat)
     {
@@ -288,7 +289,7 @@ internal sealed partial class Connectivity(ReplicaContext context)
     /// <summary>Sends heartbeats when they are due, or when leader, quorum or electability have changed.</summary>
     public void SendWhenDue(Ballot promised, Ballot leader, Slot chosenUpTo)
     {
-        var quorumConnected = IsQuorumConnected();
+        var quorumConnected = IsQuorumConnected() && (_isElectable || context.Votes(context.Place));
         var changed = leader != _lastSent.Leader || quorumConnected != _lastSent.QuorumConnected ||
             Electable != _lastSent.Electable;
         if (context.Now < NextHeartbeat && !changed)

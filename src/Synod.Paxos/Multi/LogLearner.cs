@@ -159,7 +159,7 @@ internal sealed partial class LogLearner(ReplicaContext context)
     }
 
     /// <summary>Writes the chosen prefix to a record, so that a restart need not learn it again.</summary>
-    public void PersistPrefix()
+    public void PersistPrefix(bool evenIfRecorded = false)
     {
         if (_unrecordedJump > Slot.Zero)
         {
@@ -169,8 +169,7 @@ internal sealed partial class LogLearner(ReplicaContext context)
             PersistedChosenUpTo = Slot.Max(PersistedChosenUpTo, _unrecordedJump);
             _unrecordedJump = Slot.Zero;
         }
-        // The end of a configuration is always recorded. Otherwise recovery could meet records of the next one first.
-        if (ChosenUpTo > PersistedChosenUpTo || context.IsSealed)
+        if (ChosenUpTo > PersistedChosenUpTo || evenIfRecorded)
         {
             PersistedChosenUpTo = ChosenUpTo;
             context.Output.Persist(new StateRecord(StateRecordKind.ChosenUpTo, default, ChosenUpTo, default));

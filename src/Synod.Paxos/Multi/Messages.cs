@@ -126,7 +126,9 @@ public readonly record struct Chosen(Ballot Ballot, Slot UpTo);
 /// <param name="Leader">
 /// The ballot of the leader: the sender itself, or a node that it hears; none without a leader.
 /// </param>
-/// <param name="QuorumConnected">Whether the sender is connected to a quorum.</param>
+/// <param name="QuorumConnected">
+/// Whether the sender is connected to a quorum. A learner, which is never electable, says so only while its disk works.
+/// </param>
 /// <param name="Electable">Whether the sender may be elected; false while its disk is stalled.</param>
 /// <param name="ChosenUpTo">The sender's chosen prefix.</param>
 public readonly record struct Heartbeat(

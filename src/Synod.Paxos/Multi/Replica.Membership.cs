@@ -23,7 +23,7 @@ public sealed partial class Replica
     /// <summary>What the host sends with each message of this turn. It also stores the number with each record.</summary>
     public Sender Sender => new(Self, _context.Place < 0 ? 0 : _context.Incarnation, Configuration.Number);
 
-    /// <summary>Whether a member is connected under this configuration and is not far behind.</summary>
+    /// <summary>Whether a member could vote: it is connected, not far behind, and its disk works.</summary>
     public bool KeepsUp(NodeId member) =>
         Configuration.MemberPlaceOf(member) is var place and >= 0 && _connectivity.KeepsUp(place, ChosenUpTo);
 
@@ -102,7 +102,8 @@ public sealed partial class Replica
             _leadership.End(ReplicaEventKind.LeadershipEndedWithConfiguration);
         }
         _proposer.StepDown();
-        _learner.PersistPrefix();
+        // Each configuration leaves a record. Otherwise recovery could meet records of the next one first.
+        _learner.PersistPrefix(evenIfRecorded: true);
     }
 
     [MemberNotNull(

@@ -11,8 +11,9 @@ namespace Synod.Paxos.Registers;
 /// ballot up to the highest round that it had promised before, in all registers.
 /// </item>
 /// <item>
-/// Phase 1 needs a phase-1 quorum of both configurations. The old one shows every value that was chosen before, and
-/// ensures that none can be chosen under it any more. Phase 2 needs a phase-2 quorum of the new configuration.
+/// Phase 1 needs a phase-1 quorum of the new configuration, and a member of every quorum of the old one. These members
+/// show every value that was chosen before, and ensure that the old configuration decides nothing any more.
+/// Phase 2 needs a phase-2 quorum of the new configuration.
 /// </item>
 /// <item>
 /// One node prepares and accepts every register. When all are done, phase 1 needs only the new configuration.
@@ -49,11 +50,19 @@ public static class MembershipChange
         public override int Phase2Size => after.Quorums.Phase2Size;
 
         public override bool IsPhase1Quorum(MemberSet set) =>
-            before.Quorums.IsPhase1Quorum(In(_before, set)) && after.Quorums.IsPhase1Quorum(In(_after, set));
+            MeetsEveryOldQuorum(set) && after.Quorums.IsPhase1Quorum(In(_after, set));
 
         public override bool IsPhase2Quorum(MemberSet set) => after.Quorums.IsPhase2Quorum(In(_after, set));
 
         internal override void Write(StateWriter writer) => Check.Fail("it is never the value of a decree");
+
+        /// <summary>
+        /// Half of an even number of voters is enough. With a whole old quorum, one lost disk during a change from two
+        /// voters to three would stop the registers, and all further changes, permanently.
+        /// </summary>
+        private bool MeetsEveryOldQuorum(MemberSet set) =>
+            In(_before, set).ComplementIn(MemberSet.First(before.Voters.Count)) is var others
+            && !before.Quorums.IsPhase1Quorum(others) && !before.Quorums.IsPhase2Quorum(others);
 
         private static MemberSet In(int[] places, MemberSet set)
         {

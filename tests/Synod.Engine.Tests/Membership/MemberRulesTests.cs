@@ -59,9 +59,9 @@ public sealed class MemberRulesTests
     {
         var leaving = Three.With(Third with { Role = MemberRole.Leaving });
         var view = View(leaving, 1, 2, 3);
-        Assert.Null(LeaderSteps.Next(view with { Groups = [View(Three, 1, 2, 3)] }));
-        Assert.Null(LeaderSteps.Next(view with { Groups = [null] }));
-        Assert.Equal("n1, n2", $"{LeaderSteps.Next(view with { Groups = [View(leaving.Without(Third), 1, 2)] })}");
+        Assert.Null(LeaderSteps.Next(view with { GroupLists = [Three] }));
+        Assert.Null(LeaderSteps.Next(view with { GroupLists = [null] }));
+        Assert.Equal("n1, n2", $"{LeaderSteps.Next(view with { GroupLists = [leaving.Without(Third)] })}");
     }
 
     [Fact]
@@ -72,6 +72,41 @@ public sealed class MemberRulesTests
         var dropped = LeaderSteps.Next(View(demoted, 1, 2) with { Target = target })!;
         Assert.Equal("n1, n2", dropped.ToString());
         Assert.Null(LeaderSteps.Next(View(dropped, 1, 2) with { Target = Three }));
+    }
+
+    [Fact]
+    public void Impossible_changes_are_refused_with_their_reason()
+    {
+        var view = View(Three.With(Third with { Role = MemberRole.Learner }), 1, 2);
+        (MemberChange, MemberRefusal)[] cases =
+        [
+            (new AddMember(Third.PeerUrl, false), MemberRefusal.PeerUrlExists),
+            (new AddMember("http://x:1", false, Third.Name), MemberRefusal.NameExists),
+            (new MoveMember(Third.PublicId, "http://n1:1"), MemberRefusal.PeerUrlExists),
+            (new PromoteMember(Three.Members[0].PublicId), MemberRefusal.NotLearner),
+            (new PromoteMember(Third.PublicId), MemberRefusal.LearnerNotReady),
+            (new RemoveMember(0), MemberRefusal.NotFound),
+        ];
+        foreach (var (change, refusal) in cases)
+        {
+            Assert.Equal(refusal, MemberChangeRules.Judge(view, change));
+        }
+    }
+
+    [Fact]
+    public void The_last_voter_is_not_removed()
+    {
+        var view = View(Three.Without(Three.Members[0]).Without(Three.Members[1]), 3);
+        Assert.Equal(MemberRefusal.QuorumNeedsMember, MemberChangeRules.Judge(view, new RemoveMember(Third.PublicId)));
+    }
+
+    [Fact]
+    public void The_number_of_a_removed_member_is_never_used_again()
+    {
+        var (removed, again) = (Three.Without(Third), new AddMember(Third.PeerUrl, false, Third.Name));
+        Assert.Equal(new NodeId(4), MemberChangeRules.Judge(View(removed, 1, 2), again).Next!.Members[^1].Id);
+        var usedUp = removed with { HighestId = new NodeId(MemberList.MemberNumberMax) };
+        Assert.Equal(MemberRefusal.TooManyMembers, MemberChangeRules.Judge(View(usedUp, 1, 2), again));
     }
 
     [Checklist("46")]

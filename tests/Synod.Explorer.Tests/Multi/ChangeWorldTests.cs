@@ -10,9 +10,9 @@ public class ChangeWorldTests
 
     private static readonly Dictionary<string, ChangeWorldOptions> Worlds = new()
     {
-        ["a learner is promoted"] = Change("1 2 (3)", "1 2 3") with { NextLeader = Three },
-        ["a voter becomes a learner"] = Change("1 2 3", "1 2 (3)") with { NextLeader = One },
-        ["a voter is removed"] = Change("1 2 3", "1 2") with { NextLeader = One },
+        ["a learner is promoted"] = Change("1 2 (3)", "1 2 3") with { NextLeader = Three, Proposer = Three },
+        ["a voter becomes a learner"] = Change("1 2 3", "1 2 (3)") with { NextLeader = One, Proposer = One },
+        ["a voter is removed"] = Change("1 2 3", "1 2") with { NextLeader = One, SyncIsAStep = true },
         ["a removed voter campaigns"] = Change("1 2 3", "1 2") with { Rival = Three, NextLeader = One },
         ["three voters become one"] = Change("1 2 3", "2") with { Rival = Two },
         ["a disk is replaced"] = Change("1 2 3", "1 2 (3')") with { NextLeader = One },

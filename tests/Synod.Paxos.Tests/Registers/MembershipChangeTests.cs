@@ -11,6 +11,9 @@ public class MembershipChangeTests
     [InlineData("1 2 3 4 5", "2 3 5")]
     [InlineData("1 2 3", "4 5 6")]
     [InlineData("1", "2")]
+    [InlineData("1 2", "1 2 3")]
+    [InlineData("1 2 3 4", "1 2 3")]
+    [InlineData("1 2 3 4", "4 5 6")]
     public void While_members_change_phase_1_sees_every_value_that_either_configuration_can_have_chosen(
         string before, string after)
     {

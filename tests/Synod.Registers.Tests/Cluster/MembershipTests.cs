@@ -49,6 +49,26 @@ public sealed class MembershipTests
         Assert.Equal("abcd", cluster.Change(4, "key", "append d"));
     }
 
+    /// <summary>Otherwise the voters could never change again, because each change waits for the one before.</summary>
+    [Checklist("38")]
+    [Theory]
+    [InlineData(2, 3)]
+    [InlineData(2, 1)]
+    [InlineData(4, 3)]
+    [InlineData(4, 5)]
+    public void A_change_by_one_voter_needs_only_a_majority_of_the_new_voters(int before, int after)
+    {
+        var cluster = new TestCluster(before, spares: 1);
+        cluster.Change(1, "key", "set a");
+        cluster.ChangeMembers([.. Enumerable.Range(1, after)]);
+        foreach (var node in Enumerable.Range(1 + before / 2, before / 2))
+        {
+            cluster.Kill(node);
+        }
+        cluster.CompleteChange();
+        Assert.Equal("ab", cluster.Change(1, "key", "append b"));
+    }
+
     [Fact]
     public void Requests_in_progress_continue_under_the_new_configuration()
     {

@@ -171,7 +171,7 @@ public sealed class MemberChangeTests
         machine.Kill();
         machine.Wipe();
         machine.Boot();
-        cluster.Await(() => RoleOf(machine) == MemberRole.Voter);
+        cluster.Await(() => cluster.World.Members?.Find(machine.Id) is { IsVoter: true, Incarnation: > 1 });
         machine.Kill();
         machine.PutBack(replaced);
         machine.Boot();

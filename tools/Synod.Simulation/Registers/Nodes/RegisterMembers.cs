@@ -29,6 +29,8 @@ internal sealed class RegisterMembers(RegisterWorld world, Chance chance)
         && machine.Process!.Node.Membership is { IsComplete: true } progress && progress.Configuration == Current.Number
         && !(machine.Process.Blobs?.Node.CompleteAt < Current.Number));
 
+    private bool IsGradual => world.Options.Seed % 2 == 0;
+
     /// <summary>Whether a machine must run: it is a member, or the newest change still needs it.</summary>
     public bool Needs(RegisterMachine machine) =>
         Current.IsVoter(machine.Id) || (Changes > 0 && _all[^2].IsVoter(machine.Id) && !IsSettled);
@@ -78,6 +80,9 @@ internal sealed class RegisterMembers(RegisterWorld world, Chance chance)
         List<NodeId> members = [.. Current.Voters];
         var (removed, added) = (members.Count, spares, chance.Below(3)) switch
         {
+            // The log adds or removes one voter at a time. Larger steps make a forgotten quorum easier to find.
+            (2, >= 1, _) or (3 or 4, >= 1, 0) when IsGradual => (0, 1),
+            ( > 3, _, _) or (3, >= 1, _) when IsGradual => (1, 0),
             (3, >= 2, 0) => (0, 2),
             ( >= 5, _, < 2) => (2, 0),
             (_, >= 1, _) => (1, 1),
