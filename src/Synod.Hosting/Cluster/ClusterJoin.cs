@@ -102,7 +102,7 @@ internal sealed class ClusterJoin(NodeHostOptions options, ClusterInquiry inquir
             .FirstOrDefaultAsync(list => list?.Number > 1 && list.Find(record.Node)?.Identity == record.Identity,
                 cancellation).ConfigureAwait(false);
 
-    /// <summary>Whether a running cluster has added this node's address, and has admitted no directory for it.</summary>
+    /// <summary>Whether a running cluster has added this address, and has admitted no directory for it.</summary>
     private ValueTask<bool> IsAwaitedAsync(CancellationToken cancellation) =>
         inquiry.AskAsync(inquiry.InitialPeers, [], cancellation).AnyAsync(
             answer => answer.Report is { } report && OwnEntry(report.List, null) is { Incarnation: 0 }, cancellation);

@@ -71,7 +71,7 @@ internal sealed partial class Connectivity(ReplicaContext context)
     public long RoundTripsMeasured(NodeId peer) =>
         _configuration.MemberPlaceOf(peer) is var place and >= 0 ? Volatile.Read(ref _roundTripsMeasured[place]) : 0;
 
-    /// <summary>Whether a member is connected, its disk works, and it lacks so few slots that it could campaign.</summary>
+    /// <summary>Whether a member is connected, its disk works, and it is not too far behind to campaign.</summary>
     public bool KeepsUp(int place, Slot chosenUpTo) =>
         place == context.Place ? _isElectable : IsConnected(place)
             && (context.Votes(place) ? _peers[place].Last.Electable : _peers[place].Last.QuorumConnected)

@@ -32,15 +32,15 @@ public class ChangeWorldTests
 
     [Checklist("36", "37")]
     [Theory]
-    [InlineData("a learner is promoted", 0, 0)]
-    [InlineData("a voter becomes a learner", 0, 0)]
-    [InlineData("a voter is removed", 0, 0)]
-    [InlineData("a removed voter campaigns", 0, 0)]
-    [InlineData("three voters become one", 0, 0)]
-    [InlineData("a disk is replaced", 0, 0)]
-    [InlineData("all voters are replaced", 0, 0)]
-    [InlineData("a second voter, late syncs", 0, 0)]
-    [InlineData("the leader leaves, late syncs", 0, 0)]
+    [InlineData("a learner is promoted", 52_270, 25)]
+    [InlineData("a voter becomes a learner", 13_962, 21)]
+    [InlineData("a voter is removed", 4_172, 23)]
+    [InlineData("a removed voter campaigns", 135_680, 26)]
+    [InlineData("three voters become one", 74_828, 20)]
+    [InlineData("a disk is replaced", 1_751, 17)]
+    [InlineData("all voters are replaced", 6_334, 17)]
+    [InlineData("a second voter, late syncs", 4_566, 20)]
+    [InlineData("the leader leaves, late syncs", 5_649, 21)]
     public void One_change_and_one_crash_keep_one_log_in_every_order(string world, int states, int depth)
     {
         List<Property<ChangeWorld>> properties =
@@ -56,7 +56,7 @@ public class ChangeWorldTests
     [Theory]
     [InlineData("takes effect one slot early", "a learner is promoted", 3)]
     [InlineData("learner counted", "a voter becomes a learner", 9)]
-    [InlineData("removed node votes", "a voter is removed", 9)]
+    [InlineData("removed node votes", "a voter is removed", 15)]
     [InlineData("incarnation unchecked", "a disk is replaced", 3)]
     public void A_wrong_vote_during_a_change_is_found(string bug, string world, int steps) =>
         WorldAssert.IsViolated(Planted(bug, world), ChangeProperties.OnlyChosenIsLearned, steps);

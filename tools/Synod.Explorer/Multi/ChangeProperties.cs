@@ -3,7 +3,7 @@ namespace Synod.Explorer.Multi;
 /// <summary>The properties of a log whose members change.</summary>
 public static class ChangeProperties
 {
-    /// <summary>No configuration chooses two decrees in a slot, and the new one chooses none before it begins.</summary>
+    /// <summary>No configuration chooses two decrees in a slot, and the new one none before it begins.</summary>
     public static Property<ChangeWorld> Agreement { get; } =
         Property.Always<ChangeWorld>("agreement: one decree in each slot", world => world.History.Agrees());
 
