@@ -14,8 +14,8 @@ internal sealed class MaintenanceSchedule(BlobNode node)
     /// The members, if this node may work for them. After the registers are complete, no upload can begin on a node
     /// that still uses the old voters.
     /// </summary>
-    private BlobMembers? Ready => node.Environment.Members() is { } members
-        && (members.AreRegistersComplete || members.Previous is null) && members.Voters.IsVoter(node.Environment.Self)
+    private BlobMembers? Ready => node.Environment.Members() is { AreRegistersComplete: true } members
+        && members.Voters.IsVoter(node.Environment.Self)
         ? members
         : null;
 
