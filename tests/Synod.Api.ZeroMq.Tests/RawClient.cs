@@ -14,7 +14,7 @@ internal sealed class RawClient : IDisposable
     public static async Task<RawClient> ConnectAsync(ServerUnderTest server, string socketType = "DEALER")
     {
         return new RawClient(
-            await ZeroMqConnection.OpenAsync(server.Url, socketType, Patience, CancellationToken.None));
+            await ZeroMqConnection.OpenAsync(server.Url, socketType, null, Patience, CancellationToken.None));
     }
 
     public Task SendAsync(params Frame[] frames) => _connection.SendAsync(frames, CancellationToken.None);
