@@ -56,8 +56,7 @@ export async function sandbox(parameters, signal, task) {
     heading(task?.title ?? 'Free play', task?.text ?? FREE_PLAY),
     own.length < wanted.length && h('p', { class: 'notice' }, `Only the first ${own.length} moves are possible here.`),
     run.isOver && run.chosen.length < 2 && h('p', { class: 'notice' }, 'This run has reached its limit. Start again.'),
-    task?.isSolved(run) ? quiz(task, run) : task?.isLost(run)
-      && h('p', { class: 'notice' }, `Now ${run.chosen} is chosen, and that is final. Step back and try another order.`),
+    task?.isSolved(run) ? quiz(task, run) : task?.notice?.(run) && h('p', { class: 'notice' }, task.notice(run)),
     h('div', { class: 'processes' }, processes),
     h('div', { class: 'row' },
       button('Step back', () => go({ moves: own.slice(0, -1) }), { ...BACK, disabled: !own.length }),

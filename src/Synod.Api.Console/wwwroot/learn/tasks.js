@@ -8,13 +8,13 @@ const redIsProposed = [...phase1('p1', 'a1', 'a2'), 'drop:Prepare-1.p1-a3', 'dro
 export const tasks = {
   rivals: {
     title: 'Two rivals',
-    text: 'You are the network. A value is chosen when two of the three acceptors accept it, and p1 needs only one more '
-      + 'for red. Make blue win: let p2 begin a ballot, and deliver its messages in a good order.',
+    text: 'You are the network. A value is chosen when two of the three acceptors accept it in the same ballot. '
+      + 'p1 needs one more for red. Make blue win: let p2 begin a ballot, and deliver its messages in a good order.',
     bug: 'none',
     start: redIsProposed,
     solution: [...phase1('p2', 'a2', 'a3'), ...phase2('p1', 'a2'), ...phase2('p2', 'a2', 'a3')],
     isSolved: run => run.chosen[0] === 'blue',
-    isLost: run => run.chosen[0] === 'red',
+    notice: run => run.chosen[0] === 'red' && 'Now red is chosen, and that is final. Step back and try another order.',
     question: 'Blue is chosen. Why can a late Accept of p1 not make red chosen too?',
     answers: [
       ['p2 has told p1 to stop.', 'Proposers never talk to each other. Look at the state of a2.'],
@@ -31,7 +31,8 @@ export const tasks = {
     start: [...redIsProposed, ...phase1('p2', 'a2', 'a3'), 'drop:Prepare-1.p2-a1'],
     solution: ['crash:a2', 'restart:a2', ...phase2('p1', 'a2'), ...phase2('p2', 'a2', 'a3')],
     isSolved: run => run.chosen.length === 2,
-    isLost: run => run.chosen[0] === 'blue',
+    notice: run => run.chosen[0] === 'blue'
+      && 'Now blue is chosen. Can a2 still forget its promise and accept red? If not, step back.',
     question: 'Two values are chosen. Why must a promise be on disk before it is sent?',
     answers: [
       ['So that the acceptor restarts faster.', 'Speed did not matter here. What did a2 do after its restart?'],
@@ -49,7 +50,6 @@ export const tasks = {
     start: [...redIsProposed, ...phase2('p1', 'a2'), 'drop:Accepted-1.p1-a1', 'drop:Accepted-1.p1-a2', 'crash:p1'],
     solution: [...phase1('p2', 'a2', 'a3'), ...phase2('p2', 'a2', 'a3'), 'deliver:Accepted-1.p2-a2', 'deliver:Accepted-1.p2-a3'],
     isSolved: run => run.lines.some(line => line.text.endsWith(': learned')),
-    isLost: () => false,
     question: 'The learner has learned red. Why did p2 not propose blue?',
     answers: [
       ['Any two acceptors include one that has red on disk and reports it.',
