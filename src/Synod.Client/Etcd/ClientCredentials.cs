@@ -35,6 +35,8 @@ internal sealed class ClientCredentials
 
     public string Password { get; }
 
+    public bool HasCertificate => _identity is not null;
+
     /// <summary>With certificates every connection uses TLS. Otherwise a forgotten scheme would expose data.</summary>
     public bool RequiresTls => _authorities is not null || _identity is not null;
 

@@ -144,7 +144,8 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
         if (status.DebugException is { } cause)
         {
             // Only if no connection was established is it certain that no server got the request.
-            var reason = cause.GetBaseException().Message;
+            var usesTls = credentials.AddressOf(Endpoint).Scheme == Uri.UriSchemeHttps;
+            var reason = ConnectionFailure.Describe(cause, usesTls, credentials.HasCertificate);
             return FailedToConnect(cause)
                 ? Failure(StatusCode.Unavailable, RequestOutcome.NotDone, "cannot connect: " + reason)
                 : Failure(StatusCode.Unavailable, RequestOutcome.Unknown, "the connection broke: " + reason);

@@ -1,0 +1,30 @@
+using System.Net.Sockets;
+using System.Security.Authentication;
+
+namespace Synod.Client.Etcd;
+
+/// <summary>Explains why a connection failed, and what to check if it uses TLS.</summary>
+internal static class ConnectionFailure
+{
+    public static string Describe(Exception cause, bool usesTls, bool hasCertificate)
+    {
+        var root = cause.GetBaseException();
+        var reason = root is ObjectDisposedException ? "it was closed" : root.Message;
+        var advice = root switch
+        {
+            _ when !usesTls => null,
+            AuthenticationException when reason.Contains("NameMismatch", StringComparison.Ordinal) =>
+                "use an address that the server's certificate contains",
+            AuthenticationException when reason.Contains("certificate chain", StringComparison.Ordinal) =>
+                "check the server's certificate and the authority (--cacert, AuthorityFile)",
+            // With TLS 1.3 the client completes its handshake first, so a refusal looks like any closed connection.
+            ObjectDisposedException or IOException
+                or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown } =>
+                hasCertificate
+                    ? "if the server refused the client's certificate, its log says why"
+                    : "the server may require a client certificate (--cert, CertificateFile)",
+            _ => null,
+        };
+        return advice is null ? reason : $"{reason.TrimEnd('.')}; {advice}";
+    }
+}
