@@ -71,6 +71,31 @@ public sealed class HostedServiceTests : IDisposable
     }
 
     [Fact]
+    public async Task A_configuration_inside_another_one_follows_the_cluster()
+    {
+        _builder.Configuration.AddConfiguration(new ConfigurationBuilder().AddSynod(copyPath: CopyPath).Build());
+        await StartAsync();
+        (await Get<IKeys>().PutAsync("config/Limit", "10")).EnsureDone();
+        await Waiting.UntilAsync(() => Task.FromResult(_builder.Configuration["Limit"] == "10"));
+        await _host!.StopAsync();
+    }
+
+    [Theory]
+    [InlineData("shop", "shop/Limit")]
+    [InlineData("shop:", "shop:Limit")]
+    public async Task A_prefix_of_the_configuration_ends_at_a_separator(string prefix, string key)
+    {
+        _builder.Configuration.AddSynod(prefix, CopyPath);
+        await StartAsync();
+        (await Get<IKeys>().CommitAsync(new KeyTransaction().Put("shop2/Limit", "10").Put(key, "10"))).EnsureDone();
+        List<string> Names() =>
+            [.. _builder.Configuration.AsEnumerable().Where(p => p.Value == "10").Select(p => p.Key)];
+        await Waiting.UntilAsync(() => Task.FromResult(Names().Count > 0));
+        Assert.Equal("Limit", Assert.Single(Names()));
+        await _host!.StopAsync();
+    }
+
+    [Fact]
     public async Task A_timeout_inside_elected_work_is_logged_as_its_failure()
     {
         _builder.Services.AddLeaderElected<TimingOut>();
@@ -144,6 +169,16 @@ public sealed class HostedServiceTests : IDisposable
         var all = await Get<SynodClient>().Requests.ReadAsync(
             (invoker, options) => new Lease.LeaseClient(invoker).LeaseLeasesAsync(new(), options), default);
         Assert.Equal((await Get<IKeys>().GetAsync("cache/kept"))!.LeaseId, Assert.Single(all.Leases).ID);
+    }
+
+    [Fact]
+    public async Task A_cache_does_not_reach_the_keys_of_a_similar_prefix()
+    {
+        _builder.Services.AddSynodCache("shop");
+        await StartAsync();
+        (await Get<IKeys>().PutAsync("shop2/stock", "5")).EnsureDone();
+        await Get<IDistributedCache>().RemoveAsync("2/stock");
+        Assert.NotNull(await Get<IKeys>().GetAsync("shop2/stock"));
     }
 
     [Fact]

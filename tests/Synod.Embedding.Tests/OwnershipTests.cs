@@ -1,4 +1,6 @@
+using System.Globalization;
 using Synod.Client;
+using Synod.Client.Coordination;
 
 namespace Synod.Embedding.Tests;
 
@@ -30,6 +32,31 @@ public sealed class OwnershipTests : FaultyClientTests
         Assert.Null(await Healthy.Elections.GetLeaderAsync("orders/42"));
         Assert.NotNull(await Healthy.Locks.TryAcquireAsync("orders/42"));
     }
+
+    [Fact]
+    public async Task A_group_and_an_election_can_have_the_same_name()
+    {
+        await Healthy.Groups.JoinAsync("web", "n1", "");
+        Assert.Null(await Healthy.Elections.GetLeaderAsync("web"));
+        await Healthy.Elections.CampaignAsync("web", "n1", Waiting.Deadline);
+        Assert.Equal("n1", Assert.Single(await Healthy.Groups.ListAsync("web")).Key);
+    }
+
+    [Theory]
+    [InlineData("job/{0:x}", true)] // The Go client, and the lock service of a server.
+    [InlineData("job/{0}", true)] // The elections of the Node.js client.
+    [InlineData("job/progress", false)]
+    public async Task A_key_with_a_lease_holds_a_lock_only_if_it_is_named_after_the_lease(string form, bool holds)
+    {
+        await using var lease = await Healthy.Leases.GrantAsync(TimeSpan.FromMinutes(5));
+        var key = string.Format(CultureInfo.InvariantCulture, form, lease.Id);
+        (await Healthy.Keys.PutAsync(key, "", lease)).EnsureDone();
+        Assert.Equal(holds, await Healthy.Locks.TryAcquireAsync("job") is null);
+    }
+
+    [Fact]
+    public async Task The_longest_timeout_is_accepted() => Assert.NotNull(await Healthy.Queue.TryEnterAsync(
+        "job", default, OwnershipMode.Exclusive, TimeSpan.MaxValue, Waiting.Deadline));
 
     [Fact]
     public async Task A_group_contains_neither_data_nor_the_members_of_groups_below_it()

@@ -12,8 +12,7 @@ internal sealed class ConfigurationFollower(
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private IEnumerable<SynodConfigurationProvider> Providers =>
-        (configuration as IConfigurationRoot)?.Providers.OfType<SynodConfigurationProvider>() ?? [];
+    private IEnumerable<SynodConfigurationProvider> Providers => ProvidersOf(configuration).Distinct();
 
     /// <summary>Waits for one read if there is no copy. Otherwise the first requests would see no values.</summary>
     public override async Task StartAsync(CancellationToken cancellationToken)
@@ -26,6 +25,15 @@ internal sealed class ConfigurationFollower(
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(Providers.Select(provider => FollowAsync(provider, stoppingToken)));
+
+    /// <summary><c>AddConfiguration</c> nests providers, and so does a host with its own configuration.</summary>
+    private static IEnumerable<SynodConfigurationProvider> ProvidersOf(IConfiguration? root) =>
+        ((root as IConfigurationRoot)?.Providers ?? []).SelectMany(static provider => provider switch
+        {
+            SynodConfigurationProvider own => [own],
+            ChainedConfigurationProvider chained => ProvidersOf(chained.Configuration),
+            _ => [],
+        });
 
     private IAsyncEnumerable<KeySnapshot> SnapshotsOf(SynodConfigurationProvider provider, CancellationToken ended) =>
         ((KeyStore)client.Keys).FollowAsync(KeyRange.Prefix(provider.Prefix), ended);

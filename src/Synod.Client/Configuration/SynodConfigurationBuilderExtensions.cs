@@ -1,4 +1,5 @@
 using Synod.Client.Configuration;
+using Synod.Client.Keys;
 
 #pragma warning disable IDE0130 // Where .NET developers look for it.
 namespace Microsoft.Extensions.Configuration;
@@ -14,13 +15,14 @@ public static class SynodConfigurationBuilderExtensions
     /// the error is logged and the last good values stay.
     /// </summary>
     /// <param name="builder">The configuration.</param>
-    /// <param name="prefix">The prefix.</param>
+    /// <param name="prefix">The prefix. If it ends with a letter or a digit, a slash is added.</param>
     /// <param name="copyPath">The file for the last values; by default one for each prefix.</param>
     public static IConfigurationBuilder AddSynod(
         this IConfigurationBuilder builder, string prefix = "config/", string? copyPath = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(prefix);
+        prefix = KeyPrefix.WithSeparator(prefix);
         copyPath ??= $"synod-{Uri.EscapeDataString(prefix.TrimEnd('/'))}.json";
         return builder.Add(new SynodConfigurationSource(prefix, copyPath));
     }

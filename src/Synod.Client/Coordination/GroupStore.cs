@@ -26,7 +26,7 @@ internal sealed class GroupStore(KeyStore keys, Places places) : IGroups
 
     private static List<KeyEntry> MembersOf(string group, KeySnapshot snapshot) =>
     [
-        .. snapshot.Entries.Where(entry => Places.BelongsTo(group, entry))
+        .. snapshot.Entries.Where(entry => Places.IsMemberOf(group, entry))
             .Select(entry => entry with { Key = entry.Key[(group.Length + 1)..] }),
     ];
 }

@@ -12,6 +12,9 @@ internal sealed class OwnershipQueue(Requests requests, KeyStore keys, Places pl
     private const int NeighboursFirst = 8;
     private const int NeighboursGrowth = 16;
 
+    /// <summary>The timers of .NET reach no further. A longer timeout waits forever.</summary>
+    private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(49);
+
     /// <summary>Waits until the caller is the only owner of a name.</summary>
     /// <exception cref="SynodException">No server answered in time.</exception>
     public async Task<Ownership> EnterAsync(string name, StoredValue value, CancellationToken cancellation) =>
@@ -26,7 +29,7 @@ internal sealed class OwnershipQueue(Requests requests, KeyStore keys, Places pl
     public async Task<Ownership?> TryEnterAsync(
         string name, StoredValue value, OwnershipMode mode, TimeSpan timeout, CancellationToken cancellation)
     {
-        using var expired = new CancellationTokenSource(timeout);
+        using var expired = new CancellationTokenSource(timeout > TimeoutMax ? Timeout.InfiniteTimeSpan : timeout);
         if (timeout == TimeSpan.Zero && mode == OwnershipMode.Exclusive
             && (await FindOwnerAsync(name, cancellation).ConfigureAwait(false)).Owner is not null)
         {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Synod.Client.Leases;
 
 namespace Synod.Client.Coordination;
@@ -15,11 +16,21 @@ internal sealed class Places(Requests requests, SharedLeases leases)
     }
 
     /// <summary>
-    /// Whether a key in the range of a name is one of its places. A key without a lease is data of the application. A
-    /// key with a further slash belongs to another name: <c>orders/42</c> is below <c>orders</c>.
+    /// Whether a key in the range of a name is a candidate or a participant. Such a key is named after its lease, also
+    /// by the clients of etcd. Other keys with a lease, such as members or cache entries, must not hold a lock.
     /// </summary>
-    public static bool BelongsTo(string name, KeyEntry entry) =>
-        entry.LeaseId != 0 && !entry.Key.AsSpan(name.Length + 1).Contains('/');
+    public static bool BelongsTo(string name, KeyEntry entry)
+    {
+        var (ending, lease) = (entry.Key[(name.Length + 1)..], entry.LeaseId);
+        // Clients differ in how they write a negative lease. Ignoring a candidate would give the name two owners.
+        return IsLeasedChild(name, entry) && (lease < 0
+            || ending.Contains($"{lease:x}", StringComparison.OrdinalIgnoreCase)
+            || ending.Contains(lease.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal));
+    }
+
+    /// <summary>Whether a key in the range of a group is a member. A key of <see cref="AddAsync"/> is none.</summary>
+    public static bool IsMemberOf(string group, KeyEntry entry) =>
+        IsLeasedChild(group, entry) && !entry.Key.StartsWith($"{group}/{entry.LeaseId:x}-", StringComparison.Ordinal);
 
     /// <summary>Creates a place with a new key.</summary>
     /// <exception cref="SynodException">No server answered in time.</exception>
@@ -32,6 +43,13 @@ internal sealed class Places(Requests requests, SharedLeases leases)
     /// <exception cref="SynodException">No server answered in time.</exception>
     public Task<Place> ReplaceAsync(string name, string member, StoredValue value, CancellationToken cancellation) =>
         CreateAsync(name, _ => member, isAlone: true, value, cancellation);
+
+    /// <summary>
+    /// A key without a lease is data of the application. A key with a further slash belongs to another name:
+    /// <c>orders/42</c> is below <c>orders</c>.
+    /// </summary>
+    private static bool IsLeasedChild(string name, KeyEntry entry) =>
+        entry.LeaseId != 0 && !entry.Key.AsSpan(name.Length + 1).Contains('/');
 
     private async Task<Place> CreateAsync(
         string name, Func<long, string> keyOf, bool isAlone, StoredValue value, CancellationToken cancellation)

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Options;
 using Synod.Caching;
 using Synod.Client;
+using Synod.Client.Keys;
 using Synod.DataProtection;
 
 #pragma warning disable IDE0130 // Where .NET developers look for it.
@@ -19,10 +20,13 @@ public static class SynodStorageExtensions
     /// Add a node or a client first.
     /// </summary>
     /// <param name="services">The services.</param>
-    /// <param name="prefix">The prefix of the keys. Every key that has it can be evicted.</param>
+    /// <param name="prefix">
+    /// The prefix of the keys. Every key that has it can be evicted. After a last letter or digit a slash is added.
+    /// </param>
     public static IServiceCollection AddSynodCache(this IServiceCollection services, string prefix = "cache/")
     {
         ArgumentException.ThrowIfNullOrEmpty(prefix);
+        prefix = KeyPrefix.WithSeparator(prefix);
         return services.AddSingleton<IDistributedCache>(
             provider => new ClusterCache(provider.GetRequiredService<SynodClient>(), prefix));
     }
