@@ -127,7 +127,12 @@ public sealed class NodeHost : IAsyncDisposable
             try
             {
                 await host.StartAsync(cancellationToken).ConfigureAwait(false);
-                return host;
+                if (host._isRunning)
+                {
+                    return host;
+                }
+                // A founder has found its former cluster. All groups open again, with the members of that cluster.
+                await host.StopAsync().ConfigureAwait(false);
             }
             catch (Exception e) when (repairsLeft > 0 && options.FilesInMemory is null
                 && e is DirectoryRefusedException { IsDamage: true } or JournalRefusedException { IsDamage: true })
@@ -291,6 +296,12 @@ public sealed class NodeHost : IAsyncDisposable
         }
         _peers.Start();
         _discovery.Start(_node.Node, _peers, Fault);
+        if (Store.State.AppliedUpTo == Slot.Zero
+            && await _discovery.AwaitFormerClusterAsync(cancellationToken).ConfigureAwait(false) is { } former)
+        {
+            directory.Save(directory.Record with { Incarnation = 0, MemberList = MemberListCodec.Write(former) });
+            return;
+        }
         _roundTrips = new RoundTripSampler(_node.Node);
         _metrics = new NodeMetrics(_node, observer, _http.MeterScope);
         _registerMetrics = _registers is null ? null : new RegisterMetrics(_registers.Node, _http.MeterScope);

@@ -116,16 +116,70 @@ public sealed class NodeHostTests : IDisposable
             "up to slot 5, but the journal of the group is missing", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_wiped_member_that_was_started_as_a_founder_finds_its_cluster_when_the_setting_is_corrected()
+    {
+        var first = Options("n1") with { Groups = [Group("group", 1)] };
+        await using var founder = await NodeHost.StartAsync(first, NullLoggerFactory.Instance);
+        var second = await AddAsync(founder, first, "n2");
+        await using (var added = await NodeHost.StartAsync(second, NullLoggerFactory.Instance))
+        {
+            await LeaderAsync(added);
+        }
+        Directory.Delete(second.DataDirectory, recursive: true);
+        var mistaken = second with { ExpectsExistingCluster = false };
+        await (await NodeHost.StartAsync(mistaken, NullLoggerFactory.Instance)).StopAsync();
+        await using var wiped = await NodeHost.StartAsync(second, NullLoggerFactory.Instance);
+        Assert.Equal(founder.Store.Membership.List!.Origin, wiped.Store.Membership.List?.Origin);
+    }
+
+    [Fact]
+    public async Task A_sole_founder_that_lost_its_disk_waits_for_its_grown_cluster()
+    {
+        var url = FreeUrl() with { Host = "127.0.0.2" };
+        var first = Options("n1") with { ListenPeerUrl = url, InitialCluster = [new ClusterMember("n1", url)] };
+        await using var founder = await NodeHost.StartAsync(first, NullLoggerFactory.Instance);
+        var second = await AddAsync(founder, first, "n2");
+        await using (var added = await NodeHost.StartAsync(second, NullLoggerFactory.Instance))
+        {
+            await LeaderAsync(added);
+        }
+        await founder.StopAsync();
+        Directory.Delete(first.DataDirectory, recursive: true);
+        var starting = NodeHost.StartAsync(first with { ElectionTimeout = Deadline }, NullLoggerFactory.Instance);
+        await using var survivor = await NodeHost.StartAsync(second, NullLoggerFactory.Instance);
+        await using var wiped = await starting;
+        await UntilAsync(() => wiped.Store.Membership.List is not null);
+        Assert.Equal(survivor.Store.Membership.List!.Origin, wiped.Store.Membership.List!.Origin);
+    }
+
     private static GroupOptions Group(string name, uint number) =>
         new() { Name = name, Number = number, Create = static _ => new OrderedStore() };
 
-    private static async Task LeaderAsync(NodeHost node)
+    private static Task LeaderAsync(NodeHost node) => UntilAsync(() => node.HasLeader);
+
+    private static async Task UntilAsync(Func<bool> condition)
     {
         using var deadline = new CancellationTokenSource(Deadline);
-        while (!node.HasLeader)
+        while (!condition())
         {
             await Task.Delay(10, deadline.Token);
         }
+    }
+
+    private async Task<NodeHostOptions> AddAsync(NodeHost founder, NodeHostOptions first, string name)
+    {
+        var added = Options(name) with { ExpectsExistingCluster = true, Groups = first.Groups };
+        using var deadline = new CancellationTokenSource(Deadline);
+        await LeaderAsync(founder);
+        // The founder refuses changes until it has announced its version.
+        while (founder.Store.Membership.List!.Members.Count == 1)
+        {
+            var change = new Addition(added.ListenPeerUrl);
+            founder.Store.Submit(change);
+            await change.Problem.Task.WaitAsync(deadline.Token);
+        }
+        return added with { InitialCluster = [.. first.InitialCluster, .. added.InitialCluster] };
     }
 
     private NodeHostOptions Options(string name)

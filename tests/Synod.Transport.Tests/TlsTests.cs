@@ -82,6 +82,17 @@ public sealed class TlsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public void The_removal_of_an_authority_closes_its_open_connections()
+    {
+        using var other = new Certificates();
+        var called = _world.Start(2, 2, _certificates.Secure);
+        Connect();
+        File.Copy(other.Authority.AuthorityFile, _certificates.Authority.AuthorityFile, overwrite: true);
+        _world.Until("it is out", () => called.Of(PeerEventKind.LinkDown, 1).Count() >= 3
+            && _certificates.Log.CountOf("its authority is removed") > 0);
+    }
+
+    [Fact]
     public void A_damaged_file_leaves_the_previous_certificate_in_use()
     {
         _world.Start(2, 2, _certificates.Secure);

@@ -1,6 +1,8 @@
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Synod.Transport.Tls;
 
 namespace Synod.Client.Etcd;
 
@@ -56,8 +58,23 @@ internal sealed class ClientCredentials
                 DisableCertificateDownloads = true,
             };
             options.CertificateChainPolicy.CustomTrustStore.AddRange(_authorities);
+            options.RemoteCertificateValidationCallback = (_, _, chain, errors) => Accept(_authorities, chain, errors);
         }
         return options;
+    }
+
+    /// <summary>Refuses with an exception, because the message for a result of false has no reason.</summary>
+    private static bool Accept(X509Certificate2Collection authorities, X509Chain? chain, SslPolicyErrors errors)
+    {
+        var remaining = TrustedAuthorities.RemainingErrors(authorities, chain, errors);
+        if (remaining == SslPolicyErrors.None)
+        {
+            return true;
+        }
+        var reason = remaining == SslPolicyErrors.RemoteCertificateChainErrors && chain is not null
+            ? string.Join(", ", chain.ChainStatus.Select(static status => status.Status))
+            : remaining.ToString();
+        throw new AuthenticationException($"The remote certificate is invalid: {reason}");
     }
 
     private static T? Read<T>(string? path, Func<string, T> parse)

@@ -37,18 +37,14 @@ internal sealed class ClusterJoin(NodeHostOptions options, ClusterInquiry inquir
             return directory;
         }
         if (options.ExpectsExistingCluster && record is not { Active: true }
-            && (record?.ClusterId != founder.ClusterId || await IsAwaitedAsync(cancellation).ConfigureAwait(false)))
+            && (record?.ClusterId != founder.ClusterId
+                || await IsFounderByMistakeAsync(files, founder, cancellation).ConfigureAwait(false)))
         {
             NodeDirectory.RefuseEtcdData(files);
             var joiner = await AwaitPlaceAsync(null, needsQuorum: false, cancellation).ConfigureAwait(false);
             if (record is not null)
             {
-                // It was started as a founder by mistake. Group 0 goes last, so that a restart repeats all of this.
-                var groups = options.Groups.Select(group => GroupHost.DirectoryOf(options, group));
-                foreach (var path in groups.Where(Directory.Exists).Append(files.Path))
-                {
-                    log.FilesMovedAside(DamagedFiles.MoveAside(path));
-                }
+                MoveAllAside(files); // It was started as a founder by mistake.
             }
             return NodeDirectory.Open(files, options, joiner);
         }
@@ -97,15 +93,29 @@ internal sealed class ClusterJoin(NodeHostOptions options, ClusterInquiry inquir
         }
     }
 
+    /// <summary>Whether a cluster with another id expects this node. A restored snapshot founds its own.</summary>
+    private async Task<bool> IsFounderByMistakeAsync(
+        IDataFiles files, DirectoryRecord founder, CancellationToken cancellation) =>
+        !files.OpenDisk().List().Any(static name => name.StartsWith("snapshot-", StringComparison.Ordinal))
+        && await inquiry.AskAsync(inquiry.InitialPeers, [], cancellation).AnyAsync(
+            answer => answer.Report?.List is { } list && list.ClusterId != founder.ClusterId
+                && OwnEntry(list, null) is not null,
+            cancellation).ConfigureAwait(false);
+
+    /// <summary>Group 0 comes last, so that the next start repeats this after a crash.</summary>
+    private void MoveAllAside(IDataFiles files)
+    {
+        var groups = options.Groups.Select(group => GroupHost.DirectoryOf(options, group)).Where(Directory.Exists);
+        foreach (var directory in groups.Append(files.Path))
+        {
+            log.FilesMovedAside(DamagedFiles.MoveAside(directory));
+        }
+    }
+
     private async Task<MemberList?> FindListOfAsync(DirectoryRecord record, CancellationToken cancellation) =>
         await inquiry.AskAsync(inquiry.InitialPeers, [], cancellation).Select(static answer => answer.Report?.List)
             .FirstOrDefaultAsync(list => list?.Number > 1 && list.Find(record.Node)?.Identity == record.Identity,
                 cancellation).ConfigureAwait(false);
-
-    /// <summary>Whether a running cluster has added this address, and has admitted no directory for it.</summary>
-    private ValueTask<bool> IsAwaitedAsync(CancellationToken cancellation) =>
-        inquiry.AskAsync(inquiry.InitialPeers, [], cancellation).AnyAsync(
-            answer => answer.Report is { } report && OwnEntry(report.List, null) is { Incarnation: 0 }, cancellation);
 
     /// <summary>Asks until a member confirms this node's place, and returns the record of an empty directory.</summary>
     private async Task<DirectoryRecord> AwaitPlaceAsync(

@@ -16,10 +16,14 @@ namespace Synod.Hosting.Cluster;
 internal sealed class MemberDiscovery(
     NodeHostOptions options, InitialMember self, ClusterInquiry inquiry, ILogger log) : IAsyncDisposable
 {
+    /// <summary>By default this is longer than a round of inquiries in which a member is silent.</summary>
+    private const int FoundingWaitElectionTimeouts = 5;
+
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(1);
 
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
     private readonly CancellationTokenSource _stop = new();
+    private readonly TaskCompletionSource<MemberList> _former = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _running = Task.CompletedTask;
     private volatile MemberBoard? _board;
     private volatile string? _linkProblem;
@@ -52,6 +56,30 @@ internal sealed class MemberDiscovery(
     {
         _board = node.Membership;
         _running = Task.WhenAll(GuardAsync(UpdateLinksAsync(links), fault), GuardAsync(AskAsync(node, links), fault));
+    }
+
+    /// <summary>
+    /// Lets an empty sole founder wait for an inquiry, before its first turn. Its cluster may have grown
+    /// before it lost its disk. It would then acknowledge writes as a second cluster, without users. A node that other
+    /// machines cannot reach starts at once.
+    /// </summary>
+    /// <returns>The list of the running cluster; null if the node can go on with its start.</returns>
+    public async Task<MemberList?> AwaitFormerClusterAsync(CancellationToken cancellation)
+    {
+        if (_board!.List is not null || options.PeersInMemory is not null || options.InitialCluster is not [var alone]
+            || alone.PeerUrl is { SocketFile: not null } or { Host: "localhost" or "127.0.0.1" or "::1" })
+        {
+            return null;
+        }
+        try
+        {
+            return await _former.Task.WaitAsync(options.ElectionTimeout * FoundingWaitElectionTimeouts, cancellation)
+                .ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            return null; // This is the usual first start.
+        }
     }
 
     public async ValueTask DisposeAsync()
@@ -112,6 +140,10 @@ internal sealed class MemberDiscovery(
         if (report is not null)
         {
             _board?.Offer(report.List);
+            if (report.List.ClusterId == ClusterIdentity.IdOf(options))
+            {
+                _former.TrySetResult(report.List);
+            }
         }
     }
 

@@ -25,6 +25,9 @@ public sealed class TlsConnection : IDisposable
     /// <summary>The certificate of the other end and those of its authorities.</summary>
     internal (string Issuer, string Serial)[] Chain { get; set; } = [];
 
+    /// <summary>The public keys of <see cref="Chain"/>.</summary>
+    internal string[] Keys { get; set; } = [];
+
     /// <summary>Why the certificate of the other end was refused.</summary>
     internal string? Refusal { get; set; }
 

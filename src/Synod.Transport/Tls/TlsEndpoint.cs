@@ -11,7 +11,7 @@ namespace Synod.Transport.Tls;
 
 /// <summary>
 /// Performs TLS handshakes with the current content of its files. It closes open connections whose certificate is
-/// revoked.
+/// revoked, or whose authority is removed.
 /// </summary>
 public sealed class TlsEndpoint : IDisposable
 {
@@ -169,7 +169,9 @@ public sealed class TlsEndpoint : IDisposable
             connection.CommonName = CertificateRules.CommonNameOf(certificate);
             connection.Chain = [.. chain.ChainElements.Select(
                 static link => (link.Certificate.IssuerName.Name, link.Certificate.SerialNumber))];
-            var problem = CertificateRules.CheckChain(chain, errors)
+            connection.Keys = [.. chain.ChainElements.Select(static link => link.Certificate.GetPublicKeyString())];
+            var remaining = TrustedAuthorities.RemainingErrors(files.Authorities, chain, errors);
+            var problem = CertificateRules.CheckChain(chain, remaining)
                 ?? (connection.Chain.Any(files.Revoked.Contains) ? "is revoked" : rule?.Invoke(certificate, Settings));
             connection.Refusal = problem is null ? null : $"its certificate {problem}";
             return problem is null;
@@ -178,14 +180,17 @@ public sealed class TlsEndpoint : IDisposable
     private void Reload()
     {
         _certificates.Reload();
-        if (Settings.RevocationFile is null)
+        if (Settings.AuthorityFile is null)
         {
             return;
         }
-        Predicate<(string, string)> isRevoked = _certificates.Current.Revoked.Contains;
+        var files = _certificates.Current;
+        Predicate<(string, string)> isRevoked = files.Revoked.Contains;
+        Predicate<string> isTrusted = files.AuthorityKeys.Contains;
         foreach (var (connection, _) in _open)
         {
-            if (Array.Exists(connection.Chain, isRevoked) && _open.TryRemove(connection, out _))
+            if ((Array.Exists(connection.Chain, isRevoked) || !Array.Exists(connection.Keys, isTrusted))
+                && _open.TryRemove(connection, out _))
             {
                 _log.Revoked(connection.CommonName);
                 connection.Abort();

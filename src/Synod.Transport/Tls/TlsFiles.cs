@@ -19,6 +19,7 @@ internal sealed class TlsFiles
             ? ReadIdentity(outbound, settings.OutboundKeyFile ?? outbound)
             : Inbound;
         Authorities = settings.AuthorityFile is { } authorities ? Parse(authorities, ParseCertificates) : [];
+        AuthorityKeys = [.. Authorities.Select(static authority => authority.GetPublicKeyString())];
         Revoked = settings.RevocationFile is { } list
             ? Parse(list, static bytes => new RevocationList(bytes))
             : new RevocationList(null);
@@ -29,6 +30,9 @@ internal sealed class TlsFiles
     public SslStreamCertificateContext Outbound { get; }
 
     public X509Certificate2Collection Authorities { get; }
+
+    /// <summary>An authority that is renewed with the same key keeps its open connections.</summary>
+    public HashSet<string> AuthorityKeys { get; }
 
     public RevocationList Revoked { get; }
 

@@ -10,7 +10,8 @@ internal static partial class TlsLog
     [LoggerMessage(LogLevel.Warning, "The previous TLS files stay in use until this is corrected: {Problem}")]
     public static partial void ReloadFailed(this ILogger log, string problem);
 
-    [LoggerMessage(LogLevel.Warning, "Closed a connection of {Name}, because its certificate is revoked")]
+    [LoggerMessage(LogLevel.Warning,
+        "Closed a connection of {Name}, because its certificate is revoked or its authority is removed")]
     public static partial void Revoked(this ILogger log, string? name);
 
     [LoggerMessage(LogLevel.Warning,
