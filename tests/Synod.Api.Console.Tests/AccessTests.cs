@@ -30,6 +30,12 @@ public sealed class AccessTests(Site site) : BrowserTest(site)
             await SeeAsync("ann", "table");
             await Button("Watch").ClickAsync();
             await SeeAsync("Watching a");
+            await Button("ann").ClickAsync();
+            await Page.Locator("textarea").FillAsync("unsaved");
+            var root = await CallAsync("auth/authenticate", new { name = "root", password = "secret" });
+            await CallAsync("auth/user/changepw", new { name = "ann", password = "new" }, (string)root["token"]!);
+            await LogInAsync("new");
+            await Expect(Page.Locator("textarea")).ToHaveValueAsync("unsaved");
             await Page.GotoAsync("/#registers");
             await SeeAsync("needs the role root");
             Assert.Empty(await Page.Context.CookiesAsync());

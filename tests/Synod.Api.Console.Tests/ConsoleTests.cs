@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Threading.Channels;
 
 namespace Synod.Api.Console.Tests;
 
@@ -103,6 +104,61 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
         await SeeAsync("NOSPACE", "#health");
         await Button("Disarm").ClickAsync();
         await SeeAsync("No alarm");
+    }
+
+    [Fact]
+    public async Task Similar_keys_look_different()
+    {
+        var stem = new string('x', 300);
+        string[] keys = ["a", "a ", "a b", "a  b", "\0", @"\x00", stem + "1", stem + "2"];
+        await Task.WhenAll(keys.Select(key => PutAsync("similar/" + key, "")));
+        await ShowKeysAsync("similar/");
+        var names = Page.Locator("td code", new() { HasText = "similar/" });
+        await Expect(names).ToHaveCountAsync(keys.Length);
+        Assert.Distinct(await names.AllInnerTextsAsync());
+    }
+
+    [Fact]
+    public async Task A_slow_save_is_sent_once_and_does_not_replace_a_later_selection()
+    {
+        await Task.WhenAll(PutAsync("slow/a", ""), PutAsync("slow/b", ""));
+        var held = Channel.CreateUnbounded<IRoute>();
+        await Page.RouteAsync("**/kv/txn", route => held.Writer.TryWrite(route));
+        await ShowKeysAsync("slow/");
+        await Button("slow/a").ClickAsync();
+        await Button("Save").DblClickAsync();
+        await Button("slow/b").ClickAsync();
+        await SeeAsync("slow/b", "[aria-label='Selected key']");
+        await (await held.Reader.ReadAsync()).ContinueAsync();
+        await Expect(Page.Locator("[aria-label=Keys] td:nth-child(2)")).ToHaveTextAsync(["2", "1"]);
+        await PutAsync("slow/c", "");
+        await SeeAsync("slow/c");
+        await SeeAsync("slow/b", "[aria-label='Selected key']");
+        Assert.Equal(0, held.Reader.Count);
+    }
+
+    [Fact]
+    public async Task Selected_text_outlasts_a_report()
+    {
+        await Page.GotoAsync("/");
+        await SeeAsync("Leader", ".tiles");
+        await Page.EvaluateAsync("""
+            getSelection().selectAllChildren(document.querySelector('.tiles span'));
+            document.querySelector('.map').remove();
+            """);
+        await Expect(Page.Locator(".map")).ToBeVisibleAsync();
+        Assert.Equal("Leader", await Page.EvaluateAsync<string>("getSelection().toString()"));
+    }
+
+    [Fact]
+    public async Task More_windows_work_than_the_browser_has_connections()
+    {
+        await Page.GotoAsync("/#groups");
+        for (var i = 0; i < 6; i++)
+        {
+            var window = await Page.RunAndWaitForPopupAsync(() => Page.EvaluateAsync("void open('/#groups')"));
+            await Expect(window.Locator("h1")).ToHaveTextAsync("Groups");
+        }
     }
 
     private async Task ShowKeysAsync(string prefix, string page = "keys")

@@ -1,6 +1,8 @@
 // Requests to the node. The token is in the storage of this tab, and no cookie exists that another site could use.
 
 const TOKEN = 'synod-token';
+const USER = 'synod-user';
+const STREAMS_MAX = 3;
 const REQUEST_MS_MAX = 15000;
 const SILENCE_MS_MAX = 5000;
 
@@ -20,8 +22,12 @@ export const call = async (path, body = {}) =>
   (await request(`v3/${path}`, { method: 'POST', body: JSON.stringify(body) })).json();
 export const read = async (path, query) => (await request(`console/${path}?${new URLSearchParams(query)}`)).json();
 
+/** Returns whether the previous login of this tab had the same user. */
 export async function logIn(name, password) {
   sessionStorage.setItem(TOKEN, (await call('auth/authenticate', { name, password })).token);
+  const isSameUser = sessionStorage.getItem(USER) === name;
+  sessionStorage.setItem(USER, name);
+  return isSameUser;
 }
 
 export function logOut() {
@@ -29,7 +35,22 @@ export function logOut() {
   location.reload();
 }
 
-/** Yields the reports of the node. EventSource is not used, because it cannot send a token. */
+// A browser opens six HTTP/1.1 connections to a node for all its windows. Six streams would block every request.
+async function reserveStream(signal) {
+  const ended = new Promise(done => signal.addEventListener('abort', done));
+  for (let i = 0; i < STREAMS_MAX; i++) {
+    const isReserved = await new Promise((answer, fail) => {
+      navigator.locks.request(`synod-stream-${i}`, { ifAvailable: true }, lock => {
+        answer(lock != null);
+        return lock && ended;
+      }).catch(fail);
+    });
+    if (isReserved) return true;
+  }
+  return false;
+}
+
+/** Yields the reports of the node, or only one if this window gets no stream. EventSource cannot send a token. */
 export async function* reports() {
   const end = new AbortController();
   const guarded = work => {
@@ -37,9 +58,16 @@ export async function* reports() {
     return work.finally(() => clearTimeout(timer));
   };
   try {
+    // Browsers offer locks only with TLS or on loopback. Elsewhere the window with the focus gets the stream.
+    const isReserved = navigator.locks && await reserveStream(end.signal);
+    const mayStream = () => isReserved ?? document.hasFocus();
+    if (!mayStream()) {
+      yield await guarded(request('console/status', { signal: end.signal }).then(answer => answer.json()));
+      return;
+    }
     const { body } = await guarded(request('console/events', { signal: end.signal }));
     const reader = body.pipeThrough(new TextDecoderStream()).getReader();
-    for (let rest = '', chunk; !(chunk = await guarded(reader.read())).done;) {
+    for (let rest = '', chunk; mayStream() && !(chunk = await guarded(reader.read())).done;) {
       const events = (rest + chunk.value).split('\n\n');
       rest = events.pop();
       for (const event of events) yield JSON.parse(event.slice('data: '.length));

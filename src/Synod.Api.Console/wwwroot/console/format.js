@@ -1,21 +1,41 @@
 // Conversions between Base64, text and numbers.
 
 const SHOWN_CHARACTERS_MAX = 200;
-const INVISIBLE = /[\p{Cc}\p{Cf}]/gu;
-const hexEscape = c => `\\x${c.codePointAt(0).toString(16).padStart(2, '0')}`;
+const ARGUMENTS_MAX = 8192;
+// Invisible characters, spaces that HTML drops, and a backslash that looks like the start of an escape.
+const AMBIGUOUS = /[\p{Cc}\p{Cf}]|[^\S ]|^ | $|(?<= ) |\\(?=x)/gu;
+const byteEscape = byte => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`;
+const textEscape = text => Array.from(atob(encode(text)), byteEscape).join('');
 
-export const encode = text => btoa(Array.from(new TextEncoder().encode(text), b => String.fromCharCode(b)).join(''));
+// Values can have megabytes, so both conversions avoid a callback for each byte.
+export function encode(text) {
+  const bytes = new TextEncoder().encode(text);
+  let binary = '';
+  for (let i = 0; i < bytes.length; i += ARGUMENTS_MAX) {
+    binary += String.fromCharCode.apply(null, bytes.subarray(i, i + ARGUMENTS_MAX));
+  }
+  return btoa(binary);
+}
 
 /** The text of Base64 bytes; null if they are not UTF-8. */
 export function decode(base64 = '') {
-  const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(Uint8Array.from(atob(base64), c => c.charCodeAt(0)));
+  const binary = atob(base64);
+  const bytes = new Uint8Array(binary.length);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = binary.charCodeAt(i);
+  const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
   return text.includes('\ufffd') ? null : text;
 }
 
+// Long keys often differ only at their end.
+const shortened = (text, show) => text.length <= SHOWN_CHARACTERS_MAX ? show(text)
+  : `${show(text.slice(0, SHOWN_CHARACTERS_MAX / 2))}…${show(text.slice(-SHOWN_CHARACTERS_MAX / 2))}`;
+
 /** Short text for any bytes. Invisible characters are escaped, so that different keys look different. */
 export function shown(base64 = '') {
-  const text = decode(base64)?.replace(INVISIBLE, hexEscape) ?? atob(base64).replace(/[^ -~]/g, hexEscape);
-  return text.length > SHOWN_CHARACTERS_MAX ? `${text.slice(0, SHOWN_CHARACTERS_MAX)}…` : text;
+  const text = decode(base64);
+  return text == null
+    ? shortened(atob(base64), part => part.replace(AMBIGUOUS, byteEscape).replace(/[^ -~]/g, byteEscape))
+    : shortened(text, part => part.replace(AMBIGUOUS, textEscape));
 }
 
 export const keyAfter = key => btoa(`${atob(key)}\0`);

@@ -52,11 +52,9 @@ function showOffline(error) {
   page?.update(report);
 }
 
-const askForLogin = () => new Promise(done => {
+const showLogin = () => new Promise(done => {
   const name = h('input', { autocomplete: 'username', required: true });
   const password = h('input', { type: 'password', autocomplete: 'current-password' });
-  leaving?.abort();
-  page = null;
   say(byId('offline'), '');
   showHealth('Not logged in', '');
   fill(byId('page'),
@@ -66,7 +64,17 @@ const askForLogin = () => new Promise(done => {
   name.focus();
 });
 
-// A hidden tab closes its stream, because a browser opens only six HTTP/1.1 connections to a node.
+// A token can expire during an edit, so the same user gets the page back as it was.
+async function askForLogin() {
+  const [interrupted, address] = [page, location.hash];
+  page = null;
+  const isSameUser = await showLogin();
+  if (!interrupted || !isSameUser || address !== location.hash) return;
+  page = interrupted;
+  fill(byId('page'), page.content);
+}
+
+// A hidden tab leaves its stream to the visible ones.
 async function follow() {
   while (true) {
     if (document.hidden) await new Promise(shown => addEventListener('visibilitychange', shown, { once: true }));

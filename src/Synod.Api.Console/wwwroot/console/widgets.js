@@ -13,6 +13,15 @@ export const table = (name, columns, rows, ifEmpty) => !rows.length ? empty(ifEm
     h('thead', {}, h('tr', {}, columns.map(column => h('th', { scope: 'col' }, column)))),
     h('tbody', {}, rows.map(cells => h('tr', {}, cells.map(cell => h('td', {}, cell)))))));
 
+// Replacing such content would drop the selection, or the click that has begun.
+const isInUse = element => element.matches(':active')
+  || (!getSelection().isCollapsed && getSelection().getRangeAt(0).intersectsNode(element));
+
+/** Fills an element in the background, unless the user selects or presses something in it. */
+export function refresh(element, ...children) {
+  if (!isInUse(element)) fill(element, children);
+}
+
 /** Makes an event handler that shows its failure. */
 export const action = work => async event => {
   event?.preventDefault();
@@ -31,7 +40,7 @@ export function pagedList(load) {
   const element = h('div', { class: 'stack' }, empty('Loading …'));
   let cursors = [undefined], latest = 0, reloadAt = 0, shownStamp;
 
-  async function show(wanted = cursors) {
+  async function show(wanted = cursors, isBackground = false) {
     const own = ++latest;
     [cursors, reloadAt] = [wanted, Infinity];
     const { content, next } = await load(cursors.at(-1)).catch(error => {
@@ -40,6 +49,10 @@ export function pagedList(load) {
     });
     if (own !== latest) return;
     reloadAt = Date.now() + RELOAD_MS_MIN;
+    if (isBackground && isInUse(element)) {
+      shownStamp = undefined;
+      return;
+    }
     fill(element, content, (next != null || wanted.length > 1) && h('div', { class: 'row' },
       h('span', { class: 'muted grow' }, `Page ${wanted.length}`),
       button('Previous', () => show(wanted.slice(0, -1)), { disabled: wanted.length === 1 }),
@@ -54,7 +67,7 @@ export function pagedList(load) {
     follow(stamp) {
       if (stamp === shownStamp || Date.now() < reloadAt) return;
       shownStamp = stamp;
-      show();
+      show(cursors, true);
     },
   };
 }

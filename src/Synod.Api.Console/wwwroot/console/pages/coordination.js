@@ -1,6 +1,6 @@
 import { badge, button, h } from '../shared/dom.js';
 import { call } from '../api.js';
-import { hex, keyAfter, number, rangeOf, shown } from '../format.js';
+import { clock, hex, keyAfter, number, rangeOf, shown } from '../format.js';
 import { ROWS_MAX, action, card, code, empty, heading, pagedList, prefixForm, table } from '../widgets.js';
 
 const LEASE_KEYS_MAX = 3;
@@ -22,7 +22,7 @@ export function leases() {
     const found = await Promise.all(all.slice(first, first + ROWS_MAX).map(ID => call('lease/timetolive', { ID, keys: true })));
     return {
       next: first + ROWS_MAX < all.length ? first + ROWS_MAX : null,
-      content: table('Leases', ['Lease', 'Time left', 'Keys', 'Action'],
+      content: table('Leases', ['Lease', `Time left at ${clock(Date.now())}`, 'Keys', 'Action'],
         found.filter(lease => lease.grantedTTL).map(rowOf), 'No leases.'),
     };
   });

@@ -32,8 +32,12 @@ export function editor(kv, prefix, onChanged) {
   const isText = !/[^\P{Cc}\n\t]/u.test(decode(kv?.value) ?? '\0');
   const name = h('input', { required: true, value: prefix });
   const value = h('textarea', { rows: 4, spellcheck: 'false', 'aria-label': 'Value' }, isText ? decode(kv?.value) : kv.value);
+  let pending;
 
-  async function change(operation, fields) {
+  // The second half of a double click would conflict with the first.
+  const change = (operation, fields) => pending ??= send(operation, fields).finally(() => { pending = null; });
+
+  async function send(operation, fields) {
     const key = kv?.key ?? encode(name.value);
     const { succeeded } = await call('kv/txn', {
       compare: [{ key, target: 'MOD', result: 'EQUAL', mod_revision: kv?.mod_revision ?? 0 }],

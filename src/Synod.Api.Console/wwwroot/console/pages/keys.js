@@ -53,11 +53,15 @@ export function keys(signal) {
       ]), 'No keys here yet.'),
     };
   });
+  let latest = 0;
 
+  // A late answer must not replace a later selection. Otherwise the user would edit the wrong key.
   async function open(key) {
+    const own = ++latest;
     const kv = key && (await call('kv/range', { key })).kvs?.[0];
+    if (own !== latest) return;
     if (key && !kv) return close();
-    fill(detail, editor(kv, form.submitted, changed => Promise.all([list.reload(), open(changed)])));
+    fill(detail, editor(kv, form.submitted, changed => Promise.all([list.reload(), own === latest && open(changed)])));
     detail.focus();
   }
 

@@ -3,7 +3,7 @@ import { chart } from '../chart.js';
 import { ballotOf, cluster } from '../cluster.js';
 import { clock, number, size } from '../format.js';
 import { map } from '../map.js';
-import { card, heading } from '../widgets.js';
+import { card, heading, refresh } from '../widgets.js';
 
 export function overview(signal) {
   const [tiles, picture, events] = [h('div', { class: 'tiles' }), h('div'), h('ul', { class: 'feed' })];
@@ -20,12 +20,12 @@ export function overview(signal) {
     ],
     update(report) {
       const { store, groups: [log] } = report;
-      fill(tiles, Object.entries({
+      refresh(tiles, Object.entries({
         Leader: log.leader ?? 'none', Ballot: ballotOf(log), Slot: number(log.chosen),
         Keys: number(store.keys), Leases: number(store.leases), Data: size(store.bytes),
       }).map(([name, value]) => h('div', { class: 'card' }, h('span', { class: 'muted' }, name), h('b', {}, value))));
       fill(picture, map(report));
-      fill(events, cluster.events.map(({ time, tone, text }) =>
+      refresh(events, cluster.events.map(({ time, tone, text }) =>
         h('li', {}, h('span', { class: 'muted' }, clock(time)), h('span', { class: `dot ${tone}` }), text)));
       charts.forEach(each => each.show(cluster.points));
     },

@@ -1,9 +1,9 @@
 // Pages that show a part of the report.
-import { badge, button, fill, h } from '../shared/dom.js';
+import { badge, button, h } from '../shared/dom.js';
 import { call } from '../api.js';
 import { ballotOf, lagOf, nameOf, roleOf } from '../cluster.js';
 import { milliseconds, number } from '../format.js';
-import { action, card, code, heading, table } from '../widgets.js';
+import { action, card, code, heading, refresh, table } from '../widgets.js';
 
 const TONES = { unreachable: 'bad', 'no leader': 'bad', follower: 'good' };
 const EFFECTS = { NOSPACE: 'Writes that take space are refused.', CORRUPT: 'All changes of keys and leases are refused.' };
@@ -14,8 +14,7 @@ const tablePage = (title, text, columns, rowsOf, ifEmpty) => () => {
     content: [heading(title, text), box],
     update(report) {
       const next = table(title, columns, rowsOf(report), ifEmpty);
-      const isSelected = !getSelection().isCollapsed && box.contains(getSelection().anchorNode);
-      if (!isSelected && !next.isEqualNode(box.firstChild)) fill(box, next);
+      if (!next.isEqualNode(box.firstChild)) refresh(box, next);
     },
   };
 };
