@@ -111,7 +111,9 @@ internal sealed class HistoryCalls(ZeoConnection connection)
         await connection.Database!.Packs.WaitAsync().ConfigureAwait(false);
         try
         {
-            await new Databases.PackJob(connection.Node).RunAsync(TransactionTime.Of(time)).ConfigureAwait(false);
+            var job = new Databases.PackJob(connection.Node);
+            await job.RunAsync(TransactionTime.Of(time)).ConfigureAwait(false);
+            connection.Send(ZeoMessage.Info(await job.ReadProgressAsync().ConfigureAwait(false)));
         }
         catch (Exception failed) when (failed is Databases.PackFailedException or Objects.Packing.UnreadableRecordException)
         {

@@ -43,6 +43,9 @@ internal sealed class PackJob(StateMachineNode node)
         }
     }
 
+    /// <summary>Returns the present numbers of the database.</summary>
+    public Task<Progress> ReadProgressAsync() => QueryAsync(static database => database.Progress);
+
     /// <summary>Removes the objects that cannot be reached, or none if a transaction uses one meanwhile.</summary>
     private async Task<bool> TryCollectAsync()
     {
