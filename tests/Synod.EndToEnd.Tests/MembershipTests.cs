@@ -31,6 +31,7 @@ public sealed class MembershipTests(ITestOutputHelper output) : IDisposable
             await replaced;
             Assert.Equal(1, await old.ExitAsync());
             Assert.True(old.HasLine("removed from the cluster"), old.Log);
+            Assert.False(old.HasLine(" FATAL "), old.Log);
             await cluster.ForgetAsync(old);
             await history.WaitForMoreAsync($"after {old.Name} has left");
         }

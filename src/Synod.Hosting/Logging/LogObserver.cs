@@ -227,7 +227,14 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
     /// <inheritdoc/>
     public void Fault(string why)
     {
-        log.NodeFaulted(why);
+        if (why == MemberList.RemovedText)
+        {
+            log.NodeRemoved(why);
+        }
+        else
+        {
+            log.NodeFaulted(why);
+        }
         fault(why);
     }
 

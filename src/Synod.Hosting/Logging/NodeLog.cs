@@ -194,6 +194,9 @@ internal static partial class NodeLog
     [LoggerMessage(LogLevel.Critical, "stopped serving for good: {Why}")]
     public static partial void NodeFaulted(this ILogger log, string why);
 
+    [LoggerMessage(LogLevel.Information, "stopped serving: {Why}")]
+    public static partial void NodeRemoved(this ILogger log, string why);
+
     [LoggerMessage(LogLevel.Critical, "the {Pump} thread failed; this is a bug in Synod, please report it")]
     public static partial void PumpFaulted(this ILogger log, Exception exception, string pump);
 

@@ -9,6 +9,7 @@ using Synod.Api.Zeo;
 using Synod.Api.Zeo.Databases;
 using Synod.Api.ZeroMq;
 using Synod.Blobs;
+using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Hosting.Http;
 using Synod.Server.CommandLine;
@@ -82,7 +83,10 @@ internal static class NodeProcess
             if (ended == node.Faulted)
             {
                 var fault = await node.Faulted.ConfigureAwait(false);
-                log.Ending(fault);
+                if (fault != MemberList.RemovedText)
+                {
+                    log.Ending(fault);
+                }
                 return SynodCommandLine.ExitCodeFailure;
             }
             var reason = await stop.Task.ConfigureAwait(false);

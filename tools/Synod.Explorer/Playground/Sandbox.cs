@@ -204,5 +204,7 @@ public sealed class Sandbox
 
     private static string Describe(AcceptorState state) =>
         $"promised {(state.Promised.IsNone ? "none" : ScriptedPaxos.Name(state.Promised))}, "
-        + $"accepted {state.AcceptedValue?.ToString() ?? "none"}";
+        + (state.AcceptedValue is { } value
+            ? $"accepted {value} at {ScriptedPaxos.Name(state.AcceptedBallot)}"
+            : "accepted none");
 }
