@@ -12,6 +12,7 @@ namespace Synod.Api.Console;
 [JsonSerializable(typeof(NodeReport))]
 [JsonSerializable(typeof(RegisterPage))]
 [JsonSerializable(typeof(ObjectPage))]
+[JsonSerializable(typeof(BucketPage))]
 [JsonSerializable(typeof(Problem))]
 internal sealed partial class Answers : JsonSerializerContext
 {

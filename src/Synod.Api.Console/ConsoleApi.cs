@@ -61,6 +61,7 @@ public sealed class ConsoleApi : IHttpApi
             "/console/registers" =>
                 ServeAsync(http, needsRoot: true, () => RegisterPage.ServeAsync(http, _node.Registers)),
             "/console/objects" => ServeAsync(http, needsRoot: true, () => ObjectPage.ServeAsync(http, _node.Groups)),
+            "/console/buckets" => ServeAsync(http, needsRoot: true, () => BucketPage.ServeAsync(http, _node.Blobs)),
             "/console" or "/console/" => Answers.Redirect(http, "/"),
             "/learn" => Answers.Redirect(http, "learn/"),
             "/learn/" when !_files.HasExplorer =>

@@ -91,6 +91,7 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
         await SeeAsync("long/34");
         await Button("Next").ClickAsync();
         await Expect(Page.Locator("td:first-child")).ToHaveTextAsync(["long/35", "long/36"]);
+        await Expect(Button("Next")).ToBeDisabledAsync();
         await Button("Previous").ClickAsync();
         await SeeAsync("long/10");
     }

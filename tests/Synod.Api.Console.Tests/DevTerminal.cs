@@ -17,11 +17,13 @@ public sealed class DevTerminal : IAsyncLifetime
 
     public int RedisPort => _firstPort + 4_000;
 
+    public string S3Url => $"http://127.0.0.1:{_firstPort + 6_621}";
+
     public string UrlOf(int node) => $"http://127.0.0.1:{_firstPort + (node == 1 ? 0 : node * 10_000)}";
 
     public async Task InitializeAsync()
     {
-        var command = $"stty cols 100 rows 30; exec '{await SynodExecutable.PathAsync()}' dev --zodb "
+        var command = $"stty cols 100 rows 30; exec '{await SynodExecutable.PathAsync()}' dev --zodb --s3 "
             + $"--data-dir '{_directory}' --first-client-port {_firstPort}";
         _script = Process.Start(new ProcessStartInfo("script", ["-qefc", command, "/dev/null"])
         {
@@ -77,7 +79,7 @@ public sealed class DevTerminal : IAsyncLifetime
         var used = network.GetActiveTcpListeners()
             .Concat(network.GetActiveTcpConnections().Select(c => c.LocalEndPoint))
             .Select(end => end.Port % 10_000).ToHashSet();
-        int[] offsets = [0, 1, 3_176, 3_177, 4_000, 5_721];
+        int[] offsets = [0, 1, 3_176, 3_177, 4_000, 5_721, 6_621];
         return Enumerable.Range(1_100, 1_000).Shuffle()
             .MinBy(port => offsets.Count(offset => used.Contains(port + offset)));
     }

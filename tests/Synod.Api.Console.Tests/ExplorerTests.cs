@@ -29,6 +29,17 @@ public sealed class ExplorerTests(Site site) : BrowserTest(site)
     }
 
     [Fact]
+    public async Task A_task_is_not_called_lost_while_it_can_be_solved()
+    {
+        const string BlueFirst = "/learn/#forgotten?moves=deliver:Accept-1.p2-a1,deliver:Accept-1.p2-a3";
+        await Page.GotoAsync(BlueFirst);
+        await SeeAsync("blue is chosen");
+        await Expect(Page.Locator("main")).Not.ToContainTextAsync("that is final");
+        await Page.GotoAsync(BlueFirst + ",crash:a2,restart:a2,deliver:Accept-1.p1-a2");
+        await SeeAsync("Solved");
+    }
+
+    [Fact]
     public async Task Every_scenario_of_the_command_line_plays_to_its_end()
     {
         var list = (await LearnAsync("--list")).Split('\n', StringSplitOptions.RemoveEmptyEntries);

@@ -1,3 +1,4 @@
+using Synod.Server.Development;
 using Synod.Server.Development.Live;
 
 namespace Synod.Server.Tests;
@@ -16,6 +17,29 @@ public sealed class LivePanelTests
         var lines = new LivePanel(colours: false, width, height).Draw([Node], [0, 5], ["\e[2J" + new string('x', 300)]);
         Assert.InRange(lines.Count, 1, height);
         Assert.All(lines, line => Assert.True(line.Length <= width && !line.Any(char.IsControl), line));
+    }
+
+    [Fact]
+    public void An_event_has_no_characters_of_two_columns() =>
+        Assert.Contains("  user ??", new LivePanel(colours: false, 79, 24).Draw([Node], [], ["user 山田"]));
+
+    [Theory]
+    [InlineData("curl http://127.0.0.1:2379/health\n", "")]
+    [InlineData("13", "13")]
+    [InlineData("q\n", "q")]
+    public void Pasted_text_kills_no_node(string keys, string commands) =>
+        Assert.Equal(commands, LiveView.CommandsIn(keys));
+
+    [Fact]
+    public void A_resumed_job_prints_lines_in_the_background_and_draws_again_in_the_foreground()
+    {
+        using var output = new StringWriter();
+        var screen = new DevScreen(output);
+        screen.Show(_ => ["panel"]);
+        screen.ForgetPanel();
+        screen.Say("n1 died");
+        screen.Show(_ => ["panel"]);
+        Assert.Matches("(?s)panel.*n1 died.*panel", output.ToString());
     }
 
     [Fact]

@@ -9,7 +9,8 @@ namespace Synod.Api.Console.Data;
 internal sealed record RegisterRow(byte[] Key, byte[] Start, int Bytes, ulong Version, double? SecondsToLive);
 
 /// <summary>Registers in the order of their keys, and the key at which the next page begins.</summary>
-internal sealed record RegisterPage(IReadOnlyList<RegisterRow> Registers, byte[]? Next)
+/// <remarks>That key is a Base64 string, because the generated serializer writes a null array as "".</remarks>
+internal sealed record RegisterPage(IReadOnlyList<RegisterRow> Registers, string? Next)
 {
     private const int RowsMax = 25;
     private const int StartBytesMax = 200;
@@ -44,12 +45,12 @@ internal sealed record RegisterPage(IReadOnlyList<RegisterRow> Registers, byte[]
 
         public List<Read> Reads { get; } = [];
 
-        public byte[]? Next { get; private set; }
+        public string? Next { get; private set; }
 
         public override void Done(IReadOnlyList<ReadOnlyMemory<byte>> keys, ReadOnlyMemory<byte>? next)
         {
             Reads.AddRange(keys.Select(static key => new Read(key.ToArray())));
-            Next = next?.ToArray();
+            Next = next is { } first ? Convert.ToBase64String(first.Span) : null;
             Ended.SetResult(null);
         }
 

@@ -7,7 +7,7 @@ namespace Synod.Api.Console.Status;
 /// <summary>What one node knows of itself and its cluster. docs/console.md describes the fields.</summary>
 internal sealed record NodeReport(
     long Time, string Name, string Cluster, IReadOnlyList<MemberReport> Members, IReadOnlyList<GroupReport> Groups,
-    IReadOnlyList<AlarmReport> Alarms, StoreReport Store, bool HasRegisters)
+    IReadOnlyList<AlarmReport> Alarms, StoreReport Store, bool HasRegisters, bool HaveRegistersStopped)
 {
     /// <summary>Reads counters only, so it works without a quorum and delays no request.</summary>
     public static NodeReport Of(HostedNode hosted)
@@ -26,7 +26,7 @@ internal sealed record NodeReport(
             new StoreReport(
                 figures.Revision, figures.Keys, figures.Leases, figures.BytesUsed, syncs?.Count ?? 0,
                 syncs?.Sum.TotalSeconds ?? 0),
-            hosted.Registers is not null);
+            hosted.Registers is not null, (hosted.Registers?.Fault ?? hosted.Blobs?.Fault) is not null);
     }
 
     public static string Hex(ulong id) => id.ToString("x", CultureInfo.InvariantCulture);

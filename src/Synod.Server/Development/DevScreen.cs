@@ -33,8 +33,8 @@ internal sealed class DevScreen(TextWriter output)
     }
 
     /// <summary>
-    /// Draws the panel, given the recent events. The cursor returns to the line above it, and no mode of the terminal
-    /// changes. So the terminal stays usable even if this process is killed.
+    /// Draws the panel, given the recent events. The cursor returns to the line above it and stays visible. So the
+    /// terminal stays usable even if this process is killed.
     /// </summary>
     public void Show(Func<IReadOnlyList<string>, IReadOnlyList<string>> draw)
     {
@@ -47,6 +47,15 @@ internal sealed class DevScreen(TextWriter output)
             {
                 Write(_panel = panel);
             }
+        }
+    }
+
+    /// <summary>Prints plain lines until the next panel, because the shell has written over the last one.</summary>
+    public void ForgetPanel()
+    {
+        lock (_gate)
+        {
+            _panel = null;
         }
     }
 

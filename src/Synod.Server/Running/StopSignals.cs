@@ -44,7 +44,7 @@ internal sealed class StopSignals : IDisposable
                 }
                 else if (!isIgnored)
                 {
-                    stop(signal.ToString());
+                    RequestStop(stop, signal);
                 }
             }));
         }
@@ -52,4 +52,16 @@ internal sealed class StopSignals : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _registrations.ForEach(registration => registration.Dispose());
+
+    private static void RequestStop(Action<string> stop, PosixSignal signal)
+    {
+        try
+        {
+            stop(signal.ToString());
+        }
+        catch (ObjectDisposedException)
+        {
+            // A handler has its own thread, so it can run after the owner has stopped and disposed its token source.
+        }
+    }
 }

@@ -48,5 +48,18 @@ public class SandboxTests
         Assert.Empty(run.Lines);
     }
 
+    [Fact]
+    public void Of_two_answers_to_one_prepare_the_selected_one_is_delivered()
+    {
+        var run = new Sandbox(Find("forgets-promise"));
+        const string Moves = "begin:p1 deliver:Prepare-1.p1-a1 deliver:Prepare-1.p1-a2 deliver:Promise-1.p1-a1 "
+            + "deliver:Promise-1.p1-a2 begin:p2 duplicate:Prepare-1.p2-a1 deliver:Prepare-1.p2-a1 crash:a1 restart:a1 "
+            + "deliver:Accept-1.p1-a1";
+        Assert.All(Moves.Split(' '), move => Assert.True(run.TryMove(move)));
+        Assert.True(run.TryMove($"deliver:{run.Network.Last(message => message.Text == "Prepare 1.p2").Name}"));
+        Assert.True(run.TryMove($"deliver:{run.Network[^1].Name}"));
+        Assert.Equal("Promise 1.p2, accepted red at 1.p1", run.Lines[^1].Line.Text);
+    }
+
     private static PlantedBug Find(string name) => PlantedBug.All.Single(bug => bug.Name == name);
 }

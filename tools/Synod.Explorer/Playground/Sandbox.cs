@@ -121,7 +121,7 @@ public sealed class Sandbox
                 Add(new WorldEvent($"{message.Text}: lost", message.To, EventMark.Loses, message.From), message.SentAt);
                 return true;
             case "duplicate":
-                _network.Add(message);
+                Send(message);
                 Note($"The network duplicates {message.Text} to {Names[message.To]}.");
                 return true;
             case "delay":
@@ -173,14 +173,14 @@ public sealed class Sandbox
         switch (message.Content)
         {
             case Prepare prepare when _acceptors[lane - FirstAcceptor].Step(prepare, false, out news) is { } answer:
-                _network.Add(new SandboxMessage(answer, answer.Ballot, lane, message.From, _lines.Count));
+                Send(new SandboxMessage(answer, answer.Ballot, lane, message.From, _lines.Count));
                 break;
             case Promise promise when _proposers[lane].Step(promise) is { } request:
                 SendToAcceptors(request, lane);
                 news = $": a quorum, proposes {request.Value}";
                 break;
             case Accept accept when _acceptors[lane - FirstAcceptor].Step(accept, out news) is { } vote:
-                _network.Add(new SandboxMessage(vote, vote.Ballot, lane, LearnerLane, _lines.Count));
+                Send(new SandboxMessage(vote, vote.Ballot, lane, LearnerLane, _lines.Count));
                 _judge.Add(vote, out _);
                 news = _judge.Choices.Count > choices ? ": chosen" : "";
                 break;
@@ -193,6 +193,13 @@ public sealed class Sandbox
         {
             _lines.Add((StoryLine.Violation($"TWO VALUES ARE CHOSEN: {string.Join(" and ", Chosen)}", default), -1));
         }
+    }
+
+    private void Send(SandboxMessage message)
+    {
+        var copies = _network.Where(other => (other.From, other.To, other.Ballot, other.Content.GetType())
+            == (message.From, message.To, message.Ballot, message.Content.GetType()));
+        _network.Add(message with { Copy = copies.Max(other => (int?)other.Copy + 1) ?? 0 });
     }
 
     private void SendToAcceptors(object content, int from) => _network.AddRange(_acceptors.Select(

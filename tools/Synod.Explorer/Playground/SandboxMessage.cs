@@ -1,3 +1,4 @@
+using System.Globalization;
 using Synod.Explorer.Stories;
 using Synod.Paxos;
 using Synod.Paxos.Essential;
@@ -12,10 +13,14 @@ namespace Synod.Explorer.Playground;
 /// <param name="SentAt">The index of the line in which it was sent.</param>
 public sealed record SandboxMessage(object Content, Ballot Ballot, int From, int To, int SentAt)
 {
-    /// <summary>The name in moves: kind, ballot and acceptor, as in <c>Prepare-1.p1-a2</c>. Copies share it.</summary>
+    /// <summary>Distinguishes messages with the same kind, ballot and acceptor, whose content can differ.</summary>
+    public int Copy { get; init; }
+
+    /// <summary>The name in moves: kind, ballot, acceptor and any copy, as in <c>Prepare-1.p1-a2</c>.</summary>
     public string Name =>
         $"{Content.GetType().Name}-{ScriptedPaxos.Name(Ballot)}-"
-        + Sandbox.Lanes[Content is Prepare or Accept ? To : From];
+        + Sandbox.Lanes[Content is Prepare or Accept ? To : From]
+        + (Copy == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"-{Copy}"));
 
     /// <summary>The content for a reader.</summary>
     public string Text => $"{Content.GetType().Name} {ScriptedPaxos.Name(Ballot)}" + Content switch

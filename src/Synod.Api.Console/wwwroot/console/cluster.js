@@ -19,13 +19,15 @@ export function roleOf(member, report) {
   return member.isLearner ? 'learner' : member.hearsLeader ? 'follower' : 'no leader';
 }
 
-export function healthOf({ members, groups, alarms }) {
+export function healthOf({ members, groups, alarms, haveRegistersStopped }) {
   const up = members.filter(member => member.isConnected).length;
   if (!groups[0].leader) return ['No leader', 'bad'];
   if (alarms.length) return [`Alarm: ${alarms[0].kind}`, 'bad'];
   if (groups.some(group => group.fault)) return ['A group has stopped', 'bad'];
+  if (haveRegistersStopped) return ['The registers have stopped', 'bad'];
   if (members.some(member => member.isDiskFull)) return ['A disk is full', 'bad'];
-  return up < members.length ? [`${up} of ${members.length} reachable`, 'bad'] : ['Healthy', 'good'];
+  if (up < members.length) return [`${up} of ${members.length} reachable`, 'bad'];
+  return groups.every(group => group.isServing && group.leader) ? ['Healthy', 'good'] : ['A group is waiting', 'bad'];
 }
 
 const factsOf = ({ members, groups: [keys], alarms }) => new Map([

@@ -14,6 +14,7 @@ internal sealed class LivePanel(bool colours, int width, int height)
 
     private const int RuleWidth = 79;
     private const int Plain = 0, Bold = 1, Dim = 2, Inverse = 7, Red = 31, Green = 32;
+    private const char FirstWide = '\u1100';
     private const string Bars = "▁▂▃▄▅▆▇█";
 
     /// <summary>A former leader that does not know of its successor yet has a lower round.</summary>
@@ -42,7 +43,7 @@ internal sealed class LivePanel(bool colours, int width, int height)
         ];
         var room = Math.Clamp(height - lines.Count - 1, 0, EventsMax);
         lines.AddRange(events.TakeLast(room).Concat(Enumerable.Repeat("", room)).Take(room)
-            .Select(text => Line((Plain, "  " + text))));
+            .Select(text => Line((Plain, "  " + Narrow(text)))));
         lines.Add(Line(
             (Plain, "  "), (Inverse, nodes.Count == 1 ? " 1 " : Text($" 1-{nodes.Count} ")),
             (Plain, " kill or revive a node   "), (Inverse, " l "), (Plain, " move the leadership   "),
@@ -85,6 +86,9 @@ internal sealed class LivePanel(bool colours, int width, int height)
         }
         return line.ToString();
     }
+
+    // A character of two columns would wrap its line, and the panel would move down with each drawing.
+    private static string Narrow(string text) => string.Concat(text.Select(static c => c < FirstWide ? c : '?'));
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

@@ -28,6 +28,9 @@ internal sealed partial class LiveView(IReadOnlyList<DevNode> nodes, DevScreen s
     /// <summary>Runs until the cluster stops.</summary>
     public async Task RunAsync(CancellationTokenSource stopping)
     {
+        using var resuming = OperatingSystem.IsWindows()
+            ? null
+            : PosixSignalRegistration.Create(PosixSignal.SIGCONT, _ => screen.ForgetPanel());
         var sampling = SampleAsync(TimeSpan.Zero, stopping.Token);
         await sampling.ConfigureAwait(false);
         while (true)
@@ -39,9 +42,9 @@ internal sealed partial class LiveView(IReadOnlyList<DevNode> nodes, DevScreen s
             }
             if (IsPossible)
             {
-                while (Console.KeyAvailable)
+                foreach (var key in CommandsIn(string.Concat(ReadKeys())))
                 {
-                    Press(char.ToLowerInvariant(Console.ReadKey(intercept: true).KeyChar), stopping);
+                    Press(key, stopping);
                 }
                 var panel = new LivePanel(StoryPrinter.MayColour(), Console.WindowWidth - 1, Console.WindowHeight - 1);
                 screen.Show(events => panel.Draw(_rows, _rates, events));
@@ -51,6 +54,18 @@ internal sealed partial class LiveView(IReadOnlyList<DevNode> nodes, DevScreen s
     }
 
     public void Dispose() => _http.Dispose();
+
+    /// <summary>Discards pasted text. Otherwise the address in a suggested command would kill the nodes.</summary>
+    public static string CommandsIn(string keys) =>
+        keys.TrimEnd().All(static key => key is 'q' or 'l' or (>= '1' and <= '5')) ? keys.TrimEnd() : "";
+
+    private static IEnumerable<char> ReadKeys()
+    {
+        while (Console.KeyAvailable)
+        {
+            yield return char.ToLowerInvariant(Console.ReadKey(intercept: true).KeyChar);
+        }
+    }
 
     private void Press(char key, CancellationTokenSource stopping)
     {

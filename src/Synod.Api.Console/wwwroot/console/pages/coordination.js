@@ -4,6 +4,7 @@ import { clock, hex, keyAfter, number, rangeOf, shown } from '../format.js';
 import { ROWS_MAX, action, card, code, empty, heading, pagedList, prefixForm, table } from '../widgets.js';
 
 const LEASE_KEYS_MAX = 3;
+const FOLLOWED_LEASES_MAX = 1000;
 const SCAN_KEYS_MAX = 2000;
 const QUEUES_MAX = 10;
 const PLACES_MAX = 10;
@@ -33,14 +34,16 @@ export function leases() {
         button('Refresh', list.reload)),
       card(null, list.element),
     ],
-    update: report => list.follow(report.store.leases),
+    // Each load lists all leases, which delays writes. So a long list is loaded again only on request.
+    update: report => list.follow(Math.min(report.store.leases, FOLLOWED_LEASES_MAX)),
   };
 }
 
 /** A place in a queue is a key NAME/LEASE, with an optional ending. Returns NAME as a string of bytes. */
 function queueOf({ key, lease }) {
   const [, name, id] = atob(key).match(/^(.*)\/(-?[0-9a-f]+)(-\w+)?$/s) ?? [];
-  return lease && (id === hex(lease) || id === lease) ? name : null;
+  // Clients write a negative lease with a sign or as two's complement.
+  return lease && [hex(lease), hex(BigInt.asUintN(64, BigInt(lease))), lease].includes(id) ? name : null;
 }
 
 async function placesOf(name) {

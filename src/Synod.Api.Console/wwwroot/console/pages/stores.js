@@ -1,5 +1,5 @@
 // The data outside the key-value store.
-import { badge, h } from '../shared/dom.js';
+import { badge, button, h } from '../shared/dom.js';
 import { read } from '../api.js';
 import { cluster } from '../cluster.js';
 import { encode, number, shown, size } from '../format.js';
@@ -32,6 +32,35 @@ export function registers() {
       card(null, form, list.element),
     ],
     update: report => list.follow(report.hasRegisters),
+  };
+}
+
+export function buckets() {
+  const form = prefixForm(() => list.restart());
+  const open = name => {
+    form.querySelector('input').value = `${name}/`;
+    form.requestSubmit();
+  };
+  const date = time => time ? new Date(time).toLocaleString('en-GB') : '–';
+  const bucketRow = ({ name, time }) => [button(code(name), () => open(name), { class: 'link' }), date(time)];
+  const keyRow = ({ name, time, bytes, versions }) =>
+    [code(shown(encode(name))), bytes == null ? 'no current version' : size(bytes), date(time), number(versions)];
+  const list = pagedList(async (from = '') => {
+    const prefix = form.submitted;
+    const { rows, next } = await read('buckets', { prefix, from }).catch(error => {
+      if (error.status !== 404) throw error;
+      return {};
+    });
+    const content = !rows ? empty('This node has no object store. See --listen-s3-urls, or synod dev --s3.')
+      : prefix.includes('/') ? table('Keys', ['Key', 'Size', 'Modified', 'Versions'], rows.map(keyRow), 'No objects here.')
+        : table('Buckets', ['Bucket', 'Created'], rows.map(bucketRow), 'No buckets here yet.');
+    return { next, content };
+  });
+  return {
+    content: [
+      heading('Buckets', 'The objects of S3 clients. Select a bucket, or enter BUCKET/PREFIX.'), card(null, form, list.element),
+    ],
+    update: report => list.follow(report.cluster),
   };
 }
 

@@ -1,0 +1,54 @@
+using System.Text.Json.Nodes;
+
+namespace Synod.Api.Console.Tests;
+
+public sealed class ShownDataTests(Site site) : BrowserTest(site)
+{
+    [Fact]
+    public async Task A_bucket_shows_its_objects_in_pages()
+    {
+        await PutToS3Async("photos", "");
+        await Task.WhenAll(Enumerable.Range(10, 27).Select(i => PutToS3Async($"photos/ä/{i}", "12345")));
+        await Page.GotoAsync("/#buckets");
+        await Button("photos").ClickAsync();
+        await Button("Next").ClickAsync();
+        await Expect(Page.Locator("td:first-child")).ToHaveTextAsync(["ä/35", "ä/36"]);
+        await Expect(Button("Next")).ToBeDisabledAsync();
+        await SeeAsync("5 B");
+        await AssertAccessibleAsync();
+    }
+
+    [Fact]
+    public async Task The_holder_of_a_lock_is_shown_if_its_lease_is_negative()
+    {
+        await CallAsync("lease/grant", new { ID = -2, TTL = 3600 });
+        await PutAsync("signed/fffffffffffffffe", "", -2);
+        await Page.GotoAsync("/#locks");
+        await SeeAsync("signed 1 in the queue");
+        await CallAsync("lease/revoke", new { ID = -2 });
+    }
+
+    [Theory]
+    [InlineData(true, true, "The registers have stopped")]
+    [InlineData(false, false, "A group is waiting")]
+    public async Task A_node_is_healthy_only_if_all_parts_serve(bool haveStopped, bool isServing, string health)
+    {
+        await Page.GotoAsync("/");
+        await SeeAsync("Healthy", "#health");
+        var report = JsonNode.Parse(await Http.GetStringAsync(new Uri($"{Dev.UrlOf(1)}/console/status")))!;
+        Assert.False((bool)report["haveRegistersStopped"]!);
+        report["haveRegistersStopped"] = haveStopped;
+        report["groups"]![1]!["isServing"] = isServing;
+        await Page.RouteAsync(
+            "**/events", route => route.FulfillAsync(new() { Body = $"data: {report.ToJsonString()}\n\n" }));
+        await Page.ReloadAsync();
+        await SeeAsync(health, "#health");
+    }
+
+    private async Task PutToS3Async(string path, string content)
+    {
+        using var body = new StringContent(content);
+        using var answer = await Http.PutAsync(new Uri($"{Dev.S3Url}/{path}"), body);
+        answer.EnsureSuccessStatusCode();
+    }
+}
