@@ -51,7 +51,7 @@ public sealed class S3Api : IDedicatedHttpApi
         }
         try
         {
-            using var call = new S3Call(http, _store, _transfers, _time.GetUtcNow());
+            using var call = new S3Call(http, _store, _transfers, _time);
             if (call is { Method: "POST", Target: { Bucket: "", Subresource: "access-key" } })
             {
                 await _authenticator.SendAccessKeyAsync(call);

@@ -20,6 +20,7 @@ public sealed class BlobUpload : IDisposable
     private readonly List<ChunkId> _chunks = [];
     private readonly Queue<Task<ulong>> _storing = new();
     private ulong _oldestConfiguration = ulong.MaxValue;
+    private volatile bool _isDisposed;
 
     internal BlobUpload(BlobNode node, ObjectKey key)
     {
@@ -66,7 +67,11 @@ public sealed class BlobUpload : IDisposable
     }
 
     /// <summary>Ends the upload. If it is not committed, the next pass of this node cancels it.</summary>
-    public void Dispose() => _node.Uploads.TryRemove(Blob, out _);
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _node.Uploads.TryRemove(Blob, out _);
+    }
 
     private async Task ListAsync(IReadOnlyList<ChunkId> chunks)
     {
@@ -90,7 +95,7 @@ public sealed class BlobUpload : IDisposable
     private async Task StoreAsync(ChunkId id, ReadOnlyMemory<byte> content)
     {
         await WaitForStoresAsync(ChunksInFlightMax - 1);
-        _storing.Enqueue(_node.Actor.RunAsync(() => _node.Copies.StoreAsync(id, content)));
+        _storing.Enqueue(_node.Actor.RunAsync(() => _node.Copies.StoreAsync(id, content, () => _isDisposed)));
     }
 
     private async Task WaitForStoresAsync(int remaining)

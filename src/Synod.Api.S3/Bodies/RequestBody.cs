@@ -78,7 +78,7 @@ internal sealed class RequestBody : ContentSource
     protected override async ValueTask<int> ReadAsync(Memory<byte> buffer)
     {
         var count = _streamed is null
-            ? await _call.Http.Request.Body.ReadAsync(buffer, _call.RestartIdleTimeout())
+            ? await _call.ReadBodyAsync(buffer)
             : await _streamed.ReadAsync(buffer);
         _sha256?.AppendData(buffer.Span[..count]);
         _checksum?.Append(buffer.Span[..count]);

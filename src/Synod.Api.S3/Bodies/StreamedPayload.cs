@@ -26,7 +26,7 @@ internal sealed class StreamedPayload(S3Call call, SignatureChain? signatures) :
             return 0;
         }
         buffer = buffer[..(int)Math.Min(_left, (ulong)buffer.Length)];
-        var count = await call.Http.Request.Body.ReadAsync(buffer, call.RestartIdleTimeout());
+        var count = await call.ReadBodyAsync(buffer);
         if (signatures is not null)
         {
             _hash.AppendData(buffer.Span[..count]);
@@ -76,10 +76,9 @@ internal sealed class StreamedPayload(S3Call call, SignatureChain? signatures) :
     /// <summary>Returns an empty line at the end of the body.</summary>
     private async ValueTask<string> ReadLineAsync()
     {
-        var idle = call.RestartIdleTimeout();
         for (var length = 0; length < LineBytesMax; length++)
         {
-            if (await call.Http.Request.Body.ReadAsync(_line.AsMemory(length, 1), idle) == 0 || _line[length] == '\n')
+            if (await call.ReadBodyAsync(_line.AsMemory(length, 1)) == 0 || _line[length] == '\n')
             {
                 return Encoding.ASCII.GetString(_line, 0, length).TrimEnd('\r');
             }

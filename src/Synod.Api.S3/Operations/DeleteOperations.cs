@@ -1,5 +1,6 @@
 using System.Xml.Linq;
 using Synod.Api.S3.Protocol;
+using Synod.Blobs;
 using Synod.Blobs.Metadata;
 
 namespace Synod.Api.S3.Operations;
@@ -68,6 +69,11 @@ internal static class DeleteOperations
         ObjectVersion? found = null;
         await call.Catalog.UpdateAsync(bucket.KeyOf(name), record =>
         {
+            if (marker is not null && call.Store.MetadataFill >= 1 && record.Versions.All(v => v.Id != marker.Id))
+            {
+                throw new BlobException(
+                    BlobFailure.NoSpace, "The memory for metadata is full. Delete versions by their ids.");
+            }
             found = record.Versions.FirstOrDefault(version => id is null || version.Id == id);
             return etag is not null && found is not null && !Conditions.Matches(etag, found)
                 ? throw S3Exception.ConditionFailed()

@@ -17,6 +17,13 @@ internal sealed class RequestTarget
         "upload-id-marker", "encoding-type", "fetch-owner", "max-keys", "versionId",
     ];
 
+    /// <summary>These select the operation even with a value, so <c>?acl=null</c> cannot overwrite an object.</summary>
+    private static readonly string[] Selectors =
+    [
+        "uploadId", "acl", "tagging", "retention", "legal-hold", "policy", "cors", "lifecycle", "versioning",
+        "encryption", "replication", "website", "uploads", "versions", "delete",
+    ];
+
     public RequestTarget(string raw)
     {
         (RawPath, var query) = Split(raw, '?');
@@ -47,7 +54,7 @@ internal sealed class RequestTarget
     /// The parameter that selects the operation, or null. Unknown ones count too; otherwise the deletion of an unknown
     /// setting would delete the bucket.
     /// </summary>
-    public string? Subresource => Query.ContainsKey("uploadId") ? "uploadId" : Query.FirstOrDefault(
+    public string? Subresource => Selectors.FirstOrDefault(Query.ContainsKey) ?? Query.FirstOrDefault(
         static parameter => parameter.Value.Length == 0 && !OptionalParameters.Contains(parameter.Key)).Key;
 
     public string? this[string name] => Query.GetValueOrDefault(name);

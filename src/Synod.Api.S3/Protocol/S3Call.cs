@@ -12,7 +12,7 @@ using Synod.KeyValue.Access;
 namespace Synod.Api.S3.Protocol;
 
 /// <summary>One request with its caller and its answer.</summary>
-internal sealed class S3Call(HttpContext http, BlobNode store, RateLimiter transfers, DateTimeOffset now) : IDisposable
+internal sealed class S3Call(HttpContext http, BlobNode store, RateLimiter transfers, TimeProvider time) : IDisposable
 {
     /// <summary>Roles grant access to the object <c>b/k</c> as if it were the key <c>s3/b/k</c>.</summary>
     private const string RightsPrefix = "s3/";
@@ -20,10 +20,15 @@ internal sealed class S3Call(HttpContext http, BlobNode store, RateLimiter trans
     /// <summary>Shorter transfers need no permit. The limit on connections bounds their memory.</summary>
     private const int SmallBytesMax = 64 << 10;
 
+    /// <summary>Less than this is no progress. Otherwise a few clients could keep all permits at no cost.</summary>
+    private const int ProgressBytesMin = 64 << 10;
+
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
 
     private RateLimitLease? _permit;
     private CancellationTokenSource? _idle;
+    private CancellationTokenRegistration _abort;
+    private int _bytesSinceRestart;
 
     public HttpContext Http => http;
 
@@ -31,7 +36,7 @@ internal sealed class S3Call(HttpContext http, BlobNode store, RateLimiter trans
 
     public Catalog Catalog => store.Catalog;
 
-    public DateTimeOffset Now => now;
+    public DateTimeOffset Now { get; } = time.GetUtcNow();
 
     public string Method => http.Request.Method;
 
@@ -90,8 +95,26 @@ internal sealed class S3Call(HttpContext http, BlobNode store, RateLimiter trans
     /// </summary>
     public CancellationToken RestartIdleTimeout()
     {
-        (_idle ??= CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted)).CancelAfter(IdleTimeout);
+        if (_idle is null)
+        {
+            _idle = new CancellationTokenSource(IdleTimeout, time);
+            _abort = http.RequestAborted.Register(_idle.Cancel);
+        }
+        _idle.CancelAfter(IdleTimeout);
+        _bytesSinceRestart = 0;
         return _idle.Token;
+    }
+
+    /// <summary>Reads from the body of the request, unless the client sends too slowly.</summary>
+    public async ValueTask<int> ReadBodyAsync(Memory<byte> buffer)
+    {
+        var count = await http.Request.Body.ReadAsync(buffer, _idle?.Token ?? RestartIdleTimeout());
+        _bytesSinceRestart += count;
+        if (_bytesSinceRestart >= ProgressBytesMin)
+        {
+            RestartIdleTimeout();
+        }
+        return count;
     }
 
     public Task SendAsync(string root, params object?[] content) =>
@@ -100,6 +123,7 @@ internal sealed class S3Call(HttpContext http, BlobNode store, RateLimiter trans
     public void Dispose()
     {
         _permit?.Dispose();
+        _abort.Dispose();
         _idle?.Dispose();
     }
 }

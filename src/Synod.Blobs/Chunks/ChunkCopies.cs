@@ -9,22 +9,22 @@ internal sealed class ChunkCopies(BlobNode node)
     /// Sends a chunk to all voters and waits for a quorum. Without content, existing copies are used.
     /// </summary>
     /// <returns>The number of the configuration whose quorum has the chunk.</returns>
-    public async Task<ulong> StoreAsync(ChunkId id, ReadOnlyMemory<byte> content)
+    public async Task<ulong> StoreAsync(ChunkId id, ReadOnlyMemory<byte> content, Func<bool> isAbandoned)
     {
         var deadline = node.Actor.Now + node.Options.TransferTimeout;
         while (true)
         {
             var voters = node.Members.Voters;
-            switch (await AskVotersAsync(voters, new ChunkPacket(ChunkMessage.Keep, id, content)))
+            switch (await AskVotersAsync(voters, new ChunkPacket(ChunkMessage.Keep, id, content), isAbandoned))
             {
                 case ChunkStatus.Done:
                     return voters.Number;
                 case ChunkStatus.NoSpace:
                     throw new BlobException(BlobFailure.NoSpace, "No quorum of nodes has free disk space.");
-                case ChunkStatus.Missing when content.IsEmpty:
+                case ChunkStatus.Missing when content.IsEmpty && !isAbandoned():
                     content = await node.ReadAsync(id);
                     break;
-                case var _ when node.Actor.Now >= deadline:
+                case var _ when node.Actor.Now >= deadline || isAbandoned():
                     throw new BlobException(BlobFailure.Unavailable, "No quorum of nodes has stored the content.");
                 default:
                     await node.Actor.DelayAsync(node.Options.RetryAfter);
@@ -42,17 +42,17 @@ internal sealed class ChunkCopies(BlobNode node)
         return content;
     }
 
-    public async Task<bool> TryRepairAsync(ChunkId id) =>
-        await FetchAsync(id) is { } content && await KeepAsync(id, content);
+    public async Task<ChunkStatus> RepairAsync(ChunkId id) =>
+        await FetchAsync(id) is { } content ? await KeepAsync(id, content) : ChunkStatus.Missing;
 
-    private async Task<bool> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content)
+    private async Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content)
     {
-        var isKept = await node.Local.KeepAsync(id, content) == ChunkStatus.Done;
-        node.Counters.Repaired += isKept ? 1 : 0;
-        return isKept;
+        var status = await node.Local.KeepAsync(id, content);
+        node.Counters.Repaired += status == ChunkStatus.Done ? 1 : 0;
+        return status;
     }
 
-    private Task<ChunkStatus> AskVotersAsync(Configuration voters, ChunkPacket request)
+    private Task<ChunkStatus> AskVotersAsync(Configuration voters, ChunkPacket request, Func<bool> isAbandoned)
     {
         var result = new TaskCompletionSource<ChunkStatus>();
         var (holders, open, failure) = (MemberSet.Empty, voters.Voters.Count, ChunkStatus.Failed);
@@ -60,7 +60,7 @@ internal sealed class ChunkCopies(BlobNode node)
         {
             node.Actor.Start(async () =>
             {
-                var status = (await node.Calls.CallAsync(voter, request, result.Task)).Status;
+                var status = (await node.Calls.CallAsync(voter, request, HasEnded)).Status;
                 holders = status == ChunkStatus.Done ? holders.With(voters.PlaceOf(voter)) : holders;
                 failure = status is ChunkStatus.Missing or ChunkStatus.NoSpace ? status : failure;
                 var isStored = voters.Quorums.IsPhase2Quorum(holders);
@@ -68,9 +68,17 @@ internal sealed class ChunkCopies(BlobNode node)
                 {
                     result.TrySetResult(isStored ? ChunkStatus.Done : failure);
                 }
+                else if (status == ChunkStatus.Missing && !result.Task.IsCompleted)
+                {
+                    // Sending the content to this voter is faster than waiting for a silent one.
+                    await node.Actor.DelayAsync(node.Options.RetryAfter);
+                    result.TrySetResult(ChunkStatus.Missing);
+                }
             });
         }
         return result.Task;
+
+        bool HasEnded() => result.Task.IsCompleted || isAbandoned();
     }
 
     /// <summary>Asks the old and the new voters in turn. A silent one delays the next only briefly.</summary>
@@ -92,7 +100,7 @@ internal sealed class ChunkCopies(BlobNode node)
 
         async Task AskAsync(NodeId peer)
         {
-            var answer = await node.Calls.CallAsync(peer, new ChunkPacket(ChunkMessage.Fetch, id), found.Task);
+            var answer = await node.Calls.CallAsync(peer, new(ChunkMessage.Fetch, id), () => found.Task.IsCompleted);
             if (answer.Status == ChunkStatus.Done && ChunkId.Of(answer.Content.Span) == id)
             {
                 found.TrySetResult(answer.Content);

@@ -33,15 +33,15 @@ internal sealed class PeerCalls(BlobNode node)
     /// <summary>Sends a request to any node, including this one. Without an answer the status is Failed.</summary>
     /// <param name="to">The node.</param>
     /// <param name="request">The request.</param>
-    /// <param name="operation">Completes when the answer is no longer needed.</param>
-    public Task<ChunkPacket> CallAsync(NodeId to, ChunkPacket request, Task operation)
+    /// <param name="hasEnded">Whether the answer is no longer needed.</param>
+    public Task<ChunkPacket> CallAsync(NodeId to, ChunkPacket request, Func<bool> hasEnded)
     {
         var calls = CallsTo(to);
         if (calls is null)
         {
             return Task.FromResult(default(ChunkPacket));
         }
-        calls.Add(new Call(request with { Ticket = node.NewId() }, operation));
+        calls.Add(new Call(request with { Ticket = node.NewId() }, hasEnded));
         node.Environment.Wake();
         return calls[^1].Answer.Task;
     }
@@ -80,7 +80,7 @@ internal sealed class PeerCalls(BlobNode node)
         // A peer that has not answered the oldest request would let each waiting one time out in turn.
         End(calls, calls.Count > 0 && calls[0].Deadline <= now
             ? calls
-            : calls.Skip(Window).Where(static call => call.Operation.IsCompleted).Skip(BacklogMax));
+            : calls.Skip(Window).Where(static call => call.HasEnded).Skip(BacklogMax));
         foreach (var call in calls.Take(Window).ToList())
         {
             if (call.SendAt <= now)
@@ -153,11 +153,11 @@ internal sealed class PeerCalls(BlobNode node)
         Send(from, answer);
     }
 
-    private sealed class Call(ChunkPacket request, Task operation)
+    private sealed class Call(ChunkPacket request, Func<bool> hasEnded)
     {
         public ChunkPacket Request => request;
 
-        public Task Operation => operation;
+        public bool HasEnded => hasEnded();
 
         /// <summary>Its continuation is queued, because it may add calls.</summary>
         public TaskCompletionSource<ChunkPacket> Answer { get; } =

@@ -13,23 +13,29 @@ internal sealed class MaintenancePass(BlobNode node)
     private const int RepairsInFlightMax = 2;
     private const int WarningsMax = 10;
 
+    /// <summary>Damaged chunks not yet repaired. A pass reads few chunks, so it would not find them again.</summary>
+    private readonly HashSet<ChunkId> _damaged = [];
+
     /// <summary>When this node first saw that an object no longer refers to a list.</summary>
     private Dictionary<string, Instant> _unusedSince = [];
     private HashSet<ChunkId> _intact = [];
     private UInt128 _scrubbedUpTo = new(node.NewId(), 0);
     private long _missing;
     private int _warnings;
+    private bool _isDiskFull;
 
     /// <summary>Returns whether this node has all committed chunks.</summary>
     public async Task<bool> RunAsync(Configuration voters)
     {
         await node.Registers.ForEachPageAsync(RegisterKeys.Objects, ReviewObjectsAsync);
         var chunks = await node.Environment.Disk.ListAsync();
-        (_intact, _missing, _warnings) = ([.. chunks], 0, 0);
+        (_intact, _missing, _warnings, _isDiskFull) = ([.. chunks], 0, 0, false);
+        _damaged.IntersectWith(_intact);
         node.Local.BeginPass(chunks);
         try
         {
             await ScrubAsync(chunks);
+            _intact.ExceptWith(_damaged);
             Dictionary<string, Instant> unused = [];
             await node.Registers.ForEachPageAsync(RegisterKeys.Lists, keys => VisitListsAsync(keys, unused));
             _unusedSince = unused;
@@ -76,7 +82,7 @@ internal sealed class MaintenancePass(BlobNode node)
             _scrubbedUpTo = id.High;
             if (await node.Environment.Disk.ReadAsync(id) is null)
             {
-                _intact.Remove(id);
+                _damaged.Add(id);
             }
         }
     }
@@ -135,8 +141,18 @@ internal sealed class MaintenancePass(BlobNode node)
     private async Task<bool> TryRepairAsync(ChunkId id)
     {
         // The chunk may have arrived since the disk was listed.
-        var isIntact = await node.Local.KeepAsync(id, default) == ChunkStatus.Done
-            || await node.Copies.TryRepairAsync(id);
-        return isIntact && _intact.Add(id);
+        var status = await node.Local.KeepAsync(id, default);
+        // Transfers to a full disk would only delay the deletions at the end of the pass.
+        if (status != ChunkStatus.Done && !_isDiskFull)
+        {
+            status = await node.Copies.RepairAsync(id);
+            _isDiskFull |= status == ChunkStatus.NoSpace;
+        }
+        if (status == ChunkStatus.Done)
+        {
+            _damaged.Remove(id);
+            _intact.Add(id);
+        }
+        return status == ChunkStatus.Done;
     }
 }

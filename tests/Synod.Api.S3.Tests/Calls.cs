@@ -1,0 +1,16 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Synod.Api.S3.Protocol;
+using Synod.Blobs;
+
+namespace Synod.Api.S3.Tests;
+
+internal static class Calls
+{
+    public static S3Call Of(string method, string target, ManualTime? time = null, BlobNode? store = null)
+    {
+        var http = new DefaultHttpContext { Request = { Method = method } };
+        http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget = target;
+        return new S3Call(http, store!, null!, time ?? new ManualTime());
+    }
+}

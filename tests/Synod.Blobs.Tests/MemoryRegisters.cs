@@ -1,0 +1,38 @@
+using System.Text;
+using Synod.Blobs.Metadata;
+using Synod.Registers;
+using Synod.Registers.Requests;
+
+namespace Synod.Blobs.Tests;
+
+/// <summary>Registers that answer at once.</summary>
+internal sealed class MemoryRegisters : IRegisterNode
+{
+    private readonly SortedDictionary<string, RegisterView> _state = new(StringComparer.Ordinal);
+
+    public string? Fault => null;
+
+    public void Submit(RegisterRequest request)
+    {
+        switch (request)
+        {
+            case ReadRequest read:
+                read.Done(_state.GetValueOrDefault(Text(read.Key)));
+                break;
+            case ScanRequest scan:
+                var keys = _state.Keys.Where(key =>
+                    key.StartsWith(Text(scan.Prefix), StringComparison.Ordinal) && _state[key].Payload is not null);
+                scan.Done([.. keys.Select(Encoding.UTF8.GetBytes)], null);
+                break;
+            case ChangeRequest change:
+                var old = _state.GetValueOrDefault(Text(change.Key));
+                var result = new CompareAndSet().Apply(old, change.Change.Span);
+                _state[Text(change.Key)] =
+                    result.Writes ? old with { Payload = result.Payload, Version = old.Version + 1 } : old;
+                change.Done(result.Outcome);
+                break;
+        }
+    }
+
+    private static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
+}
