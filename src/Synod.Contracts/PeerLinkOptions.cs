@@ -28,6 +28,9 @@ public abstract record PeerLinkOptions
     /// <summary>Answers the body of an Inquiry. Any thread calls it; it must not block or throw.</summary>
     public Func<byte[], byte[]> AnswerInquiry { get; init; } = static _ => [];
 
+    /// <summary>The name of a member in log lines. Any thread calls it; it must not block or throw.</summary>
+    public Func<NodeId, string> NameOf { get; init; } = static member => member.ToString();
+
     /// <summary>The largest frame in bytes, without its header. It must be equal on all members.</summary>
     public int FrameBytesMax { get; init; } = FrameCodec.PayloadBytesMaxDefault;
 

@@ -104,7 +104,7 @@ public sealed class ZeroMqPeers : IPeerLinks
         if (frame.Length > _options.FrameBytesMax)
         {
             found.Meter.CountDrop();
-            _log.FrameTooLong(frame.Length, to, lane, _options.FrameBytesMax);
+            _log.FrameTooLong(frame.Length, _options.NameOf(to), lane, _options.FrameBytesMax);
             return false;
         }
         var session = found.Current;
@@ -119,7 +119,7 @@ public sealed class ZeroMqPeers : IPeerLinks
         found.Meter.CountDrop();
         if (session is { IsOpen: true } && found.QueueFullLines.MayWrite(out var suppressed))
         {
-            _log.QueueFull(lane, to, suppressed);
+            _log.QueueFull(lane, _options.NameOf(to), suppressed);
         }
         return false;
     }

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Synod.Contracts;
-using Synod.Paxos;
 
 namespace Synod.Transport;
 
@@ -15,25 +14,25 @@ internal static partial class LogMessages
     [LoggerMessage(2, LogLevel.Information,
         "Connected to {Peer} ({Lane} lane, {Remote}, incarnation {Incarnation}, feature level {FeatureLevel})")]
     public static partial void LinkUp(
-        this ILogger log, NodeId peer, PeerLane lane, object? remote, uint incarnation, uint featureLevel);
+        this ILogger log, string peer, PeerLane lane, object? remote, uint incarnation, uint featureLevel);
 
     [LoggerMessage(3, LogLevel.Warning,
         "Lost the connection to {Peer} ({Lane} lane, {Remote}): {Reason}. Reconnecting; if it stays down, check {Peer} "
         + "and the network")]
-    public static partial void LinkDown(this ILogger log, NodeId peer, PeerLane lane, object? remote, string reason);
+    public static partial void LinkDown(this ILogger log, string peer, PeerLane lane, object? remote, string reason);
 
     [LoggerMessage(4, LogLevel.Warning,
         "Cannot reach {Peer} at {Address}: {Reason}. Retrying; check that it runs and that the address is correct")]
-    public static partial void DialFailed(this ILogger log, NodeId peer, object address, string reason);
+    public static partial void DialFailed(this ILogger log, string peer, object address, string reason);
 
     [LoggerMessage(5, LogLevel.Error,
         "{Peer} at {Address} refuses this node: {Reason}. Retrying; the two nodes stay disconnected until this is "
         + "corrected")]
-    public static partial void RefusedByPeer(this ILogger log, NodeId peer, object address, string reason);
+    public static partial void RefusedByPeer(this ILogger log, string peer, object address, string reason);
 
     [LoggerMessage(6, LogLevel.Error,
         "Refused {Peer} at {Address}: {Reason}. Retrying; the two nodes stay disconnected until this is corrected")]
-    public static partial void RefusedPeer(this ILogger log, NodeId peer, object address, string reason);
+    public static partial void RefusedPeer(this ILogger log, string peer, object address, string reason);
 
     [LoggerMessage(7, LogLevel.Error,
         "Refused a connection from {Caller} at {Remote}: {Reason} ({Suppressed} similar lines suppressed)")]
@@ -70,10 +69,10 @@ internal static partial class LogMessages
     [LoggerMessage(14, LogLevel.Warning,
         "The {Lane} queue to {Peer} is full: frames are dropped and sent again later. {Peer} or the network is too "
         + "slow ({Suppressed} similar lines suppressed)")]
-    public static partial void QueueFull(this ILogger log, PeerLane lane, NodeId peer, long suppressed);
+    public static partial void QueueFull(this ILogger log, PeerLane lane, string peer, long suppressed);
 
     [LoggerMessage(15, LogLevel.Error,
         "A frame of {Bytes} bytes to {Peer} ({Lane} lane) exceeds the limit of {Max} bytes and was dropped. This is a "
         + "bug in Synod: report it")]
-    public static partial void FrameTooLong(this ILogger log, int bytes, NodeId peer, PeerLane lane, int max);
+    public static partial void FrameTooLong(this ILogger log, int bytes, string peer, PeerLane lane, int max);
 }

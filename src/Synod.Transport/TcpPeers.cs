@@ -103,7 +103,7 @@ public sealed class TcpPeers : IPeerLinks
         if (frame.Length > _options.FrameBytesMax)
         {
             found.Meter.CountDrop();
-            _log.FrameTooLong(frame.Length, to, lane, _options.FrameBytesMax);
+            _log.FrameTooLong(frame.Length, _options.NameOf(to), lane, _options.FrameBytesMax);
             return false;
         }
         var connection = found.Current;
@@ -114,7 +114,7 @@ public sealed class TcpPeers : IPeerLinks
         found.Meter.CountDrop();
         if (connection is not null && connection.IsOpen && found.QueueFullLines.MayWrite(out var suppressed))
         {
-            _log.QueueFull(lane, to, suppressed);
+            _log.QueueFull(lane, _options.NameOf(to), suppressed);
         }
         return false;
     }

@@ -51,6 +51,7 @@ public sealed class MembershipTests(ITestOutputHelper output) : IDisposable
         await RedisAsync(first, "OK", "set", "kept", "x");
         Assert.Contains("added", await EtcdctlAsync("add", "typo", "--peer-urls=http://127.0.0.1:1"));
         await cluster.PutEventuallyAsync("key", "x", first);
+        await first.WaitForLineAsync("Cannot reach member 2"); // It has never told its name.
         await MemberAsync(cluster, "remove", "http://127.0.0.1:1");
         var added = await EtcdctlAsync("add", "n2", "--learner", $"--peer-urls={second.PeerUrl}");
         var id = added.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1];

@@ -20,6 +20,7 @@ internal sealed class PeerLinks(
 {
     private volatile IPeerLinks[] _transports = [];
     private volatile IPeerLinks?[] _routes = [];
+    private volatile IReadOnlyList<InitialMember> _members = [];
     private TcpPeers? _tcp;
     private ZeroMqPeers? _zeroMq;
     private bool _isStarted;
@@ -40,6 +41,7 @@ internal sealed class PeerLinks(
     /// <exception cref="ZeroMqException">ZeroMQ is not installed.</exception>
     public void SetMembers(IReadOnlyList<InitialMember> members)
     {
+        _members = members;
         var routes = new IPeerLinks?[members.Max(static member => member.Id.Number) + 1];
         if (host.PeersInMemory is { } network)
         {
@@ -170,7 +172,11 @@ internal sealed class PeerLinks(
     private T Limited<T>(T options)
         where T : PeerLinkOptions
     {
-        var limited = memory.Limit(options, host.RequestBytesMax) with { AnswerInquiry = AnswerInquiry };
+        var limited = memory.Limit(options, host.RequestBytesMax) with
+        {
+            AnswerInquiry = AnswerInquiry,
+            NameOf = id => _members.FirstOrDefault(m => m.Id == id && m.Name.Length > 0)?.Name ?? $"member {id.Number}",
+        };
         ReceiveBytesMax = limited.ReceiveBytesMax;
         return (T)limited;
     }

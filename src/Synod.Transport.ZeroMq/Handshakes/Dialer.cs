@@ -89,7 +89,7 @@ internal sealed class Dialer(Lane lane, HandshakeRules rules, LinkContext contex
         {
             if (lane.Peer.Refusals.IsNew(own.Reason))
             {
-                context.Log.RefusedPeer(lane.PeerId, lane.Peer.Address, own.Reason);
+                context.Log.RefusedPeer(lane.PeerName, lane.Peer.Address, own.Reason);
             }
             Post($"refused by this node: {own.Reason}");
             route.TrySend([], HandshakeCodec.WriteRefusal(own.Reason));
@@ -130,7 +130,7 @@ internal sealed class Dialer(Lane lane, HandshakeRules rules, LinkContext contex
     {
         if (lane.Peer.Refusals.IsNew(reason))
         {
-            context.Log.RefusedByPeer(lane.PeerId, lane.Peer.Address, reason);
+            context.Log.RefusedByPeer(lane.PeerName, lane.Peer.Address, reason);
         }
         Post($"refused by {lane.PeerId}: {reason}");
     }
@@ -151,7 +151,7 @@ internal sealed class Dialer(Lane lane, HandshakeRules rules, LinkContext contex
     {
         if (lane.Peer.DialFailureLines.MayWrite(out _))
         {
-            context.Log.DialFailed(lane.PeerId, lane.Peer.Address, reason);
+            context.Log.DialFailed(lane.PeerName, lane.Peer.Address, reason);
         }
     }
 }

@@ -16,6 +16,8 @@ internal sealed class Lane(Peer peer, PeerLane which, LinkContext context) : IMe
 
     public NodeId PeerId => peer.Id;
 
+    public string PeerName => context.Options.NameOf(peer.Id);
+
     public PeerLane Which => which;
 
     public LaneMeter Meter { get; } = new();
@@ -43,7 +45,7 @@ internal sealed class Lane(Peer peer, PeerLane which, LinkContext context) : IMe
         var session = new Session(this, route, context);
         Interlocked.Increment(ref _linkUpsWaiting);
         Meter.Connections++;
-        context.Log.LinkUp(peer.Id, which, route.Remote, hello.Incarnation, hello.FeatureLevel);
+        context.Log.LinkUp(PeerName, which, route.Remote, hello.Incarnation, hello.FeatureLevel);
         _current = session;
         context.Events.Post(this, new PeerEvent(
             PeerEventKind.LinkUp, peer.Id, which, default, new DataIdentity(hello.Identity), null, hello.Incarnation));

@@ -108,7 +108,7 @@ internal sealed class Session(Lane lane, IRoute route, LinkContext context)
     {
         if (lane.Peer.Refusals.IsNew(reason))
         {
-            context.Log.RefusedPeer(lane.PeerId, lane.Peer.Address, reason);
+            context.Log.RefusedPeer(lane.PeerName, lane.Peer.Address, reason);
         }
         Finish(FrameKind.Refusal, RefusalText.Write(reason), $"refused by this node: {reason}", SessionEnd.Refused);
     }
@@ -127,7 +127,7 @@ internal sealed class Session(Lane lane, IRoute route, LinkContext context)
         {
             if (lane.Peer.Refusals.IsNew(reason))
             {
-                context.Log.RefusedByPeer(lane.PeerId, lane.Peer.Address, reason);
+                context.Log.RefusedByPeer(lane.PeerName, lane.Peer.Address, reason);
             }
             reason = $"refused by {lane.PeerId}: {reason}";
         }
@@ -136,7 +136,7 @@ internal sealed class Session(Lane lane, IRoute route, LinkContext context)
             lane.Peer.Refusals.Forget();
             if (reason != CloseReasons.Goodbye)
             {
-                context.Log.LinkDown(lane.PeerId, lane.Which, route.Remote, reason);
+                context.Log.LinkDown(lane.PeerName, lane.Which, route.Remote, reason);
             }
         }
         End(reason, how);

@@ -169,7 +169,7 @@ internal sealed class Dialer(
     {
         if (lane.Peer.Refusals.IsNew(reason))
         {
-            log.RefusedByPeer(lane.Peer.Id, lane.Peer.Address, reason);
+            log.RefusedByPeer(lane.PeerName, lane.Peer.Address, reason);
         }
         Post($"refused by {lane.Peer.Id}: {reason}");
     }
@@ -178,7 +178,7 @@ internal sealed class Dialer(
     {
         if (lane.Peer.Refusals.IsNew(reason))
         {
-            log.RefusedPeer(lane.Peer.Id, lane.Peer.Address, reason);
+            log.RefusedPeer(lane.PeerName, lane.Peer.Address, reason);
         }
         Post($"refused by this node: {reason}");
     }
@@ -199,7 +199,7 @@ internal sealed class Dialer(
     {
         if (reason.Length > 0 && lane.Peer.DialFailureLines.MayWrite(out _))
         {
-            log.DialFailed(lane.Peer.Id, lane.Peer.Address, reason);
+            log.DialFailed(lane.PeerName, lane.Peer.Address, reason);
         }
     }
 }

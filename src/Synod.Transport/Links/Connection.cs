@@ -142,7 +142,7 @@ internal sealed class Connection : IDisposable
             _receiver.Discard();
             if (_lane.Peer.Refusals.IsNew(reason))
             {
-                _environment.Log.RefusedPeer(_lane.Peer.Id, _lane.Peer.Address, reason);
+                _environment.Log.RefusedPeer(_lane.PeerName, _lane.Peer.Address, reason);
             }
             PostDown($"refused by this node: {reason}");
             _linger = _environment.Options.Clock.CreateTimer(
@@ -188,7 +188,7 @@ internal sealed class Connection : IDisposable
             {
                 if (_lane.Peer.Refusals.IsNew(reason))
                 {
-                    _environment.Log.RefusedByPeer(_lane.Peer.Id, _lane.Peer.Address, reason);
+                    _environment.Log.RefusedByPeer(_lane.PeerName, _lane.Peer.Address, reason);
                 }
                 PostDown($"refused by {_lane.Peer.Id}: {reason}");
             }
@@ -213,7 +213,7 @@ internal sealed class Connection : IDisposable
         // No warning is logged when this node or the peer stops normally.
         if (reason is not (CloseReasons.Stopping or CloseReasons.Goodbye))
         {
-            _environment.Log.LinkDown(_lane.Peer.Id, _lane.Which, Remote, reason);
+            _environment.Log.LinkDown(_lane.PeerName, _lane.Which, Remote, reason);
         }
         PostDown(reason);
     }

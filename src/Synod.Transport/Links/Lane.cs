@@ -19,6 +19,8 @@ internal sealed class Lane(Peer peer, PeerLane which, LinkEnvironment environmen
 
     public NodeId PeerId => peer.Id;
 
+    public string PeerName => environment.Options.NameOf(peer.Id);
+
     public PeerLane Which => which;
 
     public LaneMeter Meter { get; } = new();
@@ -60,7 +62,7 @@ internal sealed class Lane(Peer peer, PeerLane which, LinkEnvironment environmen
             connection = new Connection(this, environment, socket);
             _linkUpsWaiting++;
             Meter.Connections++;
-            environment.Log.LinkUp(peer.Id, which, connection.Remote, hello.Incarnation, hello.FeatureLevel);
+            environment.Log.LinkUp(PeerName, which, connection.Remote, hello.Incarnation, hello.FeatureLevel);
             environment.Events.Post(this, new PeerEvent(
                 PeerEventKind.LinkUp, peer.Id, which, default, new DataIdentity(hello.Identity), null,
                 hello.Incarnation));
