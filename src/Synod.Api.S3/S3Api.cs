@@ -58,6 +58,7 @@ public sealed class S3Api : IDedicatedHttpApi
                 return;
             }
             await _authenticator.IdentifyAsync(call);
+            QueryHeaders.Restore(call);
             await Router.RunAsync(call);
         }
         catch (Exception e) when (S3Exception.From(e) is { } error)
@@ -90,8 +91,9 @@ public sealed class S3Api : IDedicatedHttpApi
             CloseAfterAnswer(http);
         }
         http.Response.StatusCode = error.Status;
+        http.Response.Headers.ContentRange = error.ContentRange;
         await Xml.SendAsync(http, new(
-            "Error", Xml.Of("Code", error.Code), Xml.Of("Message", error.Message),
+            "Error", Xml.Of("Code", error.Code), Xml.Of("Message", error.Message), error.Details,
             Xml.Of("RequestId", http.TraceIdentifier)));
     }
 }

@@ -18,12 +18,17 @@ internal static class GetOperations
         if (!Conditions.AllowRead(call, version))
         {
             response.StatusCode = 304;
+            ObjectHeaders.WriteFreshness(call, version);
             return;
         }
         var part = RangeOf(call, version);
         var range = part ?? new ByteRange(0, size);
         var isHead = call.Method == "HEAD";
         await call.ReserveAsync(isHead ? 0 : size); // A short range needs a whole chunk too.
+        if (!isHead && range.Length > WriteBytesMax)
+        {
+            SendQueue.Limit(call.Http, WriteBytesMax);
+        }
         using var content = new StoredContent(call.Store, key, version, isHead ? default : range);
         var piece = await content.NextAsync(WriteBytesMax); // Until here a failure gets a proper error.
         ObjectHeaders.Write(call, version, isWhole: part is null);
@@ -68,6 +73,10 @@ internal static class GetOperations
             return call.Header("if-range") is { } tag && !Conditions.Matches(tag, version)
                 ? null
                 : ByteRange.Parse(call.Header("range"), version.Size);
+        }
+        if (call.Header("range") is not null)
+        {
+            throw S3Exception.Request("Ask for a range or for a part, not for both.");
         }
         var (index, parts) = (call.Count("partNumber", 0) - 1, version.Extents);
         if (index < 0 || index >= Math.Max(1, parts.Count))

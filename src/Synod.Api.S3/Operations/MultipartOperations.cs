@@ -57,6 +57,7 @@ internal static class MultipartOperations
     public static async Task CompleteAsync(S3Call call, Bucket bucket, ObjectKey key)
     {
         var request = await Xml.ReadAsync(call, checksumIsOfBody: false);
+        var etag = ETagOf(request);
         var after = await call.Catalog.UpdateAsync(key, record =>
         {
             if (record.Versions.Any(IsResult))
@@ -66,7 +67,7 @@ internal static class MultipartOperations
             var upload = Find(call, record);
             Conditions.CheckWrite(call, record.Current);
             return record.WithoutMultipart(upload.Id)
-                .With(Assemble(upload, request) with { Id = PutOperations.NewVersion(call, bucket).Id });
+                .With(Assemble(upload, request, etag) with { Id = PutOperations.NewVersion(call, bucket).Id });
         });
         var version = after.Versions.First(IsResult);
         await PutOperations.AcknowledgeAsync(call, bucket, version);
@@ -74,7 +75,8 @@ internal static class MultipartOperations
             "CompleteMultipartUploadResult", Names(key), Xml.Of("ETag", Xml.Quote(version.ETag)),
             Xml.Of("Location", $"{call.Http.Request.Scheme}://{call.Header("host")}{call.Target.RawPath}"));
 
-        bool IsResult(ObjectVersion v) => v.UploadId.Length > 0 && v.UploadId == call.Target["uploadId"];
+        bool IsResult(ObjectVersion v) => v.UploadId.Length > 0 && v.UploadId == call.Target["uploadId"]
+            && v.ETag == etag;
     }
 
     public static Task AbortAsync(S3Call call, ObjectKey key) =>
@@ -101,7 +103,19 @@ internal static class MultipartOperations
         record.Multiparts.FirstOrDefault(upload => upload.Id == call.Target["uploadId"])
         ?? throw new S3Exception(404, "NoSuchUpload", "The upload does not exist. It may be completed or aborted.");
 
-    private static ObjectVersion Assemble(Multipart upload, XElement request)
+    /// <summary>The entity tag of the object that a completion describes; empty if a part has no valid tag.</summary>
+    private static string ETagOf(XElement request)
+    {
+        var tags = request.All("Part").Select(static part => part.Text("ETag")?.Trim('"') ?? "").ToList();
+        if (!tags.All(static tag => tag.Length == 2 * MD5.HashSizeInBytes && tag.All(char.IsAsciiHexDigit)))
+        {
+            return "";
+        }
+        var hash = CryptographicOperations.HashData(HashAlgorithmName.MD5, Convert.FromHexString(string.Concat(tags)));
+        return $"{Convert.ToHexStringLower(hash)}-{tags.Count}";
+    }
+
+    private static ObjectVersion Assemble(Multipart upload, XElement request, string etag)
     {
         var stored = upload.Parts.ToDictionary(static part => (long)part.Number);
         var parts = request.All("Part").Select(named =>
@@ -117,11 +131,9 @@ internal static class MultipartOperations
         {
             throw new S3Exception(400, "EntityTooSmall", "Every part but the last needs at least 5 MiB.");
         }
-        var hash = CryptographicOperations.HashData(
-            HashAlgorithmName.MD5, Convert.FromHexString(string.Concat(parts.Select(static part => part.ETag))));
         return parts.Count == 0 ? throw S3Exception.MalformedXml() : upload.Draft with
         {
-            ETag = $"{Convert.ToHexStringLower(hash)}-{parts.Count}",
+            ETag = etag,
             Extents = [.. parts.Select(static part => part.Extent)],
         };
     }

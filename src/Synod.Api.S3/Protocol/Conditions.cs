@@ -18,7 +18,7 @@ internal static class Conditions
             throw S3Exception.ConditionFailed();
         }
         return call.Header(prefix + "if-none-match") is { } known
-            ? !Matches(known, version)
+            ? !MatchesWeakly(known, version)
             : IsModifiedSince(call.Header(prefix + "if-modified-since"), version) != false;
     }
 
@@ -28,7 +28,7 @@ internal static class Conditions
     public static void CheckWrite(S3Call call, ObjectVersion? current)
     {
         if ((call.Header("if-match") is { } required && !Matches(required, current ?? throw S3Exception.NoSuchKey()))
-            || (call.Header("if-none-match") is { } refused && current is not null && Matches(refused, current)))
+            || (call.Header("if-none-match") is { } refused && current is not null && MatchesWeakly(refused, current)))
         {
             throw S3Exception.ConditionFailed();
         }
@@ -36,6 +36,10 @@ internal static class Conditions
 
     public static bool Matches(string tags, ObjectVersion version) =>
         tags.Split(',', StringSplitOptions.TrimEntries).Any(tag => tag == "*" || tag.Trim('"') == version.ETag);
+
+    /// <summary>A proxy that compresses an answer marks its tag as weak.</summary>
+    private static bool MatchesWeakly(string tags, ObjectVersion version) =>
+        Matches(tags.Replace("W/", "", StringComparison.Ordinal), version);
 
     private static bool? IsModifiedSince(string? date, ObjectVersion version) =>
         HeaderUtilities.TryParseDate(date, out var time)

@@ -14,6 +14,8 @@ internal static class ObjectHeaders
     private static readonly string[] Standard =
         ["content-type", "content-encoding", "content-language", "content-disposition", "cache-control", "expires"];
 
+    private static readonly string[] Freshness = ["cache-control", "expires"];
+
     /// <summary>
     /// Ignoring one of these would let a client trust in a protection or a behaviour that does not exist.
     /// </summary>
@@ -67,18 +69,31 @@ internal static class ObjectHeaders
         var withChecksum = isWhole && call.Header("x-amz-checksum-mode") == "ENABLED";
         foreach (var (name, value) in version.Headers.Where(field => withChecksum || !Checksum.IsHeader(field.Name)))
         {
-            call.Answer[name] = Printable(value);
+            call.Answer[name] = HeaderText.Encode(name, value);
         }
         foreach (var name in Standard)
         {
             if (call.Target["response-" + name] is { } value)
             {
-                call.Answer[name] = Printable(value);
+                call.Answer[name] = HeaderText.Encode(name, value);
             }
         }
         if (version.Tags.Count > 0)
         {
             call.Answer["x-amz-tagging-count"] = version.Tags.Count.ToString(CultureInfo.InvariantCulture);
+        }
+    }
+
+    /// <summary>"Not modified" tells a cache how long its copy stays fresh.</summary>
+    public static void WriteFreshness(S3Call call, ObjectVersion version)
+    {
+        foreach (var name in Freshness)
+        {
+            var stored = version.Headers.Where(field => field.Name == name).Select(static field => field.Value);
+            if ((call.Target["response-" + name] ?? stored.FirstOrDefault()) is { } value)
+            {
+                call.Answer[name] = HeaderText.Encode(name, value);
+            }
         }
     }
 
@@ -93,9 +108,4 @@ internal static class ObjectHeaders
             call.Answer["x-amz-delete-marker"] = "true";
         }
     }
-
-    /// <summary>Other characters than printable ASCII are encoded as in RFC 2047.</summary>
-    private static string Printable(string value) => value.AsSpan().ContainsAnyExceptInRange(' ', '~')
-        ? $"=?UTF-8?B?{Convert.ToBase64String(Encoding.UTF8.GetBytes(value))}?="
-        : value;
 }

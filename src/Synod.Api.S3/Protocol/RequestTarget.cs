@@ -55,7 +55,8 @@ internal sealed class RequestTarget
     /// setting would delete the bucket.
     /// </summary>
     public string? Subresource => Selectors.FirstOrDefault(Query.ContainsKey) ?? Query.FirstOrDefault(
-        static parameter => parameter.Value.Length == 0 && !OptionalParameters.Contains(parameter.Key)).Key;
+        static parameter => parameter.Value.Length == 0 && !OptionalParameters.Contains(parameter.Key)
+            && !QueryHeaders.IsHeader(parameter.Key)).Key;
 
     public string? this[string name] => Query.GetValueOrDefault(name);
 

@@ -1,4 +1,5 @@
 using System.Xml;
+using System.Xml.Linq;
 using Synod.Blobs;
 
 namespace Synod.Api.S3.Protocol;
@@ -9,6 +10,11 @@ internal sealed class S3Exception(int status, string code, string message) : Exc
     public int Status => status;
 
     public string Code => code;
+
+    /// <summary>Further elements of the answer.</summary>
+    public IReadOnlyList<XElement> Details { get; init; } = [];
+
+    public string? ContentRange { get; init; }
 
     public static S3Exception NoSuchBucket() => new(404, "NoSuchBucket", "The bucket does not exist.");
 

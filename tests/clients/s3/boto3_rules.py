@@ -6,6 +6,7 @@ import http.client
 import os
 import socket
 import subprocess
+import sys
 import unittest
 import uuid
 from unittest import mock
@@ -50,7 +51,7 @@ def etcdctl(words, text=""):
 s3 = client()
 
 
-class Rules(unittest.TestCase):
+class InBucket(unittest.TestCase):
     def setUp(self):
         self.bucket = uuid.uuid4().hex
         self.key = {"Bucket": self.bucket, "Key": "k"}
@@ -67,6 +68,8 @@ class Rules(unittest.TestCase):
         pages = s3.get_paginator(operation).paginate(Bucket=self.bucket, PaginationConfig={"PageSize": size}, **more)
         return [item for item in pages.search(query) if item]
 
+
+class Rules(InBucket):
     def test_hostile_keys_are_ordinary_keys_in_the_order_of_their_bytes(self):
         keys = ["../../identity", "/", "a//b/./", "x" * 1024, "😀" * 256, "\uff5e", "a+b %2F?#&<", "\x01\r\n", " "]
         for key in keys:
@@ -184,4 +187,4 @@ class Rules(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(module=None, argv=[*sys.argv, "boto3_rules", "reported_defects"])
