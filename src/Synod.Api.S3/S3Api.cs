@@ -26,11 +26,11 @@ public sealed class S3Api : IDedicatedHttpApi
     private readonly ConcurrencyLimiter _transfers;
 
     /// <summary>Creates the API for a node that has an object store.</summary>
-    public S3Api(HostedNode node, IReadOnlyList<string> listenUrls)
+    public S3Api(HostedNode node, IReadOnlyList<string> listenUrls, bool waivesCertificates = false)
     {
         _store = node.Blobs ?? throw new ArgumentException("The node has no object store.", nameof(node));
-        (_time, ListenUrls) = (node.Http.Time, listenUrls);
-        _authenticator = new RequestAuthenticator(node.Authenticator);
+        (_time, ListenUrls, WaivesCertificates) = (node.Http.Time, listenUrls, waivesCertificates);
+        _authenticator = new RequestAuthenticator(node.Authenticator, needsUsers: waivesCertificates);
         _transfers = new ConcurrencyLimiter(new ConcurrencyLimiterOptions
         {
             PermitLimit = (int)Math.Clamp(node.Memory.RequestsBytesMax / TransferBytes, TransfersMin, TransfersMax),
@@ -40,6 +40,9 @@ public sealed class S3Api : IDedicatedHttpApi
 
     /// <inheritdoc/>
     public IReadOnlyList<string> ListenUrls { get; }
+
+    /// <inheritdoc/>
+    public bool WaivesCertificates { get; }
 
     /// <inheritdoc/>
     public async Task ServeAsync(HttpContext http)

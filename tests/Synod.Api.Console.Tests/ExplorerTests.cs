@@ -104,9 +104,11 @@ public sealed class ExplorerTests(Site site) : BrowserTest(site)
 
     private static async Task<string> LearnAsync(params string[] arguments)
     {
-        using var learn = Process.Start(
-            new ProcessStartInfo(
-                await SynodExecutable.PathAsync(), ["learn", .. arguments]) { RedirectStandardOutput = true })!;
+        var start = new ProcessStartInfo(await SynodExecutable.PathAsync(), ["learn", .. arguments])
+        {
+            RedirectStandardOutput = true,
+        };
+        using var learn = Process.Start(start)!;
         return await learn.StandardOutput.ReadToEndAsync();
     }
 }

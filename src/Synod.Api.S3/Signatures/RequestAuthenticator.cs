@@ -12,7 +12,7 @@ namespace Synod.Api.S3.Signatures;
 /// Finds the user of a request. The access key is the user's name. The secret key is derived from the cluster's key and
 /// the stamp of the password, so nothing more is stored, and a new password revokes it.
 /// </summary>
-internal sealed class RequestAuthenticator(Authenticator users)
+internal sealed class RequestAuthenticator(Authenticator users, bool needsUsers)
 {
     private const int SecretBytes = 20;
 
@@ -24,6 +24,10 @@ internal sealed class RequestAuthenticator(Authenticator users)
         }
         if (users.Access is { IsEnabled: false } open)
         {
+            if (needsUsers)
+            {
+                throw S3Exception.Denied("With --s3-keys-only, clients are served only while authentication is on.");
+            }
             // Otherwise any web page could make a browser delete objects on a private address.
             call.Rights = call.Header("origin") is null
                 ? open.RightsOf(Caller.Anonymous)

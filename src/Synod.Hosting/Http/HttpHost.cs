@@ -10,6 +10,7 @@ using Synod.Engine.Requests;
 using Synod.Hosting.Http.InProcess;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;
+using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Http;
 
@@ -37,6 +38,7 @@ public sealed class HttpHost : IAsyncDisposable
     private readonly List<ListenAddress> _dedicatedAddresses = [];
     private readonly List<ListenAddress> _addresses;
     private MetricsListener? _metricsListener;
+    private TlsEndpoint? _tlsWithoutAuthority;
     private Task? _stopped;
 
     /// <summary>Creates a host that does not listen yet.</summary>
@@ -89,8 +91,12 @@ public sealed class HttpHost : IAsyncDisposable
     public void Add(IDedicatedHttpApi api)
     {
         _dedicated.Add(api);
+        var tls = api.WaivesCertificates && _options.Tls is { } mutual
+            ? _tlsWithoutAuthority ??= new TlsEndpoint(
+                mutual.Settings with { AuthorityFile = null, RevocationFile = null }, TimeProvider.System, _log)
+            : _options.Tls;
         _dedicatedAddresses.AddRange(api.ListenUrls.Select(url => KestrelSetup.Listen(
-            _server.Options, url, Uri.UriSchemeHttp, _options.Tls, listen => listen.Use(next => connection =>
+            _server.Options, url, Uri.UriSchemeHttp, tls, listen => listen.Use(next => connection =>
             {
                 connection.Features.Set(api);
                 return PrefaceDetection.Middleware(next)(connection);
@@ -211,6 +217,7 @@ public sealed class HttpHost : IAsyncDisposable
         await _server.StopAsync(grace.Token).ConfigureAwait(false);
         _server.Dispose();
         _dedicated.ForEach(static api => api.Dispose());
+        _tlsWithoutAuthority?.Dispose();
         _sockets.Dispose();
         _inlineSockets.Dispose();
         if (_metricsListener is not null)

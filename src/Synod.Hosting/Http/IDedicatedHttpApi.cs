@@ -11,6 +11,9 @@ public interface IDedicatedHttpApi : IDisposable
     /// <summary>Where to listen, as in <see cref="HttpHostOptions.ListenUrls"/>.</summary>
     IReadOnlyList<string> ListenUrls { get; }
 
+    /// <summary>Whether its TLS addresses ask for no certificate. The API must then refuse anonymous clients.</summary>
+    bool WaivesCertificates { get; }
+
     /// <summary>Serves a request.</summary>
     Task ServeAsync(HttpContext http);
 }

@@ -144,7 +144,9 @@ internal static class NodeProcess
             Groups = [.. databases.Select(static (database, place) => database.GroupOf((uint)place + 1))],
             HttpApis = [hosted => EtcdApi.For(hosted, origins), hosted => new ConsoleApi(hosted, site, origins)],
             ConnectionApis = connectionApis,
-            DedicatedHttpApis = options.ListenS3Urls is [] ? [] : [hosted => new S3Api(hosted, options.ListenS3Urls)],
+            DedicatedHttpApis = options.ListenS3Urls is []
+                ? []
+                : [hosted => new S3Api(hosted, options.ListenS3Urls, options.S3KeysOnly)],
             Blobs = options.ListenS3Urls is [] ? null : new BlobOptions { CollectInterval = options.S3CollectInterval },
             Registers = options.ListenRedisUrls.Count == 0
                 ? null

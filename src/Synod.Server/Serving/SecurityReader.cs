@@ -55,7 +55,7 @@ internal sealed class SecurityReader(SettingSources sources, Action<string, stri
                     : defaults.TokenTimeToLive,
             },
         };
-        return options with { Node = node };
+        return options with { Node = node, S3KeysOnly = IsOn(S3KeysOnly) };
     }
 
     private void RequireFiles(string setting, IEnumerable<NodeUrl> urls, TlsSettings? tls, string prefix)

@@ -37,6 +37,9 @@ internal sealed record ServeOptions
     /// <summary>The pause between two passes of repair and collection.</summary>
     public required TimeSpan S3CollectInterval { get; init; }
 
+    /// <summary>Whether S3 clients need an access key, but no certificate.</summary>
+    public bool S3KeysOnly { get; init; }
+
     /// <summary>Origins of other web sites whose pages may use the JSON gateway.</summary>
     public required IReadOnlyList<string> OriginsAllowed { get; init; }
 

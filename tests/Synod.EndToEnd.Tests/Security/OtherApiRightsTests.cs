@@ -9,6 +9,23 @@ namespace Synod.EndToEnd.Tests.Security;
 public sealed class OtherApiRightsTests(ITestOutputHelper output)
 {
     [Fact]
+    public async Task Only_S3_can_waive_certificates_and_then_it_serves_only_users()
+    {
+        var s3 = $"https://127.0.0.1:{TestCluster.FreePorts(1)[0]}";
+        await using var secured = new SecuredCluster();
+        await secured.StartAsync(output, 1, "--listen-s3-urls", s3, "--s3-keys-only");
+        var keys = await CurlAsync("-u", "alice:alice-secret", "-d", "", $"{s3}/?access-key");
+        Assert.StartsWith("aws_access_key_id=alice", keys.Output);
+        Assert.Contains("AccessDenied", (await CurlAsync(s3)).Output);
+        Assert.NotEqual(0, (await CurlAsync($"{secured.Https}/version")).ExitCode);
+        await secured.AdministerAsync("auth disable");
+        Assert.Contains("AccessDenied", (await CurlAsync(s3)).Output);
+
+        Task<CommandResult> CurlAsync(params string[] arguments) =>
+            RunningCommand.RunAsync("curl", ["-s", "--cacert", $"{secured.Files}/ca.crt", .. arguments]);
+    }
+
+    [Fact]
     public async Task A_Redis_user_reaches_only_its_keys()
     {
         (string Command, string Answer)[] dialogue =

@@ -25,7 +25,7 @@ internal sealed class SecuredCluster : IAsyncDisposable
     public string[] Flags => ["--certs", Files, "--bcrypt-cost", "4"];
 
     /// <summary>Starts the members. A single one serves all APIs.</summary>
-    public async Task StartAsync(ITestOutputHelper output, int count = 1)
+    public async Task StartAsync(ITestOutputHelper output, int count = 1, params string[] more)
     {
         foreach (var line in (string[])["init", "member n1 n2 n3 n4", "user root alice bob"])
         {
@@ -39,7 +39,7 @@ internal sealed class SecuredCluster : IAsyncDisposable
         ];
         Cluster = await TestCluster.StartAsync(
             output, [place with { OtherClientUrl = Https }, .. Enumerable.Repeat(place, count - 1)],
-            static _ => Task.CompletedTask, [.. Flags, .. apis]);
+            static _ => Task.CompletedTask, [.. Flags, .. apis, .. more]);
         await TestCluster.WaitAsync("all members support users", async () =>
             (await EtcdctlAsync("", "user add root:root-secret")).Contains("created", StringComparison.Ordinal));
         await AdministerAsync(

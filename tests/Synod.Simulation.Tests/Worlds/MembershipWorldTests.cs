@@ -28,6 +28,12 @@ public sealed class MembershipWorldTests
         Assert.True(bad.IsEmpty, string.Join(Environment.NewLine, bad));
     }
 
+    [Theory]
+    [InlineData(265)]
+    [InlineData(825)]
+    public void A_second_group_ends_with_a_process_that_refuses_to_start(ulong seed) =>
+        Assert.Empty(MembershipWorld.Run(seed).Violations);
+
     private static World Run(ulong seed, bool mayTrace)
     {
         if (!mayTrace || Environment.GetEnvironmentVariable("SYNOD_TRACE") is not { } path)

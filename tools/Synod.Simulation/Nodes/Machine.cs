@@ -236,6 +236,7 @@ internal sealed class Machine
             Refusal = refused.Message;
             Say($"refuses to start: {refused.Message}");
             World.RefusedToStart(this, refused.Message);
+            Guest?.Kill(); // Its process has ended.
             EndLife(tellsOthers: true);
         }
     }
