@@ -19,6 +19,7 @@ public sealed class OutcomeBytesTests
         new RangeOutcome(5, [Color], 9, more: true),
         new TxnOutcome(6, succeeded: true, [new PutOutcome(6, null), new TxnOutcome(6, succeeded: false, [])]),
         new CompactOutcome(7),
+        new AccessOutcome(7),
         new LeaseGrantOutcome(8, -3, 60),
         new LeaseRevokeOutcome(9),
         new LeaseUpkeepOutcome(10, 4),

@@ -17,6 +17,7 @@ internal sealed class CopyDemand(Action wakeApply)
     /// </summary>
     private static readonly TimeSpan CatchUpMin = TimeSpan.FromMinutes(1);
 
+    private readonly List<NodeId> _waiting = [];
     private volatile bool _isWanted;
     private volatile bool _isInUse;
     private ulong _begun;
@@ -38,19 +39,33 @@ internal sealed class CopyDemand(Action wakeApply)
         set => Volatile.Write(ref _begun, value.Number);
     }
 
-    /// <summary>Returns whether the newest snapshot is a copy. Otherwise it asks for one.</summary>
-    public bool TryOffer(Instant now, SnapshotFile newest)
+    /// <summary>
+    /// Holds peers back until the newest snapshot is a copy, and asks for one. They get their offer as soon as it is
+    /// written, because a flush may replace it before they ask again.
+    /// </summary>
+    /// <param name="now">The time of the turn.</param>
+    /// <param name="newest">The newest snapshot.</param>
+    /// <param name="peers">The peers that have asked in this turn; afterwards those that get an offer now.</param>
+    public void Select(Instant now, SnapshotFile newest, ICollection<NodeId> peers)
     {
         if (newest == _copy)
         {
-            return true;
+            foreach (var peer in _waiting)
+            {
+                peers.Add(peer);
+            }
+            _waiting.Clear();
         }
-        if (!_isWanted && now >= _restUntil)
+        else if (peers.Count > 0)
         {
-            (_neededSince, _isWanted) = (now, true);
-            wakeApply();
+            _waiting.AddRange([.. peers.Except(_waiting)]);
+            peers.Clear();
+            if (!_isWanted && now >= _restUntil)
+            {
+                (_neededSince, _isWanted) = (now, true);
+                wakeApply();
+            }
         }
-        return false;
     }
 
     /// <summary>A peer needs the copy now.</summary>

@@ -102,12 +102,10 @@ internal sealed class SnapshotExchange
     /// </summary>
     public void Offer(Instant now)
     {
+        _copy?.Select(now, _source.Newest, _host.SnapshotsWanted);
         foreach (var peer in _host.SnapshotsWanted)
         {
-            if (_copy?.TryOffer(now, _source.Newest) != false)
-            {
-                _source.Offer(peer);
-            }
+            _source.Offer(peer);
         }
         _host.SnapshotsWanted.Clear();
     }

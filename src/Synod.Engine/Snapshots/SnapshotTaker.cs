@@ -15,6 +15,9 @@ internal sealed class SnapshotTaker(
     SnapshotFile newest,
     long bytesSinceNewest)
 {
+    /// <summary>For a peer that catches up, the journal may grow to this many times the size of the copy.</summary>
+    private const int JournalPerCopyMax = 2;
+
     private static readonly TimeSpan RoomTick = TimeSpan.FromMilliseconds(1);
 
     private StateCursor? _cursor;
@@ -43,8 +46,10 @@ internal sealed class SnapshotTaker(
         }
         _lookedAt = state.AppliedUpTo;
         // While a peer catches up from a copy, a flush would trim the decrees that the peer needs next.
-        var isCheap = state.Stored is not null && !board.Copy.IsInUse;
-        if (isCheap || _bytesSince >= _lastBytes * options.Snapshots.JournalPerSnapshotMin)
+        var factor = state.Stored is null ? options.Snapshots.JournalPerSnapshotMin
+            : board.Copy.IsInUse ? JournalPerCopyMax
+            : 0;
+        if (_bytesSince >= _lastBytes * factor)
         {
             Begin(state);
         }
