@@ -255,6 +255,7 @@ def kind_of(number):
 # Random worlds need luck for these bugs, so it is no failure if none finds them. The named test checks the same rule;
 # None: there is no such test yet.
 RARE = {
+    "earlier round counts": "A_relayed_question_confirms_nothing_and_waits_for_a_round_sent_after_it",
     "votes survive the ballot": "Votes_under_an_earlier_ballot_of_the_same_leader_do_not_count",
     "leads on after an install": "A_leader_with_an_open_decree_below_the_slot_states_nothing_as_chosen_any_more",
     "carry without promises": "Every_durable_promise_is_found_after_a_crash_at_any_time",

@@ -75,7 +75,13 @@ internal static class SnapshotSaving
         var revision = 0L;
         // A leftover file may be readable by other users, and overwriting it would keep its mode.
         File.Delete(unfinished);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            Options = FileOptions.WriteThrough, // On Linux, Flush does not report a failed sync, but a write does.
+            BufferSize = 4 << 20,
+        };
         if (!OperatingSystem.IsWindows())
         {
             // A snapshot contains every value, including secrets.

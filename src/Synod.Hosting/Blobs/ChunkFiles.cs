@@ -151,7 +151,7 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         using (var file = File.OpenHandle(unfinished, FileMode.Create, FileAccess.Write))
         {
             RandomAccess.Write(file, [content, ChecksumOf(id, content.Span)], 0);
-            RandomAccess.FlushToDisk(file);
+            FileSync.Run(file);
         }
         File.Move(unfinished, PathOf(id), overwrite: true);
         return ChunkStatus.Done;

@@ -115,7 +115,7 @@ internal static class ObjectsCommand
             {
                 export = new ObjectExport(stream, directory is null ? null : BlobDirectory.Create(directory), copy);
                 export.Run();
-                stream.Flush(flushToDisk: true);
+                FileSync.Run(stream);
             }
             File.Move(unfinished, path);
             DirectorySync.Run(Path.GetDirectoryName(Path.GetFullPath(path))!);

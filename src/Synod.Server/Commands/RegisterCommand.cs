@@ -4,6 +4,7 @@ using Synod.Client.Commands;
 using Synod.Server.CommandLine;
 using Synod.Server.Registers;
 using Synod.Server.Serving;
+using Synod.Storage.Disks;
 
 namespace Synod.Server.Commands;
 
@@ -154,7 +155,7 @@ internal static class RegisterCommand
                     count = await RegisterFile.ExportAsync(
                         client, parsed.GetValue(prefix) ?? "", into, parsed.InvocationConfiguration.Error)
                         .ConfigureAwait(false);
-                    into.Flush(flushToDisk: true);
+                    FileSync.Run(into);
                     isComplete = true;
                 }
                 finally

@@ -20,7 +20,7 @@ internal sealed class PortableDisk(string directory) : FileDisk(directory)
         return handle;
     }
 
-    internal override void SyncData(SafeFileHandle handle) => RandomAccess.FlushToDisk(handle);
+    internal override void SyncData(SafeFileHandle handle) => FileSync.Run(handle);
 
     internal override void SyncDirectory(string path)
     {

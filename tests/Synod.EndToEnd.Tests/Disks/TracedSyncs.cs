@@ -62,15 +62,22 @@ internal sealed class TracedSyncs : IAsyncDisposable
         _strace.Dispose();
     }
 
-    private static async Task<TracedSyncs> AttachAsync(NodeUnderTest node, string fault)
+    /// <summary>From now on every sync of a new chunk file fails. Directories are still synced.</summary>
+    public static Task<TracedSyncs> FailChunksAsync(NodeUnderTest node) => AttachAsync(
+    [
+        "-f", "-e", "inject=fsync:error=EIO", "-p", $"{node.ProcessId}",
+        .. Directory.GetDirectories(Path.Combine(node.DataDirectory, "chunks"))
+            .Select(directory => $"--trace-path={directory}/unfinished"),
+    ]);
+
+    private static Task<TracedSyncs> AttachAsync(NodeUnderTest node, string fault) =>
+        AttachAsync(["-e", "trace=fdatasync", "-e", $"inject=fdatasync:{fault}", "-p", $"{ThreadOf(node.ProcessId)}"]);
+
+    private static async Task<TracedSyncs> AttachAsync(string[] arguments)
     {
         RunningCommand.Need("strace", "strace");
-        var thread = ThreadOf(node.ProcessId).ToString(CultureInfo.InvariantCulture);
-        var start = new ProcessStartInfo("strace") { RedirectStandardError = true };
-        foreach (var argument in new[]
-        {
-            "-o", "/dev/null", "-e", "trace=fdatasync", "-e", $"inject=fdatasync:{fault}", "-p", thread,
-        })
+        var start = new ProcessStartInfo("strace", ["-o", "/dev/null"]) { RedirectStandardError = true };
+        foreach (var argument in arguments)
         {
             start.ArgumentList.Add(argument);
         }

@@ -1,4 +1,5 @@
 using Amazon.S3;
+using Synod.EndToEnd.Tests.Disks;
 using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.S3;
@@ -10,6 +11,20 @@ public sealed class S3FaultTests(ITestOutputHelper output)
     private const int ObjectBytes = (2 << 20) + 1000;
 
     private static readonly byte[] Content = S3Cluster.Content(0, ObjectBytes);
+
+    [Fact]
+    public async Task A_chunk_whose_sync_fails_is_not_acknowledged()
+    {
+        await using var s3 = new S3Cluster();
+        await s3.StartAsync(output, 1);
+        var client = s3.Client(s3.Nodes[0]);
+        await using (await TracedSyncs.FailChunksAsync(s3.Nodes[0]))
+        {
+            Assert.False(await S3Cluster.SucceedsAsync(S3Cluster.PutAsync(client, "key", Content[..10_000])));
+        }
+        Assert.True(s3.Nodes[0].HasLine("fsync: "));
+        Assert.Null(await S3Cluster.GetAsync(client, "key"));
+    }
 
     [Fact]
     public async Task Killed_nodes_lose_no_acknowledged_object_and_no_space()
