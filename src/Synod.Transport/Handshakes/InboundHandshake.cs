@@ -6,9 +6,10 @@ using Synod.Transport.Links;
 
 namespace Synod.Transport.Handshakes;
 
-/// <summary>
-/// Performs the handshake of an incoming connection: accepts or refuses it, and attaches it to its lane.
-/// </summary>
+/// <summary>An incoming connection whose handshake is complete, and the lane that it is meant for.</summary>
+internal sealed record AdmittedConnection(Lane Lane, PeerSocket Socket, Hello Hello);
+
+/// <summary>Performs the handshake of an incoming connection, and admits or refuses it.</summary>
 internal sealed class InboundHandshake
 {
     private const string UnknownCaller = "an unknown node";
@@ -28,39 +29,37 @@ internal sealed class InboundHandshake
         _refusalLines = [.. Enum.GetValues<RefusalKind>().Select(_ => NewLimiter())];
     }
 
-    /// <summary>
-    /// Returns true if the socket now belongs to a lane, and false if the caller of this method must close it.
-    /// </summary>
-    public async Task<bool> ReceiveAsync(Socket accepted, CancellationToken stop)
+    /// <summary>Returns null if the connection is not admitted. The caller of this method must then close it.</summary>
+    public async Task<AdmittedConnection?> ReceiveAsync(Socket accepted, CancellationToken stop)
     {
         SocketSetup.Prepare(accepted, _options, _log);
         using var limit = new CancellationTokenSource(_options.HandshakeTimeout, _options.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, stop);
         PeerSocket? socket = null;
-        var isAttached = false;
+        AdmittedConnection? admitted = null;
         try
         {
             socket = await PeerSocket.AcceptAsync(accepted, _options, either.Token).ConfigureAwait(false);
-            isAttached = socket is not null && await HandshakeAsync(socket, either.Token).ConfigureAwait(false);
-            return isAttached;
+            admitted = socket is null ? null : await HandshakeAsync(socket, either.Token).ConfigureAwait(false);
+            return admitted;
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
             var reason = $"the handshake was not finished within {_options.HandshakeTimeout.TotalSeconds:0.###} s";
             var refusal = new HandshakeRefusal(RefusalKind.TimedOut, reason);
             await RefuseAsync(socket ??= new PeerSocket(accepted, null), UnknownCaller, refusal).ConfigureAwait(false);
-            return false;
+            return null;
         }
         finally
         {
-            if (!isAttached)
+            if (admitted is null)
             {
                 socket?.Dispose();
             }
         }
     }
 
-    private async Task<bool> HandshakeAsync(PeerSocket socket, CancellationToken cancellation)
+    private async Task<AdmittedConnection?> HandshakeAsync(PeerSocket socket, CancellationToken cancellation)
     {
         var first = await HandshakeStream.ReadAsync(socket, cancellation).ConfigureAwait(false);
         if (first.Decoding == HandshakeDecoding.Foreign)
@@ -69,30 +68,30 @@ internal sealed class InboundHandshake
             {
                 _log.ForeignProtocol(socket.RemoteEndPoint, ForeignProtocol.Describe(first.Bytes.Span), suppressed);
             }
-            return false;
+            return null;
         }
         if (first.Is(HandshakeKind.Inquiry))
         {
             var answer = HandshakeCodec.WriteInquiry(_options.AnswerInquiry(first.Message.Body!));
             await HandshakeStream.WriteAsync(socket, answer, cancellation).ConfigureAwait(false);
-            return false;
+            return null;
         }
         if (!first.Is(HandshakeKind.Hello))
         {
             if (first.Decoding == HandshakeDecoding.Incomplete)
             {
                 _log.CallerLeft(CloseReasons.EndOfStream);
-                return false;
+                return null;
             }
             await RefuseAsync(socket, UnknownCaller, first.Refusal()).ConfigureAwait(false);
-            return false;
+            return null;
         }
         var theirs = first.Message.Hello;
         var from = new NodeId(theirs.From);
         if (_admission.CheckInbound(theirs, out var lane) is { } ownRefusal)
         {
             await RefuseAsync(socket, from.ToString(), ownRefusal).ConfigureAwait(false);
-            return false;
+            return null;
         }
         var ours = HandshakeCodec.Write(_admission.HelloTo(from, theirs.Lane));
         await HandshakeStream.WriteAsync(socket, ours, cancellation).ConfigureAwait(false);
@@ -101,11 +100,9 @@ internal sealed class InboundHandshake
         {
             var refusal = second.Refusal();
             LogRefusal(socket, from.ToString(), refusal);
-            return false;
+            return null;
         }
-        // From here on the lane owns the socket, even if it refuses and closes it.
-        lane!.Attach(socket, theirs);
-        return true;
+        return new AdmittedConnection(lane!, socket, theirs);
     }
 
     private async ValueTask RefuseAsync(PeerSocket socket, string caller, HandshakeRefusal refusal)

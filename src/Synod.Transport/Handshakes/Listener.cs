@@ -84,6 +84,7 @@ internal sealed class Listener(
             {
                 pending.Socket.Dispose();
             }
+            _pending.Clear();
         }
     }
 
@@ -122,7 +123,21 @@ internal sealed class Listener(
         var isTransfer = false;
         try
         {
-            isTransfer = await handshake.ReceiveAsync(caller, stop).ConfigureAwait(false);
+            if (await handshake.ReceiveAsync(caller, stop).ConfigureAwait(false) is not { } admitted)
+            {
+                return;
+            }
+            // The socket leaves the list before the lane gets it. Otherwise a stop or a flood of connections could
+            // close a link that is already up.
+            if (TryRemove(pending))
+            {
+                admitted.Lane.Attach(admitted.Socket, admitted.Hello);
+                isTransfer = true;
+            }
+            else
+            {
+                admitted.Socket.Dispose();
+            }
         }
         catch (Exception problem) when (problem is SocketException || PeerSocket.IsTlsFailure(problem))
         {
@@ -140,7 +155,7 @@ internal sealed class Listener(
         }
         finally
         {
-            Remove(pending);
+            TryRemove(pending);
             if (!isTransfer)
             {
                 caller.Dispose();
@@ -172,14 +187,17 @@ internal sealed class Listener(
         return added;
     }
 
-    private void Remove(LinkedListNode<PendingHandshake> pending)
+    /// <summary>Returns false if the handshake is no longer in the list, for example because it was evicted.</summary>
+    private bool TryRemove(LinkedListNode<PendingHandshake> pending)
     {
         lock (_gate)
         {
-            if (pending.List is not null)
+            if (pending.List is null)
             {
-                _pending.Remove(pending);
+                return false;
             }
+            _pending.Remove(pending);
+            return true;
         }
     }
 
