@@ -56,11 +56,12 @@ count_of() {
 }
 
 run_test_project() {
-  local project=$1 name log code ok bad left_out
+  local project=$1 name log code ok bad left_out begun=$SECONDS
   name=$(basename "$project" .csproj)
   log="$results/$name.log"
   timeout --kill-after=20 "$project_seconds_max" \
-    dotnet test "$project" -c Release --no-build --no-restore --nologo >"$log" 2>&1
+    dotnet test "$(dirname "$project")/bin/Release/net10.0/$name.dll" --nologo \
+    --logger "trx;LogFileName=$name.trx" --results-directory "$results" >"$log" 2>&1
   code=$?
   ok=$(count_of Passed "$log")
   bad=$(count_of Failed "$log")
@@ -71,7 +72,7 @@ run_test_project() {
     [ "$code" -ne 124 ] || echo "$name did not end within $project_seconds_max s" >>"$log"
   fi
   passed=$((passed + ok)) failed=$((failed + bad)) skipped=$((skipped + left_out))
-  printf '%-32s %5d passed, %d failed\n' "$name" "$ok" "$bad"
+  printf '%-32s %5d passed, %d failed (%d s)\n' "$name" "$ok" "$bad" $((SECONDS - begun))
   if [ "$bad" -ne 0 ]; then
     broken+=("$name")
     sed -nE '/\[FAIL\]|^  Failed |^The active test run|did not end within/,$p' "$log" | head -n 200
