@@ -2,13 +2,12 @@
 """Compares three Synod nodes with ZEO's own server and a FileStorage: reads of one object, and commits of 1 and 8 clients.
 
 Both get the same requests from the same raw client, by turns. Every sync takes 5 ms longer on both sides, as on a disk that
-is not on the same machine. Needs ZEO and msgpack for Python, and strace. See bench/README.md.
+is not on the same machine. Needs ZEO and msgpack for Python. See bench/README.md.
 """
 
 import argparse
 import multiprocessing
 import os
-import signal
 import socket
 import statistics
 import struct
@@ -134,9 +133,7 @@ def main():
     parser.add_argument("--port", type=int, default=24800, help="the first of 20 free ports")
     parser.add_argument("--no-delay", action="store_true", help="syncs take as long as they take")
     options = parser.parse_args()
-    slow = [] if options.no_delay else [
-        "strace", "-f", "-qq", "--seccomp-bpf", "-o", "/dev/null", "-e", "trace=fsync,fdatasync",
-        "-e", "inject=fsync,fdatasync:delay_exit=5000"]
+    slow = [] if options.no_delay else [sys.executable, os.path.join(os.path.dirname(__file__), "slow_syncs.py"), "5"]
     processes = []
     with tempfile.TemporaryDirectory(prefix="synod-bench-") as data:
         try:
@@ -148,10 +145,10 @@ def main():
                             "--listen-peer-urls", f"http://127.0.0.1:{options.port + 10 + i}",
                             "--initial-cluster", cluster,
                             "--listen-zeo-urls", f"zeo://127.0.0.1:{options.port + 5 + i}"],
-                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True))
+                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
             processes.append(subprocess.Popen(
                 slow + [sys.executable, "-c", REFERENCE, str(options.port + 9), f"{data}/Data.fs"],
-                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True))
+                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
             systems = {"ZEO": [options.port + 9], "Synod": [options.port + 5 + i for i in range(NODES)]}
             for ports in systems.values():
                 connect(ports[0]).commit(1, range(1, OBJECTS + 1), ZERO)
@@ -160,7 +157,7 @@ def main():
             compare(systems, options)
         finally:
             for process in processes:
-                os.killpg(process.pid, signal.SIGTERM)
+                process.terminate()
             for process in processes:
                 process.wait()
 

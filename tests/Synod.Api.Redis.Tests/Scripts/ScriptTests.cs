@@ -37,6 +37,7 @@ public sealed class ScriptTests(RedisUnderTest server) : IClassFixture<RedisUnde
         Assert.Equal(answer, client.Ask("EVAL", script, "1", "script:results", "one", "two"));
     }
 
+    [Checklist("43")]
     [Theory]
     [InlineData("while true do end")]
     [InlineData("while true do pcall(function() while true do end end) end")]
@@ -60,6 +61,7 @@ public sealed class ScriptTests(RedisUnderTest server) : IClassFixture<RedisUnde
         Assert.Equal("1", client.Ask("EVAL", "return 1", "0"));
     }
 
+    [Checklist("43")]
     [Theory]
     [InlineData("redis.call('incr', KEYS[1])", "-ERR value is not an integer or out of range")]
     [InlineData("error('stop')", "-ERR user_script:1: stop")]

@@ -63,7 +63,7 @@ public sealed class TombstoneCollectionTests
         Assert.Equal(new RegisterFloor(4), next);
     }
 
-    [Checklist("41")]
+    [Checklist("41", "42")]
     [Fact]
     public void The_floor_covers_the_promise_and_the_version_and_never_falls()
     {

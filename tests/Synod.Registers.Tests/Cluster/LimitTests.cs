@@ -54,6 +54,7 @@ public sealed class LimitTests
         Assert.Equal(0, _cluster[1].RequestsInProgress);
     }
 
+    [Checklist("43")]
     [Fact]
     public void A_change_function_that_throws_changes_nothing_and_stops_no_node()
     {

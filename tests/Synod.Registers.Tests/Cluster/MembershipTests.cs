@@ -156,7 +156,7 @@ public sealed class MembershipTests
         cluster.Run(() => cluster[1].Count == 599);
     }
 
-    [Checklist("38")]
+    [Checklist("38", "42")]
     [Fact]
     public void Versions_continue_above_those_that_only_removed_members_knew()
     {

@@ -39,6 +39,7 @@ public sealed class RemovalTests
         Assert.Null(_cluster.Read(3, "key"));
     }
 
+    [Checklist("42")]
     [Fact]
     public void Versions_continue_above_those_of_a_removed_register()
     {

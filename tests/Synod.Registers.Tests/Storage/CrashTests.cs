@@ -10,6 +10,7 @@ public class CrashTests
 {
     private const int Steps = 450;
 
+    [Checklist("42")]
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
