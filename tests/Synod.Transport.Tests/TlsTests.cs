@@ -102,6 +102,39 @@ public sealed class TlsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public void A_damaged_key_does_not_delay_a_revocation()
+    {
+        _world.Start(2, 2, _certificates.Secure);
+        Connect();
+        File.WriteAllText(_certificates.Authority.KeyFileOf("n2"), "half a key");
+        _certificates.Authority.Revoke("n1", DateTimeOffset.UtcNow);
+        _world.Until("it is out", () => _certificates.Log.CountOf("Closed a connection of n1") > 0);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(-2)]
+    public void A_certificate_outside_its_dates_does_not_replace_the_one_in_use(int daysAgo)
+    {
+        _world.Start(2, 2, _certificates.Secure);
+        _certificates.Issue("n2", ["127.0.0.1"], daysAgo);
+        _world.Until("it is noticed", () => _certificates.Log.CountOf("n2.crt cannot be used") > 0);
+        Connect();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_file_whose_second_block_is_cut_is_refused(bool isRevocationList)
+    {
+        var path = isRevocationList ? _certificates.Authority.RevocationFile : _certificates.Authority.AuthorityFile;
+        File.AppendAllText(path, File.ReadAllText(path)[..100]);
+        var refusal = Assert.Throws<TlsFileException>(
+            () => new TlsEndpoint(_certificates.Authority.SettingsOf("n1"), TimeProvider.System, _certificates.Log));
+        Assert.Contains("incomplete", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_flood_of_unfinished_handshakes_does_not_keep_a_member_out()
     {
         var called = _world.Start(2, 2, options => _certificates.Secure(options) with

@@ -26,9 +26,15 @@ internal sealed class RevocationList
         {
             Add(file);
         }
-        for (; PemEncoding.TryFind(text, out var pem); text = text[pem.Location.End..])
+        var unread = file.AsSpan().Count("-----BEGIN"u8);
+        for (; PemEncoding.TryFind(text, out var pem); text = text[pem.Location.End..], unread--)
         {
             Add(Convert.FromBase64String(text[pem.Base64Data]));
+        }
+        if (unread > 0)
+        {
+            // The search skips a malformed list. Its certificates would be accepted again.
+            throw new AsnContentException("It has an incomplete PEM revocation list.");
         }
     }
 

@@ -34,7 +34,7 @@ public sealed class TlsEndpoint : IDisposable
         _log = log;
         _certificates = new TlsCertificates(settings, log);
         _refusalLines = new LogRateLimiter(clock, RefusalLineInterval);
-        _reloads = clock.CreateTimer(_ => Reload(), null, ReloadInterval, ReloadInterval);
+        _reloads = clock.CreateTimer(_ => Reload(clock.GetUtcNow()), null, ReloadInterval, ReloadInterval);
     }
 
     private delegate string? Rule(X509Certificate2 certificate, TlsSettings settings);
@@ -177,9 +177,9 @@ public sealed class TlsEndpoint : IDisposable
             return problem is null;
         };
 
-    private void Reload()
+    private void Reload(DateTimeOffset now)
     {
-        _certificates.Reload();
+        _certificates.Reload(now);
         if (Settings.AuthorityFile is null)
         {
             return;

@@ -1,0 +1,72 @@
+using System.Formats.Asn1;
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+
+namespace Synod.Transport.Tls;
+
+/// <summary>
+/// Reads files for TLS, and remembers their content. Each method throws a <see cref="TlsFileException"/> if a file is
+/// missing or malformed.
+/// </summary>
+/// <param name="validAt">The time at which the node's own certificate must be valid; null accepts every one.</param>
+internal sealed class TlsFileReader(DateTimeOffset? validAt)
+{
+    private readonly Dictionary<string, byte[]> _contents = [];
+
+    /// <summary>Compares contents, because the time of a file does not show that a symbolic link has changed.</summary>
+    public bool HaveChanged() =>
+        _contents.Any(static file => !Use(file.Key, File.ReadAllBytes).AsSpan().SequenceEqual(file.Value));
+
+    public X509Certificate2Collection ReadAuthorities(string? path) =>
+        path is null ? [] : Parse(path, ParseCertificates);
+
+    public RevocationList ReadRevoked(string? path) =>
+        path is null ? new RevocationList(null) : Parse(path, static bytes => new RevocationList(bytes));
+
+    public SslStreamCertificateContext ReadIdentity(string certificateFile, string keyFile)
+    {
+        var chain = Parse(certificateFile, pem => CheckDates(ParseCertificates(pem)));
+        return Parse(keyFile, key =>
+        {
+            var own = X509Certificate2.CreateFromPem(chain[0].ExportCertificatePem(), Encoding.Latin1.GetString(key));
+            // TLS on Windows cannot use a key that exists only in memory.
+            own = OperatingSystem.IsWindows()
+                ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), password: null)
+                : own;
+            return SslStreamCertificateContext.Create(own, [.. chain.Skip(1)], offline: true);
+        });
+    }
+
+    private static X509Certificate2Collection ParseCertificates(byte[] pem)
+    {
+        X509Certificate2Collection certificates = [];
+        certificates.ImportFromPem(Encoding.Latin1.GetString(pem));
+        // The import skips a malformed block. A partly copied file would remove an authority and close its connections.
+        return certificates.Count < pem.AsSpan().Count("-----BEGIN CERTIFICATE-----"u8)
+            ? throw new CryptographicException("It has an incomplete PEM certificate.")
+            : certificates.Count > 0 ? certificates : throw new CryptographicException("It has no PEM certificate.");
+    }
+
+    private static T Use<T>(string path, Func<string, T> use)
+    {
+        try
+        {
+            return use(path);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException
+            or AsnContentException or ArgumentException or NotSupportedException)
+        {
+            throw new TlsFileException($"{path} cannot be used for TLS: {e.Message}", e);
+        }
+    }
+
+    private T Parse<T>(string path, Func<byte[], T> parse) =>
+        Use(path, _ => parse(_contents[path] = File.ReadAllBytes(path)));
+
+    private X509Certificate2Collection CheckDates(X509Certificate2Collection chain) =>
+        validAt < chain[0].NotBefore.ToUniversalTime() || validAt > chain[0].NotAfter.ToUniversalTime()
+            ? throw new CryptographicException("Its certificate has expired or is not valid yet.")
+            : chain;
+}
