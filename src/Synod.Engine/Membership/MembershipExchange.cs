@@ -54,7 +54,8 @@ internal sealed class MembershipExchange
         if (isNewDirectory && Own.IsActive && !Admits(e) && _board.List!.Find(e.From)?.Incarnation > 0)
         {
             _node.Observer.IdentityRefused(
-                e.From, "its data directory was wiped or replaced. If it is empty, a quorum of the others refills it");
+                e.From, "its data directory was wiped or replaced. If it is empty, a quorum of the others refills it. "
+                + "If that quorum is lost for good, see synod recover --help");
         }
     }
 
