@@ -44,6 +44,22 @@ public sealed class RefusedHandshakeTests
         Assert.Empty(node.Events);
     }
 
+    /// <summary>After a change of members, the member with the number 2 may have the name n5.</summary>
+    [Theory]
+    [InlineData(2, 2)]
+    [InlineData(1, 3)]
+    [InlineData(9, 2)]
+    [InlineData(3, 2)]
+    public async Task A_refusal_calls_members_by_their_names(uint from, uint to)
+    {
+        await using var world = new PeerWorld();
+        var node = world.Start(2, 3, options => options with { NameOf = static id => $"shop{id.Number}" });
+        using var caller = new RawPeer(node.Port);
+        caller.Write(HandshakeCodec.Write(RawPeer.HelloOf(from, to)));
+        Assert.DoesNotMatch(@"\bn\d", caller.ReadRefusal());
+        world.Until("it is logged", () => node.Log.CountOf($"from shop{from} at") == 1);
+    }
+
     [Fact]
     public async Task An_unknown_version_or_lane_is_refused_with_the_reason()
     {

@@ -11,6 +11,8 @@ namespace Synod.Contracts.Frames;
 /// <param name="isMember">Whether a node is a member at present.</param>
 public sealed class HandshakeRules(PeerLinkOptions options, Func<NodeId, bool> isMember)
 {
+    private string OwnName => options.NameOf(options.Self);
+
     /// <summary>Checks the Hello of an incoming connection. Returns null if it is accepted.</summary>
     public HandshakeRefusal? CheckInbound(in Hello hello)
     {
@@ -23,25 +25,27 @@ public sealed class HandshakeRules(PeerLinkOptions options, Func<NodeId, bool> i
         {
             return new HandshakeRefusal(
                 RefusalKind.Self,
-                $"this is {options.Self} itself; check the peer address that {options.Self} has for n{hello.To}");
+                $"this is {OwnName} itself; check the peer address that {OwnName} has for {NameOf(hello.To)}");
         }
         if (hello.To != options.Self.Number)
         {
             return new HandshakeRefusal(
                 RefusalKind.WrongNode,
-                $"this is {options.Self}, not n{hello.To}; check the peer address of n{hello.To}");
+                $"this is {OwnName}, not {NameOf(hello.To)}; check the peer address of {NameOf(hello.To)}");
         }
         if (!isMember(from))
         {
             return new HandshakeRefusal(
                 RefusalKind.UnknownNode,
-                $"{from} is not in the member list of {options.Self}; compare the member lists of both nodes");
+                $"{NameOf(hello.From)} is not in the member list of {OwnName}; unless it was removed, compare the "
+                + "member lists of both nodes");
         }
         if (from > options.Self)
         {
             return new HandshakeRefusal(
                 RefusalKind.WrongDirection,
-                $"{from} must not connect to {options.Self}: of two members, the one with the lower number connects");
+                $"{NameOf(hello.From)} must not connect to {OwnName}: of two members, the one with the lower number "
+                + "connects");
         }
         return hello.Lane > (byte)PeerLane.Bulk
             ? new HandshakeRefusal(RefusalKind.UnknownLane, $"this version has no lane {hello.Lane}")
@@ -63,8 +67,8 @@ public sealed class HandshakeRules(PeerLinkOptions options, Func<NodeId, bool> i
             ? null
             : new HandshakeRefusal(
                 RefusalKind.WrongNode,
-                $"{options.Self} connected to the address of {peer}, but n{hello.From} answered; "
-                + $"check the peer address of {peer}");
+                $"{OwnName} connected to the address of {options.NameOf(peer)}, but {NameOf(hello.From)} answered; "
+                + $"check the peer address of {options.NameOf(peer)}");
     }
 
     /// <summary>The Hello of this node to another one.</summary>
@@ -72,10 +76,12 @@ public sealed class HandshakeRules(PeerLinkOptions options, Func<NodeId, bool> i
         options.ClusterId, options.Self.Number, to.Number, lane, options.Incarnation, options.FeatureLevel,
         options.Identity.Bits);
 
+    private string NameOf(uint number) => options.NameOf(new NodeId(number));
+
     private HandshakeRefusal? CheckCluster(in Hello hello) => hello.ClusterId == options.ClusterId
         ? null
         : new HandshakeRefusal(RefusalKind.WrongCluster, string.Create(CultureInfo.InvariantCulture,
-            $"wrong cluster: {options.Self} belongs to cluster {options.ClusterId:x16} and n{hello.From} to "
+            $"wrong cluster: {OwnName} belongs to cluster {options.ClusterId:x16} and the other node to "
             + $"{hello.ClusterId:x16}; check the peer addresses and the cluster token on both nodes. A node that " +
             $"joins a running cluster needs --initial-cluster-state existing"));
 }

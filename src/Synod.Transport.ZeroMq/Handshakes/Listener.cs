@@ -190,7 +190,7 @@ internal sealed class Listener : Port
         var hello = message.Hello;
         if ((_rules.CheckInbound(hello) ?? CheckKey(caller, hello) ?? LaneOf(hello).CurrentRefusal()) is { } refusal)
         {
-            Refuse(caller, refusal, new NodeId(hello.From).ToString());
+            Refuse(caller, refusal, NameOf(hello));
             return;
         }
         caller.Hello = hello;
@@ -203,11 +203,11 @@ internal sealed class Listener : Port
         var hello = caller.Hello!.Value;
         if (decoding != HandshakeDecoding.Whole || message.Kind != HandshakeKind.Welcome)
         {
-            Refuse(caller, HandshakeRefusal.Of(decoding, message, bytes), new NodeId(hello.From).ToString());
+            Refuse(caller, HandshakeRefusal.Of(decoding, message, bytes), NameOf(hello));
         }
         else if ((_rules.CheckInbound(hello) ?? LaneOf(hello).CurrentRefusal()) is { } refusal)
         {
-            Refuse(caller, refusal, new NodeId(hello.From).ToString());
+            Refuse(caller, refusal, NameOf(hello));
         }
         else
         {
@@ -222,6 +222,10 @@ internal sealed class Listener : Port
             : new HandshakeRefusal(
                 RefusalKind.UnknownNode,
                 $"the CURVE key of this connection belongs to {caller.User}, not n{hello.From}");
+
+    private string NameOf(in Hello hello) => hello.ClusterId == _context.Options.ClusterId
+        ? _context.Options.NameOf(new NodeId(hello.From))
+        : UnknownCaller;
 
     private Lane LaneOf(in Hello hello) => _find(new NodeId(hello.From))!.LaneOf((PeerLane)hello.Lane);
 

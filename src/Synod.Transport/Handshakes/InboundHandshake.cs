@@ -90,7 +90,7 @@ internal sealed class InboundHandshake
         var from = new NodeId(theirs.From);
         if (_admission.CheckInbound(theirs, out var lane) is { } ownRefusal)
         {
-            await RefuseAsync(socket, from.ToString(), ownRefusal).ConfigureAwait(false);
+            await RefuseAsync(socket, NameOf(theirs), ownRefusal).ConfigureAwait(false);
             return null;
         }
         var ours = HandshakeCodec.Write(_admission.HelloTo(from, theirs.Lane));
@@ -99,7 +99,7 @@ internal sealed class InboundHandshake
         if (!second.Is(HandshakeKind.Welcome))
         {
             var refusal = second.Refusal();
-            LogRefusal(socket, from.ToString(), refusal);
+            LogRefusal(socket, NameOf(theirs), refusal);
             return null;
         }
         return new AdmittedConnection(lane!, socket, theirs);
@@ -126,6 +126,9 @@ internal sealed class InboundHandshake
             _log.RefusedCaller(caller, socket.RemoteEndPoint, refusal.Reason, suppressed);
         }
     }
+
+    private string NameOf(in Hello hello) =>
+        hello.ClusterId == _options.ClusterId ? _options.NameOf(new NodeId(hello.From)) : UnknownCaller;
 
     private LogRateLimiter NewLimiter() => new(_options.Clock, _options.RepeatedLineInterval);
 }

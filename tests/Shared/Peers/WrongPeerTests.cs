@@ -18,7 +18,8 @@ public sealed class WrongPeerTests
             && caller.Of(PeerEventKind.LinkDown, 2).Any(e => e.Lane == PeerLane.Control));
         var down = caller.Of(PeerEventKind.LinkDown, 2).First();
         Assert.Contains(
-            "n2 belongs to cluster 00000000000000c1 and n1 to 0000000000000bad", down.Reason, StringComparison.Ordinal);
+            "n2 belongs to cluster 00000000000000c1 and the other node to 0000000000000bad", down.Reason,
+            StringComparison.Ordinal);
         Assert.DoesNotContain(called.Events.Concat(caller.Events), e => e.Kind == PeerEventKind.LinkUp);
     }
 
