@@ -50,6 +50,22 @@ public sealed class TlsTests : IAsyncLifetime, IDisposable
     public void A_member_without_tls_is_refused() => AssertRefused("the TLS handshake failed", options => options);
 
     [Fact]
+    public async Task A_caller_without_tls_does_not_hide_why_a_certificate_is_refused()
+    {
+        _certificates.Authority.Revoke("n1", DateTimeOffset.UtcNow);
+        var called = _world.Start(2, 2, _certificates.Secure);
+        using (var probe = new RawPeer(called.Port))
+        {
+            probe.Write("GET /health HTTP/1.1\r\n\r\n"u8.ToArray());
+            _world.Until("it is logged", () => _certificates.Log.CountOf("probably does not use TLS") == 1);
+        }
+        using var client = new TcpClient("127.0.0.1", called.Port);
+        using var tls = new TlsEndpoint(_certificates.Authority.SettingsOf("n1"), TimeProvider.System, called.Log);
+        using var revoked = await tls.ConnectAsync(client.GetStream(), "127.0.0.1", client.Dispose, default);
+        _world.Until("it is logged", () => _certificates.Log.CountOf("its certificate is revoked") == 1);
+    }
+
+    [Fact]
     public void A_common_name_that_is_not_allowed_is_refused() => AssertRefused(
         "none of the allowed common names", _certificates.Secure,
         _certificates.Authority.SettingsOf("n2") with { AllowedCommonNames = ["n2", "n11"] });

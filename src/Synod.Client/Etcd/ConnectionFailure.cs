@@ -3,7 +3,7 @@ using System.Security.Authentication;
 
 namespace Synod.Client.Etcd;
 
-/// <summary>Explains why a connection failed, and what to check if it uses TLS.</summary>
+/// <summary>Explains why a connection failed, and what to check about TLS.</summary>
 internal static class ConnectionFailure
 {
     public static string Describe(Exception cause, bool usesTls, bool hasCertificate)
@@ -12,7 +12,7 @@ internal static class ConnectionFailure
         var reason = root is ObjectDisposedException ? "it was closed" : root.Message;
         var advice = root switch
         {
-            _ when !usesTls => null,
+            _ when !usesTls => IsNotHttp2(cause) ? "if the server uses TLS, begin its address with https://" : null,
             AuthenticationException when reason.Contains("NameMismatch", StringComparison.Ordinal) =>
                 "use an address that the server's certificate contains",
             AuthenticationException when reason.Contains("certificate chain", StringComparison.Ordinal) =>
@@ -27,4 +27,9 @@ internal static class ConnectionFailure
         };
         return advice is null ? reason : $"{reason.TrimEnd('.')}; {advice}";
     }
+
+    /// <summary>Whether the server did not begin HTTP/2. A server that dies later gives another error.</summary>
+    private static bool IsNotHttp2(Exception? cause) =>
+        cause is HttpIOException { HttpRequestError: HttpRequestError.InvalidResponse }
+        || (cause is not null && IsNotHttp2(cause.InnerException));
 }

@@ -21,6 +21,7 @@ public sealed class TlsEndpoint : IDisposable
     private readonly ConcurrentDictionary<TlsConnection, bool> _open = new();
     private readonly TlsCertificates _certificates;
     private readonly LogRateLimiter _refusalLines;
+    private readonly LogRateLimiter _failureLines;
     private readonly ILogger _log;
     private readonly ITimer _reloads;
     private long _refusals;
@@ -34,6 +35,7 @@ public sealed class TlsEndpoint : IDisposable
         _log = log;
         _certificates = new TlsCertificates(settings, log);
         _refusalLines = new LogRateLimiter(clock, RefusalLineInterval);
+        _failureLines = new LogRateLimiter(clock, RefusalLineInterval);
         _reloads = clock.CreateTimer(_ => Reload(), null, ReloadInterval, ReloadInterval);
     }
 
@@ -129,7 +131,8 @@ public sealed class TlsEndpoint : IDisposable
         catch (AuthenticationException refusal)
         {
             Interlocked.Increment(ref _refusals);
-            if (_refusalLines.MayWrite(out var suppressed))
+            // With one limit, a probe without TLS would hide why a certificate is refused.
+            if ((connection.Refusal is null ? _failureLines : _refusalLines).MayWrite(out var suppressed))
             {
                 _log.RefusedTls(remote, refusal.Message, suppressed);
             }
@@ -153,8 +156,11 @@ public sealed class TlsEndpoint : IDisposable
                 throw;
             }
             // A stranger chooses the bytes that are parsed here. No exception from them may stop the node.
-            throw new AuthenticationException(
-                connection.Refusal ?? $"the TLS handshake failed: {e.GetBaseException().Message.TrimEnd('.')}", e);
+            var reason = e.GetBaseException().Message.TrimEnd('.');
+            var advice = reason.Contains("frame size", StringComparison.Ordinal)
+                ? "; the other end probably does not use TLS"
+                : "";
+            throw new AuthenticationException(connection.Refusal ?? $"the TLS handshake failed: {reason}{advice}", e);
         }
     }
 

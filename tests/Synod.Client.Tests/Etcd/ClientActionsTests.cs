@@ -88,6 +88,18 @@ public sealed class ClientActionsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_server_that_closes_the_connection_without_an_answer_may_use_TLS()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var put = Actions(new Uri($"http://{listener.LocalEndpoint}")).PutAsync("a", "b", default);
+        using var connection = await listener.AcceptSocketAsync();
+        connection.Shutdown(SocketShutdown.Send);
+        Assert.NotEqual(0, await put);
+        Assert.EndsWith("begin its address with https://\n", Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_refused_connection_ends_with_1_and_names_every_endpoint()
     {
         var first = TestServer.Closed();
