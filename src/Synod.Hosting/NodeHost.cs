@@ -295,7 +295,7 @@ public sealed class NodeHost : IAsyncDisposable
             await _blobs.OpenAsync(blobs, directory, memory, _links!, _loggers, cancellationToken).ConfigureAwait(false);
         }
         _peers.Start();
-        _discovery.Start(_node.Node, _peers, Fault);
+        _discovery.Start(_node.Node, _peers, directory.Record.Identity, Fault);
         if (Store.State.AppliedUpTo == Slot.Zero
             && await _discovery.AwaitFormerClusterAsync(cancellationToken).ConfigureAwait(false) is { } former)
         {

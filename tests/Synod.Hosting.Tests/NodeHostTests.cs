@@ -7,6 +7,7 @@ using Synod.Engine.Requests;
 using Synod.Hosting.Cluster;
 using Synod.KeyValue;
 using Synod.Paxos;
+using Synod.Transport.Tests.World;
 
 namespace Synod.Hosting.Tests;
 
@@ -151,6 +152,23 @@ public sealed class NodeHostTests : IDisposable
         await using var wiped = await starting;
         await UntilAsync(() => wiped.Store.Membership.List is not null);
         Assert.Equal(survivor.Store.Membership.List!.Origin, wiped.Store.Membership.List!.Origin);
+    }
+
+    [Fact]
+    public async Task A_wiped_member_that_no_quorum_can_refill_logs_the_possible_commands()
+    {
+        var first = Options("n1");
+        await using var founder = await NodeHost.StartAsync(first, NullLoggerFactory.Instance);
+        var second = await AddAsync(founder, first, "n2");
+        await using (await NodeHost.StartAsync(second, NullLoggerFactory.Instance))
+        {
+            await UntilAsync(() => founder.Store.Membership.List!.Members.All(static member => member.IsVoter));
+        }
+        Directory.Delete(second.DataDirectory, recursive: true);
+        using var log = new CollectedLog(static () => { });
+        await using var wiped = await NodeHost.StartAsync(
+            second with { ElectionTimeout = second.HeartbeatInterval * 5 }, log);
+        await UntilAsync(() => log.CountOf("synod recover --from-node") == 1);
     }
 
     private static GroupOptions Group(string name, uint number) =>

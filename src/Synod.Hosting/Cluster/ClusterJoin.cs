@@ -10,6 +10,10 @@ namespace Synod.Hosting.Cluster;
 /// <summary>Finds this node's place in a running cluster, for a data directory that is new or damaged.</summary>
 internal sealed class ClusterJoin(NodeHostOptions options, ClusterInquiry inquiry, ILogger log)
 {
+    /// <summary>What an operator can do if the members that should refill this node have no quorum.</summary>
+    public const string RecoveryAdvice = "If their data is lost too, build a new cluster from an intact member "
+        + "(synod recover --from-node DIR) or from a backup (synod snapshot restore FILE)";
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Opens the directory of group 0. It asks other nodes only if directory and settings do not suffice.</summary>
@@ -73,8 +77,7 @@ internal sealed class ClusterJoin(NodeHostOptions options, ClusterInquiry inquir
         {
             throw new NodeStartException(
                 $"{damage.Message} The node cannot be refilled, and no file was changed: {e.Message}. Start a majority "
-                + "of the members, then this one. If their data is lost too, build a new cluster from an intact member "
-                + "(synod recover --from-node DIR) or from a backup (synod snapshot restore FILE)", damage);
+                + $"of the members, then this one. {RecoveryAdvice}", damage);
         }
         using var below = group is null ? null : options.OpenFiles(GroupHost.DirectoryOf(options, group));
         log.FilesMovedAside(DamagedFiles.MoveAside((below ?? files).Path));

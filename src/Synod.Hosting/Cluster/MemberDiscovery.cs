@@ -19,6 +19,9 @@ internal sealed class MemberDiscovery(
     /// <summary>By default this is longer than a round of inquiries in which a member is silent.</summary>
     private const int FoundingWaitElectionTimeouts = 5;
 
+    /// <summary>A quorum admits an empty directory in less time, even if it must elect a leader.</summary>
+    private const int AdmissionWaitElectionTimeouts = 5;
+
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(1);
 
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
@@ -52,10 +55,12 @@ internal sealed class MemberDiscovery(
         return [self, .. hasKey[true].Select(ClusterIdentity.ToInitial)];
     }
 
-    public void Start(StateMachineNode node, PeerLinks links, Action<string> fault)
+    public void Start(StateMachineNode node, PeerLinks links, DataIdentity identity, Action<string> fault)
     {
         _board = node.Membership;
-        _running = Task.WhenAll(GuardAsync(UpdateLinksAsync(links), fault), GuardAsync(AskAsync(node, links), fault));
+        _running = Task.WhenAll(
+            GuardAsync(UpdateLinksAsync(links), fault), GuardAsync(AskAsync(node, links), fault),
+            GuardAsync(WarnUnlessAdmittedAsync(identity), fault));
     }
 
     /// <summary>
@@ -132,6 +137,24 @@ internal sealed class MemberDiscovery(
             {
                 Take(answer.Report);
             }
+        }
+    }
+
+    /// <summary>An empty directory waits for a quorum without a limit. The operator must learn why.</summary>
+    private async Task WarnUnlessAdmittedAsync(DataIdentity identity)
+    {
+        bool isKnown;
+        do
+        {
+            isKnown = _board!.List is not null; // The wait counts from the moment at which the cluster is found.
+            await Task.Delay(options.ElectionTimeout * AdmissionWaitElectionTimeouts, _stop.Token)
+                .ConfigureAwait(false);
+        }
+        while (!isKnown);
+        if (_board.List!.Find(self.Id) is { } own && own.Identity != identity)
+        {
+            log.WaitingForCluster("this data directory is new, and only a majority of the members can refill it. "
+                + $"Start the other members. {ClusterJoin.RecoveryAdvice}");
         }
     }
 
