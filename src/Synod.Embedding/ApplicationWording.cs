@@ -22,6 +22,7 @@ internal sealed class ApplicationWording(ILoggerFactory loggers) : ILoggerFactor
         ("; clear an alarm that a client raised with etcdctl alarm disarm", ""),
         ("Run synod member add", "On a running member, call SynodNode.Members.AddAsync with"),
         ("run synod member add", "call SynodNode.Members.AddAsync on a running member"),
+        ("the settings that this command prints", $"{nameof(SynodNodeOptions.Join)} = true"),
     ];
 
     public static string Of(string text) => Phrases.Aggregate(

@@ -29,7 +29,10 @@ internal static class HostSettings
             members = [new ClusterMember(options.Name, new NodeUrl("localhost", 0))];
         }
         var self = members.Find(member => member.Name == options.Name) ?? throw new NodeStartException(
-            $"{options.Name} is not among the Members: {string.Join(", ", members.Select(member => member.Name))}");
+            (options.Name == SynodNodeOptions.NameDefault
+                ? "the Name of this instance is not set (Synod:Name). It must be one of the Members: "
+                : $"{options.Name} is not among the Members: ")
+            + string.Join(", ", members.Select(member => member.Name)));
         var sameUrl = members.GroupBy(static member => member.PeerUrl).FirstOrDefault(static same => same.Count() > 1);
         if (sameUrl is not null)
         {

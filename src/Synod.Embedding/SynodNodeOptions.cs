@@ -8,8 +8,10 @@ namespace Synod;
 /// <summary>The settings of a <see cref="SynodNode"/>.</summary>
 public sealed class SynodNodeOptions
 {
+    internal const string NameDefault = "node";
+
     /// <summary>The name of this node. It must be one of the <see cref="Members"/>.</summary>
-    public string Name { get; set; } = "node";
+    public string Name { get; set; } = NameDefault;
 
     /// <summary>
     /// All members of the cluster: their names, and the URLs under which the others reach them, for example

@@ -7,6 +7,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Synod.Client;
+using Synod.Client.Configuration;
+using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Storage.Memory;
 using Synod.Transport.Memory;
@@ -80,6 +82,18 @@ public sealed class ApplicationTests : IAsyncLifetime
             "n2 (http://127.0.0.1:2), n3 (http://127.0.0.1:3) cannot be reached",
             (await HealthAsync(_instances[0])).Entries["synod"].Description, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void The_copy_of_the_configuration_is_no_file_that_a_web_project_publishes()
+    {
+        var source = Assert.Single(new ConfigurationBuilder().AddSynod().Sources);
+        Assert.Equal("synod-config.cache", Assert.IsType<SynodConfigurationSource>(source).CopyPath);
+    }
+
+    [Fact]
+    public void A_removed_instance_is_told_the_settings_of_an_application() => Assert.EndsWith(
+        "AddAsync on a running member, and start it with Join = true", ApplicationWording.Of(MemberList.RemovedText),
+        StringComparison.Ordinal);
 
     [Fact]
     public async Task A_wrong_setting_ends_the_start_of_the_application_with_one_line()

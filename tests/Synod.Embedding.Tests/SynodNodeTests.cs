@@ -76,6 +76,8 @@ public sealed class SynodNodeTests : IDisposable
         var options = Three()[0];
         options.Name = "n4";
         await AssertRefusedAsync(options, "n4 is not among the Members: n1, n2, n3");
+        options.Name = new SynodNodeOptions().Name;
+        await AssertRefusedAsync(options, "is not set (Synod:Name). It must be one of the Members: n1, n2, n3");
         options = Three()[0];
         options.Members["n2"] = options.Members["n1"];
         await AssertRefusedAsync(options, "the members n1 and n2 have the same URL");

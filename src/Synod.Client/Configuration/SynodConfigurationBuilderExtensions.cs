@@ -16,14 +16,15 @@ public static class SynodConfigurationBuilderExtensions
     /// </summary>
     /// <param name="builder">The configuration.</param>
     /// <param name="prefix">The prefix. If it ends with a letter or a digit, a slash is added.</param>
-    /// <param name="copyPath">The file for the last values; by default one for each prefix.</param>
+    /// <param name="copyPath">The file for the last values; by default <c>synod-PREFIX.cache</c>.</param>
     public static IConfigurationBuilder AddSynod(
         this IConfigurationBuilder builder, string prefix = "config/", string? copyPath = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(prefix);
         prefix = KeyPrefix.WithSeparator(prefix);
-        copyPath ??= $"synod-{Uri.EscapeDataString(prefix.TrimEnd('/'))}.json";
+        // A web project publishes its files that end in .json. A server would then start with the developer's values.
+        copyPath ??= $"synod-{Uri.EscapeDataString(prefix.TrimEnd('/'))}.cache";
         return builder.Add(new SynodConfigurationSource(prefix, copyPath));
     }
 }

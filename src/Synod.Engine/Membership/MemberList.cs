@@ -14,7 +14,7 @@ public sealed record MemberList
 
     /// <summary>Why a node stops whose number is no longer in the list.</summary>
     public const string RemovedText = "this member was removed from the cluster. To use the machine again, delete its "
-        + "data directory and run synod member add";
+        + "data directory, run synod member add, and start it with the settings that this command prints";
 
     /// <summary>The id of the cluster.</summary>
     public required ulong ClusterId { get; init; }
