@@ -51,6 +51,17 @@ public sealed class RequestFaultTests : FaultyClientTests
     }
 
     [Fact]
+    public async Task A_change_that_fills_etcd_is_not_reported_as_not_done()
+    {
+        var client = Connect(async call =>
+        {
+            await call.PassAsync();
+            return await call.FailAsync(StatusCode.ResourceExhausted, "etcdserver: mvcc: database space exceeded");
+        });
+        Assert.IsType<OutcomeUnknown>(await client.Keys.PutAsync("key", "1"));
+    }
+
+    [Fact]
     public async Task A_watch_that_the_server_refuses_fails_with_the_reason()
     {
         var changes = Healthy.Keys.WatchAsync(KeyRange.Between("b", "a"), 0, Waiting.Deadline);

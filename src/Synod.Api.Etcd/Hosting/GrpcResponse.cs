@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Synod.Api.Etcd.Protocol;
 
 namespace Synod.Api.Etcd.Hosting;
 
@@ -8,6 +9,7 @@ internal static class GrpcResponse
     private const string ContentType = "application/grpc";
     private const string StatusHeader = "grpc-status";
     private const string MessageHeader = "grpc-message";
+    private const string OutcomeHeader = "synod-outcome";
 
     /// <summary>Whether the content type is gRPC with protobuf, also with a suffix or parameters.</summary>
     public static bool IsGrpc(string? contentType)
@@ -36,6 +38,10 @@ internal static class GrpcResponse
             if (!status.IsOk)
             {
                 response.Headers[MessageHeader] = status.EncodedMessage();
+            }
+            if (status == EtcdErrors.NoSpace)
+            {
+                response.Headers[OutcomeHeader] = "not-done"; // After the same error of etcd, the outcome is unknown.
             }
             return;
         }

@@ -120,7 +120,7 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
         catch (RpcException exception)
         {
             cancellation.ThrowIfCancellationRequested();
-            throw Translate(exception.Status);
+            throw Translate(exception.Status, exception.Trailers);
         }
         catch (Exception exception) when (exception is IOException or OperationCanceledException)
         {
@@ -130,7 +130,7 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
         }
     }
 
-    private EtcdException Translate(Status status)
+    private EtcdException Translate(Status status, Metadata? trailers = null)
     {
         if (status.StatusCode == StatusCode.DeadlineExceeded)
         {
@@ -155,7 +155,7 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
             // The caller repeats such a request, and the next attempt logs in.
             return Failure(StatusCode.Unavailable, RequestOutcome.NotDone, status.Detail);
         }
-        var outcome = OutcomeOf(status);
+        var outcome = OutcomeOf(status, trailers);
         if (status.Detail.StartsWith("Bad gRPC response", StringComparison.Ordinal))
         {
             return Failure(status.StatusCode, outcome, status.Detail + "; is this an etcd endpoint?");
@@ -174,12 +174,15 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
 
     // A server validates a request and looks for a leader before it proposes the change. An error from these checks
     // therefore means that nothing was changed.
-    private static RequestOutcome OutcomeOf(Status status) => status.StatusCode switch
+    private static RequestOutcome OutcomeOf(Status status, Metadata? trailers) => status.StatusCode switch
     {
         StatusCode.Unavailable when status.Detail == "etcdserver: no leader" => RequestOutcome.NotDone,
         StatusCode.Unavailable when status.Detail.Contains("not part of a cluster", StringComparison.Ordinal) =>
             RequestOutcome.NotDone,
         _ when status.Detail.Contains("was carried out", StringComparison.Ordinal) => RequestOutcome.Unknown,
+        // etcd also gives this error for the changes that fill its store, although it makes them. Synod never does.
+        _ when status.Detail.EndsWith("database space exceeded", StringComparison.Ordinal) =>
+            trailers?.GetValue("synod-outcome") == "not-done" ? RequestOutcome.NotDone : RequestOutcome.Unknown,
         StatusCode.Cancelled or StatusCode.Unknown or StatusCode.DeadlineExceeded or StatusCode.Internal
             or StatusCode.Unavailable or StatusCode.DataLoss => RequestOutcome.Unknown,
         _ => RequestOutcome.NotDone,
