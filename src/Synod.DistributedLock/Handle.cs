@@ -1,14 +1,15 @@
 using Medallion.Threading;
-using Synod.Client;
+using Synod.Client.Coordination;
 
 namespace Synod.DistributedLock;
 
 /// <summary>A lock that this process has.</summary>
-internal sealed class Handle(IHeldLock held) : IDistributedSynchronizationHandle
+internal sealed class Handle(Ownership held) : IDistributedSynchronizationHandle
 {
     private readonly Lock _gate = new();
     private CancellationTokenSource? _lost;
     private CancellationTokenRegistration _forwarding;
+    private CancellationTokenRegistration _atEndOfLease;
     private bool _isDisposed;
 
     /// <summary>In the DistributedLock family, unlocking does not cancel this token.</summary>
@@ -23,6 +24,7 @@ internal sealed class Handle(IHeldLock held) : IDistributedSynchronizationHandle
                 {
                     _lost = new CancellationTokenSource();
                     _forwarding = held.Lost.Register(_lost.Cancel);
+                    _atEndOfLease = held.CancelAtEndOfLease(_lost);
                 }
                 return _lost.Token;
             }
@@ -37,6 +39,7 @@ internal sealed class Handle(IHeldLock held) : IDistributedSynchronizationHandle
         {
             _isDisposed = true;
             _forwarding.Unregister();
+            _atEndOfLease.Unregister();
         }
         return held.DisposeAsync();
     }

@@ -65,6 +65,15 @@ public sealed class SynchronizationTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_handle_is_lost_at_the_same_moment_as_its_lease()
+    {
+        var token = (await On(0).AcquireLockAsync("job")).HandleLostToken;
+        var closing = _cluster.Nodes[0].Client.DisposeAsync();
+        Assert.True(token.IsCancellationRequested);
+        await closing;
+    }
+
+    [Fact]
     public async Task A_semaphore_has_as_many_holders_as_it_allows()
     {
         var (holders, most) = (0, 0);

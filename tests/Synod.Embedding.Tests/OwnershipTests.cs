@@ -55,6 +55,14 @@ public sealed class OwnershipTests : FaultyClientTests
     }
 
     [Fact]
+    public async Task A_name_that_ends_within_a_character_is_a_lock_like_others()
+    {
+        var name = "job \U0001F600"[..^1];
+        Assert.NotNull(await Healthy.Locks.TryAcquireAsync(name));
+        Assert.Null(await Healthy.Locks.TryAcquireAsync(name));
+    }
+
+    [Fact]
     public async Task The_longest_timeout_is_accepted() => Assert.NotNull(await Healthy.Queue.TryEnterAsync(
         "job", default, OwnershipMode.Exclusive, TimeSpan.MaxValue, Waiting.Deadline));
 

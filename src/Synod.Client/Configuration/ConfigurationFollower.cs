@@ -17,8 +17,9 @@ internal sealed class ConfigurationFollower(
     /// <summary>Waits for one read if there is no copy. Otherwise the first requests would see no values.</summary>
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
-        await Task.WhenAll(Providers.Where(static provider => !provider.HasValues)
-            .Select(provider => UpdateAsync(provider, SnapshotsOf(provider, cancellationToken).Take(1))))
+        // LINQ continues in the synchronization context of its caller, whose thread may wait for the start.
+        await Task.WhenAll(Providers.Where(static provider => !provider.HasValues).Select(provider => Task.Run(
+            () => UpdateAsync(provider, SnapshotsOf(provider, cancellationToken).Take(1)), cancellationToken)))
             .ConfigureAwait(false);
         await base.StartAsync(cancellationToken).ConfigureAwait(false);
     }
@@ -51,6 +52,10 @@ internal sealed class ConfigurationFollower(
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
             // The application stops.
+        }
+        catch (ObjectDisposedException)
+        {
+            log.ClientDisposed(provider.Prefix); // An exception of a hosted service would stop the application.
         }
     }
 

@@ -22,7 +22,8 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
             // Only a holder that uses the token pays for the watch.
             if (!Interlocked.Exchange(ref _isWatched, true))
             {
-                _ = WatchKeyAsync();
+                // The watch must not depend on the synchronization context of the caller, which may be blocked.
+                _ = Task.Run(WatchKeyAsync);
             }
             return place.Lost;
         }
@@ -40,6 +41,13 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
             ? conflict with { Reason = $"this process no longer owns {Name}" }
             : result;
     }
+
+    /// <summary>
+    /// Cancels a source at the moment at which the lease ends. A source that is only linked to <see cref="Lost"/> waits
+    /// for the thread pool and for the callbacks of the application.
+    /// </summary>
+    public CancellationTokenRegistration CancelAtEndOfLease(CancellationTokenSource source) =>
+        place.Lease.CancelAtEnd(source);
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => place.DisposeAsync();

@@ -28,6 +28,10 @@ internal sealed class Places(Requests requests, SharedLeases leases)
             || ending.Contains(lease.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal));
     }
 
+    /// <summary>Whether a key is a candidate or a participant of any name.</summary>
+    public static bool IsCandidate(KeyEntry entry) =>
+        entry.Key.LastIndexOf('/') is >= 0 and var end && BelongsTo(entry.Key[..end], entry);
+
     /// <summary>Whether a key in the range of a group is a member. A key of <see cref="AddAsync"/> is none.</summary>
     public static bool IsMemberOf(string group, KeyEntry entry) =>
         IsLeasedChild(group, entry) && !entry.Key.StartsWith($"{group}/{entry.LeaseId:x}-", StringComparison.Ordinal);
@@ -58,7 +62,9 @@ internal sealed class Places(Requests requests, SharedLeases leases)
         while (true)
         {
             var shared = await leases.UseAsync(isAlone, cancellation).ConfigureAwait(false);
-            var place = new Place(requests, shared, name, $"{name}/{keyOf(shared.Lease.Id)}", value);
+            // UTF-8 replaces half of a surrogate pair. With the original text, the place would never find its key.
+            var key = KeyRange.One($"{name}/{keyOf(shared.Lease.Id)}").Key.ToStringUtf8();
+            var place = new Place(requests, shared, name, key, value);
             try
             {
                 if (await place.Created.WaitAsync(cancellation).ConfigureAwait(false))

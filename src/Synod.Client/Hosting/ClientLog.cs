@@ -27,4 +27,7 @@ internal static partial class ClientLog
 
     [LoggerMessage(7, LogLevel.Warning, "The election for {Name} waits for the cluster: {Reason}")]
     public static partial void ElectionWaits(this ILogger log, string name, string reason);
+
+    [LoggerMessage(8, LogLevel.Warning, "This instance no longer follows {Name}: its node or client was disposed")]
+    public static partial void ClientDisposed(this ILogger log, string name);
 }

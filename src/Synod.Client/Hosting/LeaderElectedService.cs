@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Synod.Client.Coordination;
 
 namespace Synod.Client.Hosting;
 
@@ -22,7 +23,7 @@ internal sealed class LeaderElectedService<T>(
         {
             try
             {
-                var leadership = await client.Elections.CampaignAsync(name, Environment.MachineName, stoppingToken)
+                var leadership = await client.Queue.EnterAsync(name, Environment.MachineName, stoppingToken)
                     .ConfigureAwait(false);
                 // Disposed after the work has ended, so the next instance does not start before.
                 await using (leadership.ConfigureAwait(false))
@@ -34,6 +35,11 @@ internal sealed class LeaderElectedService<T>(
             {
                 return;
             }
+            catch (ObjectDisposedException)
+            {
+                log.ClientDisposed(name); // An exception of a hosted service would stop the application.
+                return;
+            }
             catch (SynodException e)
             {
                 log.ElectionWaits(name, e.Message);
@@ -42,9 +48,10 @@ internal sealed class LeaderElectedService<T>(
         }
     }
 
-    private async Task LeadAsync(ILeadership leadership, CancellationToken stoppingToken)
+    private async Task LeadAsync(Ownership leadership, CancellationToken stoppingToken)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, leadership.Lost);
+        using var atEndOfLease = leadership.CancelAtEndOfLease(ended);
         log.Leads(name, leadership.FencingToken);
         try
         {
@@ -56,7 +63,8 @@ internal sealed class LeaderElectedService<T>(
             }
             await Task.Delay(Timeout.InfiniteTimeSpan, ended.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (leadership.Lost.IsCancellationRequested)
+        catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested
+            && (ended.IsCancellationRequested || leadership.Lost.IsCancellationRequested))
         {
             log.LeadershipLost(name);
         }

@@ -1,4 +1,6 @@
+using Grpc.Core;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Synod.Client.Etcd;
 
 namespace Synod.Client.Hosting;
 
@@ -14,6 +16,10 @@ internal sealed class SynodHealthCheck(SynodClient client) : IHealthCheck
         {
             await client.Keys.GetAsync(NoKey, cancellationToken).ConfigureAwait(false);
             return HealthCheckResult.Healthy();
+        }
+        catch (SynodException e) when (e.InnerException is EtcdException { Status: StatusCode.PermissionDenied })
+        {
+            return HealthCheckResult.Healthy(); // A server with a leader has answered. The user has other keys.
         }
         catch (SynodException e)
         {

@@ -49,6 +49,7 @@ public static class SynodServiceCollectionExtensions
     public static IServiceCollection AddLeaderElected<T>(this IServiceCollection services, string? name = null)
         where T : class, ILeaderElected
     {
+        ArgumentException.ThrowIfNullOrEmpty(name ?? typeof(T).Name, nameof(name));
         services.TryAddScoped<T>();
         return services.AddSingleton<IHostedService>(provider => new LeaderElectedService<T>(
             name ?? typeof(T).ToString(), // The full name of a generic type changes with the versions of assemblies.

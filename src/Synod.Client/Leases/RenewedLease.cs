@@ -70,7 +70,7 @@ internal sealed class RenewedLease : ILease
     /// <returns>The time until the next renewal.</returns>
     private TimeSpan Extend(long sent)
     {
-        _ended.CancelAfter(RestOf(_timeToLive * HolderShare, sent));
+        LeaseDeadlines.CancelAfter(_ended, RestOf(_timeToLive * HolderShare, sent));
         return RestOf(RenewalInterval, sent);
     }
 
