@@ -41,6 +41,22 @@ public sealed class FullStoreTests
     }
 
     [Fact]
+    public async Task A_cache_evicts_no_lock_below_its_prefix()
+    {
+        await using var cluster = await StartAsync();
+        await using var below = await cluster.Client.Locks.AcquireAsync("cache/refresh");
+        await using var other = await cluster.Client.Locks.AcquireAsync("job");
+        var cache = new ClusterCache(cluster.Client, "cache/", entriesMax: 2);
+        for (var i = 0; i < 5; i++)
+        {
+            await cache.SetAsync($"{i}", Value, new() { SlidingExpiration = TimeSpan.FromDays(1) });
+        }
+        Assert.Null(await cluster.Nodes[0].Locks.TryAcquireAsync("job"));
+        Assert.Null(await cluster.Nodes[0].Locks.TryAcquireAsync("cache/refresh"));
+        Assert.Null(await cache.GetAsync("0"));
+    }
+
+    [Fact]
     public async Task Error_and_log_of_a_full_store_use_the_terms_of_the_application()
     {
         using var logged = new LoggedExceptions();

@@ -1,4 +1,6 @@
 using System.Xml.Linq;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -169,6 +171,54 @@ public sealed class HostedServiceTests : IDisposable
         var all = await Get<SynodClient>().Requests.ReadAsync(
             (invoker, options) => new Lease.LeaseClient(invoker).LeaseLeasesAsync(new(), options), default);
         Assert.Equal((await Get<IKeys>().GetAsync("cache/kept"))!.LeaseId, Assert.Single(all.Leases).ID);
+    }
+
+    [Fact]
+    public async Task A_refused_cache_entry_leaves_no_lease()
+    {
+        _builder.Services.AddSynodCache();
+        await StartAsync();
+        await Assert.ThrowsAsync<SynodException>(() => Get<IDistributedCache>().SetAsync(
+            "large", new byte[2 << 20], new() { SlidingExpiration = TimeSpan.FromDays(1) }));
+        await Waiting.UntilAsync(async () => (await Get<SynodClient>().Requests.ReadAsync(
+            (invoker, options) => new Lease.LeaseClient(invoker).LeaseLeasesAsync(new(), options), default))
+            .Leases.Count == 0);
+    }
+
+    [Fact]
+    public async Task A_disposed_node_does_not_stop_its_application()
+    {
+        _builder.Configuration.AddSynod(copyPath: CopyPath);
+        _builder.Services.AddLeaderElected<TimingOut>();
+        await StartAsync();
+        await Get<SynodNode>().DisposeAsync();
+        var services = Get<IEnumerable<IHostedService>>().OfType<BackgroundService>();
+        await Task.WhenAll(services.Select(service => service.ExecuteTask!)).WaitAsync(Waiting.Deadline);
+        Assert.False(Get<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void An_election_without_a_name_is_refused_at_once() =>
+        Assert.Throws<ArgumentException>(() => _builder.Services.AddLeaderElected<TimingOut>(""));
+
+    [Fact]
+    public async Task A_wrong_endpoint_of_a_client_is_named_at_the_start()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSynodClient("ftp://server");
+        using var application = builder.Build();
+        var error = await Assert.ThrowsAsync<FormatException>(() => application.StartAsync());
+        Assert.Contains("ftp://server", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Data_protection_does_not_read_the_keys_of_a_similar_prefix()
+    {
+        _builder.Services.AddDataProtection().PersistKeysToSynod("shop");
+        await StartAsync();
+        (await Get<IKeys>().PutAsync("shop2/key", "<other/>")).EnsureDone();
+        var elements = Get<IOptions<KeyManagementOptions>>().Value.XmlRepository!.GetAllElements();
+        Assert.DoesNotContain(elements, element => element.Name == "other");
     }
 
     [Fact]

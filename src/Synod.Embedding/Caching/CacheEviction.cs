@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Unicode;
 using Grpc.Core;
 using Synod.Client;
+using Synod.Client.Coordination;
 using Synod.Client.Etcd;
 using Synod.Client.Leases;
 using Synod.Protocol.Etcd;
@@ -102,7 +103,9 @@ internal sealed class CacheEviction(Requests requests, KeyRange range, long entr
             SortOrder = RangeRequest.Types.SortOrder.Ascend,
         }).ConfigureAwait(false);
         // A key that is not UTF-8 is no entry, and its text would not find it again.
-        var entries = oldest.Kvs.Where(static entry => Utf8.IsValid(entry.Key.Span)).ToList();
+        // A lock such as cache/refresh is none either. Revoking its lease would end all locks of its process.
+        var entries = oldest.Kvs
+            .Where(static entry => Utf8.IsValid(entry.Key.Span) && !Places.IsCandidate(KeyEntry.Of(entry))).ToList();
         entries.ForEach(entry => _candidates.Enqueue((entry.Key.ToStringUtf8(), entry.ModRevision)));
         return entries.Count > 0;
     }

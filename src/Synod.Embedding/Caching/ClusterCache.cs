@@ -90,8 +90,17 @@ internal sealed class ClusterCache(SynodClient client, string prefix, long entri
         BinaryPrimitives.WriteInt64LittleEndian(bytes, end.Ticks);
         bytes[HeaderBytes - 1] = (byte)(options.SlidingExpiration is null ? 0 : 1);
         value.CopyTo(bytes, HeaderBytes);
-        await ReplaceAsync(key, new RequestOp { RequestPut = KeyTransaction.PutOf(prefix + key, bytes, lease) }, token)
-            .ConfigureAwait(false);
+        var put = new RequestOp { RequestPut = KeyTransaction.PutOf(prefix + key, bytes, lease) };
+        try
+        {
+            await ReplaceAsync(key, put, token).ConfigureAwait(false);
+        }
+        catch when (lease != 0)
+        {
+            // Otherwise refused and cancelled entries would use up the leases of the cluster.
+            _ = client.Requests.TryRevokeAsync(lease, CancellationToken.None);
+            throw;
+        }
     }
 
     /// <summary>

@@ -21,7 +21,8 @@ public static class SynodStorageExtensions
     /// </summary>
     /// <param name="services">The services.</param>
     /// <param name="prefix">
-    /// The prefix of the keys. Every key that has it can be evicted. After a last letter or digit a slash is added.
+    /// The prefix of the keys. Every key that has it can be evicted, except those of locks, elections and barriers.
+    /// After a last letter or digit a slash is added.
     /// </param>
     public static IServiceCollection AddSynodCache(this IServiceCollection services, string prefix = "cache/")
     {
@@ -36,11 +37,13 @@ public static class SynodStorageExtensions
     /// read the data directories can read them: also call a method such as <c>ProtectKeysWithCertificate</c>.
     /// </summary>
     /// <param name="builder">Data protection.</param>
-    /// <param name="prefix">The prefix of the keys.</param>
+    /// <param name="prefix">The prefix of the keys. After a last letter or digit a slash is added.</param>
     public static IDataProtectionBuilder PersistKeysToSynod(
         this IDataProtectionBuilder builder, string prefix = "data-protection/")
     {
         ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrEmpty(prefix);
+        prefix = KeyPrefix.WithSeparator(prefix);
         builder.Services.AddSingleton<IConfigureOptions<KeyManagementOptions>>(provider =>
             new ConfigureOptions<KeyManagementOptions>(options => options.XmlRepository =
                 new ClusterKeyRepository(provider.GetRequiredService<IKeys>(), prefix)));
