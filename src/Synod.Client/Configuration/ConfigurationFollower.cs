@@ -18,7 +18,7 @@ internal sealed class ConfigurationFollower(
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
         await Task.WhenAll(Providers.Where(static provider => !provider.HasValues)
-            .Select(provider => UpdateAsync(provider, SnapshotsOf(provider, cancellationToken).Take(1))))
+            .Select(provider => UpdateAsync(provider, isOnce: true, cancellationToken)))
             .ConfigureAwait(false);
         await base.StartAsync(cancellationToken).ConfigureAwait(false);
     }
@@ -44,7 +44,7 @@ internal sealed class ConfigurationFollower(
         {
             while (true)
             {
-                await UpdateAsync(provider, SnapshotsOf(provider, stoppingToken)).ConfigureAwait(false);
+                await UpdateAsync(provider, isOnce: false, stoppingToken).ConfigureAwait(false);
                 await Task.Delay(RetryDelay, stoppingToken).ConfigureAwait(false);
             }
         }
@@ -54,13 +54,17 @@ internal sealed class ConfigurationFollower(
         }
     }
 
-    private async Task UpdateAsync(SynodConfigurationProvider provider, IAsyncEnumerable<KeySnapshot> snapshots)
+    private async Task UpdateAsync(SynodConfigurationProvider provider, bool isOnce, CancellationToken ended)
     {
         try
         {
-            await foreach (var snapshot in snapshots.ConfigureAwait(false))
+            await foreach (var snapshot in SnapshotsOf(provider, ended).ConfigureAwait(false))
             {
                 provider.Update(snapshot, log);
+                if (isOnce)
+                {
+                    return;
+                }
             }
         }
         catch (SynodException e)

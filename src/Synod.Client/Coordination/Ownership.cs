@@ -52,7 +52,7 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
             try
             {
                 await keys.FollowAsync(place.Key, place.Lost)
-                    .FirstAsync(snapshot => !place.Is(snapshot.Entries.SingleOrDefault())).ConfigureAwait(false);
+                    .UntilAsync(snapshot => !place.Is(snapshot.Entries.SingleOrDefault())).ConfigureAwait(false);
                 place.MarkLost();
             }
             catch (Exception e) when (e is SynodException || place.Lost.IsCancellationRequested)

@@ -96,7 +96,7 @@ internal sealed class OwnershipQueue(Requests requests, KeyStore keys, Places pl
             try
             {
                 await keys.WatchUntilCompactedAsync(awaited, revision + 1, ended.Token)
-                    .AnyAsync(static change => change.Entry is null, ended.Token).ConfigureAwait(false);
+                    .UntilAsync(static change => change.Entry is null).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
             {

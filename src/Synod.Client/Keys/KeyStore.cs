@@ -81,15 +81,16 @@ internal sealed class KeyStore(Requests requests) : IKeys
         KeyRange range, long fromRevision = 0, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(fromRevision);
-        return requests.WatchAsync(range, fromRevision, cancellationToken).SelectMany(
-            static response => response.CompactRevision == 0 ? ChangesOf(response) : throw GapOf(response));
+        return requests.WatchAsync(range, fromRevision, cancellationToken).Expand(
+            static response => response.CompactRevision == 0 ? ChangesOf(response) : throw GapOf(response),
+            cancellationToken);
     }
 
     /// <summary>Watches a range. The sequence ends if changes are missing; the caller then reads again.</summary>
     /// <exception cref="SynodException">The watch could not begin in time.</exception>
     public IAsyncEnumerable<KeyChange> WatchUntilCompactedAsync(
         KeyRange range, long fromRevision, CancellationToken cancellationToken) =>
-        requests.WatchAsync(range, fromRevision, cancellationToken).SelectMany(ChangesOf);
+        requests.WatchAsync(range, fromRevision, cancellationToken).Expand(ChangesOf, cancellationToken);
 
     /// <summary>Returns all keys of a range, and again after each change.</summary>
     /// <exception cref="SynodException">No server answered in time.</exception>
@@ -105,10 +106,13 @@ internal sealed class KeyStore(Requests requests) : IKeys
             {
                 entries[entry.Key] = entry; // Keys that are not UTF-8 can have the same text.
             }
-            var responses = requests.WatchAsync(range, snapshot.Revision + 1, cancellationToken)
-                .Where(static response => response.Events.Count > 0);
+            var responses = requests.WatchAsync(range, snapshot.Revision + 1, cancellationToken);
             await foreach (var response in responses.ConfigureAwait(false))
             {
+                if (response.Events.Count == 0)
+                {
+                    continue;
+                }
                 foreach (var change in ChangesOf(response))
                 {
                     entries.Remove(change.Key);

@@ -19,6 +19,7 @@ internal sealed class RenewedLease : ILease
     private readonly CancellationTokenSource _ended = new();
     private readonly CancellationTokenSource _lost = new();
     private readonly Lazy<Task> _revoked;
+    private long _extended;
 
     /// <summary>Begins to renew a lease.</summary>
     /// <param name="requests">The servers.</param>
@@ -30,7 +31,9 @@ internal sealed class RenewedLease : ILease
         _timeToLive = TimeSpan.FromSeconds(granted.TTL);
         _revoked = new Lazy<Task>(() => requests.TryRevokeAsync(Id, CancellationToken.None));
         Id = granted.ID;
+        _extended = sent;
         CancelAtEnd(_lost);
+        LeaseDeadlines.Add(this);
         // The renewals outlive the caller, so they must not keep its trace and its other ambient state.
         using (ExecutionContext.SuppressFlow())
         {
@@ -49,9 +52,12 @@ internal sealed class RenewedLease : ILease
 
     public TimeSpan RenewalInterval => _timeToLive / RenewalsPerTimeToLive;
 
+    /// <summary>The time until the holder gives up, unless a renewal succeeds.</summary>
+    public TimeSpan TimeLeft => RestOf(_timeToLive * HolderShare, Volatile.Read(ref _extended));
+
     /// <summary>Cancels a source when the lease ends. Its callbacks cannot delay those of other sources.</summary>
     public CancellationTokenRegistration CancelAtEnd(CancellationTokenSource source) =>
-        Ended.UnsafeRegister(static source => _ = ((CancellationTokenSource)source!).CancelAsync(), source);
+        Ended.UnsafeRegister(source => _ = CancelAsync((CancellationTokenSource)source!), source);
 
     /// <summary>Stops the renewals and tells the holders.</summary>
     public void MarkLost() => _ended.Cancel();
@@ -66,11 +72,17 @@ internal sealed class RenewedLease : ILease
     private static TimeSpan RestOf(TimeSpan time, long began) =>
         TimeSpan.FromTicks(Math.Max(0, (time - Stopwatch.GetElapsedTime(began)).Ticks));
 
+    /// <summary>A blocked thread pool may be why the time is over. The callbacks then need another thread.</summary>
+    private Task CancelAsync(CancellationTokenSource source) => TimeLeft > TimeSpan.Zero
+        ? source.CancelAsync()
+        : Task.Factory.StartNew(
+            source.Cancel, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
     /// <summary>Counts from the sending of a request, because the servers cannot have begun to count earlier.</summary>
     /// <returns>The time until the next renewal.</returns>
     private TimeSpan Extend(long sent)
     {
-        _ended.CancelAfter(RestOf(_timeToLive * HolderShare, sent));
+        Volatile.Write(ref _extended, sent);
         return RestOf(RenewalInterval, sent);
     }
 
