@@ -10,16 +10,18 @@ public sealed class SynodSynchronizationProvider(SynodClient client, string pref
     : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
 {
     /// <inheritdoc/>
-    public IDistributedLock CreateLock(string name) => new ExclusiveLock(client, prefix, name);
+    public IDistributedLock CreateLock(string name) => new ExclusiveLock(client, prefix, Checked(name));
 
     /// <inheritdoc/>
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name) =>
-        new ReaderWriterLock(client, prefix, name);
+        new ReaderWriterLock(client, prefix, Checked(name));
 
     /// <inheritdoc/>
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxCount, 1);
-        return new Semaphore(client, prefix, name, maxCount);
+        return new Semaphore(client, prefix, Checked(name), maxCount);
     }
+
+    private static string Checked(string name) => name ?? throw new ArgumentNullException(nameof(name));
 }

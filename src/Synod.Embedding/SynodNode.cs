@@ -65,7 +65,9 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
         {
             if (_host is not { } host)
             {
-                return $"the node {Name} is not running";
+                return _stopped is null
+                    ? $"the node {Name} has not started yet: use it in a hosted service, not before Run()"
+                    : $"the node {Name} is not running";
             }
             if (host.Faulted.IsCompletedSuccessfully)
             {
@@ -148,6 +150,8 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
     /// <exception cref="NodeStartException">The node cannot start. The message is one line.</exception>
     internal async Task OpenAsync(CancellationToken cancellationToken)
     {
+        // The start must not continue on the caller's synchronization context, because that thread may wait for it.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             _host = await NodeHost.StartAsync(HostSettings.Of(_options), _loggers, cancellationToken)

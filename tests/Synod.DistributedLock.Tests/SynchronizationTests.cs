@@ -54,6 +54,9 @@ public sealed class SynchronizationTests : IAsyncLifetime
         Assert.NotNull(await On(0).CreateLock("job").TryAcquireAsync(TimeSpan.FromTicks(1)));
 
     [Fact]
+    public void A_lock_needs_a_name() => Assert.Throws<ArgumentNullException>(() => On(0).CreateLock(null!));
+
+    [Fact]
     public async Task A_handle_is_lost_with_its_key_but_not_by_unlocking()
     {
         var (released, deleted) = (await On(0).AcquireLockAsync("one"), await On(0).AcquireLockAsync("other"));

@@ -1,4 +1,6 @@
 using System.Xml.Linq;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -7,6 +9,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Synod.Client;
+using Synod.Client.Configuration;
 using Synod.DataProtection;
 using Synod.DependencyInjection;
 using Synod.Protocol.Etcd;
@@ -172,6 +175,25 @@ public sealed class HostedServiceTests : IDisposable
     }
 
     [Fact]
+    public async Task Refused_and_cancelled_cache_entries_leave_no_leases()
+    {
+        _builder.Services.AddSynodCache();
+        await StartAsync();
+        var (cache, options) = (Get<IDistributedCache>(), new DistributedCacheEntryOptions());
+        options.SlidingExpiration = TimeSpan.FromDays(1);
+        await Assert.ThrowsAsync<SynodException>(() => cache.SetAsync("large", new byte[1_700_000], options));
+        for (var i = 0; i < 5; i++)
+        {
+            using var aborted = new CancellationTokenSource(i);
+            await Task.WhenAny(cache.SetAsync("busy", [1], options, aborted.Token));
+        }
+        await cache.RemoveAsync("busy");
+        await Waiting.UntilAsync(async () => (await Get<SynodClient>().Requests.ReadAsync(
+            (invoker, call) => new Lease.LeaseClient(invoker).LeaseLeasesAsync(new(), call), default))
+            .Leases.Count == 0);
+    }
+
+    [Fact]
     public async Task A_cache_does_not_reach_the_keys_of_a_similar_prefix()
     {
         _builder.Services.AddSynodCache("shop");
@@ -185,10 +207,48 @@ public sealed class HostedServiceTests : IDisposable
     public async Task Keys_of_data_protection_with_the_same_name_are_all_kept()
     {
         await StartAsync();
-        var repository = new ClusterKeyRepository(Get<IKeys>(), "keys/");
+        var repository = new ClusterKeyRepository(Get<SynodClient>(), "keys/", Timeout.InfiniteTimeSpan);
         repository.StoreElement(new XElement("one"), "");
         repository.StoreElement(new XElement("other"), "");
         Assert.Equal(2, repository.GetAllElements().Count);
+    }
+
+    [Fact]
+    public async Task Instances_that_start_together_share_the_first_key_of_data_protection()
+    {
+        await StartAsync();
+        ClusterKeyRepository Create() => new(Get<SynodClient>(), "keys/", Timeout.InfiniteTimeSpan);
+        var first = Create();
+        Assert.Empty(first.GetAllElements());
+        Assert.Empty(first.GetAllElements()); // It does not wait for itself.
+        var second = Task.Run(Create().GetAllElements);
+        await Waiting.UntilAsync(async () =>
+            second.IsCompleted || (await Get<IKeys>().ListAsync(KeyRange.Prefix("keys/"))).Entries.Count == 2);
+        first.StoreElement(new XElement("key"), "first");
+        Assert.Single(await second.WaitAsync(Waiting.Deadline));
+    }
+
+    [Fact]
+    public async Task Data_protection_does_not_read_the_keys_of_a_similar_prefix()
+    {
+        _builder.Services.AddDataProtection().PersistKeysToSynod("shop");
+        await StartAsync();
+        (await Get<IKeys>().PutAsync("shop2/stock", "5")).EnsureDone();
+        Assert.Null(Record.Exception(Get<IKeyManager>().GetAllKeys));
+    }
+
+    [Fact]
+    public void The_copy_of_the_configuration_is_no_file_that_the_web_SDK_publishes()
+    {
+        var source = (SynodConfigurationSource)new ConfigurationBuilder().AddSynod().Sources.Single();
+        Assert.Equal("synod-config.copy", source.CopyPath);
+    }
+
+    [Fact]
+    public void A_node_that_is_used_before_its_application_runs_says_so()
+    {
+        _host = _builder.Build();
+        Assert.Contains("use it in a hosted service", Get<SynodNode>().Problem, StringComparison.Ordinal);
     }
 
     [Fact]

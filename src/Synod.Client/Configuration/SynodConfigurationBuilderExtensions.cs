@@ -16,14 +16,15 @@ public static class SynodConfigurationBuilderExtensions
     /// </summary>
     /// <param name="builder">The configuration.</param>
     /// <param name="prefix">The prefix. If it ends with a letter or a digit, a slash is added.</param>
-    /// <param name="copyPath">The file for the last values; by default one for each prefix.</param>
+    /// <param name="copyPath">The file for the last values; <c>synod-PREFIX.copy</c> by default.</param>
     public static IConfigurationBuilder AddSynod(
         this IConfigurationBuilder builder, string prefix = "config/", string? copyPath = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(prefix);
         prefix = KeyPrefix.WithSeparator(prefix);
-        copyPath ??= $"synod-{Uri.EscapeDataString(prefix.TrimEnd('/'))}.json";
+        // The web SDK publishes all *.json files of a project, and the copy may have the secrets of a developer.
+        copyPath ??= $"synod-{Uri.EscapeDataString(prefix.TrimEnd('/'))}.copy";
         return builder.Add(new SynodConfigurationSource(prefix, copyPath));
     }
 }

@@ -7,6 +7,8 @@ namespace Synod.Client.Configuration;
 /// <param name="copyPath">The file with the last values.</param>
 internal sealed class SynodConfigurationSource(string prefix, string copyPath) : IConfigurationSource
 {
+    public string CopyPath => copyPath;
+
     public IConfigurationProvider Build(IConfigurationBuilder builder) =>
-        new SynodConfigurationProvider(prefix, Path.GetFullPath(copyPath));
+        new SynodConfigurationProvider(prefix, Path.GetFullPath(CopyPath));
 }

@@ -37,9 +37,10 @@ internal sealed class CacheEviction(Requests requests, KeyRange range, long entr
         var isFull = await IsFullAsync(bytes).WaitAsync(cancellation).ConfigureAwait(false);
         while (isFull && bytes > 0)
         {
+            cancellation.ThrowIfCancellationRequested();
             if (_candidates.TryDequeue(out var oldest))
             {
-                bytes -= await EvictAsync(oldest.Key, oldest.Revision, cancellation).ConfigureAwait(false);
+                bytes -= await EvictAsync(oldest.Key, oldest.Revision).ConfigureAwait(false);
             }
             else if (!await SearchOnceAsync().WaitAsync(cancellation).ConfigureAwait(false))
             {
@@ -107,13 +108,14 @@ internal sealed class CacheEviction(Requests requests, KeyRange range, long entr
         return entries.Count > 0;
     }
 
+    /// <summary>It cannot be cancelled, because the lease of the entry would stay.</summary>
     /// <returns>The bytes that the entry took; 0 if it has changed since the search.</returns>
-    private async Task<long> EvictAsync(string key, long revision, CancellationToken cancellation)
+    private async Task<long> EvictAsync(string key, long revision)
     {
         var request = new KeyTransaction().IfRevision(key, revision).Delete(key).ToRequest();
         request.Success[0].RequestDeleteRange.PrevKv = true;
         var answer = await requests.ChangeRepeatedlyAsync(
-            (invoker, options) => new KV.KVClient(invoker).TxnAsync(request, options), cancellation)
+            (invoker, options) => new KV.KVClient(invoker).TxnAsync(request, options), CancellationToken.None)
             .ConfigureAwait(false);
         if (!answer.Succeeded)
         {
@@ -127,7 +129,7 @@ internal sealed class CacheEviction(Requests requests, KeyRange range, long entr
         var evicted = answer.Responses[0].ResponseDeleteRange.PrevKvs[0];
         if (evicted.Lease != 0)
         {
-            await requests.TryRevokeAsync(evicted.Lease, cancellation).ConfigureAwait(false);
+            await requests.TryRevokeAsync(evicted.Lease, CancellationToken.None).ConfigureAwait(false);
         }
         return evicted.Key.Length + evicted.Value.Length + EntryOverheadBytes;
     }

@@ -57,8 +57,12 @@ internal sealed class ClusterCache(SynodClient client, string prefix, long entri
 
     public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
 
-    public Task RemoveAsync(string key, CancellationToken token = default) => ReplaceAsync(
-        key, new RequestOp { RequestDeleteRange = new() { Key = KeyRange.One(prefix + key).Key } }, token);
+    public async Task RemoveAsync(string key, CancellationToken token = default)
+    {
+        token.ThrowIfCancellationRequested();
+        await ReplaceAsync(key, new RequestOp { RequestDeleteRange = new() { Key = KeyRange.One(prefix + key).Key } })
+            .ConfigureAwait(false);
+    }
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
         SetAsync(key, value, options).GetAwaiter().GetResult();
@@ -83,35 +87,43 @@ internal sealed class ClusterCache(SynodClient client, string prefix, long entri
         {
             throw client.Requests.Translate(e);
         }
+        // The steps below are not cancelled. Otherwise each aborted web request could leave a lease behind.
+        token.ThrowIfCancellationRequested();
         var lease = toLive > LeaseTimeMax
             ? 0
-            : (await client.Requests.GrantAsync(toLive, token).ConfigureAwait(false)).Answer.ID;
+            : (await client.Requests.GrantAsync(toLive, CancellationToken.None).ConfigureAwait(false)).Answer.ID;
         var bytes = new byte[HeaderBytes + value.Length];
         BinaryPrimitives.WriteInt64LittleEndian(bytes, end.Ticks);
         bytes[HeaderBytes - 1] = (byte)(options.SlidingExpiration is null ? 0 : 1);
         value.CopyTo(bytes, HeaderBytes);
-        await ReplaceAsync(key, new RequestOp { RequestPut = KeyTransaction.PutOf(prefix + key, bytes, lease) }, token)
+        await ReplaceAsync(key, new RequestOp { RequestPut = KeyTransaction.PutOf(prefix + key, bytes, lease) })
             .ConfigureAwait(false);
     }
 
     /// <summary>
     /// Changes an entry and ends its previous lease. Otherwise a busy entry would use up the leases of the cluster.
     /// </summary>
-    private async Task ReplaceAsync(string key, RequestOp change, CancellationToken token)
+    private async Task ReplaceAsync(string key, RequestOp change)
     {
         var read = new RequestOp { RequestRange = new() { Key = KeyRange.One(prefix + key).Key } };
         var request = new TxnRequest { Success = { read, change } };
         try
         {
             var answer = await client.Requests.ChangeAsync(
-                (invoker, options) => new KV.KVClient(invoker).TxnAsync(request, options), token).ConfigureAwait(false);
+                (invoker, options) => new KV.KVClient(invoker).TxnAsync(request, options), CancellationToken.None)
+                .ConfigureAwait(false);
             if (answer.Responses[0].ResponseRange.Kvs is [{ Lease: not 0 } previous])
             {
-                await client.Requests.TryRevokeAsync(previous.Lease, token).ConfigureAwait(false);
+                await client.Requests.TryRevokeAsync(previous.Lease, CancellationToken.None).ConfigureAwait(false);
             }
         }
         catch (EtcdException e)
         {
+            if (change.RequestPut is { Lease: not 0 } put)
+            {
+                // If the entry was written after all, this removes it. A cache can always lose entries.
+                _ = client.Requests.TryRevokeAsync(put.Lease, CancellationToken.None);
+            }
             throw client.Requests.Translate(e);
         }
     }

@@ -14,6 +14,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Lets the instances of an application share what ASP.NET Core stores.</summary>
 public static class SynodStorageExtensions
 {
+    private static readonly TimeSpan FirstKeyTimeout = TimeSpan.FromSeconds(10);
+
     /// <summary>
     /// Adds an <see cref="IDistributedCache"/>, for example for sessions. Every member keeps all entries in memory, so
     /// it is for many small entries, not for large ones. Before the store is full, the oldest entries are evicted.
@@ -36,14 +38,15 @@ public static class SynodStorageExtensions
     /// read the data directories can read them: also call a method such as <c>ProtectKeysWithCertificate</c>.
     /// </summary>
     /// <param name="builder">Data protection.</param>
-    /// <param name="prefix">The prefix of the keys.</param>
+    /// <param name="prefix">The prefix of the keys. After a last letter or digit a slash is added.</param>
     public static IDataProtectionBuilder PersistKeysToSynod(
         this IDataProtectionBuilder builder, string prefix = "data-protection/")
     {
         ArgumentNullException.ThrowIfNull(builder);
+        prefix = KeyPrefix.WithSeparator(prefix);
         builder.Services.AddSingleton<IConfigureOptions<KeyManagementOptions>>(provider =>
             new ConfigureOptions<KeyManagementOptions>(options => options.XmlRepository =
-                new ClusterKeyRepository(provider.GetRequiredService<IKeys>(), prefix)));
+                new ClusterKeyRepository(provider.GetRequiredService<SynodClient>(), prefix, FirstKeyTimeout)));
         return builder;
     }
 }
