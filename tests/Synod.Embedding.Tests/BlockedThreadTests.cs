@@ -27,7 +27,8 @@ public sealed class BlockedThreadTests
         await using var changes = client.Keys.WatchAsync("group/one", 1, Waiting.Deadline).GetAsyncEnumerator();
         await using var members = client.Groups.ObserveAsync("group", Waiting.Deadline).GetAsyncEnumerator();
         Assert.True(await context.Call(members.MoveNextAsync));
-        var (change, joined) = (context.Call(changes.MoveNextAsync), context.Call(members.MoveNextAsync));
+        var change = context.Call(() => changes.MoveNextAsync().AsTask());
+        var joined = context.Call(() => members.MoveNextAsync().AsTask());
         var lost = context.Call(() => held.Lost);
         await using var member = await client.Groups.JoinAsync("group", "one", "");
         Assert.True(await change && await joined);

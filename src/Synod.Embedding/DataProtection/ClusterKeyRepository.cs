@@ -55,7 +55,7 @@ internal sealed class ClusterKeyRepository(SynodClient client, string prefix, Ti
         }
     }
 
-    private async Task EndTurnAsync(IHeldLock held, Task done)
+    private async Task EndTurnAsync(Ownership held, Task done)
     {
         await done.WaitAsync(turnMax).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await held.DisposeAsync().ConfigureAwait(false);
