@@ -174,14 +174,21 @@ public sealed class HostedServiceTests : IDisposable
     }
 
     [Fact]
-    public async Task A_refused_cache_entry_leaves_no_lease()
+    public async Task Refused_and_cancelled_cache_entries_leave_no_leases()
     {
         _builder.Services.AddSynodCache();
         await StartAsync();
-        await Assert.ThrowsAsync<SynodException>(() => Get<IDistributedCache>().SetAsync(
-            "large", new byte[2 << 20], new() { SlidingExpiration = TimeSpan.FromDays(1) }));
+        var (cache, options) = (Get<IDistributedCache>(), new DistributedCacheEntryOptions());
+        options.SlidingExpiration = TimeSpan.FromDays(1);
+        await Assert.ThrowsAsync<SynodException>(() => cache.SetAsync("large", new byte[1_700_000], options));
+        for (var i = 0; i < 5; i++)
+        {
+            using var aborted = new CancellationTokenSource(i);
+            await Task.WhenAny(cache.SetAsync("busy", [1], options, aborted.Token));
+        }
+        await cache.RemoveAsync("busy");
         await Waiting.UntilAsync(async () => (await Get<SynodClient>().Requests.ReadAsync(
-            (invoker, options) => new Lease.LeaseClient(invoker).LeaseLeasesAsync(new(), options), default))
+            (invoker, call) => new Lease.LeaseClient(invoker).LeaseLeasesAsync(new(), call), default))
             .Leases.Count == 0);
     }
 
@@ -235,10 +242,32 @@ public sealed class HostedServiceTests : IDisposable
     public async Task Keys_of_data_protection_with_the_same_name_are_all_kept()
     {
         await StartAsync();
-        var repository = new ClusterKeyRepository(Get<IKeys>(), "keys/");
+        var repository = new ClusterKeyRepository(Get<SynodClient>(), "keys/", Timeout.InfiniteTimeSpan);
         repository.StoreElement(new XElement("one"), "");
         repository.StoreElement(new XElement("other"), "");
         Assert.Equal(2, repository.GetAllElements().Count);
+    }
+
+    [Fact]
+    public async Task Instances_that_start_together_share_the_first_key_of_data_protection()
+    {
+        await StartAsync();
+        ClusterKeyRepository Create() => new(Get<SynodClient>(), "keys/", Timeout.InfiniteTimeSpan);
+        var first = Create();
+        Assert.Empty(first.GetAllElements());
+        Assert.Empty(first.GetAllElements()); // It does not wait for itself.
+        var second = Task.Run(Create().GetAllElements);
+        await Waiting.UntilAsync(async () =>
+            second.IsCompleted || (await Get<IKeys>().ListAsync(KeyRange.Prefix("keys/"))).Entries.Count == 2);
+        first.StoreElement(new XElement("key"), "first");
+        Assert.Single(await second.WaitAsync(Waiting.Deadline));
+    }
+
+    [Fact]
+    public void A_node_that_is_used_before_its_application_runs_says_so()
+    {
+        _host = _builder.Build();
+        Assert.Contains("use it in a hosted service", Get<SynodNode>().Problem, StringComparison.Ordinal);
     }
 
     [Fact]

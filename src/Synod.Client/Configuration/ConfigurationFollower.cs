@@ -17,9 +17,8 @@ internal sealed class ConfigurationFollower(
     /// <summary>Waits for one read if there is no copy. Otherwise the first requests would see no values.</summary>
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
-        // LINQ continues in the synchronization context of its caller, whose thread may wait for the start.
-        await Task.WhenAll(Providers.Where(static provider => !provider.HasValues).Select(provider => Task.Run(
-            () => UpdateAsync(provider, SnapshotsOf(provider, cancellationToken).Take(1)), cancellationToken)))
+        await Task.WhenAll(Providers.Where(static provider => !provider.HasValues)
+            .Select(provider => UpdateAsync(provider, isOnce: true, cancellationToken)))
             .ConfigureAwait(false);
         await base.StartAsync(cancellationToken).ConfigureAwait(false);
     }
@@ -45,7 +44,7 @@ internal sealed class ConfigurationFollower(
         {
             while (true)
             {
-                await UpdateAsync(provider, SnapshotsOf(provider, stoppingToken)).ConfigureAwait(false);
+                await UpdateAsync(provider, isOnce: false, stoppingToken).ConfigureAwait(false);
                 await Task.Delay(RetryDelay, stoppingToken).ConfigureAwait(false);
             }
         }
@@ -59,13 +58,17 @@ internal sealed class ConfigurationFollower(
         }
     }
 
-    private async Task UpdateAsync(SynodConfigurationProvider provider, IAsyncEnumerable<KeySnapshot> snapshots)
+    private async Task UpdateAsync(SynodConfigurationProvider provider, bool isOnce, CancellationToken ended)
     {
         try
         {
-            await foreach (var snapshot in snapshots.ConfigureAwait(false))
+            await foreach (var snapshot in SnapshotsOf(provider, ended).ConfigureAwait(false))
             {
                 provider.Update(snapshot, log);
+                if (isOnce)
+                {
+                    return;
+                }
             }
         }
         catch (SynodException e)

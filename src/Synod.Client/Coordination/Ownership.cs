@@ -22,8 +22,7 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
             // Only a holder that uses the token pays for the watch.
             if (!Interlocked.Exchange(ref _isWatched, true))
             {
-                // The watch must not depend on the synchronization context of the caller, which may be blocked.
-                _ = Task.Run(WatchKeyAsync);
+                _ = WatchKeyAsync();
             }
             return place.Lost;
         }
@@ -60,7 +59,7 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
             try
             {
                 await keys.FollowAsync(place.Key, place.Lost)
-                    .FirstAsync(snapshot => !place.Is(snapshot.Entries.SingleOrDefault())).ConfigureAwait(false);
+                    .UntilAsync(snapshot => !place.Is(snapshot.Entries.SingleOrDefault())).ConfigureAwait(false);
                 place.MarkLost();
             }
             catch (Exception e) when (e is SynodException || place.Lost.IsCancellationRequested)

@@ -14,6 +14,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Lets the instances of an application share what ASP.NET Core stores.</summary>
 public static class SynodStorageExtensions
 {
+    private static readonly TimeSpan FirstKeyTimeout = TimeSpan.FromSeconds(10);
+
     /// <summary>
     /// Adds an <see cref="IDistributedCache"/>, for example for sessions. Every member keeps all entries in memory, so
     /// it is for many small entries, not for large ones. Before the store is full, the oldest entries are evicted.
@@ -46,7 +48,7 @@ public static class SynodStorageExtensions
         prefix = KeyPrefix.WithSeparator(prefix);
         builder.Services.AddSingleton<IConfigureOptions<KeyManagementOptions>>(provider =>
             new ConfigureOptions<KeyManagementOptions>(options => options.XmlRepository =
-                new ClusterKeyRepository(provider.GetRequiredService<IKeys>(), prefix)));
+                new ClusterKeyRepository(provider.GetRequiredService<SynodClient>(), prefix, FirstKeyTimeout)));
         return builder;
     }
 }
