@@ -7,6 +7,7 @@ using Synod.Engine.Requests;
 using Synod.Hosting.Cluster;
 using Synod.KeyValue;
 using Synod.Paxos;
+using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Tests;
 
@@ -153,6 +154,77 @@ public sealed class NodeHostTests : IDisposable
         Assert.Equal(survivor.Store.Membership.List!.Origin, wiped.Store.Membership.List!.Origin);
     }
 
+    /// <summary>For example, the node has once started while its disk was not mounted.</summary>
+    [Fact]
+    public async Task A_replaced_directory_of_a_group_is_refilled_when_it_returns()
+    {
+        var first = Options("n1") with
+        {
+            Groups = [Group("group", 1)],
+            HeartbeatInterval = TimeSpan.FromMilliseconds(20),
+            ElectionTimeout = TimeSpan.FromMilliseconds(400),
+        };
+        await using var founder = await NodeHost.StartAsync(first, NullLoggerFactory.Instance);
+        var second = await AddAsync(founder, first, "n2", staysLearner: true);
+        var (group, kept) = (GroupHost.DirectoryOf(second, second.Groups[0]), second.DataDirectory + "-kept");
+        await RunUntilAsync(static node => node.Group("group").Status.Serving);
+        Directory.Move(group, kept);
+        await RunUntilAsync(static node => node.Group("group").Status.Serving);
+        Directory.Delete(group, recursive: true);
+        Directory.Move(kept, group);
+        await RunUntilAsync(static node => node.Group("group").Status.Fault is not null);
+
+        await RunUntilAsync(static node => node.Group("group").Status is { Serving: true } or { Fault: not null });
+
+        Assert.Single(Directory.GetDirectories(group, "damaged-*"));
+
+        async Task RunUntilAsync(Func<NodeHost, bool> condition)
+        {
+            await using var node = await NodeHost.StartAsync(second, NullLoggerFactory.Instance);
+            await UntilAsync(() => condition(node));
+        }
+    }
+
+    /// <summary>Otherwise a stranger at that address could answer with any member list.</summary>
+    [Fact]
+    public async Task A_member_of_a_cluster_with_TLS_does_not_ask_a_former_address_without_it()
+    {
+        var authority = new CertificateAuthority(Path.Combine(_directory.FullName, "certs"));
+        authority.Create(DateTimeOffset.UtcNow, TimeSpan.FromDays(1));
+        authority.Issue("member", ["127.0.0.1"], DateTimeOffset.UtcNow, TimeSpan.FromDays(1));
+        var url = FreeUrl() with { IsTls = true };
+        var first = Options("n1") with
+        {
+            ListenPeerUrl = url,
+            InitialCluster = [new ClusterMember("n1", url)],
+            PeerTls = authority.SettingsOf("member"),
+        };
+        await using (var founder = await NodeHost.StartAsync(first, NullLoggerFactory.Instance))
+        {
+            await using var added =
+                await NodeHost.StartAsync(await AddAsync(founder, first, "n2"), NullLoggerFactory.Instance);
+            await UntilAsync(() => founder.Store.Membership.ReadyVoters.Count() == 2);
+        }
+        using TcpListener plain = new(IPAddress.Loopback, 0), secured = new(IPAddress.Loopback, 0);
+        first = first with
+        {
+            InitialCluster = [.. first.InitialCluster, Former("n2", plain, false), Former("n3", secured, true)],
+        };
+
+        await using var leaderless = await NodeHost.StartAsync(first, NullLoggerFactory.Instance);
+
+        // The second round of inquiries begins after the first has ended.
+        (await secured.AcceptSocketAsync().WaitAsync(Deadline)).Dispose();
+        (await secured.AcceptSocketAsync().WaitAsync(Deadline)).Dispose();
+        Assert.False(plain.Pending());
+
+        static ClusterMember Former(string name, TcpListener listener, bool isTls)
+        {
+            listener.Start();
+            return new(name, new NodeUrl("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port) { IsTls = isTls });
+        }
+    }
+
     private static GroupOptions Group(string name, uint number) =>
         new() { Name = name, Number = number, Create = static _ => new OrderedStore() };
 
@@ -167,19 +239,29 @@ public sealed class NodeHostTests : IDisposable
         }
     }
 
-    private async Task<NodeHostOptions> AddAsync(NodeHost founder, NodeHostOptions first, string name)
+    private async Task<NodeHostOptions> AddAsync(
+        NodeHost founder, NodeHostOptions first, string name, bool staysLearner = false)
     {
-        var added = Options(name) with { ExpectsExistingCluster = true, Groups = first.Groups };
+        var url = FreeUrl() with { IsTls = first.ListenPeerUrl.IsTls };
+        var added = Options(name) with
+        {
+            ExpectsExistingCluster = true,
+            Groups = first.Groups,
+            HeartbeatInterval = first.HeartbeatInterval,
+            ElectionTimeout = first.ElectionTimeout,
+            ListenPeerUrl = url,
+            PeerTls = first.PeerTls,
+        };
         using var deadline = new CancellationTokenSource(Deadline);
         await LeaderAsync(founder);
         // The founder refuses changes until it has announced its version.
         while (founder.Store.Membership.List!.Members.Count == 1)
         {
-            var change = new Addition(added.ListenPeerUrl);
+            var change = new Addition(url, staysLearner);
             founder.Store.Submit(change);
             await change.Problem.Task.WaitAsync(deadline.Token);
         }
-        return added with { InitialCluster = [.. first.InitialCluster, .. added.InitialCluster] };
+        return added with { InitialCluster = [.. first.InitialCluster, new ClusterMember(name, url)] };
     }
 
     private NodeHostOptions Options(string name)
@@ -203,7 +285,8 @@ public sealed class NodeHostTests : IDisposable
         return new NodeUrl("127.0.0.1", ((IPEndPoint)socket.LocalEndPoint!).Port);
     }
 
-    private sealed class Addition(NodeUrl peer) : MemberChangeRequest(new AddMember(peer.ToString(), false))
+    private sealed class Addition(NodeUrl peer, bool staysLearner = false)
+        : MemberChangeRequest(new AddMember(peer.ToString(), staysLearner))
     {
         public TaskCompletionSource<Enum?> Problem { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

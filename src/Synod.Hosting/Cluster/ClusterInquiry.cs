@@ -22,6 +22,15 @@ internal sealed class ClusterInquiry(NodeHostOptions options, TlsEndpoint? tls)
         static m => NodeUrl.TryParsePeer(m.PeerUrl, out var url, out _) ? [new ClusterMember(m.Name, url)]
             : Array.Empty<ClusterMember>());
 
+    /// <summary>
+    /// The initial peers that a node with this list may ask. The settings can be older than the move to TLS or to keys.
+    /// A stranger at such an address could answer with any list, and the node would adopt it.
+    /// </summary>
+    public IEnumerable<ClusterMember> InitialPeersBeside(MemberList? list) =>
+        list is not null && AddressesOf(list.Members).All(IsAuthenticated)
+            ? InitialPeers.Where(IsAuthenticated)
+            : InitialPeers;
+
     /// <summary>Asks all nodes at the same time, and yields their answers as they come.</summary>
     /// <param name="peers">The nodes.</param>
     /// <param name="ownReport">This node's encoded <see cref="ClusterReport"/>, or nothing.</param>
@@ -47,6 +56,9 @@ internal sealed class ClusterInquiry(NodeHostOptions options, TlsEndpoint? tls)
             return new InquiryAnswer(peer, null, e is OperationCanceledException ? "no answer" : e.Message);
         }
     }
+
+    private bool IsAuthenticated(ClusterMember peer) =>
+        peer.PeerUrl.IsZeroMq ? options.PeerKeysDirectory is not null : peer.PeerUrl.IsTls;
 
     private (string, string, string)? KeysFor(ClusterMember peer)
     {

@@ -21,12 +21,9 @@ internal sealed class ClusterJoin(NodeHostOptions options, ClusterInquiry inquir
             ClusterIdentity.IdOf(options), ClusterIdentity.MembersOf(options).Single(m => m.Name == options.Name).Id,
             options.Name);
         var record = new DataDirectory(files.OpenDisk()).Record;
-        if (MemberListCodec.Read(record?.MemberList ?? default) is { } stored)
+        if (MemberListCodec.Read(record?.MemberList ?? default) is not null)
         {
-            var directory = NodeDirectory.Open(files, options, record! with { Name = options.Name });
-            return record.Active && stored.Find(record.Node) is { } own && own.Incarnation != record.Incarnation
-                ? throw new DirectoryRefusedException("The cluster has replaced this directory.") { IsDamage = true }
-                : directory;
+            return NodeDirectory.Open(files, options, record! with { Name = options.Name });
         }
         if (record is { Active: true } && record.ClusterId != founder.ClusterId
             && await FindListOfAsync(record, cancellation).ConfigureAwait(false) is { } list)
@@ -121,8 +118,9 @@ internal sealed class ClusterJoin(NodeHostOptions options, ClusterInquiry inquir
     private async Task<DirectoryRecord> AwaitPlaceAsync(
         DirectoryRecord? former, bool needsQuorum, CancellationToken cancellation)
     {
-        var known = MemberListCodec.Read(former?.MemberList ?? default)?.Members.Where(m => m.Id != former!.Node);
-        var peers = ClusterInquiry.AddressesOf(known ?? []).Concat(inquiry.InitialPeers).ToList();
+        var stored = MemberListCodec.Read(former?.MemberList ?? default);
+        var known = stored?.Members.Where(m => m.Id != former!.Node);
+        var peers = ClusterInquiry.AddressesOf(known ?? []).Concat(inquiry.InitialPeersBeside(stored)).ToList();
         var problem = "--initial-cluster names no other member";
         for (var waited = Stopwatch.StartNew(); peers.Count > 0 && waited.Elapsed < options.JoinTimeout;)
         {

@@ -125,7 +125,7 @@ internal sealed class MemberDiscovery(
             }
             var absent = _board!.List?.Members.Where(m => m.Id != self.Id && !links.IsUp(m.Id, PeerLane.Control));
             var peers = ClusterInquiry.AddressesOf(absent ?? [])
-                .Concat(node.Status.Leader == NodeId.None ? inquiry.InitialPeers : []).ToList();
+                .Concat(node.Status.Leader == NodeId.None ? inquiry.InitialPeersBeside(_board.List) : []).ToList();
             var own = peers.Count > 0 ? ClusterReport.Write(_board) : [];
             // The links log why a peer cannot be reached, so answers without a report are not logged again.
             await foreach (var answer in inquiry.AskAsync(peers, own, _stop.Token).ConfigureAwait(false))

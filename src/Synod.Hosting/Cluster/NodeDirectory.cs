@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Synod.Contracts;
+using Synod.Engine.Membership;
 using Synod.Paxos;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
@@ -33,7 +34,7 @@ internal sealed class NodeDirectory
     /// The directory has the data of an etcd.
     /// </exception>
     /// <exception cref="DirectoryRefusedException">
-    /// The directory is damaged, or belongs to another member or cluster.
+    /// The directory is damaged or was replaced, or belongs to another member or cluster.
     /// </exception>
     public static NodeDirectory Open(IDataFiles files, NodeHostOptions options, DirectoryRecord expected)
     {
@@ -44,6 +45,13 @@ internal sealed class NodeDirectory
             directory.Save(expected);
         }
         directory.Identity.Expect(expected.ClusterId, expected.Node, expected.Name);
+        if (directory.Record is { Active: true } record
+            && MemberListCodec.Read(record.MemberList)?.Find(record.Node) is { } own
+            && own.Incarnation != record.Incarnation)
+        {
+            // No member accepts these files any more. The repair moves them aside, in any group.
+            throw new DirectoryRefusedException($"The cluster has replaced {files.Path}.") { IsDamage = true };
+        }
         if (directory.Identity.NeedsRepair)
         {
             directory.Save(directory.Record);
