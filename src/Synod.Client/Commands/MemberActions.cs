@@ -48,7 +48,7 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
 
               synod serve --name {name} --initial-cluster-state existing \
                 --initial-cluster {cluster} \
-                --listen-peer-urls {peerUrl} --listen-client-urls URL --data-dir DIRECTORY
+                {PeerSettingsFor(peerUrl)} --listen-client-urls URL --data-dir DIRECTORY
 
             """);
         if (waits && !staysLearner)
@@ -91,6 +91,13 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
         await AddAsync(name, peerUrl, staysLearner: false, waits: true).ConfigureAwait(false);
         await RemoveAsync(old).ConfigureAwait(false);
     }
+
+    /// <summary>A node cannot listen on a host name. It listens on all addresses and advertises the name.</summary>
+    internal static string PeerSettingsFor(string peerUrl) =>
+        Uri.TryCreate(peerUrl, UriKind.Absolute, out var url)
+        && url is { HostNameType: UriHostNameType.Dns, Host: not "localhost", Port: > 0 }
+            ? $"--listen-peer-urls {url.Scheme}://0.0.0.0:{url.Port} --initial-advertise-peer-urls {peerUrl}"
+            : $"--listen-peer-urls {peerUrl}";
 
     private static string IdOf(Member member) => member.ID.ToString("x", CultureInfo.InvariantCulture);
 
