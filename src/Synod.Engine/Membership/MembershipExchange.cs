@@ -54,7 +54,9 @@ internal sealed class MembershipExchange
         if (isNewDirectory && Own.IsActive && !Admits(e) && _board.List!.Find(e.From)?.Incarnation > 0)
         {
             _node.Observer.IdentityRefused(
-                e.From, "its data directory was wiped or replaced. If it is empty, a quorum of the others refills it");
+                e.From,
+                "its data directory was wiped or replaced. If it is empty, a quorum of the others refills it. If a "
+                + "majority has lost its data, use synod recover --from-node DIR or synod snapshot restore FILE");
         }
     }
 

@@ -18,7 +18,8 @@ public static class QuorumRecovery
     /// Whether the directory may lack old data, because it is not known to have caught up. A voter always has.
     /// </summary>
     public static bool MayBeIncomplete(DirectoryRecord record) =>
-        MemberListCodec.Read(record.MemberList) is { } list && list.Find(record.Node) is not { IsVoter: true };
+        MemberListCodec.Read(record.MemberList) is { } list
+        && !list.Members.Any(member => member.IsVoter && member.Identity == record.Identity);
 
     /// <summary>Returns the record with a forced list, in which this node is the only member.</summary>
     /// <param name="record">The record of a directory that belongs to a cluster.</param>

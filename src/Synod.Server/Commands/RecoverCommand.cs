@@ -21,6 +21,7 @@ internal static class RecoverCommand
     private const string Consequences = """
           - It keeps its keys, leases, users, registers and databases. A learner has no registers.
           - Writes that reached only the other members are lost, even if they were acknowledged.
+          - Registers and S3 objects can be older than the keys, if it was down or has only just got its vote.
           - Revisions, versions and fencing tokens of lost writes are used again. Restart clients that hold them.
           - The other members cannot return with their data. Stop them: a majority of them would be a second cluster.
           - This cannot be undone. Copy the directory first.
@@ -61,9 +62,12 @@ internal static class RecoverCommand
         List<LockedDirectory> locks = [];
         try
         {
-            var first = Open(path, locks);
+            var first = Open(path, locks, "take another survivor");
             DataDirectory[] others =
-                Directory.Exists(groups) ? [.. Directory.GetDirectories(groups).Select(group => Open(group, locks))] : [];
+            [
+                .. (Directory.Exists(groups) ? Directory.GetDirectories(groups) : []).Select(group => Open(
+                    group, locks, "take another survivor, or move this directory away: the group then begins empty")),
+            ];
             var (name, url) = (first.Record!.Name, UrlOf(first.Record, peerUrl));
             if (!acceptsIncomplete && others.Prepend(first).Any(static d => QuorumRecovery.MayBeIncomplete(d.Record!)))
             {
@@ -96,9 +100,9 @@ internal static class RecoverCommand
         }
     }
 
-    private static DataDirectory Open(string path, List<LockedDirectory> locks)
+    private static DataDirectory Open(string path, List<LockedDirectory> locks, string remedy)
     {
-        var refusal = $"{path} is not the data directory of an admitted member; take another survivor";
+        var refusal = $"{path} is not the data directory of an admitted member; {remedy}";
         locks.Add(Directory.Exists(path) ? new LockedDirectory(path) : throw new DirectoryRefusedException(refusal));
         var directory = new DataDirectory(locks[^1].OpenDisk());
         return directory.Record is { Active: true } ? directory : throw new DirectoryRefusedException(refusal);

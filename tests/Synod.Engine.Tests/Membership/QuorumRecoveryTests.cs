@@ -21,6 +21,11 @@ public sealed class QuorumRecoveryTests
         mayBeIncomplete, QuorumRecovery.MayBeIncomplete(Stored(Founded.With(Founded.Members[0] with { Role = role }))));
 
     [Fact]
+    public void The_vote_of_its_successor_does_not_make_a_replaced_directory_complete() => Assert.True(
+        QuorumRecovery.MayBeIncomplete(
+            Stored(Founded.With(Founded.Members[0] with { Identity = new DataIdentity(3) }))));
+
+    [Fact]
     public void A_forced_list_moves_above_a_log_that_is_ahead_of_the_stored_list()
     {
         var forced = MemberListCodec.Read(QuorumRecovery.Prepare(Stored(Founded), "http://a:1", NewOrigin).MemberList)!;
