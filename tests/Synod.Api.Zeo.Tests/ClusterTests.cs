@@ -46,6 +46,25 @@ public sealed class ClusterTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public void Every_node_knows_a_commit_at_a_registration_and_at_a_ping_and_gives_other_numbers()
+    {
+        using var writer = new TestClient(SocketOf(0), "1");
+        using var reader = new TestClient(SocketOf(1), "1");
+        var numbers = new HashSet<string>();
+        for (var round = 1; round <= 5; round++)
+        {
+            using var late = new TestClient(SocketOf(2), null);
+            late.Write("M5"u8);
+            var tid = writer.Commit(round);
+            late.Call("register", "1", false);
+            Assert.Equal("nil", reader.Ask("ping"));
+            Assert.Equal([tid], reader.TakeReportedCommits());
+            Assert.Equal($"#{tid}", late.Answer());
+            Assert.All([writer, reader, late], client => Assert.True(numbers.Add(client.Ask("new_oids", 1))));
+        }
+    }
+
     [Theory]
     [InlineData("*")]
     [InlineData("*.sst")]

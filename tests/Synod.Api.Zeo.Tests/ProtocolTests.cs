@@ -71,6 +71,8 @@ public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<Server
     [InlineData("getTid")]
     [InlineData("iterator_record_start", 0)]
     [InlineData("pack", "now")]
+    [InlineData("pack", double.NaN)]
+    [InlineData("copyTransactions", 1UL, -1)]
     public void A_wrong_argument_is_answered_with_an_error(string method, params object[] arguments)
     {
         using var client = new TestClient(server, ServerUnderTest.SharedDatabase);
@@ -101,4 +103,45 @@ public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<Server
         Assert.Equal("nil", client.Ask("set_client_label", "x"));
         Assert.Contains("commits: ", client.Ask("server_status"), StringComparison.Ordinal);
     }
+
+    /// <summary>A Python client cannot decode such a map, so it could never read the history again.</summary>
+    [Theory]
+    [InlineData("810102", 0)]
+    [InlineData("81A178810102", 0)]
+    [InlineData("81A178A1FF", 0)]
+    [InlineData("81A1FF01", 0)]
+    [InlineData("81A178D5FF0000", 0)]
+    [InlineData("81A178", 2000)]
+    public void An_extension_that_clients_cannot_decode_is_refused(string beginning, int depth)
+    {
+        using var client = new TestClient(server, ServerUnderTest.SharedDatabase);
+        ReadOnlyMemory<byte> extension = Convert.FromHexString(beginning + (depth > 0 ? Nested(depth) : ""));
+        client.Tell("tpc_begin", 1, "me", "test", extension, null, " ");
+        Assert.Contains("the extension", client.Ask("vote", 1), StringComparison.Ordinal);
+        ReadOnlyMemory<byte> restored = (byte[])
+            [0x91, 0x96, 0xC4, 8, 0, 0, 0, 0, 0, 0, 0, 1, 0xC0, 0xC0, 0xC0, .. extension.Span, 0x90];
+        Assert.Contains("the extension", client.Ask("restoreTransactions", 0UL, restored), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_extension_can_have_bytes_as_keys()
+    {
+        using var client = new TestClient(server, server.NewDatabase());
+        ReadOnlyMemory<byte> extension = Convert.FromHexString("82C401FF9201C0A178A179");
+        client.Tell("tpc_begin", 1, "me", "test", extension, null, " ");
+        Assert.Equal("[]", client.Ask("vote", 1));
+        client.Ask("tpc_finish", 1);
+        var found = client.Ask("undoInfo", 0, 5, new Dictionary<string, string> { ["x"] = "y" });
+        Assert.EndsWith("[1, nil], x: y}]", found, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Deeply_nested_values_do_not_overflow_the_stack()
+    {
+        using var client = new TestClient(server, ServerUnderTest.SharedDatabase);
+        client.Write(Convert.FromHexString($"94{Nested(1_000_000)}C2A16E90"));
+        client.ReadToEnd();
+    }
+
+    private static string Nested(int depth) => string.Concat(Enumerable.Repeat("91", depth)) + "C0";
 }

@@ -20,7 +20,8 @@ public sealed class ServerUnderTest : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var databases = Names.Select(static name => new ZeoDatabase(name)).ToArray();
+        var databases = Names
+            .Select(static name => new ZeoDatabase(name) { RemovesUnreachable = name != KeepingDatabase }).ToArray();
         var (client, peer) = (FreeUrl(), FreeUrl());
         _host = await NodeHost.StartAsync(
             new NodeHostOptions
@@ -45,6 +46,9 @@ public sealed class ServerUnderTest : IAsyncLifetime
 
     /// <summary>The name of a database for tests that store nothing.</summary>
     internal static string SharedDatabase => Names[^1];
+
+    /// <summary>The name of a database whose packs remove no objects.</summary>
+    internal static string KeepingDatabase => Names[^2];
 
     /// <summary>The name of a database that no test has used.</summary>
     internal string NewDatabase() => Names[Interlocked.Increment(ref _used) - 1];

@@ -210,6 +210,9 @@ internal sealed class TestClient : IDisposable
             case byte[] data:
                 writer.Write(data);
                 break;
+            case ReadOnlyMemory<byte> encoded:
+                writer.WriteRaw(encoded.Span);
+                break;
             case int[] numbers:
                 writer.WriteArrayHeader(numbers.Length);
                 foreach (var number in numbers)

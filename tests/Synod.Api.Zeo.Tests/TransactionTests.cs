@@ -276,4 +276,61 @@ public sealed class TransactionTests : IClassFixture<ServerUnderTest>, IDisposab
         _other.NextPush();
         Assert.Equal($"receiveBlobChunk[#6, #{tid}, 'second']", _other.NextPush());
     }
+
+    /// <summary>After a pack, every replica opens the records of a vote. An exception would stop all of them.</summary>
+    [Fact]
+    public void A_compressed_record_that_needs_a_dictionary_stops_no_replica()
+    {
+        _one.Commit(1, (0, 0, "N.N."), (5, 0, "N.N."));
+        var tomorrow = (DateTime.UtcNow.AddDays(1) - DateTime.UnixEpoch).TotalSeconds;
+        Assert.Equal("nil", _one.Ask("pack", tomorrow, true));
+        _one.Store(2);
+        _one.Tell("storea", 6UL, 0UL, (byte[])[.. ".z"u8, 0x78, 0xBB, 1, 2, 3, 4, 5, 6], 2);
+        Assert.Equal("[]", _one.Ask("vote", 2));
+        Assert.Equal(_one.Ask("tpc_finish", 2), _other.Ask("getTid", 6UL));
+    }
+
+    [Fact]
+    public void A_store_of_another_transaction_closes_the_connection()
+    {
+        _one.Store(1);
+        _one.Tell("storea", 5UL, 0UL, TestClient.Bytes("a"), 2);
+        _one.ReadToEnd();
+    }
+
+    [Fact]
+    public void A_vote_that_waits_is_answered_when_its_transaction_is_aborted()
+    {
+        _other.Store(1, (5, 0, "a"));
+        Assert.Equal("[]", _other.Ask("vote", 1));
+        _one.Store(1, (5, 0, "b"));
+        _one.Call("vote", 1);
+        _one.Call("tpc_abort", 1);
+        Assert.Contains("StorageTransactionError", _one.Answer(), StringComparison.Ordinal);
+        Assert.Equal("nil", _one.Answer());
+    }
+
+    [Fact]
+    public void An_abort_does_not_take_the_answer_of_a_commit_that_has_begun()
+    {
+        _one.Store(1, (5, 0, "a"));
+        Assert.Equal("[]", _one.Ask("vote", 1));
+        _one.Call("tpc_finish", 1);
+        _one.Call("tpc_abort", 1);
+        string[] answers = [_one.Answer(), _one.Answer()];
+        Assert.Contains(_other.Ask("getTid", 5UL), answers);
+        Assert.Empty(_one.TakeReportedCommits());
+    }
+
+    /// <summary>Only another database may refer to them.</summary>
+    [Fact]
+    public void Packing_can_keep_objects_that_the_root_does_not_reach()
+    {
+        using var client = new TestClient(_server, ServerUnderTest.KeepingDatabase);
+        client.Commit(1, (0, 0, "N.N."), (5, 0, "N.N."));
+        var tomorrow = (DateTime.UtcNow.AddDays(1) - DateTime.UnixEpoch).TotalSeconds;
+        Assert.Equal("nil", client.Ask("pack", tomorrow, true));
+        Assert.Equal("[]", client.Ask("undoLog", 0, 10));
+        Assert.StartsWith("['N.N.'", client.Ask("loadBefore", 5UL, Newest), StringComparison.Ordinal);
+    }
 }

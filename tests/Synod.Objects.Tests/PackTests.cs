@@ -222,4 +222,17 @@ public sealed class PackTests : IDisposable
     }
 
     public void Dispose() => _objects.Dispose();
+
+    /// <summary>Such a record is tiny after compression, and every replica scans it.</summary>
+    [Fact]
+    public void The_scanner_gives_up_before_its_stack_fills_the_memory()
+    {
+        var record = new byte[9_000_000];
+        Array.Fill(record, (byte)'N');
+        ".N."u8.CopyTo(record.AsSpan(^3));
+        var references = new PickleReferences();
+        Assert.False(references.TryScan(record));
+        Assert.True(references.TryScan(RecordOf(7)));
+        Assert.Equal([7UL], references.Found);
+    }
 }

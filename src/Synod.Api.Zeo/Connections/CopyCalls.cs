@@ -69,7 +69,7 @@ internal sealed class CopyCalls(ZeoConnection connection)
     private void Copy(ZeoRequest request)
     {
         var reader = request.Read();
-        var (tid, place) = (reader.ReadId(), reader.ReadInt32());
+        var (tid, place) = (reader.ReadId(), checked((int)reader.ReadUInt32()));
         connection.Query(request, linearizable: false, database =>
         {
             var parts = Collect(database, tid, place);
@@ -138,7 +138,9 @@ internal sealed class CopyCalls(ZeoConnection connection)
         var command = ObjectCommands.RestoreTransactions(lastTid, transactions);
         var problem = command.Length > MemoryBudget.RequestBytesMost
             ? $"the transactions have more than {MemoryBudget.RequestBytesMost} bytes"
-            : connection.Database!.Hub.Clock.ProblemOf(transactions.LastOrDefault().Tid);
+            : transactions.Select(static each => ZeoExtension.ProblemOf(each.Info.Extension))
+                .FirstOrDefault(static each => each is not null)
+                ?? connection.Database!.Hub.Clock.ProblemOf(transactions.LastOrDefault().Tid);
         if (problem is not null)
         {
             connection.Send(ZeoErrors.Transaction(request.Id, problem));
@@ -162,8 +164,7 @@ internal sealed class CopyCalls(ZeoConnection connection)
         var tid = reader.ReadId();
         var status = reader.ReadData() is { Length: 1 } text ? text.Span[0] : TransactionInfo.None.Status;
         var (user, description) = (reader.ReadData(), reader.ReadData());
-        var hasExtension = reader.NextMessagePackType == MessagePackType.Map;
-        var extension = System.Buffers.BuffersExtensions.ToArray(reader.ReadRaw());
+        var extension = reader.ReadExtension();
         var operations = new OperationWriter();
         for (var left = reader.ReadArrayHeader(); left > 0; left--)
         {
@@ -175,7 +176,7 @@ internal sealed class CopyCalls(ZeoConnection connection)
             var data = reader.TryReadNil() ? default(ReadOnlyMemory<byte>?) : reader.ReadData();
             operations.Restore(oid, reader.ReadId(), data);
         }
-        var info = new TransactionInfo(status, user, description, hasExtension ? extension : default);
+        var info = new TransactionInfo(status, user, description, extension);
         return (tid, info, operations.Take());
     }
 

@@ -96,7 +96,9 @@ internal sealed class HistoryCalls(ZeoConnection connection)
         }
         var reader = request.Read();
         var seconds = reader.NextMessagePackType == MessagePackType.Float ? reader.ReadDouble() : reader.ReadInt64();
-        var time = DateTime.UnixEpoch.AddSeconds(Math.Clamp(seconds, 0, 1e11));
+        var time = double.IsNaN(seconds)
+            ? throw new MessagePackSerializationException("the time is not a number")
+            : DateTime.UnixEpoch.AddSeconds(Math.Clamp(seconds, 0, 1e11));
         var waits = request.Count < 2 || reader.ReadTruth();
         _ = PackAsync(request.Id, time, waits);
     }
@@ -111,7 +113,7 @@ internal sealed class HistoryCalls(ZeoConnection connection)
         await connection.Database!.Packs.WaitAsync().ConfigureAwait(false);
         try
         {
-            var job = new Databases.PackJob(connection.Node);
+            var job = new Databases.PackJob(connection.Node, connection.Database.RemovesUnreachable);
             await job.RunAsync(TransactionTime.Of(time)).ConfigureAwait(false);
             connection.Send(ZeoMessage.Info(await job.ReadProgressAsync().ConfigureAwait(false)));
         }
@@ -261,7 +263,9 @@ internal sealed class HistoryCalls(ZeoConnection connection)
                 var extension = new MessagePackReader(info.Extension);
                 for (var left = info.Extension.IsEmpty ? 0 : extension.ReadMapHeader(); left > 0; left--)
                 {
-                    var isKey = extension.ReadString() == pair.Key;
+                    var isKey = extension.NextMessagePackType == MessagePackType.String
+                        ? extension.ReadString() == pair.Key
+                        : Encoding.UTF8.GetString(extension.ReadData().Span) == pair.Key;
                     var found = System.Buffers.BuffersExtensions.ToArray(extension.ReadRaw());
                     if (isKey)
                     {

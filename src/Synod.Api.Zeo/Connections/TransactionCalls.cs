@@ -45,7 +45,7 @@ internal sealed class TransactionCalls(ZeoConnection connection)
         ZeoCall.OneWay("storeBlobShared", _ => TryRefuse(
             "the server has no directory for blobs that clients share; set shared-blob-dir off")),
         ZeoCall.OneWay("storeBlobStart", static _ => { }), // Some clients send it before the end of the last blob.
-        ZeoCall.OneWay("storeBlobChunk", request => Add(request, AddChunk)),
+        ZeoCall.OneWay("storeBlobChunk", request => Add(request, AddChunk, hasNumber: false)),
         ZeoCall.OneWay("storeBlobEnd", request => Add(request, EndBlob)),
         ZeoCall.OneWay("restoreBlobEnd", request => Add(request, EndRestoredBlob)),
         new("vote", Vote),
@@ -171,8 +171,7 @@ internal sealed class TransactionCalls(ZeoConnection connection)
         var reader = request.Read();
         var number = reader.ReadTransaction();
         var (user, description) = (reader.ReadData(), reader.ReadData());
-        var hasExtension = reader.NextMessagePackType == MessagePackType.Map;
-        var extension = System.Buffers.BuffersExtensions.ToArray(reader.ReadRaw());
+        var extension = reader.ReadExtension();
         var tid = request.Count > 4 ? reader.ReadId() : 0;
         var status = request.Count > 5 && reader.ReadData() is { Length: 1 } text ? text.Span[0] : (byte)' ';
         if (connection.IsReadOnly)
@@ -192,23 +191,24 @@ internal sealed class TransactionCalls(ZeoConnection connection)
             }
             var key = new TransactionKey(connection.Database!.Hub.Owner, Interlocked.Increment(ref s_lastNumber));
             _current = new ClientTransaction(
-                number, key, new TransactionInfo(status, user, description, hasExtension ? extension : default), tid)
+                number, key, new TransactionInfo(status, user, description, extension), tid)
             {
                 Problem = user.Length + description.Length + extension.Length > PieceBytes
                     ? $"user, description and extension have more than {PieceBytes} bytes"
-                    : connection.Database.Hub.Clock.ProblemOf(tid),
+                    : ZeoExtension.ProblemOf(extension) ?? connection.Database.Hub.Clock.ProblemOf(tid),
             };
         }
     }
 
     private delegate void Operation(ref MessagePackReader reader, ClientTransaction open);
 
-    /// <summary>Adds an operation. Its last argument is the number of the transaction.</summary>
-    private void Add(ZeoRequest request, Operation operation)
+    /// <summary>Adds an operation. Its last argument is the number of the transaction, if it has one.</summary>
+    private void Add(ZeoRequest request, Operation operation, bool hasNumber = true)
     {
-        if (Current(ClientStep.Collecting) is not { } open)
+        // Otherwise an operation of another transaction would be committed with this one.
+        if (Current(ClientStep.Collecting) is not { } open || (hasNumber && NumberOf(request) != open.Number))
         {
-            connection.Close($"{request.Method} needs a transaction without a successful vote");
+            connection.Close($"{request.Method} needs an open transaction without a successful vote");
             return;
         }
         if (open.Problem is not null)
@@ -230,6 +230,16 @@ internal sealed class TransactionCalls(ZeoConnection connection)
                 _pieces.Enqueue((open, ObjectCommands.Add(open.Key, open.Pieces++, piece.Span)));
             }
         }
+    }
+
+    private static ulong NumberOf(in ZeoRequest request)
+    {
+        var reader = request.Read();
+        for (var left = request.Count - 1; left > 0; left--)
+        {
+            reader.Skip();
+        }
+        return reader.ReadTransaction();
     }
 
     /// <summary>Sends a part of the transaction. The cluster may carry out the parts in another order.</summary>
@@ -359,9 +369,21 @@ internal sealed class TransactionCalls(ZeoConnection connection)
     {
         var reader = request.Read();
         var number = reader.ReadTransaction();
-        if (_current?.Number == number && End() is { } open)
+        ClientTransaction? open;
+        bool isVoting;
+        lock (_lock)
+        {
+            // A commit that has begun goes on. Its answer must take the place of its invalidation.
+            isVoting = _current?.Step == ClientStep.Voting;
+            open = _current?.Number == number && _current.Step != ClientStep.Committing ? End() : null;
+        }
+        if (open is not null)
         {
             connection.Submit(ObjectCommands.Abort(open.Key), static _ => { });
+            if (isVoting)
+            {
+                Refuse(request with { Id = open.Request }, "the transaction was aborted during its vote");
+            }
         }
         connection.Send(ZeoMessage.Answer(request.Id, static (ref MessagePackWriter writer) => writer.WriteNil()));
         connection.RequestEnded();

@@ -30,7 +30,7 @@ internal static class CompressedRecord
             }
             return content.ToArray();
         }
-        catch (InvalidDataException)
+        catch (Exception e) when (e is InvalidDataException or IOException) // A missing dictionary is the second.
         {
             return record; // Its references are not known then, and packing says so.
         }

@@ -10,7 +10,9 @@ namespace Synod.Api.Zeo.Databases;
 /// Packs a database: the cluster agrees on the time, and this node finds the objects that nothing refers to. Commits go on
 /// meanwhile.
 /// </summary>
-internal sealed class PackJob(StateMachineNode node)
+/// <param name="node">The node of the database.</param>
+/// <param name="removesUnreachable">See <see cref="ZeoDatabase.RemovesUnreachable"/>.</param>
+internal sealed class PackJob(StateMachineNode node, bool removesUnreachable)
 {
     /// <summary>Commits wait for the removal of this many objects at most.</summary>
     private const int ObjectsPerCommand = 500;
@@ -29,6 +31,10 @@ internal sealed class PackJob(StateMachineNode node)
         while (!await SubmitAsync(ObjectCommands.Pack(upTo)).ConfigureAwait(false))
         {
             await Task.Delay(RetryAfter).ConfigureAwait(false);
+        }
+        if (!removesUnreachable)
+        {
+            return;
         }
         if (node.Members.Any(static member => member.Level < FeatureLevel.Membership))
         {

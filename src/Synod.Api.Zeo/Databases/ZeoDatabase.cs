@@ -16,6 +16,12 @@ public sealed class ZeoDatabase(string name, TimeProvider? time = null)
     /// <summary>The name of its group, and of its directory below <c>groups</c>.</summary>
     public string GroupName => $"objects-{name}";
 
+    /// <summary>
+    /// Whether a pack through this node removes objects that the root does not reach. Set it to false if other
+    /// databases refer to objects of this one, because a pack does not see their references.
+    /// </summary>
+    public bool RemovesUnreachable { get; init; } = true;
+
     /// <summary>A database uses this part of the memory for new objects, and as much for those that were read.</summary>
     private const int MemoryParts = 32;
 

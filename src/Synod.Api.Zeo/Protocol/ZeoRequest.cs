@@ -57,6 +57,14 @@ internal static class ArgumentReading
         _ => reader.ReadBytes() is { } bytes ? bytes.ToArray() : default(ReadOnlyMemory<byte>),
     };
 
+    /// <summary>Reads the map that a client adds to a transaction. Other values count as none.</summary>
+    public static ReadOnlyMemory<byte> ReadExtension(this ref MessagePackReader reader)
+    {
+        var isMap = reader.NextMessagePackType == MessagePackType.Map;
+        var encoded = reader.ReadRaw();
+        return isMap ? encoded.ToArray() : default;
+    }
+
     /// <summary>Reads a truth value, which clients also send as a number.</summary>
     public static bool ReadTruth(this ref MessagePackReader reader) => reader.NextMessagePackType switch
     {

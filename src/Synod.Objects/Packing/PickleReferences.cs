@@ -10,6 +10,15 @@ public sealed class PickleReferences
 {
     private const int OidBytes = 8;
 
+    /// <summary>
+    /// The most values on the stack, in the memo and in the result together. Each byte of a record can add one, and
+    /// every replica scans it. A record with more counts as unreadable.
+    /// </summary>
+    private const int ValuesMax = 8 << 20;
+
+    /// <summary>The memory for more values is freed before the next record.</summary>
+    private const int ValuesKept = 1 << 16;
+
     /// <summary>What the scanner knows about a value on the stack.</summary>
     private enum Kind : byte
     {
@@ -40,6 +49,13 @@ public sealed class PickleReferences
     {
         _found.Clear();
         _memo.Clear(); // Only here, because ZODB writes both pickles with one memo.
+        _stack.Clear();
+        if (_stack.Capacity + _memo.Capacity + _found.Capacity > ValuesKept)
+        {
+            _stack.TrimExcess();
+            _memo.TrimExcess();
+            _found.TrimExcess();
+        }
         var position = 0;
         return TryScanPickle(record, ref position) && TryScanPickle(record, ref position);
     }
@@ -54,7 +70,7 @@ public sealed class PickleReferences
             {
                 return true;
             }
-            if (!TryRun(code, record, ref position))
+            if (!TryRun(code, record, ref position) || _stack.Count + _memo.Count + _found.Count >= ValuesMax)
             {
                 return false;
             }

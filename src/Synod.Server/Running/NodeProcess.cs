@@ -130,7 +130,9 @@ internal static class NodeProcess
             connectionApis.Add(hosted => ZeroMqApi.For(hosted, options.ListenZeroMqUrls, loggers));
         }
         var databases = options.ListenZeoUrls.Count == 0
-            ? [] : options.ZeoStorages.Select(static name => new ZeoDatabase(name)).ToArray();
+            ? []
+            : options.ZeoStorages.Select(name => new ZeoDatabase(name) { RemovesUnreachable = options.ZeoPackGc })
+                .ToArray();
         if (databases.Length > 0)
         {
             connectionApis.Add(hosted => new ZeoApi(hosted, databases, options.ListenZeoUrls, loggers));

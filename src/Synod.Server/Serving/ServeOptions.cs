@@ -31,6 +31,9 @@ internal sealed record ServeOptions
     /// <summary>The names of the object databases.</summary>
     public required IReadOnlyList<string> ZeoStorages { get; init; }
 
+    /// <summary>Whether packing removes objects that the root does not reach.</summary>
+    public bool ZeoPackGc { get; init; } = true;
+
     /// <summary>Where to listen for S3 clients; empty for a node without an object store.</summary>
     public required IReadOnlyList<string> ListenS3Urls { get; init; }
 

@@ -91,6 +91,7 @@ internal sealed partial class ServeOptionsReader
             ListenZeroMqUrls = [.. ReadConnectionUrls(ServeSettings.ListenZeroMqUrls, "tcp://", "127.0.0.1:5555")],
             ListenZeoUrls = ReadConnectionUrls(ServeSettings.ListenZeoUrls, "zeo://", "127.0.0.1:8100"),
             ZeoStorages = ReadStorageNames(),
+            ZeoPackGc = ReadZeoPackGc(),
             ListenS3Urls = ReadConnectionUrls(ServeSettings.ListenS3Urls, "http://", "127.0.0.1:9000"),
             S3CollectInterval = ReadInterval(ServeSettings.S3CollectInterval, new BlobOptions().CollectInterval),
             OriginsAllowed = ReadOrigins(),
@@ -163,6 +164,16 @@ internal sealed partial class ServeOptionsReader
             Refuse(ServeSettings.InitialClusterState, $"\"{state}\" is neither new nor existing");
         }
         return state;
+    }
+
+    private bool ReadZeoPackGc()
+    {
+        var text = _sources.Find(ServeSettings.ZeoPackGc)?.Text ?? "true";
+        if (!bool.TryParse(text, out var isOn))
+        {
+            Refuse(ServeSettings.ZeoPackGc, $"\"{text}\" is neither true nor false");
+        }
+        return isOn;
     }
 
     private int ReadMilliseconds(string setting, int defaultValue, int most)

@@ -36,6 +36,7 @@ internal static class ServeSettings
     public const string ListenZeroMqUrls = "listen-zeromq-urls";
     public const string ListenZeoUrls = "listen-zeo-urls";
     public const string ZeoStorages = "zeo-storages";
+    public const string ZeoPackGc = "zeo-pack-gc";
     public const string ListenS3Urls = "listen-s3-urls";
     public const string S3CollectInterval = "s3-collect-interval";
     public const string InitialAdvertisePeerUrls = "initial-advertise-peer-urls";
@@ -96,6 +97,9 @@ internal static class ServeSettings
             + "nodes or on none. [default: none]"),
         new(ZeoStorages, "NAMES",
             "The names of the databases for ZEO clients, comma-separated; the same on every node. [default: 1]"),
+        new(ZeoPackGc, "true|false",
+            "Whether packing removes objects that the root does not reach; the same on every node. Use false if "
+            + "databases refer to each other. [default: true]"),
         new(InitialAdvertisePeerUrls, "URL",
             "The address under which other nodes reach this one. "
             + "[default: its entry in initial-cluster, or listen-peer-urls]"),
