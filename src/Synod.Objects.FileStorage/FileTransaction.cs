@@ -26,6 +26,11 @@ public readonly record struct FileRecord(ulong Oid, ReadOnlyMemory<byte>? Data, 
     /// <summary>Whether the object is a blob.</summary>
     public bool IsBlob => Data is { } data && Beginning(data).AsSpan().IndexOf("ZODB.blob"u8) >= 0;
 
+    /// <summary>
+    /// Whether the class of the object cannot be read, for example because clients encrypt it. It may be a blob.
+    /// </summary>
+    public bool IsOpaque => Data is { } data && Beginning(data) is not [0x80 or (byte)'c' or (byte)'(', ..];
+
     /// <summary>Clients with zc.zlibstorage compress records and put <c>.z</c> in front.</summary>
     private static byte[] Beginning(ReadOnlyMemory<byte> data)
     {
@@ -39,7 +44,7 @@ public readonly record struct FileRecord(ulong Oid, ReadOnlyMemory<byte>? Data, 
             using var stream = new ZLibStream(new MemoryStream(data[2..].ToArray()), CompressionMode.Decompress);
             return beginning[..stream.ReadAtLeast(beginning, ClassBytes, throwOnEndOfStream: false)];
         }
-        catch (InvalidDataException)
+        catch (Exception e) when (e is InvalidDataException or IOException)
         {
             return []; // Another program has written the record.
         }

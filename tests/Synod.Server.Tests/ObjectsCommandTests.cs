@@ -118,6 +118,67 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
         await RunAsync(1, "does not begin with FS30", "import", Source);
     }
 
+    [Fact]
+    public async Task The_blob_of_an_encrypted_record_is_imported()
+    {
+        var path = BlobDirectory.Create(SourceBlobs).PathOf(1, FirstTid);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        await File.WriteAllTextAsync(path, "content");
+        using (var file = File.Create(Source))
+        {
+            var writer = new FileStorageWriter(file);
+            writer.Begin(new FileTransaction(FirstTid, (byte)' ', default, default, default));
+            writer.Add(new FileRecord(0, Bytes(".e root"), 0));
+            writer.Add(new FileRecord(1, Bytes(".e blob"), 0));
+            writer.Add(new FileRecord(2, (byte[])[.. ".z"u8, 0x78, 0xBB, 1, 2, 3, 4, 5, 6], 0));
+            writer.End();
+            writer.Flush();
+        }
+        await ImportAsync(0, "imported 1 transactions");
+        await ExportAsync();
+        Assert.Equal(Files(SourceBlobs), Files(ExportedBlobs));
+    }
+
+    [Fact]
+    public async Task An_extension_with_bytes_as_keys_is_exported()
+    {
+        using var client = new TestClient(server, _database);
+        ReadOnlyMemory<byte> extension = Convert.FromHexString("81C4017801");
+        client.Tell("tpc_begin", 1, "me", "test", extension, null, " ");
+        Assert.Equal("[]", client.Ask("vote", 1));
+        client.Ask("tpc_finish", 1);
+        await ExportAsync();
+    }
+
+    [Fact]
+    public void An_export_has_every_object_although_a_pack_removes_the_state_of_its_beginning()
+    {
+        using var client = new TestClient(server, _database);
+        client.Commit(1, (1, 0, new string('x', 2_000_000)));
+        var first = client.Commit(2, (0, 0, "N.N."));
+        using var file = new ObservedFile(() =>
+        {
+            client.Commit(3, (0, first, "K1.N."));
+            var tomorrow = (DateTime.UtcNow.AddDays(1) - DateTime.UnixEpoch).TotalSeconds;
+            Assert.Equal("nil", client.Ask("pack", tomorrow, true));
+            Assert.True(SpinWait.SpinUntil(
+                () => client.Ask("loadSerial", 0UL, first).StartsWith("error", StringComparison.Ordinal),
+                TimeSpan.FromMinutes(1)));
+        });
+        var copy = new DatabaseCopy($"unix://{server.SocketPath}", _database, TextWriter.Null, CancellationToken.None);
+        new ObjectExport(file, null, copy).Run();
+        var reader = new FileStorageReader(file);
+        var oids = new List<ulong>();
+        while (reader.TryReadTransaction(out _))
+        {
+            while (reader.TryReadRecord(out var record))
+            {
+                oids.Add(record.Oid);
+            }
+        }
+        Assert.Equal([1, 0], oids);
+    }
+
     private Task ImportAsync(int exitCode, string text) =>
         RunAsync(exitCode, text, "import", Source, "--blob-dir", SourceBlobs);
 
@@ -175,4 +236,16 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
     ];
 
     private static ReadOnlyMemory<byte> Bytes(string text) => Encoding.UTF8.GetBytes(text);
+
+    /// <summary>Runs an action before its first write.</summary>
+    private sealed class ObservedFile(Action action) : MemoryStream
+    {
+        private Action? _action = action;
+
+        public override void Write(ReadOnlySpan<byte> buffer)
+        {
+            Interlocked.Exchange(ref _action, null)?.Invoke();
+            base.Write(buffer);
+        }
+    }
 }

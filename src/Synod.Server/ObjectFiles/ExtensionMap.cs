@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using MessagePack;
 using Synod.Objects.FileStorage;
 
@@ -91,7 +93,7 @@ internal static class ExtensionMap
                 var entries = new KeyValuePair<string, object?>[reader.ReadMapHeader()];
                 for (var i = 0; i < entries.Length; i++)
                 {
-                    entries[i] = new(reader.ReadString() ?? "", ReadValue(ref reader));
+                    entries[i] = new(TextOf(ReadValue(ref reader)), ReadValue(ref reader));
                 }
                 return entries;
             default:
@@ -99,4 +101,8 @@ internal static class ExtensionMap
                 return null;
         }
     }
+
+    /// <summary>Clients can also use bytes as keys. They must not stop an export.</summary>
+    private static string TextOf(object? key) =>
+        key is byte[] bytes ? Encoding.Latin1.GetString(bytes) : string.Create(CultureInfo.InvariantCulture, $"{key}");
 }

@@ -1,6 +1,7 @@
 using MessagePack;
 using Synod.Objects.FileStorage;
 using Synod.Objects.FileStorage.Blobs;
+using Synod.Objects.Storage;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.ObjectFiles;
@@ -19,7 +20,7 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
     /// <summary>The number of blobs that the database does not have.</summary>
     public int MissingBlobs { get; private set; }
 
-    /// <summary>Copies all transactions up to the newest one at the beginning.</summary>
+    /// <summary>Copies all transactions up to the newest one at the beginning, or up to a later pack.</summary>
     public void Run() => copy.Run(CopyAll, Continue);
 
     /// <summary>Finds the end of the last complete transaction.</summary>
@@ -48,7 +49,7 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
             BeginAgain(); // The file belongs to another database.
         }
         var (tid, place) = (_writer.LastTid + 1, 0);
-        while (tid <= client.LastTid && CopySome(client, ref tid, ref place))
+        while (CopySome(client, ref tid, ref place))
         {
             // More transactions follow.
         }
@@ -68,12 +69,14 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
         {
             reader.ReadArrayHeader();
             var transaction = ReadInfo(ref reader);
-            if (transaction.Tid > client.LastTid)
-            {
-                return false;
-            }
             if (place == 0)
             {
+                // A packed transaction has replaced revisions that may be gone, so the file needs it too.
+                if (transaction.Tid > client.LastTid && transaction.Status != TransactionInfo.Packed)
+                {
+                    copy.Add(complete, _writer.Length - before + blobBytes);
+                    return false;
+                }
                 _writer.Begin(transaction);
             }
             else if (transaction.Tid != tid)
@@ -98,7 +101,7 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
             }
         }
         copy.Add(complete, _writer.Length - before + blobBytes);
-        return count > 0;
+        return count == 0 && place != 0 ? throw new TransferInterruptedException("the database was packed") : count > 0;
     }
 
     private long CopyBlob(ZeoClient client, ulong oid, ulong tid)

@@ -184,12 +184,13 @@ internal sealed class ObjectImport(
     /// <summary>Returns the file of a blob; null if the record has none.</summary>
     private string? FindBlob(in FileRecord record, ulong tid)
     {
-        var path = record.IsBlob ? blobs?.PathOf(record.Oid, tid) : null;
-        if (!record.IsBlob || File.Exists(path))
+        var isBlob = record.IsBlob;
+        var path = isBlob || record.IsOpaque ? blobs?.PathOf(record.Oid, tid) : null;
+        if (File.Exists(path))
         {
             return path;
         }
-        return skipsMissingBlobs ? null : throw new UserErrorException(
+        return !isBlob || skipsMissingBlobs ? null : throw new UserErrorException(
             path is null ? "the database has blobs; name their directory with --blob-dir, or add --skip-missing-blobs"
             : $"the blob {path} is missing; --skip-missing-blobs imports the rest", SynodCommandLine.ExitCodeFailure);
     }
