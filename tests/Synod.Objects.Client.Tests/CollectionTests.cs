@@ -15,6 +15,11 @@ public sealed class CollectionTests
         public PersistentMap<int, Book> Books { get; } = new();
     }
 
+    private sealed class Calendar
+    {
+        public PersistentMap<int, DateTimeOffset> Times { get; } = new();
+    }
+
     private sealed class Book
     {
         public int Number { get; set; }
@@ -182,4 +187,43 @@ public sealed class CollectionTests
     [Fact]
     public async Task Keys_without_a_common_order_are_refused() => await Assert.ThrowsAsync<NotSupportedException>(
         () => new PersistentMap<(string, string), int>().SetAsync(("a", "b"), 1));
+
+    [Fact]
+    public async Task A_transaction_that_empties_a_map_runs_again_if_another_one_has_split_a_node()
+    {
+        var store = _database.Open<Library>();
+        Task AddAsync(int from) => store.WriteAsync(async library =>
+        {
+            for (var key = from; key < from + 100; key++)
+            {
+                await library.Titles.SetAsync(key, "title");
+            }
+        });
+        await AddAsync(0);
+        var runs = 0;
+        await store.WriteAsync(async library =>
+        {
+            for (var key = 0; key < 100; key++)
+            {
+                await library.Titles.RemoveAsync(key);
+            }
+            await (++runs == 1 ? AddAsync(100) : Task.CompletedTask);
+        });
+        Assert.Equal(100, await store.ReadAsync(library => library.Titles.CountAsync()));
+    }
+
+    /// <summary>Two times with different offsets are equal if they are the same moment.</summary>
+    [Fact]
+    public async Task A_merge_keeps_a_new_value_that_equals_the_old_one()
+    {
+        var store = _database.Open<Calendar>();
+        var (time, offset) = (DateTimeOffset.UnixEpoch, TimeSpan.FromHours(2));
+        await store.WriteAsync(calendar => calendar.Times.SetAsync(1, time));
+        await store.WriteAsync(async calendar =>
+        {
+            await calendar.Times.SetAsync(1, time.ToOffset(offset));
+            await store.WriteAsync(other => other.Times.SetAsync(2, time));
+        });
+        Assert.Equal(offset, (await store.ReadAsync(calendar => calendar.Times.GetAsync(1))).Offset);
+    }
 }

@@ -164,4 +164,14 @@ public sealed class IndexTests
         Assert.Equal(
             2, await store.ReadAsync(async shop => await shop.Orders.Where(o => o.City == "Oslo").CountAsync()));
     }
+
+    [Fact]
+    public async Task A_value_that_an_earlier_part_of_the_condition_guards_does_not_fail_the_query()
+    {
+        var store = _database.Open<Shop>();
+        await store.WriteAsync(shop => shop.Orders.AddAsync(new Order()));
+        decimal? total = null;
+        Assert.Empty(await store.ReadAsync(async shop =>
+            await shop.Orders.Where(order => total.HasValue && order.Total == total.Value).ToListAsync()));
+    }
 }

@@ -139,4 +139,42 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
             new ServerList([server.Server], storage, new()), TimeSpan.Zero, "id", new(0, 1, default));
         await Assert.ThrowsAsync<ObjectStoreException>(lost.FindAsync);
     }
+
+    [Fact]
+    public async Task A_store_reads_its_own_commit_through_a_connection_that_was_opened_meanwhile()
+    {
+        var delaying = new DelayingServer(server.Server);
+        await using var store = ObjectStore.Open<Counter>([delaying], server.NewDatabase(), null);
+        await CountAsync(store);
+        TaskCompletionSource registered = new(), committed = new(), asked = new();
+        Task Delay(string text)
+        {
+            if (text.Contains(".reply", StringComparison.Ordinal) && registered.TrySetResult())
+            {
+                return committed.Task;
+            }
+            if (text.Contains("ping", StringComparison.Ordinal)
+                || text.Contains("loadBefore", StringComparison.Ordinal))
+            {
+                asked.TrySetResult();
+            }
+            return text.Contains("invalidateTransaction", StringComparison.Ordinal) ? asked.Task : Task.CompletedTask;
+        }
+        Task reading = Task.CompletedTask;
+        await store.WriteAsync(async counter =>
+        {
+            counter.Value++;
+            delaying.Delay = Delay;
+            delaying.First!.Owner!.Dispose();
+            while (!registered.Task.IsCompleted)
+            {
+                await Task.Yield();
+                await Task.WhenAny(reading = ReadAsync(store), registered.Task);
+            }
+        });
+        var value = ReadAsync(store);
+        committed.SetResult();
+        Assert.Equal(2, await value);
+        await reading;
+    }
 }

@@ -14,7 +14,7 @@ namespace Synod.Objects.Client.Tests;
 public sealed class ServerUnderTest : IAsyncLifetime
 {
     private static readonly string[] Names =
-        [.. Enumerable.Range(1, 12).Select(static number => string.Create(CultureInfo.InvariantCulture, $"t{number}"))];
+        [.. Enumerable.Range(1, 13).Select(static number => string.Create(CultureInfo.InvariantCulture, $"t{number}"))];
 
     private readonly string _directory = Directory.CreateTempSubdirectory("synod-objects-client-").FullName;
     private readonly int _port = FreePort();

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Synod.Objects.Client.Records;
 using Synod.Objects.Client.Sessions;
 
 namespace Synod.Objects.Client.Collections;
@@ -49,7 +50,9 @@ internal sealed class TreeNode<TKey, TValue> : IMergeable
     public object? Merge(object before, object theirs)
     {
         var (old, other) = ((TreeNode<TKey, TValue>)before, (TreeNode<TKey, TValue>)theirs);
-        if (Children is not null || RangeChanges != old.RangeChanges || other.RangeChanges != old.RangeChanges)
+        // A root that had children is a leaf again after the last key was removed.
+        if (Children is not null || old.Children is not null
+            || RangeChanges != old.RangeChanges || other.RangeChanges != old.RangeChanges)
         {
             return null;
         }
@@ -79,8 +82,19 @@ internal sealed class TreeNode<TKey, TValue> : IMergeable
     }
 
     private static bool HaveSame(TKey key, SortedDictionary<TKey, TValue> x, SortedDictionary<TKey, TValue> y) =>
-        x.TryGetValue(key, out var one) == y.TryGetValue(key, out var other)
-            && EqualityComparer<TValue?>.Default.Equals(one, other);
+        x.TryGetValue(key, out var one) == y.TryGetValue(key, out var other) && AreStoredAlike(one, other);
+
+    /// <summary>Equals is not enough, because a struct can ignore some of its properties there.</summary>
+    private static bool AreStoredAlike(TValue? one, TValue? other)
+    {
+        if (one is null || other is null)
+        {
+            return one is null && other is null;
+        }
+        ReferenceList ofOne = new([], static each => each), ofOther = new([], static each => each);
+        return ObjectJson.Write(one, ofOne).AsSpan().SequenceEqual(ObjectJson.Write(other, ofOther))
+            && ofOne.All.SequenceEqual(ofOther.All);
+    }
 
     private SortedDictionary<TKey, TValue> ToDictionary()
     {

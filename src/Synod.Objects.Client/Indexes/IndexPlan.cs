@@ -71,9 +71,11 @@ internal sealed record IndexPlan(string Property, object? From, object? To)
             value = Expression.Lambda<Func<object?>>(Expression.Convert(expression, typeof(object)))
                 .Compile(preferInterpretation: true)();
         }
-        catch (NullReferenceException)
+#pragma warning disable CA1031 // The condition throws it again if it really needs the value.
+        catch (Exception)
+#pragma warning restore CA1031
         {
-            return null; // An earlier part of the condition prevents it: x != null && item.Name == x.Name.
+            return null; // An earlier part of the condition prevents it: x.HasValue && item.Age == x.Value.
         }
         return value is not null && type.IsEnum && !value.GetType().IsEnum ? Enum.ToObject(type, value)
             : type.IsInstanceOfType(value) ? value : null;

@@ -24,14 +24,17 @@ internal sealed class RemoteChannel(ServerList servers, ObjectStoreOptions optio
     private readonly SemaphoreSlim _commits = new(CommitsMax);
     private readonly ConcurrentBag<ZeoConnection> _idle = [];
     private readonly ConcurrentQueue<ulong> _oids = new();
+    private readonly Lock _lock = new();
     private ReadingConnection? _reading;
+    private ulong _lastCommitted;
     private volatile bool _isDisposed;
 
     /// <inheritdoc/>
     public Task<ulong> GetSnapshotAsync(bool isNewest, CancellationToken cancellationToken) => ReadAsync(
         async reading =>
         {
-            if (isNewest)
+            // A connection that was opened during a commit may not have heard of it.
+            if (isNewest || reading.LastTid < Volatile.Read(ref _lastCommitted))
             {
                 await reading.SynchronizeAsync(cancellationToken).ConfigureAwait(false);
             }
@@ -80,6 +83,10 @@ internal sealed class RemoteChannel(ServerList servers, ObjectStoreOptions optio
             }
             // Later transactions of this store see the changes.
             await (_reading?.HearOfAsync(tid.Value) ?? Task.CompletedTask).ConfigureAwait(false);
+            lock (_lock)
+            {
+                Volatile.Write(ref _lastCommitted, Math.Max(_lastCommitted, tid.Value));
+            }
         }
         finally
         {
