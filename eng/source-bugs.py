@@ -246,10 +246,35 @@ OBJECT_BUGS = [
 FIRST_OBJECT_BUG = len(BUGS) + 1
 BUGS += OBJECT_BUGS
 
+ACCEPTED = "        if (_checks.AdmitVote(from, message.Ballot, Slot.Max(message.First, message.Last)))"
+MEMBER_BUGS = [
+    ("one slot early", "the vote of a new voter counts already for the decree that promotes it", [
+        (PAXOS + "PeerMessages.cs", ACCEPTED,
+         "        if (_checks.IsMember(from) && !context.Configuration.IsVoter(from.Node) && context.Log.IsFilled(message.Last)\n"
+         "            && context.Log.At(message.Last).Decree.SuccessorOf(context.Configuration.Number)?.IsVoter(from.Node) == true\n"
+         "            && BUG) proposer.Step((context.Place + 1) % context.Quorums.Voters, message);\n" + ACCEPTED)]),
+    ("old quorum forgotten", "a change of members is chosen without a quorum of the old members", [
+        (PAXOS + "LogProposer.cs", "context.Quorums.IsPhase2Quorum(entry.Votes)",
+         "context.Quorums.IsPhase2Quorum(entry.Votes)\n"
+         "                || (entry.Decree.Kind == DecreeKind.Configuration && place == context.Place && BUG)")]),
+    ("learner counted", "the acceptance of a learner counts for a voter", [
+        (PAXOS + "PeerMessages.cs", ACCEPTED,
+         "        if (_checks.IsMember(from) && !context.Configuration.IsVoter(from.Node) && BUG)\n"
+         "            proposer.Step((context.Place + 1) % context.Quorums.Voters, message);\n" + ACCEPTED)]),
+    ("removed node votes", "a node that is still in an earlier configuration takes part in the present one", [
+        (PAXOS + "MessageChecks.cs", "from.Configuration == context.Configuration.Number && from.Incarnation != 0",
+         "(from.Configuration == context.Configuration.Number || BUG) && from.Incarnation != 0")]),
+    ("incarnation unchecked", "a refilled node takes the place of its earlier incarnation in old configurations", [
+        (PAXOS + "ReplicaContext.cs", "entered.IncarnationOf(Self) == Incarnation ?",
+         "entered.IncarnationOf(Self) == Incarnation || (entered.IsMember(Self) && BUG) ?")]),
+]
+FIRST_MEMBER_BUG = len(BUGS) + 1
+BUGS += MEMBER_BUGS
+
 
 def kind_of(number):
-    """The worlds in which a bug can be found: 0 with the log, 1 with registers, 2 with objects."""
-    return (number >= FIRST_REGISTER_BUG) + (number >= FIRST_OBJECT_BUG)
+    """The worlds in which a bug can be found: 0 with the log, 1 with registers, 2 with objects, 3 with changes of members."""
+    return (number >= FIRST_REGISTER_BUG) + (number >= FIRST_OBJECT_BUG) + (number >= FIRST_MEMBER_BUG)
 
 
 # Random worlds need luck for these bugs, so it is no failure if none finds them. The named test checks the same rule;
@@ -299,6 +324,7 @@ public static class SourceBug
 
 # Reads lines "seed bug kind", runs that world (see kind_of), and answers with "reached<TAB>violation"; no violation is an empty text.
 HUNTER = """using Synod.Paxos;
+using Synod.Simulation.Membership;
 using Synod.Simulation.Objects;
 using Synod.Simulation.Registers;
 using Synod.Simulation.Worlds;
@@ -315,7 +341,8 @@ while (Console.ReadLine() is { } line)
         {
             0 => RandomWorld.Run(RandomWorld.OptionsOf(numbers[0])).Violations,
             1 => RandomRegisterWorld.Run(RandomRegisterWorld.OptionsOf(numbers[0])).Violations,
-            _ => ObjectWorld.Run(numbers[0]).World.Violations,
+            2 => ObjectWorld.Run(numbers[0]).World.Violations,
+            _ => MembershipWorld.Run(numbers[0]).Violations,
         };
         violation = violations.Count > 0 ? violations[0].ReplaceLineEndings(" ") : "";
     }

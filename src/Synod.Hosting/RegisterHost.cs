@@ -28,10 +28,13 @@ internal sealed class RegisterHost : IDisposable
     public const uint Group = SharedLinks.GroupsMax - 1;
 
     /// <summary>
-    /// Ends the name of the file that shows that the journal of the registers exists. If this file exists but the
-    /// journal is missing, the node does not start.
+    /// Begins the name of the file that shows that the journal of the registers exists. If this file exists but the
+    /// journal is missing, the node must be refilled. With a suffix, <c>rm -r registers*</c> would remove both.
     /// </summary>
-    private const string BegunSuffix = "-begun";
+    private const string BegunPrefix = "begun-";
+
+    /// <summary>Ends the name that earlier builds gave this file.</summary>
+    private const string FormerBegunSuffix = "-begun";
 
     private static readonly TimeSpan AdmissionPollEvery = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
@@ -126,9 +129,10 @@ internal sealed class RegisterHost : IDisposable
     {
         var identity = directory.Record.Identity;
         var marks = directory.Files.OpenDisk();
-        var begunFile = options.Name + BegunSuffix;
+        var begunFile = BegunPrefix + options.Name;
         var hasBegun = marks.List().Contains(begunFile);
-        var journal = memory.Limit(new JournalOptions { Identity = identity, MustExist = hasBegun });
+        var mustExist = hasBegun || marks.List().Contains(options.Name + FormerBegunSuffix);
+        var journal = memory.Limit(new JournalOptions { Identity = identity, MustExist = mustExist });
         Node = new RegisterNode(options.Limits, options.Function, new RegisterEnvironment(
             directory.Record.Node, journal, _links.Open(options.Group, identity, _core.Wake),
             BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)), _core.Wake, _journal.Wake)

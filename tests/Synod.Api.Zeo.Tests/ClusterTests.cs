@@ -65,6 +65,15 @@ public sealed class ClusterTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task A_node_without_a_majority_closes_its_connections()
+    {
+        using var client = new TestClient(SocketOf(0), "1");
+        client.Commit(1, (1, 0, "one"));
+        await Task.WhenAll(_hosts[1].StopAsync(), _hosts[2].StopAsync());
+        client.ReadToEnd();
+    }
+
     [Theory]
     [InlineData("*")]
     [InlineData("*.sst")]

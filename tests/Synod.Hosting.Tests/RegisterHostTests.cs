@@ -49,6 +49,7 @@ public sealed class RegisterHostTests : IAsyncLifetime
         await AppendAsync(0, "a");
         await _nodes[0]!.StopAsync();
         Directory.Delete(Path.Combine(_options[0].DataDirectory, "registers"), recursive: true);
+        Array.ForEach(Directory.GetFiles(_options[0].DataDirectory, "registers*"), File.Delete);
         await StartAsync(0);
         Assert.Single(Directory.GetDirectories(_options[0].DataDirectory, "damaged-*"));
         Assert.Equal("ab", await AppendAsync(0, "b"));
