@@ -298,6 +298,7 @@ RARE = {
     "low ballots after a change":
         "After_a_change_of_members_every_register_refuses_the_rounds_that_were_promised_in_any",
     "removed during a change of members": "Deleted_registers_stay_until_the_change_of_members_is_complete",
+    "one slot early": "A_wrong_vote_during_a_change_is_found",
     "mark not synced at start": "The_mark_survives_a_killed_process_and_then_a_power_failure",
     "renewed above its checkpoint": "A_recorded_time_is_cleared_before_a_renewal_is_confirmed",
 }

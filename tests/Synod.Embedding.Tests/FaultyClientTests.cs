@@ -76,8 +76,8 @@ public abstract class FaultyClientTests : IAsyncLifetime
         /// <summary>Passes the call on when a task has completed.</summary>
         public async Task<HttpResponseMessage> PassAfterAsync(Task released)
         {
-            await released.WaitAsync(Ended);
-            return await PassAsync();
+            await released.WaitAsync(Ended).ConfigureAwait(false); // Some tests call it on a blocked thread.
+            return await PassAsync().ConfigureAwait(false);
         }
 
         /// <summary>Never answers.</summary>

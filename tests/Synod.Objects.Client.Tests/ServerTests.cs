@@ -160,7 +160,7 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
             }
             return text.Contains("invalidateTransaction", StringComparison.Ordinal) ? asked.Task : Task.CompletedTask;
         }
-        Task reading = Task.CompletedTask;
+        var reading = Task.CompletedTask;
         await store.WriteAsync(async counter =>
         {
             counter.Value++;

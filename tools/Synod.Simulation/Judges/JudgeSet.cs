@@ -130,7 +130,7 @@ internal sealed class JudgeSet
         if (e.Kind is ReplicaEventKind.InvalidMessageDropped or ReplicaEventKind.DecreeContradicted &&
             !machine.World.Options.IsPlanted)
         {
-            Verdicts.Add("soundness", $"{machine.Name} dropped a message of n{e.Node}: {e.Kind}");
+            Verdicts.Add("soundness", $"{machine.Name} dropped a message of {e.Node}: {e.Kind}");
         }
     }
 
