@@ -199,7 +199,11 @@ public sealed class MembershipTests(ITestOutputHelper output) : IDisposable
         await cluster.WaitUntilVotingAsync(added);
         await founder.KillAsync();
         founder.Wipe();
+        // A founder that the other member reaches first never founds a cluster, and waits to be refilled.
+        added.Pause();
         founder.Start();
+        await cluster.WaitUntilServingAsync(founder);
+        added.Continue();
         Assert.Equal(1, await founder.ExitAsync());
         Assert.True(founder.HasLine("it is a member of a running one"));
     }

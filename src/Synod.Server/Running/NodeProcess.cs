@@ -48,6 +48,7 @@ internal static class NodeProcess
         NodeHost node;
         try
         {
+            NodeAssemblies.Load();
             node = await StartAsync(WithApis(options, loggers), loggers, stop.Task).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stop.Task.IsCompleted)

@@ -1,0 +1,27 @@
+using System.Reflection;
+using Synod.Engine;
+using Synod.Hosting;
+using Synod.KeyValue;
+using Synod.Storage.Journals;
+using Synod.Transport;
+
+namespace Synod.Server.Running;
+
+/// <summary>
+/// The runtime opens an assembly when its code is first used. Without a free file descriptor that fails, and the fault
+/// ends the node. So the server loads the libraries of the node's layers at its start.
+/// </summary>
+internal static class NodeAssemblies
+{
+    private static readonly Type[] Layers =
+        [typeof(NodeHost), typeof(StateMachineNode), typeof(KeyValueNode), typeof(Journal), typeof(TcpPeers)];
+
+    /// <summary>Loads the assemblies that the layers use directly.</summary>
+    public static void Load()
+    {
+        foreach (var name in Layers.SelectMany(static layer => layer.Assembly.GetReferencedAssemblies()))
+        {
+            Assembly.Load(name);
+        }
+    }
+}
