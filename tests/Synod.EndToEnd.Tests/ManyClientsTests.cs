@@ -8,7 +8,7 @@ namespace Synod.EndToEnd.Tests;
 /// <summary>More connections than the operating system grants a node.</summary>
 public sealed class ManyClientsTests(ITestOutputHelper output)
 {
-    private const int OpenFiles = 400;
+    private const int OpenFiles = 528;
 
     [Fact]
     public async Task Without_free_file_descriptors_a_node_serves_on_and_takes_new_clients_when_others_leave()

@@ -11,11 +11,11 @@ namespace Synod.Hosting.Limits;
 public readonly record struct ClientLimits(int ConnectionsMax, int OpenCallsMax, int WatchersMax)
 {
     /// <summary>
-    /// File descriptors for everything except clients and peers. A running node has about 130: two for each loaded
-    /// assembly, then journal, snapshots and log. Assemblies that are loaded later, and unfinished handshakes of peers,
-    /// add 100. The .NET runtime ends the process when it cannot get a file descriptor.
+    /// File descriptors for everything except clients and peers. A running node has about 180: two for each loaded
+    /// assembly, then journal, snapshots and log. Further APIs add their own, and unfinished handshakes of peers add
+    /// 64. The .NET runtime ends the process when it cannot get a file descriptor.
     /// </summary>
-    public const int ReservedFiles = 256;
+    public const int ReservedFiles = 384;
 
     /// <summary>File descriptors for one peer: three connections, and three that replace them.</summary>
     public const int FilesPerPeer = 6;

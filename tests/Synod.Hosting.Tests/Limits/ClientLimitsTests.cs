@@ -26,8 +26,8 @@ public sealed class ClientLimitsTests
     [Fact]
     public void Too_few_file_descriptors_are_refused_with_the_number_that_is_needed()
     {
-        Assert.NotNull(ClientLimits.Derive(288, Gigabyte, 1, out _));
-        Assert.Null(ClientLimits.Derive(287, Gigabyte, 1, out var problem));
-        Assert.Contains("at least 288", problem, StringComparison.Ordinal);
+        Assert.NotNull(ClientLimits.Derive(416, Gigabyte, 1, out _));
+        Assert.Null(ClientLimits.Derive(415, Gigabyte, 1, out var problem));
+        Assert.Contains("at least 416", problem, StringComparison.Ordinal);
     }
 }
