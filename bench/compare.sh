@@ -241,6 +241,10 @@ raw="$results/$stamp.jsonl"
 load_before=$(cut -d ' ' -f 1 /proc/loadavg)
 for shape in "${shape_list[@]}"; do
   read -ra arguments <<<"${shape_arguments[$shape]}"
+  if [[ -n ${processes[synod]:-} ]]; then
+    python3 "$here/warm_up.py" "${processes[synod]}" timeout 60 "$synod" bench "${arguments[@]}" --seconds 2 \
+      --keys "$keys" --json --endpoints "$(endpoints synod)" || fail "the warm-up for $shape failed"
+  fi
   for ((round = 1; round <= rounds; round++)); do
     order=("${systems[@]}")
     # Who goes first changes from round to round.

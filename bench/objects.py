@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Compares three Synod nodes with ZEO's own server and a FileStorage: reads of one object, and commits of 1 and 8 clients.
 
-Both get the same requests from the same raw client, by turns. Every sync takes 5 ms longer on both sides, as on a disk that
+Both get the same requests by turns, from a raw client and from ZEO's own. Every sync takes 5 ms longer on both sides, as on a disk that
 is not on the same machine. Needs ZEO and msgpack for Python. See bench/README.md.
 """
 
 import argparse
+import itertools
 import multiprocessing
 import os
 import socket
@@ -18,6 +19,8 @@ import threading
 import time
 
 import msgpack
+
+from warm_up import until_compiled
 
 NODES = 3
 OBJECTS = 1000
@@ -111,6 +114,30 @@ def commit_rate(ports, clients, seconds, first_oid):
     return sum(done) / seconds
 
 
+def application_rate(port, seconds):
+    """Commits per second of an application with the unmodified client, which changes one object."""
+    import ZEO  # Other scripts use the raw client without it.
+    database, done = ZEO.DB(("127.0.0.1", port)), 0
+    stop = time.monotonic() + seconds
+    while time.monotonic() < stop:
+        with database.transaction() as connection:
+            connection.root.value = os.urandom(OBJECT_BYTES)
+        done += 1
+    database.close()
+    return done / seconds
+
+
+def warm_up(ports, pids):
+    oids = itertools.count(1 << 32, 64)
+
+    def load():
+        commit_rate(ports, 24, 1.5, next(oids))
+        for port in ports:
+            load_times(port, 0.3)
+
+    until_compiled(pids, load)
+
+
 def load_times(port, seconds):
     """Microseconds of each read of a random object."""
     client, times, stop = connect(port), [], time.monotonic() + seconds
@@ -123,6 +150,10 @@ def load_times(port, seconds):
         times.append((time.perf_counter() - begin) * 1e6)
     client.socket.close()
     return times
+
+
+def with_children(pid):
+    return [pid, *subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, text=True, check=False).stdout.split()]
 
 
 def main():
@@ -152,8 +183,8 @@ def main():
             systems = {"ZEO": [options.port + 9], "Synod": [options.port + 5 + i for i in range(NODES)]}
             for ports in systems.values():
                 connect(ports[0]).commit(1, range(1, OBJECTS + 1), ZERO)
-                for port in ports:
-                    load_times(port, options.seconds / 2)  # Warms up caches and compilers.
+            warm_up(systems["Synod"], [pid for process in processes[:NODES] for pid in with_children(process.pid)])
+            load_times(systems["ZEO"][0], 1)
             compare(systems, options)
         finally:
             for process in processes:
@@ -164,7 +195,7 @@ def main():
 
 def compare(systems, options):
     rows = ("reads, p50", "reads, p99", "reads during commits, p50", "reads during commits, p99",
-            "commits of 1 client", "commits of 8 clients")
+            "commits of 1 client", "commits of 8 clients", "commits of 1 ZODB application")
     results = {name: {row: [] for row in rows} for name in systems}
     oid = OBJECTS + 1
     for round_number in range(options.rounds):
@@ -187,6 +218,7 @@ def compare(systems, options):
                 plural = "s" if clients > 1 else ""
                 result[f"commits of {clients} client{plural}"].append(commit_rate(ports, clients, options.seconds, oid))
                 oid += clients
+            result["commits of 1 ZODB application"].append(application_rate(port, options.seconds))
     print("\r" + " " * 40 + "\r", end="", file=sys.stderr)
     print("| | ZEO | Synod | ratio |\n|---|---:|---:|---:|")
     for row in rows:

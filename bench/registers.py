@@ -22,6 +22,7 @@ import threading
 import time
 
 import faults
+from warm_up import until_compiled
 
 CLIENTS = 50
 VALUE_BYTES = 64
@@ -184,7 +185,6 @@ def main():
     parser.add_argument("--seconds", type=int, default=4, help="the length of each measurement")
     parser.add_argument("--kills", type=int, default=0, help="how many nodes of each cluster are killed")
     parser.add_argument("--stops", type=int, default=0, help="how many nodes of each cluster get SIGSTOP")
-    parser.add_argument("--warm-up", type=int, default=5, help="seconds of unmeasured writes to each cluster")
     parser.add_argument("--fill", type=int, help="only measure the memory of one node with this many registers")
     parser.add_argument("--port-base", type=int, default=25300)
     parser.add_argument("--data", help="a folder on a real disk (default: a new temporary one)")
@@ -213,11 +213,11 @@ def main():
         etcd.start()
         redis = start_redis(data, redis_port)
         every = [node.redis for node in synod.nodes]
-        if arguments.rounds and arguments.warm_up:
+        if arguments.rounds:
             # Other keys than those that are measured, so that only the compiler gains from it.
-            benchmark(every, arguments.warm_up, "SET", "warm:__rand_int__", "x")
-            benchmark(every, 1, "GET", "warm:__rand_int__")
-            etcd_benchmark(arguments.synod, etcd.nodes[0], arguments.warm_up, "put")
+            until_compiled([node.process.pid for node in synod.nodes], lambda: (
+                benchmark(every, 1, "SET", "warm:__rand_int__", "x"), benchmark(every, 1, "GET", "warm:__rand_int__")))
+            etcd_benchmark(arguments.synod, etcd.nodes[0], 3, "put")
         for number in range(arguments.rounds):
             place = number % faults.NODES
             for what, command, mode in ("write", set_value, "put"), ("read", get_value, "get"):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The object store through three nodes, beside a plain copy to the same three directories. Under a minute.
+"""The object store through three nodes, beside a plain copy to the same three directories. About two minutes.
 
     bench/s3.py --synod artifacts/synod/synod [--directory DIR]
 
@@ -15,6 +15,8 @@ import subprocess
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
+
+from warm_up import until_compiled
 
 MIB = 1 << 20
 NODES = range(3)
@@ -100,7 +102,7 @@ def main():
     parser.add_argument("--synod", required=True)
     parser.add_argument("--directory", help="where the nodes keep their data; needs 5 GiB")
     parser.add_argument("--port", type=int, default=19100, help="the first of nine ports")
-    parser.add_argument("--seconds", type=float, default=5, help="of each load with small objects")
+    parser.add_argument("--seconds", type=float, default=3, help="of each load with small objects")
     parser.add_argument("--megabytes", type=int, default=64, help="of a large object")
     options = parser.parse_args()
     ports = [options.port + n for n in NODES]
@@ -113,9 +115,11 @@ def main():
         try:
             for port in ports:
                 wait_until_serving(port)
-            small(ports, "PUT", 4096, 2 * options.seconds)  # The runtime compiles the hot code again meanwhile.
+            print(f"PUT of 4096 bytes, new processes: {small(ports, 'PUT', 4096, options.seconds):.0f}/s", flush=True)
             for method, size in ("PUT", 4096), ("GET", 4096), ("PUT", 16384):
-                print(f"{method} of {size} bytes: {small(ports, method, size, options.seconds):.0f}/s", flush=True)
+                until_compiled([node.pid for node in nodes], lambda: small(ports, method, size, 2))
+                rates = sorted(round(small(ports, method, size, options.seconds)) for _ in range(3))
+                print(f"{method} of {size} bytes: {rates[1]}/s ({rates[0]} to {rates[2]})", flush=True)
             plain, put, get = map(statistics.median, zip(*(large(ports, root, options.megabytes, t) for t in range(3))))
             print(f"large objects: plain copy {plain:.0f} MiB/s, put {put:.0f} MiB/s (ratio {put / plain:.2f}), "
                   f"get from the page cache {get:.0f} MiB/s")

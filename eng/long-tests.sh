@@ -2,6 +2,8 @@
 # shellcheck shell=bash
 
 long_log=artifacts/test-results/long.log
+seeds=${SYNOD_SEEDS:-20000}
+unset SYNOD_SEEDS # Otherwise the nodes of other tests warn of an unknown setting.
 
 # Counts one long run, says how it went, and shows the failures of a bad one.
 run_long() {
@@ -25,7 +27,7 @@ random_worlds() {
 }
 
 run_long_tests() {
-  local seeds=${SYNOD_SEEDS:-20000} slice=1000 first
+  local slice=1000 first
   for ((first = 1; first <= seeds; first += slice)); do
     run_long "Random worlds $first to $((first + slice - 1)) of $seeds" \
       random_worlds Nothing_wrong_is_seen SYNOD_FIRST="$first" SYNOD_SEEDS="$slice"

@@ -1,8 +1,8 @@
-# Sourced by test.sh: builds once, runs one test project after the other, adds up their closing lines.
+# Sourced by test.sh: builds once, runs the test projects, adds up their closing lines.
 # shellcheck shell=bash
 
 results=artifacts/test-results
-project_seconds_max=2700
+project_seconds_max=3600
 passed=0
 failed=0
 skipped=0
@@ -41,13 +41,17 @@ build_for_tests() {
   fi
 }
 
-# End-to-end tests last and alone: they kill processes and count on a quiet machine.
-test_projects() {
-  local project
+# These projects only compute and have no clock. They get the processor time that the others leave unused.
+background_projects=(Synod.Simulation.Tests Synod.Explorer.Tests Synod.Paxos.Tests)
+
+# All other projects, which run one after the other. The end-to-end tests take longest and come last.
+foreground_projects() {
+  local project name
   for project in tests/*/*.csproj; do
-    case "$project" in *EndToEnd*) ;; *) echo "$project" ;; esac
+    name=$(basename "$project" .csproj)
+    case " ${background_projects[*]} Synod.EndToEnd.Tests " in *" $name "*) ;; *) echo "$name" ;; esac
   done
-  ls tests/*EndToEnd*/*.csproj 2>/dev/null
+  echo Synod.EndToEnd.Tests
 }
 
 # The number after a word in the closing line of `dotnet test`, e.g. "Failed:     0, Passed:    64".
@@ -55,14 +59,19 @@ count_of() {
   sed -nE "s/^(Passed|Failed|Skipped)! .*$1: *([0-9]+).*/\2/p" "$2" | awk '{ n += $1 } END { print n + 0 }'
 }
 
+# Runs a project with a niceness. Leaves its log, and a file with its exit code and seconds.
 run_test_project() {
-  local project=$1 name log code ok bad left_out begun=$SECONDS
-  name=$(basename "$project" .csproj)
-  log="$results/$name.log"
-  timeout --kill-after=20 "$project_seconds_max" \
-    dotnet test "$(dirname "$project")/bin/Release/net10.0/$name.dll" --nologo \
-    --logger "trx;LogFileName=$name.trx" --results-directory "$results" >"$log" 2>&1
-  code=$?
+  local name=$1 niceness=$2 begun=$SECONDS
+  rm -f "$results/$name.exit"
+  nice -n "$niceness" timeout --kill-after=20 "$project_seconds_max" \
+    dotnet test "tests/$name/bin/Release/net10.0/$name.dll" --nologo \
+    --logger "trx;LogFileName=$name.trx" --results-directory "$results" >"$results/$name.log" 2>&1 </dev/null
+  echo "$? $((SECONDS - begun))" >"$results/$name.exit"
+}
+
+report_test_project() {
+  local name=$1 log="$results/$1.log" code=1 seconds=0 ok bad left_out
+  read -r code seconds <"$results/$name.exit"
   ok=$(count_of Passed "$log")
   bad=$(count_of Failed "$log")
   left_out=$(count_of Skipped "$log")
@@ -72,7 +81,7 @@ run_test_project() {
     [ "$code" -ne 124 ] || echo "$name did not end within $project_seconds_max s" >>"$log"
   fi
   passed=$((passed + ok)) failed=$((failed + bad)) skipped=$((skipped + left_out))
-  printf '%-32s %5d passed, %d failed (%d s)\n' "$name" "$ok" "$bad" $((SECONDS - begun))
+  printf '%-32s %5d passed, %d failed (%d s)\n' "$name" "$ok" "$bad" "$seconds"
   if [ "$bad" -ne 0 ]; then
     broken+=("$name")
     sed -nE '/\[FAIL\]|^  Failed |^The active test run|did not end within/,$p' "$log" | head -n 200
@@ -80,10 +89,20 @@ run_test_project() {
 }
 
 run_test_projects() {
-  local project
-  while IFS= read -r project; do
-    run_test_project "$project"
-  done < <(test_projects)
+  local name
+  for name in "${background_projects[@]}"; do
+    run_test_project "$name" 19 &
+  done
+  trap 'for job in $(jobs -p); do pkill -P "$job"; done; exit 130' INT TERM
+  for name in $(foreground_projects); do
+    run_test_project "$name" 0
+    report_test_project "$name"
+  done
+  wait
+  trap - INT TERM
+  for name in "${background_projects[@]}"; do
+    report_test_project "$name"
+  done
 }
 
 sum_up_tests() {

@@ -10,6 +10,15 @@ namespace Synod.Api.Zeo.Connections;
 /// <param name="demandedTid">The number that it must get; 0 for the next one.</param>
 internal sealed class ClientTransaction(ulong number, TransactionKey key, TransactionInfo info, ulong demandedTid)
 {
+    /// <summary>Each operation takes some hundred bytes of memory on every server, from the vote to the commit.</summary>
+    public const int OperationsMax = 2_000_000;
+
+    /// <summary>Other commits wait while the records of a transaction are copied. Blobs do not count.</summary>
+    public const int BytesMax = 256 * 1024 * 1024;
+
+    private long _bytes;
+    private int _operations;
+
     public ulong Number => number;
 
     public TransactionKey Key => key;
@@ -39,13 +48,22 @@ internal sealed class ClientTransaction(ulong number, TransactionKey key, Transa
     /// <summary>Why the transaction cannot be committed, although the cluster has not refused it; otherwise null.</summary>
     public string? Problem { get; set; }
 
-    /// <summary>The bytes of all operations so far.</summary>
-    public long Bytes { get; set; }
-
     /// <summary>How many conflicts its votes have found.</summary>
     public int Conflicts { get; set; }
 
     public ClientStep Step { get; set; }
+
+    /// <summary>Counts the operation of a call. A chunk of a blob has no bytes here, and does not count.</summary>
+    /// <returns>False if the transaction is too large now. Then it has a <see cref="Problem"/>.</returns>
+    public bool TryCount(int bytes)
+    {
+        _bytes += bytes;
+        _operations += bytes > 0 ? 1 : 0;
+        Problem ??= _bytes > BytesMax ? $"the transaction has more than {BytesMax} bytes; commit it in parts, or use blobs"
+            : _operations > OperationsMax ? $"the transaction has more than {OperationsMax} objects; commit it in parts"
+            : null;
+        return Problem is null;
+    }
 }
 
 /// <summary>What the server does for a client's transaction.</summary>

@@ -155,6 +155,10 @@ internal sealed class HistoryCalls(ZeoConnection connection)
             linearizable: false,
             database =>
             {
+                if (connection.IsClosed)
+                {
+                    return; // Otherwise the rest of the blob would be read for nothing.
+                }
                 if (database.Tables.BlobChunks(oid, tid) is not { } chunks)
                 {
                     connection.Send(ZeoErrors.Missing(request.Id, oid));

@@ -16,9 +16,6 @@ internal sealed class TransactionCalls(ZeoConnection connection)
     /// <summary>Operations above this size are sent to the cluster before the vote.</summary>
     private const int PieceBytes = 512 * 1024;
 
-    /// <summary>Other commits wait while the records of a transaction are copied. Blobs do not count.</summary>
-    private const long TransactionBytesMax = 256L * 1024 * 1024;
-
     private static ulong s_lastNumber;
 
     /// <summary>The connection's thread and the one that applies commands use the transaction.</summary>
@@ -218,12 +215,7 @@ internal sealed class TransactionCalls(ZeoConnection connection)
         var reader = request.Read();
         var before = open.Operations.Length;
         operation(ref reader, open);
-        open.Bytes += Math.Max(0, open.Operations.Length - before);
-        if (open.Bytes > TransactionBytesMax)
-        {
-            open.Problem = $"the transaction has more than {TransactionBytesMax} bytes; commit it in parts, or use blobs";
-        }
-        else if (open.Operations.Length > PieceBytes)
+        if (open.TryCount(open.Operations.Length - before) && open.Operations.Length > PieceBytes)
         {
             foreach (var piece in open.Operations.TakePieces(PieceBytes))
             {

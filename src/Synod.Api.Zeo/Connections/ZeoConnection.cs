@@ -35,6 +35,9 @@ internal sealed class ZeoConnection
     /// <summary>The most requests of a client in progress.</summary>
     private const int RequestsMax = 512;
 
+    /// <summary>A client that has closed its direction of the connection has this time to take its answers.</summary>
+    private static readonly TimeSpan LastAnswersTimeout = TimeSpan.FromSeconds(3);
+
     private readonly ConnectionContext _connection;
     private readonly ZeoApi _api;
     private readonly ILogger _log;
@@ -98,6 +101,8 @@ internal sealed class ZeoConnection
             _hasEnded = true;
             Interlocked.Exchange(ref _reader, null)?.Dispose();
             _outbox.Complete();
+            using var patience = new CancellationTokenSource(LastAnswersTimeout);
+            using var abort = patience.Token.Register(_connection.Abort);
             await sending.ConfigureAwait(false);
         }
     }

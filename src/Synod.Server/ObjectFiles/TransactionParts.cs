@@ -16,7 +16,8 @@ namespace Synod.Server.ObjectFiles;
 internal sealed class TransactionParts(
     ZeoClient client, FileTransaction transaction, ulong tid, ulong last, long bytesMax)
 {
-    private const int RecordBytes = 64;
+    /// <summary>Every record counts this much more, so that 250 MiB are less than the servers' 2 million records.</summary>
+    private const int RecordBytes = 132;
 
     /// <summary>The longest message that a server takes is 64 MiB.</summary>
     private const int DataBytesMax = (64 * 1024 * 1024) - 1024;
