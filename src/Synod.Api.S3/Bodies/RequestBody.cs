@@ -25,6 +25,11 @@ internal sealed class RequestBody : ContentSource
         {
             _sha256 = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         }
+        else if (call.Header("x-amz-decoded-content-length") is not null
+            && call.Header("content-encoding")?.Contains("aws-chunked", StringComparison.Ordinal) == true)
+        {
+            _streamed = new(call, null); // A client that does not sign announces its pieces only in this way.
+        }
         Length = S3Call.Number(call.Header(_streamed is null ? "content-length" : "x-amz-decoded-content-length"))
             ?? throw new S3Exception(411, "MissingContentLength", "The request does not state its length.");
         if (call.Header("content-md5") is { } text)
@@ -35,7 +40,12 @@ internal sealed class RequestBody : ContentSource
                 : throw new S3Exception(400, "InvalidDigest", "Content-MD5 must be 16 bytes in Base64.");
         }
         var names = call.Http.Request.Headers.Keys.Append(call.Header("x-amz-trailer") ?? "");
-        _checksum = checksumIsOfBody && names.FirstOrDefault(Checksum.IsHeader) is { } name ? new(name) : null;
+        _checksum = names.Where(Checksum.IsHeader).Distinct(StringComparer.OrdinalIgnoreCase).ToList() switch
+        {
+            [_, _, ..] => throw S3Exception.Request("A request can have only one checksum x-amz-checksum-*."),
+            [var name] when checksumIsOfBody => new(name),
+            _ => null,
+        };
     }
 
     /// <summary>The verified checksum as a header, if the client has sent one.</summary>

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using System.Xml;
 using System.Xml.Linq;
 using System.Xml.Schema;
 using Synod.Api.S3.Protocol;
@@ -8,6 +9,8 @@ namespace Synod.Api.S3.Operations;
 
 internal static partial class BucketOperations
 {
+    private const int ConfigurationBytesMax = 64 << 10;
+
     public static async Task ListAsync(S3Call call)
     {
         var all = (await call.Catalog.ListBucketsAsync())
@@ -25,6 +28,11 @@ internal static partial class BucketOperations
     /// <summary>Succeeds for an existing bucket too, so that a client can repeat it.</summary>
     public static async Task CreateAsync(S3Call call)
     {
+        if (await CarriesObjectAsync(call))
+        {
+            throw S3Exception.Request(
+                "The path of an object is /BUCKET/KEY. Set the client to path style, without the bucket in the host.");
+        }
         var name = call.Target.Bucket;
         if (!ValidName().IsMatch(name))
         {
@@ -76,6 +84,28 @@ internal static partial class BucketOperations
         grantee.SetAttributeValue(XName.Get("type", XmlSchema.InstanceNamespace), "CanonicalUser");
         var grant = new XElement("Grant", grantee, Xml.Of("Permission", "FULL_CONTROL"));
         return call.SendAsync("AccessControlPolicy", Xml.Owner(), Xml.Of("AccessControlList", grant));
+    }
+
+    /// <summary>
+    /// A client with the bucket in the host name puts an object to <c>/KEY</c>. It would take the creation of a bucket
+    /// for the acknowledgement of its object.
+    /// </summary>
+    private static async Task<bool> CarriesObjectAsync(S3Call call)
+    {
+        try
+        {
+            return CopySource.IsIn(call) || call.Http.Request.ContentLength switch
+            {
+                null => await call.ReadBodyAsync(new byte[1]) > 0,
+                0 => false,
+                > ConfigurationBytesMax => true,
+                _ => !(await Xml.ReadAsync(call)).Name.LocalName.StartsWith("CreateBucket", StringComparison.Ordinal),
+            };
+        }
+        catch (XmlException)
+        {
+            return true;
+        }
     }
 
     [GeneratedRegex(@"\A(?!(\d+\.){3}\d+\z)(?!.*(\.\.|\.-|-\.))[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]\z")]

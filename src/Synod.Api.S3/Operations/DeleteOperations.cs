@@ -65,6 +65,11 @@ internal static class DeleteOperations
     private static async Task<ObjectVersion?> DeleteAsync(
         S3Call call, Bucket bucket, string name, string? id, string? etag)
     {
+        if (id is "")
+        {
+            // Otherwise the answer would confirm a deletion, and the object would stay.
+            throw S3Exception.Argument("The id of a version cannot be empty.");
+        }
         var marker = id is null && bucket.Versioning != Versioning.Off ? PutOperations.NewVersion(call, bucket) : null;
         ObjectVersion? found = null;
         await call.Catalog.UpdateAsync(bucket.KeyOf(name), record =>

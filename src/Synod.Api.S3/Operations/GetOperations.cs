@@ -11,7 +11,7 @@ internal static class GetOperations
 
     public static async Task GetAsync(S3Call call, ObjectKey key)
     {
-        var version = Select(call, await call.Catalog.ReadAsync(key));
+        var version = await SelectAsync(call, key);
         var (response, size) = (call.Http.Response, version.Size);
         call.Answer.ETag = Xml.Quote(version.ETag);
         call.Answer.LastModified = version.Modified.ToString("R", CultureInfo.InvariantCulture);
@@ -46,9 +46,12 @@ internal static class GetOperations
 
     public static async Task GetAclAsync(S3Call call, ObjectKey key)
     {
-        Select(call, await call.Catalog.ReadAsync(key));
+        await SelectAsync(call, key);
         await BucketOperations.SendAclAsync(call);
     }
+
+    public static async Task<ObjectVersion> SelectAsync(S3Call call, ObjectKey key) =>
+        Select(call, await call.Catalog.ReadAsync(key));
 
     /// <summary>Finds the version that the request names, and names it in the answer.</summary>
     public static ObjectVersion Select(S3Call call, ObjectRecord record)

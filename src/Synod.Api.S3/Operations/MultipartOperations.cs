@@ -66,8 +66,10 @@ internal static class MultipartOperations
             }
             var upload = Find(call, record);
             Conditions.CheckWrite(call, record.Current);
-            return record.WithoutMultipart(upload.Id)
-                .With(Assemble(upload, request, etag) with { Id = PutOperations.NewVersion(call, bucket).Id });
+            var result = Assemble(upload, request, etag) with { Id = PutOperations.NewVersion(call, bucket).Id };
+            return call.Header("x-amz-mp-object-size") is { } size && S3Call.Number(size) != result.Size
+                ? throw S3Exception.Request($"The parts have {result.Size} bytes, but another size is stated.")
+                : record.WithoutMultipart(upload.Id).With(result);
         });
         var version = after.Versions.First(IsResult);
         await PutOperations.AcknowledgeAsync(call, bucket, version);

@@ -10,6 +10,7 @@ internal static class Router
     public static async Task RunAsync(S3Call call)
     {
         ObjectHeaders.RefuseUnsupported(call);
+        Conditions.RefuseUnsupported(call);
         if (call is { Method: "GET" or "HEAD", Target.Path: "/" })
         {
             await BucketOperations.ListAsync(call);
@@ -63,6 +64,7 @@ internal static class Router
         ("PUT", "versioning") => BucketOperations.PutVersioningAsync(call, bucket),
         ("GET" or "PUT" or "DELETE", "tagging") => TagOperations.OnBucketAsync(call, bucket),
         ("GET", "acl") => BucketOperations.SendAclAsync(call),
+        ("PUT", "acl") when SetsPrivateAcl(call) => Task.CompletedTask,
         ("GET", "requestPayment") => call.SendAsync("RequestPaymentConfiguration", Xml.Of("Payer", "BucketOwner")),
         ("GET", "policy") => throw NotSet("NoSuchBucketPolicy"),
         ("GET", "cors") => throw NotSet("NoSuchCORSConfiguration"),
@@ -88,9 +90,15 @@ internal static class Router
             ("DELETE", "uploadId") => MultipartOperations.AbortAsync(call, key),
             ("GET" or "PUT" or "DELETE", "tagging") => TagOperations.OnObjectAsync(call, key),
             ("GET", "acl") => GetOperations.GetAclAsync(call, key),
+            ("PUT", "acl") when SetsPrivateAcl(call) => GetOperations.SelectAsync(call, key),
             _ => throw Unsupported(call),
         };
     }
+
+    /// <summary>Everything is private already, so such a request changes nothing.</summary>
+    private static bool SetsPrivateAcl(S3Call call) =>
+        call.Header("x-amz-acl") is "private" or "bucket-owner-full-control"
+        && call.Http.Request.ContentLength is null or 0;
 
     private static S3Exception NotSet(string code) => new(404, code, "The bucket has no such setting.");
 

@@ -35,7 +35,7 @@ internal static class TagOperations
     {
         if (call.Method == "GET")
         {
-            await SendAsync(call, GetOperations.Select(call, await call.Catalog.ReadAsync(key)).Tags);
+            await SendAsync(call, (await GetOperations.SelectAsync(call, key)).Tags);
             return;
         }
         var tags = await ReadBodyAsync(call, ObjectTagsMax);
@@ -52,8 +52,9 @@ internal static class TagOperations
     private static async Task<List<Field>> ReadBodyAsync(S3Call call, int countMax) => call.Method == "DELETE"
         ? []
         : Checked(
-            (await Xml.ReadAsync(call)).All("TagSet").SelectMany(static set => set.All("Tag"))
-                .Select(static tag => new Field(tag.Text("Key") ?? "", tag.Text("Value") ?? "")),
+            (await Xml.ReadAsync(call)).All("TagSet").FirstOrDefault()?.All("Tag")
+                .Select(static tag => new Field(tag.Text("Key") ?? "", tag.Text("Value") ?? ""))
+                ?? throw S3Exception.MalformedXml(),
             countMax);
 
     private static List<Field> Checked(IEnumerable<Field> given, int countMax)

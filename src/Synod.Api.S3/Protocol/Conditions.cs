@@ -34,6 +34,20 @@ internal static class Conditions
         }
     }
 
+    /// <summary>Ignoring a condition would replace or delete an object that the client wants to keep.</summary>
+    public static void RefuseUnsupported(S3Call call)
+    {
+        if (call.Method is not ("GET" or "HEAD")
+            && call.Header("if-unmodified-since") is not null && call.Header("if-match") is null)
+        {
+            throw S3Exception.Unsupported("If-Unmodified-Since for a change");
+        }
+        if (call.Method == "DELETE" && call.Header("if-none-match") is not null)
+        {
+            throw S3Exception.Unsupported("If-None-Match for a deletion");
+        }
+    }
+
     public static bool Matches(string tags, ObjectVersion version) =>
         tags.Split(',', StringSplitOptions.TrimEntries).Any(tag => tag == "*" || tag.Trim('"') == version.ETag);
 

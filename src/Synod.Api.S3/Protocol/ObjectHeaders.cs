@@ -66,6 +66,11 @@ internal static class ObjectHeaders
     {
         call.Answer.ContentType = "binary/octet-stream";
         call.Answer.AcceptRanges = "bytes";
+        if (call.Signatures is null)
+        {
+            // While authentication is off, a script in a stored page could read all objects.
+            call.Answer.ContentSecurityPolicy = "script-src 'none'";
+        }
         var withChecksum = isWhole && call.Header("x-amz-checksum-mode") == "ENABLED";
         foreach (var (name, value) in version.Headers.Where(field => withChecksum || !Checksum.IsHeader(field.Name)))
         {
@@ -73,7 +78,7 @@ internal static class ObjectHeaders
         }
         foreach (var name in Standard)
         {
-            if (call.Target["response-" + name] is { } value)
+            if (Override(call, name) is { } value)
             {
                 call.Answer[name] = HeaderText.Encode(name, value);
             }
@@ -90,7 +95,7 @@ internal static class ObjectHeaders
         foreach (var name in Freshness)
         {
             var stored = version.Headers.Where(field => field.Name == name).Select(static field => field.Value);
-            if ((call.Target["response-" + name] ?? stored.FirstOrDefault()) is { } value)
+            if ((Override(call, name) ?? stored.FirstOrDefault()) is { } value)
             {
                 call.Answer[name] = HeaderText.Encode(name, value);
             }
@@ -108,4 +113,7 @@ internal static class ObjectHeaders
             call.Answer["x-amz-delete-marker"] = "true";
         }
     }
+
+    private static string? Override(S3Call call, string name) =>
+        call.Target[RequestTarget.OverridePrefix + name] is { Length: > 0 } value ? value : null;
 }

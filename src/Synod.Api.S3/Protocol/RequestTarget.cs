@@ -9,6 +9,9 @@ namespace Synod.Api.S3.Protocol;
 /// </summary>
 internal sealed class RequestTarget
 {
+    /// <summary>Such a parameter replaces a header in the answer to a get.</summary>
+    public const string OverridePrefix = "response-";
+
     private const int KeyBytesMax = 1024;
 
     private static readonly string[] OptionalParameters =
@@ -56,6 +59,7 @@ internal sealed class RequestTarget
     /// </summary>
     public string? Subresource => Selectors.FirstOrDefault(Query.ContainsKey) ?? Query.FirstOrDefault(
         static parameter => parameter.Value.Length == 0 && !OptionalParameters.Contains(parameter.Key)
+            && !parameter.Key.StartsWith(OverridePrefix, StringComparison.Ordinal)
             && !QueryHeaders.IsHeader(parameter.Key)).Key;
 
     public string? this[string name] => Query.GetValueOrDefault(name);

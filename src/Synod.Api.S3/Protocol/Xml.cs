@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Unicode;
 using System.Xml;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.Http;
@@ -13,6 +14,9 @@ internal static class Xml
     private const int BytesMax = 3 << 20;
     private const int DepthMax = 8;
     private const int NodesMax = 200_000;
+
+    /// <summary>The longest tag with its text. A key in which every character is escaped fits.</summary>
+    private const int TagBytesMax = 16 << 10;
 
     private static readonly XNamespace Namespace = "http://s3.amazonaws.com/doc/2006-03-01/";
 
@@ -60,16 +64,20 @@ internal static class Xml
         var bytes = new byte[body.Length];
         await body.FillAsync(bytes);
         await body.FinishAsync();
-        using var probe = XmlReader.Create(new MemoryStream(bytes), Reading);
+        if (!Utf8.IsValid(bytes) || HasLongTag(bytes))
+        {
+            throw new XmlException();
+        }
+        using var probe = Open(bytes);
         for (var nodes = 0; probe.Read(); nodes++)
         {
             // The text of an element is collected by recursion, so a deep document would overflow the stack.
-            if (probe.Depth > DepthMax || nodes > NodesMax)
+            if (probe.Depth > DepthMax || nodes > NodesMax || !IsStorable(probe.Value))
             {
-                throw S3Exception.MalformedXml();
+                throw new XmlException();
             }
         }
-        using var reader = XmlReader.Create(new MemoryStream(bytes), Reading);
+        using var reader = Open(bytes);
         return XElement.Load(reader);
     }
 
@@ -83,4 +91,25 @@ internal static class Xml
         (http.Response.ContentType, http.Response.ContentLength) = ("application/xml", bytes.Length);
         await http.Response.Body.WriteAsync(bytes.GetBuffer().AsMemory(0, (int)bytes.Length));
     }
+
+    /// <summary>The encoding is always UTF-8, because another one could hide the length of a tag.</summary>
+    private static XmlReader Open(byte[] bytes) => XmlReader.Create(
+        new StreamReader(new MemoryStream(bytes), Encoding.UTF8, detectEncodingFromByteOrderMarks: false), Reading);
+
+    /// <summary>The time that the parser needs for a tag grows with the square of its length.</summary>
+    private static bool HasLongTag(ReadOnlySpan<byte> bytes)
+    {
+        foreach (var tag in bytes.Split((byte)'<'))
+        {
+            if (bytes[tag].Length > TagBytesMax)
+            {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// <summary>No path can name a key with U+0000. Half a surrogate pair would name the key with U+FFFD.</summary>
+    private static bool IsStorable(string text) =>
+        !text.Contains('\0', StringComparison.Ordinal) && Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) == text;
 }
