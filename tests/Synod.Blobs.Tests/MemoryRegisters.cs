@@ -12,8 +12,16 @@ internal sealed class MemoryRegisters : IRegisterNode
 
     public string? Fault => null;
 
+    /// <summary>Runs before each request. It can make the request fail.</summary>
+    public Func<RegisterRequest, RegisterFailure?> Before { get; set; } = _ => null;
+
     public void Submit(RegisterRequest request)
     {
+        if (Before(request) is { } failure)
+        {
+            request.Fail(failure);
+            return;
+        }
         switch (request)
         {
             case ReadRequest read:

@@ -23,7 +23,7 @@ internal sealed class ScriptedCluster : IPeers, IChunkDisk
         var members = new BlobMembers(Voters, null, AreRegistersComplete: false);
         Node = new BlobNode(
             new BlobOptions { ScrubChunksPerPass = 1 },
-            new BlobEnvironment(Voters.Voters[0], new MemoryRegisters(), this, this, () => members, 1, () => { }));
+            new BlobEnvironment(Voters.Voters[0], Registers, this, this, () => members, 1, () => { }));
         _pass = new MaintenancePass(Node);
         foreach (var peer in Voters.Voters.Skip(1))
         {
@@ -36,6 +36,8 @@ internal sealed class ScriptedCluster : IPeers, IChunkDisk
 
     public BlobNode Node { get; }
 
+    public MemoryRegisters Registers { get; } = new();
+
     /// <summary>The chunks of the node. A damaged one is null.</summary>
     public Dictionary<ChunkId, ReadOnlyMemory<byte>?> Disk { get; } = [];
 
@@ -47,6 +49,9 @@ internal sealed class ScriptedCluster : IPeers, IChunkDisk
     public List<ChunkPacket> Sent { get; } = [];
 
     public BlobUpload NewUpload() => Node.NewUpload(Bucket.KeyOf("k"));
+
+    public void Reconnect() =>
+        _events.Enqueue(new PeerEvent(PeerEventKind.LinkUp, Third, PeerLane.Bulk, default, default, null));
 
     public Task<bool> PassAsync() => _pass.RunAsync(Voters);
 

@@ -1,5 +1,6 @@
 using Synod.Api.S3.Bodies;
 using Synod.Api.S3.Protocol;
+using Synod.Blobs;
 using Synod.Blobs.Metadata;
 
 namespace Synod.Api.S3.Operations;
@@ -24,6 +25,19 @@ internal sealed record CopySource(ObjectKey Key, ObjectVersion Version, bool Nam
         return version.IsDeleteMarker ? throw S3Exception.NoSuchKey()
             : Conditions.AllowRead(call, version, Header + "-") ? new(key, version, target["versionId"] is not null)
             : throw S3Exception.ConditionFailed();
+    }
+
+    /// <summary>
+    /// Call it inside the change of the source's own key. Otherwise a copy onto itself would undo a put or a delete.
+    /// </summary>
+    public void CheckUnchanged(ObjectRecord record)
+    {
+        if (record.Versions.FirstOrDefault(version => !NamesVersion || version.Id == Version.Id) is not { } now
+            || (now.Id, now.ETag, now.Modified) != (Version.Id, Version.ETag, Version.Modified)
+            || !now.Headers.SequenceEqual(Version.Headers) || !now.Tags.SequenceEqual(Version.Tags))
+        {
+            throw new BlobException(BlobFailure.Busy, "The object changed while it was copied onto itself. Try again.");
+        }
     }
 
     public async Task<StoredContent> OpenAsync(S3Call call, string? range = null)

@@ -52,7 +52,7 @@ internal static class PutOperations
         {
             version = await StoreAsync(call, upload, version, content);
         }
-        await CommitAsync(call, bucket, upload, version);
+        await CommitAsync(call, bucket, upload, version, source.Key == key ? source : null);
         await call.SendAsync(
             "CopyObjectResult", Xml.Of("ETag", Xml.Quote(version.ETag)), Xml.Of("LastModified", call.Now));
     }
@@ -109,10 +109,18 @@ internal static class PutOperations
         return draft with { Inline = bytes, ETag = content.ETag };
     }
 
-    private static async Task CommitAsync(S3Call call, Bucket bucket, BlobUpload upload, ObjectVersion version)
+    private static async Task CommitAsync(
+        S3Call call, Bucket bucket, BlobUpload upload, ObjectVersion version, CopySource? sourceInSameKey = null)
     {
+        // An upload can take hours. If versioning was enabled meanwhile, it must not replace the old version.
+        if (version is { Id: ObjectVersion.NullId, Extents.Count: > 0 }
+            && await call.Catalog.ReadBucketAsync(bucket.Name) is { } current && current.Id == bucket.Id)
+        {
+            version = version with { Id = NewVersion(call, current).Id };
+        }
         await upload.CommitAsync(record =>
         {
+            sourceInSameKey?.CheckUnchanged(record);
             Conditions.CheckWrite(call, record.Current);
             return record.With(version);
         });

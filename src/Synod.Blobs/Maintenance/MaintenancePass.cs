@@ -13,6 +13,8 @@ internal sealed class MaintenancePass(BlobNode node)
     private const int RepairsInFlightMax = 2;
     private const int WarningsMax = 10;
 
+    private static readonly TimeSpan RewriteBucketsEvery = TimeSpan.FromMinutes(10);
+
     /// <summary>Damaged chunks not yet repaired. A pass reads few chunks, so it would not find them again.</summary>
     private readonly HashSet<ChunkId> _damaged = [];
 
@@ -23,10 +25,14 @@ internal sealed class MaintenancePass(BlobNode node)
     private long _missing;
     private int _warnings;
     private bool _isDiskFull;
+    private bool _isJournalFull;
+    private (long LinksOpened, Instant Until)? _bucketsRewritten;
 
     /// <summary>Returns whether this node has all committed chunks.</summary>
     public async Task<bool> RunAsync(Configuration voters)
     {
+        _isJournalFull = false;
+        await RewriteBucketsAsync();
         await node.Registers.ForEachPageAsync(RegisterKeys.Objects, ReviewObjectsAsync);
         var chunks = await node.Environment.Disk.ListAsync();
         (_intact, _missing, _warnings, _isDiskFull) = ([.. chunks], 0, 0, false);
@@ -54,12 +60,44 @@ internal sealed class MaintenancePass(BlobNode node)
         }
         node.Counters.Missing = _missing;
         node.Counters.Passes++;
-        if (_missing == 0)
+        // A running upload that was not reviewed could still commit with a quorum of the old voters.
+        var isComplete = _missing == 0 && !_isJournalFull;
+        if (isComplete)
         {
             await node.Registers.UpdateAsync(
                 RegisterKeys.OfProgress(node.Environment.Self), _ => RecordCodec.Write(voters.Number));
         }
-        return _missing == 0;
+        return isComplete;
+    }
+
+    /// <summary>
+    /// Gives this node the buckets that it has missed, because reads do not. Otherwise a recovery from this node alone
+    /// would take such a bucket for deleted, and collect all its objects.
+    /// </summary>
+    private async Task RewriteBucketsAsync()
+    {
+        var links = node.Calls.LinksOpened;
+        if (_bucketsRewritten is { } last && last.LinksOpened == links && node.Actor.Now < last.Until)
+        {
+            return;
+        }
+        var until = node.Actor.Now + RewriteBucketsEvery;
+        await node.Registers.ForEachPageAsync(
+            RegisterKeys.Buckets, keys => WriteAllAsync(keys.Select(node.Registers.RewriteAsync)));
+        _bucketsRewritten = _isJournalFull ? null : (links, until);
+    }
+
+    /// <summary>A full journal does not end the pass, because only its deletions can free the disk.</summary>
+    private async Task WriteAllAsync(IEnumerable<Task> writes)
+    {
+        try
+        {
+            await Task.WhenAll(writes);
+        }
+        catch (BlobException e) when (e.Failure == BlobFailure.NoSpace)
+        {
+            _isJournalFull = true;
+        }
     }
 
     private async Task ReviewObjectsAsync(string[] keys)
@@ -68,7 +106,7 @@ internal sealed class MaintenancePass(BlobNode node)
         {
             // The bucket is read after its objects were seen. So a bucket that is absent now was deleted.
             var bucket = await node.Catalog.ReadBucketAsync(group.Key);
-            await Task.WhenAll(group.Select(key => node.Catalog.UpdateAsync(key, record => key.BucketId == bucket?.Id
+            await WriteAllAsync(group.Select(key => node.Catalog.UpdateAsync(key, record => key.BucketId == bucket?.Id
                 ? record.Review(node.Environment.Self, node.Uploads.ContainsKey, node.Members.Voters)
                 : ObjectRecord.Empty)));
         }
@@ -116,7 +154,7 @@ internal sealed class MaintenancePass(BlobNode node)
                 node.Local.Mark(id);
             }
         }
-        await Task.WhenAll(expired.Select(key => node.Registers.WriteAsync(key, default)));
+        await WriteAllAsync(expired.Select(key => node.Registers.WriteAsync(key, default)));
     }
 
     private async Task RepairAsync(ObjectKey owner, ulong blob, IReadOnlyList<ChunkId> chunks)

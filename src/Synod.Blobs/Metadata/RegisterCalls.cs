@@ -22,6 +22,15 @@ internal sealed class RegisterCalls(IRegisterNode registers)
     public Task<bool> WriteAsync(string key, ReadOnlyMemory<byte> payload, ulong expected = CompareAndSet.AnyVersion) =>
         CallAsync<bool>(end => new Change(key, CompareAndSet.Encode(expected, payload.Span), end));
 
+    /// <summary>Sends the unchanged payload to all acceptors, unless another write comes first.</summary>
+    public async Task RewriteAsync(string key)
+    {
+        if (await ReadAsync(key) is { Payload: { } payload } current)
+        {
+            await WriteAsync(key, payload, current.Version);
+        }
+    }
+
     public Task<(string[] Keys, byte[]? Next)> ScanAsync(string prefix, byte[] from) =>
         CallAsync<(string[], byte[]?)>(end => new Scan(prefix, from, end));
 

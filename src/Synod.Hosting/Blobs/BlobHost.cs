@@ -56,7 +56,7 @@ internal sealed class BlobHost : IDisposable
         _registers = await RegisterHost.OpenAsync(registers, directory, _log, memory, links, loggers, cancellationToken)
             .ConfigureAwait(false);
         _files = directory.OpenBelow("chunks");
-        _chunks = new ChunkFiles(_files.Path, _logger);
+        _chunks = new ChunkFiles(_files.Path, () => _registers.Node.Bytes, _logger);
         var peers = links.Open(ChunksGroup, directory.Record.Identity, _actor.Wake);
         var seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
         Node = new BlobNode(

@@ -13,21 +13,19 @@ namespace Synod.Hosting.Blobs;
 /// </summary>
 internal sealed class ChunkFiles : IChunkDisk, IDisposable
 {
-    /// <summary>Chunks leave this much of the disk to the journals, so that objects can still be deleted.</summary>
-    private const long ReserveBytes = 512L << 20;
-
     private const int Threads = 4;
     private const int Directories = 64;
     private const string Unfinished = "unfinished";
 
     private readonly string _root;
+    private readonly Func<long> _metadataBytes;
     private readonly ILogger _log;
     private readonly List<(BlockingCollection<Action> Queue, Thread Thread)> _workers = [];
     private bool _isDisposed;
 
-    public ChunkFiles(string root, ILogger log)
+    public ChunkFiles(string root, Func<long> metadataBytes, ILogger log)
     {
-        (_root, _log) = (root, log);
+        (_root, _metadataBytes, _log) = (root, metadataBytes, log);
         for (var number = 0; number < Directories; number++)
         {
             Directory.CreateDirectory(DirectoryOf(number));
@@ -143,7 +141,7 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
 
     private ChunkStatus Write(ChunkId id, ReadOnlyMemory<byte> content)
     {
-        if (new DriveInfo(_root).AvailableFreeSpace < ReserveBytes + content.Length)
+        if (!ChunkReserve.Allows(DiskSpace.Of(_root), _metadataBytes(), content.Length))
         {
             return ChunkStatus.NoSpace;
         }

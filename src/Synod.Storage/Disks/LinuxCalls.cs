@@ -51,6 +51,13 @@ internal static partial class LinuxCalls
         return Marshal.GetLastPInvokeError() == WouldBlock ? false : throw Failed("flock");
     }
 
+    /// <summary>Reads <c>f_files</c> and <c>f_favail</c> at their places in a 64-bit process.</summary>
+    internal static (ulong All, ulong Free) CountInodes(string path)
+    {
+        Span<ulong> fields = stackalloc ulong[32]; // The structure has 14 such fields.
+        return statvfs(path, fields) == 0 ? (fields[5], fields[7]) : throw Failed($"statvfs of {path}");
+    }
+
     private static SafeFileHandle Opened(string path, int descriptor) =>
         descriptor >= 0 ? new SafeFileHandle(descriptor, ownsHandle: true) : throw Failed($"open of {path}");
 
@@ -72,5 +79,8 @@ internal static partial class LinuxCalls
 
     [LibraryImport(C, SetLastError = true)]
     private static partial int flock(SafeFileHandle handle, int operation);
+
+    [LibraryImport(C, SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int statvfs(string path, Span<ulong> fields);
 #pragma warning restore IDE1006, SYSLIB1092
 }

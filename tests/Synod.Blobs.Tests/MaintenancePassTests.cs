@@ -1,0 +1,68 @@
+using Synod.Blobs.Metadata;
+using Synod.Registers.Requests;
+
+namespace Synod.Blobs.Tests;
+
+public sealed class MaintenancePassTests
+{
+    private readonly ScriptedCluster _cluster = new();
+
+    private BlobNode Node => _cluster.Node;
+
+    [Fact]
+    public void A_node_that_may_have_missed_a_bucket_writes_it_again() => _cluster.Run(async () =>
+    {
+        var first = await Node.Registers.ReadAsync(RegisterKeys.OfBucket("b"));
+        Assert.True(await WritesBucketAsync());
+        Assert.False(await WritesBucketAsync());
+        _cluster.Reconnect();
+        await Node.Actor.DelayAsync(Node.Options.RetryAfter);
+        Assert.True(await WritesBucketAsync());
+        await Node.Actor.DelayAsync(Node.Options.CollectInterval);
+        Assert.True(await WritesBucketAsync());
+        var last = await Node.Registers.ReadAsync(RegisterKeys.OfBucket("b"));
+        Assert.Equal(first.Payload!.Value.ToArray(), last.Payload!.Value.ToArray());
+    });
+
+    [Fact]
+    public void A_pass_does_not_bring_back_a_bucket_that_is_deleted_meanwhile() => _cluster.Run(async () =>
+    {
+        _cluster.Registers.Before = request =>
+        {
+            if (request is ChangeRequest)
+            {
+                _cluster.Registers.Before = _ => null;
+                Assert.True(Node.Registers.WriteAsync(RegisterKeys.OfBucket("b"), default).IsCompletedSuccessfully);
+            }
+            return null;
+        };
+        await _cluster.PassAsync();
+        Assert.Null(await Node.Catalog.ReadBucketAsync("b"));
+    });
+
+    [Fact]
+    public void A_node_whose_journal_is_full_frees_space_but_reports_no_progress() => _cluster.Run(async () =>
+    {
+        await _cluster.PutAsync(chunks: 3);
+        using (var failed = _cluster.NewUpload())
+        {
+            await failed.AddAsync("half"u8.ToArray());
+        }
+        var key = (await Node.Catalog.ReadBucketAsync("b"))!.KeyOf("k");
+        await Node.Catalog.UpdateAsync(key, record => record.WithoutVersion("v"));
+        _cluster.Registers.Before = request => request is ChangeRequest ? RegisterFailure.NoSpace : null;
+        Assert.False(await _cluster.PassAsync());
+        await Node.Actor.DelayAsync(Node.Options.CollectInterval);
+        Assert.False(await _cluster.PassAsync());
+        Assert.Equal("half"u8.ToArray(), Assert.Single(_cluster.Disk).Value!.Value.ToArray());
+        _cluster.Registers.Before = _ => null;
+        Assert.True(await _cluster.PassAsync());
+    });
+
+    private async Task<bool> WritesBucketAsync()
+    {
+        var before = await Node.Registers.ReadAsync(RegisterKeys.OfBucket("b"));
+        await _cluster.PassAsync();
+        return (await Node.Registers.ReadAsync(RegisterKeys.OfBucket("b"))).Version != before.Version;
+    }
+}
