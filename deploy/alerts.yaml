@@ -50,6 +50,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is near its quota. Delete keys, or raise the quota."
+      - alert: SynodChunksMissing
+        expr: synod_blobs_chunks_missing > 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot repair chunks of S3 objects. Its log names the objects."
+      - alert: SynodObjectMetadataNearlyFull
+        expr: synod_blobs_metadata_percent > 90
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} will refuse S3 uploads. Delete objects, or add memory."
       - alert: SynodConnectionsNearlyUsed
         expr: synod_api_connections / synod_api_connections_limit > 0.9
         for: 5m

@@ -349,8 +349,21 @@ public sealed class NodeHost : IAsyncDisposable
         {
             return _peers!;
         }
-        _links = new SharedLinks(_peers!, bytesMax, _linksThread.Wake);
+        _links = new SharedLinks(_peers!, bytesMax, _linksThread.Wake) { PeerLacksGroup = ReportLackingPeer };
         return _links.Open(0, options.Identity, _threads.WakeCore);
+    }
+
+    /// <summary>Such a peer looks healthy, so the missing copy would show only when another member fails.</summary>
+    private void ReportLackingPeer(NodeId peer, uint number)
+    {
+        var what = _options.Groups.FirstOrDefault(g => g.Number == number) is { } group ? $"the group {group.Name}"
+            : number == RegisterHost.Group ? "the registers (--listen-redis-urls)"
+            : number == BlobHost.RegistersGroup ? "the object store (--listen-s3-urls)"
+            : null;
+        if (what is not null)
+        {
+            _log.PeerLacksData(Store.Membership.List?.Find(peer)?.Name ?? peer.ToString(), what);
+        }
     }
 
     private KeyValueOptions NodeOptions(

@@ -22,6 +22,10 @@ internal sealed class SignedRequest
     public SignedRequest(S3Call call)
     {
         (_call, _header) = (call, call.Header("authorization"));
+        if (_header?.Split(' ')[0] == "Basic")
+        {
+            throw S3Exception.Request("A password only gets the access keys: curl -u NAME -d '' 'URL/?access-key'.");
+        }
         if ((_header?.Split(' ')[0] ?? call.Target["X-Amz-Algorithm"]) != SignatureChain.Algorithm)
         {
             throw _header is null && call.Target["Signature"] is null

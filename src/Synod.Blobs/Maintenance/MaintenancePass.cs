@@ -171,7 +171,8 @@ internal sealed class MaintenancePass(BlobNode node)
         _missing += missing;
         if (missing > 0 && _warnings++ < WarningsMax)
         {
-            node.Environment.Warn($"{owner.Bucket}/{Uri.EscapeDataString(owner.Name)} lacks {missing} chunks here. "
+            var name = string.Join('/', owner.Name.Split('/').Select(Uri.EscapeDataString));
+            node.Environment.Warn($"{owner.Bucket}/{name} lacks {missing} chunks here. "
                 + "No reachable node has them, or this disk cannot take them.");
         }
     }

@@ -89,6 +89,8 @@ internal sealed class RegisterCalls(IRegisterNode registers)
         RegisterFailure.TooLarge => new(
             BlobFailure.TooLarge, "This key has too many versions and parts. Delete versions, or abort uploads."),
         RegisterFailure.NoQuorum => new(BlobFailure.Unavailable, "No quorum of nodes answers."),
+        RegisterFailure.NotServing => new(
+            BlobFailure.Unavailable, "This node does not vote now: it starts, stops or is a learner. Use another one."),
         _ => new(BlobFailure.Unavailable, $"This node cannot serve objects now ({failure}). Use another one."),
     };
 

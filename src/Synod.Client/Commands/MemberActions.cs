@@ -50,6 +50,9 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
                 --initial-cluster {cluster} \
                 {PeerSettingsFor(peerUrl)} --listen-client-urls URL --data-dir DIRECTORY
 
+            Add --listen-redis-urls, --listen-s3-urls and --listen-zeo-urls if the others have them.
+            Otherwise {name} keeps no copy of that data.
+
             """);
         if (waits && !staysLearner)
         {

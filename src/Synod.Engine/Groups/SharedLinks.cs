@@ -26,6 +26,10 @@ public sealed class SharedLinks
     private const int ReasonBytesMax = 1024;
     private const int Lanes = 3;
 
+    /// <summary>A peer that does not answer for a group is reported after 10 seconds, then every 10 minutes.</summary>
+    private const int RetriesBeforeReport = 20;
+    private const int RetriesBetweenReports = 1200;
+
     /// <summary>A group's links to a peer that was refused stay closed for this time.</summary>
     private static readonly TimeSpan RefusalTime = TimeSpan.FromSeconds(2);
 
@@ -40,6 +44,7 @@ public sealed class SharedLinks
         public bool IsUp;
         public DataIdentity Heard;
         public string? HeardName;
+        public long UnansweredRetries;
     }
 
     private sealed class Remote(NodeId id)
@@ -80,6 +85,9 @@ public sealed class SharedLinks
 
     /// <summary>The most groups on one node.</summary>
     public const int GroupsMax = 64;
+
+    /// <summary>Gets a connected peer and the number of a group that this node runs and the peer does not.</summary>
+    public Action<NodeId, uint>? PeerLacksGroup { get; init; }
 
     internal IPeers Links { get; }
 
@@ -209,6 +217,7 @@ public sealed class SharedLinks
             // This includes groups that are not open here yet, because the peer may be a new process.
             links[(int)e.Lane].Heard = DataIdentity.None;
             links[(int)e.Lane].HeardName = null;
+            links[(int)e.Lane].UnansweredRetries = 0;
         }
         foreach (var group in _groups)
         {
@@ -255,7 +264,7 @@ public sealed class SharedLinks
                     // The peer may run the group in a new process.
                     Close(remote, group, e.Lane, "the peer opened the group again");
                 }
-                link.Heard = identity;
+                (link.Heard, link.UnansweredRetries) = (identity, 0);
                 if (group is not null)
                 {
                     if (wantsAnswer && !remote.RefusedUntil.ContainsKey(number))
@@ -329,6 +338,12 @@ public sealed class SharedLinks
                 OpenIfComplete(remote, group, (PeerLane)lane);
                 _retryAt = Instant.Min(_retryAt, now + RetryEvery);
             }
+        }
+        ref var link = ref LinksOf(remote, group.Group)[(int)PeerLane.Data];
+        if (remote.Up[(int)PeerLane.Data].Kind == PeerEventKind.LinkUp && link.Heard == DataIdentity.None
+            && ++link.UnansweredRetries % RetriesBetweenReports == RetriesBeforeReport)
+        {
+            PeerLacksGroup?.Invoke(remote.Id, group.Group);
         }
     }
 

@@ -19,7 +19,8 @@ namespace Synod.Hosting.Blobs;
 /// </summary>
 internal sealed class BlobHost : IDisposable
 {
-    private const uint RegistersGroup = RegisterHost.Group - 1;
+    public const uint RegistersGroup = RegisterHost.Group - 1;
+
     private const uint ChunksGroup = RegisterHost.Group - 2;
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
@@ -32,6 +33,10 @@ internal sealed class BlobHost : IDisposable
     private ChunkFiles? _chunks;
     private Meter? _meter;
     private ulong _registersCompleteAt;
+    private long _passesSeen;
+
+    /// <summary>The repairs at the last line about a complete pass; null before it, and while chunks lack.</summary>
+    private long? _repairsLogged;
 
     public BlobHost(StateMachineNode log, ILoggerFactory loggers, Action<PumpThread, Exception> failed)
     {
@@ -111,6 +116,21 @@ internal sealed class BlobHost : IDisposable
     {
         var next = Node.Turn(now);
         _log.Membership.ChunksCompleteAt = Node.CompleteAt;
+        LogCompletePass(Node.Counters);
         return next;
+    }
+
+    /// <summary>A node votes before it has the chunks, so its vote does not show that a refill is over.</summary>
+    private void LogCompletePass(BlobCounters counters)
+    {
+        if (counters.Passes == _passesSeen)
+        {
+            return;
+        }
+        if (counters.Missing == 0 && counters.Repaired != _repairsLogged)
+        {
+            _logger.HasAllChunks(counters.Repaired);
+        }
+        (_passesSeen, _repairsLogged) = (counters.Passes, counters.Missing == 0 ? counters.Repaired : null);
     }
 }

@@ -12,4 +12,8 @@ internal static partial class BlobLog
 
     [LoggerMessage(LogLevel.Warning, "Repair of the object store is incomplete and is tried again: {Reason}")]
     public static partial void RepairIncomplete(this ILogger log, string reason);
+
+    [LoggerMessage(
+        LogLevel.Information, "This node has all chunks of the object store; {Count} copied since its start")]
+    public static partial void HasAllChunks(this ILogger log, long count);
 }

@@ -50,6 +50,12 @@ internal static partial class NodeLog
     public static partial void GroupStopped(this ILogger log, string name, string why);
 
     [LoggerMessage(
+        LogLevel.Warning,
+        "{Peer} is connected but does not run {What}, so it keeps no copy of that data. Start all members with the "
+        + "same APIs, or look for a fault in its log")]
+    public static partial void PeerLacksData(this ILogger log, string peer, string what);
+
+    [LoggerMessage(
         LogLevel.Error,
         "the registers stopped because of a fault; the log continues. Restart the process to start them again: {Why}")]
     public static partial void RegistersStopped(this ILogger log, string why);

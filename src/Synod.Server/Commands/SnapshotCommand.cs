@@ -18,6 +18,7 @@ internal static class SnapshotCommand
           synod snapshot status backup.db
 
           The file is an etcd snapshot. etcdctl can read it, and Synod can read snapshots of etcd 3.4 to 3.6.
+          It has keys, leases and users. Registers, ZODB databases and S3 objects need other backups (docs/backup.md).
 
           To create a cluster from a snapshot, run restore on every member with the same file. Use the settings of synod
           serve: restore reads the same flags, variables (SYNOD_NAME or ETCD_NAME) and --config-file:
@@ -43,7 +44,7 @@ internal static class SnapshotCommand
         var file = FileArgument();
         var endpoints = ClientCommands.EndpointsOption("Client addresses, comma-separated; the first one is used.");
         var force = new Option<bool>("--force") { Description = "Replace the file if it exists." };
-        var command = new Command("save", "Save the state of the node at the first endpoint, at one revision.")
+        var command = new Command("save", "Save the keys, leases and users of the node at the first endpoint.")
         {
             file, endpoints, force,
         };

@@ -93,7 +93,7 @@ public sealed class S3FaultTests(ITestOutputHelper output)
         await using var s3 = new S3Cluster();
         await s3.StartAsync(output, 1);
         var (old, added) = (s3.Nodes[0], await s3.Cluster.NewNodeAsync("n2"));
-        await S3Cluster.PutAsync(s3.Client(old), "kept", Content);
+        await S3Cluster.PutAsync(s3.Client(old), "a/kept", Content);
         var chunks = Directory.CreateDirectory(Path.Combine(added.DataDirectory, "chunks")).FullName;
         Assert.Equal(
             "", (await RunningCommand.RunAsync("mount", "-t", "tmpfs", "-osize=1m", "tmpfs", chunks)).Everything);
@@ -101,18 +101,20 @@ public sealed class S3FaultTests(ITestOutputHelper output)
         {
             await RunningCommand.EtcdctlAsync(old.ClientUrl, "member", "add", "n2", $"--peer-urls={added.PeerUrl}");
             s3.Start(added, "--initial-cluster-state", "existing");
-            await added.WaitForLineAsync("bucket/kept lacks 2 chunks");
+            await added.WaitForLineAsync("bucket/a/kept lacks 2 chunks");
             var refusal = await Assert.ThrowsAnyAsync<AmazonS3Exception>(
-                () => S3Cluster.PutAsync(s3.Client(old), "kept", S3Cluster.Content(1, ObjectBytes)));
+                () => S3Cluster.PutAsync(s3.Client(old), "a/kept", S3Cluster.Content(1, ObjectBytes)));
             Assert.Equal("InsufficientStorage", refusal.ErrorCode);
-            Assert.Equal(Content, await S3Cluster.GetAsync(s3.Client(added), "kept"));
+            Assert.Equal(Content, await S3Cluster.GetAsync(s3.Client(added), "a/kept"));
             var members = await RunningCommand.EtcdctlAsync(old.ClientUrl, "member", "list");
             var id = members.Output.Split('\n').Single(line => line.Contains(" n1,")).Split(',')[0];
             Assert.False(await RemoveAsync(id));
+            Assert.False(added.HasLine("has all chunks"));
             await RunningCommand.RunAsync("mount", "-oremount,size=1g", chunks);
+            await added.WaitForLineAsync("has all chunks");
             await TestCluster.WaitAsync("n1 can be removed", async () => await RemoveAsync(id) || !old.IsRunning);
             await old.ExitAsync();
-            Assert.Equal(Content, await S3Cluster.GetAsync(s3.Client(added), "kept"));
+            Assert.Equal(Content, await S3Cluster.GetAsync(s3.Client(added), "a/kept"));
         }
         finally
         {

@@ -18,9 +18,39 @@ public sealed class SharedLinksTests
 
     private readonly ScriptedPeers _network = new();
     private readonly SharedLinks _links;
+    private readonly List<(NodeId, uint)> _lacking = [];
     private Instant _now = new(1_000_000_000);
 
-    public SharedLinksTests() => _links = new SharedLinks(_network, BytesMax, static () => { });
+    public SharedLinksTests() => _links = new SharedLinks(_network, BytesMax, static () => { })
+    {
+        PeerLacksGroup = (peer, group) => _lacking.Add((peer, group)),
+    };
+
+    [Fact]
+    public void A_peer_is_reported_while_it_is_connected_without_the_group()
+    {
+        _links.Open(Group, Own, static () => { });
+        Post(PeerEventKind.LinkUp);
+        Pass(seconds: 5);
+        Assert.Empty(_lacking);
+        Pass(seconds: 60);
+        Assert.Equal([(Peer, Group)], _lacking);
+        Pass(seconds: 600);
+        Assert.Equal(2, _lacking.Count);
+    }
+
+    [Fact]
+    public void A_peer_that_has_the_group_or_is_down_is_not_reported()
+    {
+        _links.Open(Group, Own, static () => { });
+        _links.Open(Group + 1, Own, static () => { }); // It keeps the retries going.
+        Post(PeerEventKind.LinkUp);
+        Hello(Now);
+        Pass(seconds: 60);
+        Post(PeerEventKind.LinkDown);
+        Pass(seconds: 700);
+        Assert.Equal([(Peer, Group + 1)], _lacking);
+    }
 
     [Fact]
     public void An_identity_from_an_earlier_connection_does_not_open_a_group_that_starts_later()
@@ -128,6 +158,14 @@ public sealed class SharedLinksTests
         Assert.Equal([Own, Own], understood);
         Assert.True(group.TryTakeEvent(out var up));
         Assert.Equal((PeerEventKind.LinkUp, Now), (up.Kind, up.Identity));
+    }
+
+    private void Pass(int seconds)
+    {
+        for (var end = _now + TimeSpan.FromSeconds(seconds); _now < end; _now += TimeSpan.FromMilliseconds(500))
+        {
+            Turn();
+        }
     }
 
     private void Turn()

@@ -171,6 +171,7 @@ class Rules(InBucket):
             etcdctl(words)
         login = lambda text: send("POST", "/?access-key", headers={"Authorization": b"Basic " + base64.b64encode(text)})
         self.assertIn("AccessDenied", login(b"ann:wrong"))
+        self.assertIn("/?access-key", send("GET", self.path, headers={"Authorization": "Basic YTpi"}))
         ann = client(**dict(line.split("=") for line in login(b"ann:one").split()))
         s3.put_object(**self.key)
         ann.put_object(Bucket=self.bucket, Key="ann/x")
