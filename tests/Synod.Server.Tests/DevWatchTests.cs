@@ -35,5 +35,17 @@ public sealed class DevWatchTests
         Assert.Equal(["n1 serves again", "n1 leads now"], watch.Compare([Leads(9)]));
     }
 
+    [Fact]
+    public void A_move_of_the_leadership_is_no_outage_but_a_longer_time_without_a_leader_is()
+    {
+        var watch = new DevWatch(["n1", "n2"], "n1");
+        var waits = Follows with { Serves = false };
+        Assert.Empty(watch.Compare([waits, waits]));
+        Assert.Equal(["n2 leads now, after n1"], watch.Compare([Follows, Leads(6)]));
+        Assert.Empty(watch.Compare([waits, Leads(6)]));
+        Assert.Empty(watch.Compare([waits, Leads(6)]));
+        Assert.Equal(["n1 serves again"], watch.Compare([Follows, Leads(6)]));
+    }
+
     private static DevNodeState Leads(ulong term) => new(true, true, term);
 }

@@ -20,6 +20,30 @@ public sealed class LivePanelTests
     }
 
     [Fact]
+    public void A_narrow_panel_keeps_whole_numbers_the_latest_rate_and_all_keys()
+    {
+        var node = Node.After(Sample with { At = TimeSpan.FromSeconds(1), Slot = 123_456, Revision = 8_000 });
+        for (var width = 40; width < 80; width++)
+        {
+            var lines = new LivePanel(colours: false, width, 24).Draw([node], [0, 7_900], [new string('x', 80)]);
+            Assert.Matches(@"leader +(127.0.0.1:2379 +)?2.n1 +(123,456 +)?7,900( +100.00 ms)?$", lines[2]);
+            Assert.EndsWith("▁█   7,900", lines[4], StringComparison.Ordinal);
+            Assert.EndsWith("x…", lines[6], StringComparison.Ordinal);
+            Assert.EndsWith(" q  quit", lines[^1], StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public void The_commands_to_try_and_the_console_stay_visible_on_24_rows()
+    {
+        var options = new DevOptions(3, false, "data", true) { ServesRedis = true, ServesZeroMq = true };
+        var panel = new LivePanel(colours: false, 79, 23).Draw([Node, Node, Node], [], []);
+        var visible = DevAdvice.For(options).Split('\n').TakeLast(23 - panel.Count).ToList();
+        Assert.Contains(visible, line => line.Contains("put greeting", StringComparison.Ordinal));
+        Assert.Contains(visible, line => line.Contains("the console at", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void An_event_has_no_characters_of_two_columns() =>
         Assert.Contains("  user ??", new LivePanel(colours: false, 79, 24).Draw([Node], [], ["user 山田"]));
 

@@ -17,16 +17,17 @@ internal static class DevAdvice
         var second = plans[plans.Count / 2].ClientUrl;
         var third = plans[^1].ClientUrl;
         var client = FindOnPath("etcdctl") is not null ? "ETCDCTL_API=3 etcdctl" : OwnCommand();
+        // The most useful lines are last, because the live view leaves only nine of 24 rows for this text.
         return $"""
+
+            {RedisAdvice(options)}
+            {ZeroMqAdvice(options)}
 
             Try, in another terminal:
               {client} put greeting hello --endpoints {plans[0].ClientUrl}
               {client} get greeting --endpoints {second}
               {client} watch greeting --endpoints {third}
-
-            watch prints every later change of the key, until Ctrl-C.
-            {RedisAdvice(options)}
-            {ZeroMqAdvice(options)}{ZeoAdvice(options)}{S3Advice(options)}
+            watch prints every later change of the key, until Ctrl-C.{ZeoAdvice(options)}{S3Advice(options)}
 
             In a browser: the console at {plans[0].ClientUrl}
                           and Paxos to play with at {plans[0].ClientUrl}/learn
@@ -37,7 +38,7 @@ internal static class DevAdvice
     private static string RedisAdvice(DevOptions options) => options.ServesRedis
         ? string.Create(
             CultureInfo.InvariantCulture,
-            $"Redis clients work too, with keys of their own: redis-cli -p {options.Plans[0].RedisPort} incr visits")
+            $"Redis clients have keys of their own: redis-cli -p {options.Plans[0].RedisPort} incr visits")
         : string.Create(
             CultureInfo.InvariantCulture,
             $"Redis clients are not served, because port {options.Plans[0].RedisPort} or another one for them is in use.");
@@ -46,7 +47,7 @@ internal static class DevAdvice
         ? string.Create(
             CultureInfo.InvariantCulture,
             $"""
-            ZeroMQ clients use the keys of etcd clients (docs/zeromq-clients.md, package python3-zmq):
+            ZeroMQ clients share the keys of etcd clients (package python3-zmq):
               python3 samples/zeromq/synod_keys.py tcp://127.0.0.1:{options.Plans[0].ZeroMqPort} get greeting
             """)
         : string.Create(

@@ -10,6 +10,7 @@ internal sealed class DevWatch
 {
     private readonly string[] _names;
     private readonly bool[] _served;
+    private readonly bool[] _wasDown;
     private string? _leader;
 
     /// <summary>Assumes that all nodes serve.</summary>
@@ -19,6 +20,7 @@ internal sealed class DevWatch
     {
         _names = [.. names];
         _served = [.. _names.Select(static _ => true)];
+        _wasDown = new bool[_names.Length];
         _leader = leader;
     }
 
@@ -30,10 +32,12 @@ internal sealed class DevWatch
         List<string> lines = [];
         for (var i = 0; i < _names.Length; i++)
         {
-            if (states[i].Serves && !_served[i])
+            if (states[i].Serves && _wasDown[i])
             {
                 lines.Add($"{_names[i]} serves again");
             }
+            // A running node knows no leader for a moment when the leadership moves. That is no outage.
+            _wasDown[i] = !states[i].Serves && (states[i] == default || !_served[i]);
             _served[i] = states[i].Serves;
         }
         // A former leader that does not know of its successor yet reports an older term.
