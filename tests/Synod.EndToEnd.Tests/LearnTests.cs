@@ -22,8 +22,8 @@ public sealed class LearnTests
         await terminal.SeeAsync(Keys);
         await terminal.SeeAsync("p1    a1    a2    a3    l");
         await terminal.PressAsync("\r");
-        await terminal.SeeAsync("values that were accepted before");
-        await terminal.PressAsync(" ");
+        await terminal.SeeAsync("choose one value");
+        await terminal.PressAsync("     ");
         await terminal.SeeAsync("begins ballot 1.p1");
         await terminal.PressAsync("zq");
         Assert.Equal(0, await terminal.EndAsync());
@@ -95,7 +95,7 @@ public sealed class LearnTests
         Assert.Contains(Closing, all.Output, StringComparison.Ordinal);
         Assert.DoesNotContain(Escape, all.Output);
         Assert.DoesNotContain(Keys, all.Output, StringComparison.Ordinal);
-        var some = await RunningCommand.RunAsync(synod, arguments, [], "\n\nq\n");
+        var some = await RunningCommand.RunAsync(synod, arguments, [], "\n\n\n\n\n\nq\n");
         Assert.Equal((0, ""), (some.ExitCode, some.Error));
         Assert.Contains("begins ballot", some.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("Prepare 1.p1", some.Output, StringComparison.Ordinal);

@@ -30,6 +30,10 @@ public sealed partial class LearnTests
 
                  p1    a1    a2    a3    l
                  |     |     |     |     |
+            # Proposer p1 wants the value red. Acceptors a1, a2 and a3 choose one value.
+            # Learner l learns which one. Time runs down, and each arrow is a message.
+            # A ballot is a numbered attempt: 1.p1 is round 1 of p1.
+            # An acceptor that promises a ballot ignores all lower ones.
             # Phase 1: p1 asks for promises, and for values that were accepted before.
               1. *     |     |     |     |     begins ballot 1.p1, wants red
               2. o----->     |     |     |     Prepare 1.p1
@@ -107,7 +111,7 @@ public sealed partial class LearnTests
     [InlineData("duell", "duel")]
     [InlineData("DUEL", "duel")]
     [InlineData("deul", "duel")]
-    [InlineData("first-", "first")]
+    [InlineData("rivals-", "rivals")]
     [InlineData("adopt", "adopt", "commit-adopt")]
     [InlineData(
         "bug", "bug-ballot-reuse", "bug-only-good-copy", "bug-timed-out-accept", "bug-answer-before-disk",
@@ -200,8 +204,8 @@ public sealed partial class LearnTests
     public void A_reader_who_has_had_enough_sees_no_more()
     {
         using var output = new StringWriter();
-        var left = 3;
-        new StoryPrinter(output, colours: false, 80).Print(LearnStories.Find("no-conflict")!.Tell(), () => left-- > 0);
+        var left = 2;
+        new StoryPrinter(output, colours: false, 80).Print(LearnStories.Find("adopt")!.Tell(), () => left-- > 0);
         Assert.Contains("  2. ", output.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain("  3. ", output.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain("=>", output.ToString(), StringComparison.Ordinal);

@@ -45,9 +45,9 @@ public class StoryTests
     }
 
     [Fact]
-    public void The_first_scenario_has_two_proposers_a_refusal_a_crash_and_an_adopted_value()
+    public void The_scenario_of_rivals_has_two_proposers_a_refusal_a_crash_and_an_adopted_value()
     {
-        var events = StoryBook.Find(StoryBook.First)!.Tell().Lines
+        var events = StoryBook.Find(StoryBook.Rivals)!.Tell().Lines
             .Where(line => line.Happens is not null).Select(line => line.Happens!.Value).ToList();
         Assert.Contains(events, what => what.Mark == EventMark.Crashes
             && what.Text.Contains("promised 1.p2", StringComparison.Ordinal));

@@ -8,7 +8,8 @@ internal static class CommitStories
     public static Story Commit(string title)
     {
         var run = new ScriptedCommit();
-        run.Note("rm1 and rm2 must both commit or both abort.");
+        run.Note("The participants rm1 and rm2 must both commit or both abort.");
+        run.Note("r recovers a transaction after a fault. In this run it has nothing to do.");
         run.Note("The vote of each participant is decided by its own instance of Paxos.");
         run.Note("Ballot 0 of that instance belongs to the participant, so it needs no phase 1 and no coordinator.");
         run.Vote(1, Vote.Prepared);

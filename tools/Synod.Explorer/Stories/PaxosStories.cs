@@ -5,12 +5,11 @@ namespace Synod.Explorer.Stories;
 /// <summary>Scenarios of single-decree Paxos.</summary>
 internal static class PaxosStories
 {
-    public static Story First(string title)
+    public static Story Rivals(string title)
     {
         var run = Script(["red", "blue"]);
         run.Note("Proposers p1 and p2 want different values.");
-        run.Note("Acceptors a1, a2 and a3 choose one value. Learner l learns which one.");
-        run.Note("A ballot is a number that belongs to one proposer: 1.p1 is round 1 of p1, and lower than 1.p2.");
+        run.Note("Ballots are ordered by round, and then by proposer: 1.p1 < 1.p2 < 2.p1.");
         run.Begin(1);
         run.Phase1(1, 1, 2);
         run.Note("Two of three acceptors have promised to ignore ballots below 1.p1.");
@@ -36,6 +35,10 @@ internal static class PaxosStories
     public static Story NoConflict(string title)
     {
         var run = Script(["red"]);
+        run.Note("Proposer p1 wants the value red. Acceptors a1, a2 and a3 choose one value.");
+        run.Note("Learner l learns which one. Time runs down, and each arrow is a message.");
+        run.Note("A ballot is a numbered attempt: 1.p1 is round 1 of p1.");
+        run.Note("An acceptor that promises a ballot ignores all lower ones.");
         run.Note("Phase 1: p1 asks for promises, and for values that were accepted before.");
         run.Begin(1);
         run.Phase1(1, 1, 2);
@@ -78,6 +81,7 @@ internal static class PaxosStories
         }
         run.Note("This can continue without end. It is safe, but no value is chosen.");
         run.Note("The remedy: each proposer waits for a random time, or one proposer becomes the leader.");
+        run.Note("Here p2 waits now, so p1 can finish.");
         run.Phase2(1, 1, 2);
         return run.End(title, "red");
     }

@@ -6,8 +6,8 @@ namespace Synod.Explorer.Stories;
 /// <summary>The list of scenarios, and random ones.</summary>
 public static class StoryBook
 {
-    /// <summary>The name of the first scenario with two proposers and a crash.</summary>
-    public const string First = "first";
+    /// <summary>The name of the scenario with two proposers and a crash.</summary>
+    public const string Rivals = "rivals";
 
     /// <summary>The name of the random scenario, which depends on a seed.</summary>
     public const string Random = "random";
@@ -19,7 +19,7 @@ public static class StoryBook
     [
         new("no-conflict", "One proposer without competition", PaxosStories.NoConflict),
         new("adopt", "A later proposer adopts the value that it finds", PaxosStories.Adopt),
-        new(First, "Two proposers, three acceptors, one crash", PaxosStories.First),
+        new(Rivals, "Two proposers, three acceptors, one crash", PaxosStories.Rivals),
         new("duel", "Dueling proposers: safe, but without progress", PaxosStories.Duel),
         new("lost-promise", "A lost message only costs time", PaxosStories.LostPromise),
         new("crash-before-accepted", "An acceptor crashes before it accepts", PaxosStories.CrashBeforeAccepted),

@@ -17,13 +17,13 @@ internal static class LearnStories
 
     /// <summary>Bug P5 in docs/checklist.md: a write destroys the only good copy of the state.</summary>
     public static BugStory OnlyGoodCopy { get; } = new(
-        "the store switches to its other file before the write has succeeded",
-        "the store switches files only after a write that is on disk; after a failed write it writes nothing more",
+        "the store overwrites two files in turn, and switches before a write has succeeded",
+        "each save creates a new file, and only then deletes the oldest; after a failed write the store stops",
         Setup(_ => new TogglesEarlyDisk(Files())),
         Setup(_ => new StoreDisk(Files())),
         run =>
         {
-            run.Note("a1 writes its state to two files alternately, so that one of them is always intact.");
+            run.Note("a1 keeps its two latest states in two files, so that one of them is always intact.");
             run.Begin(1);
             run.Phase1(1, 1, 2);
             run.Phase2(1, 1, 2);
