@@ -40,6 +40,15 @@ public sealed class ExplorerTests(Site site) : BrowserTest(site)
     }
 
     [Fact]
+    public async Task A_phone_shows_the_terms_and_the_current_page_in_the_navigation()
+    {
+        await Page.SetViewportSizeAsync(360, 800);
+        await Page.GotoAsync("/learn/#play");
+        await Expect(Page.Locator("nav [aria-current]")).ToBeInViewportAsync(new() { Ratio = 1 });
+        await Expect(Page.GetByText("is a ballot: round 1")).ToBeVisibleAsync();
+    }
+
+    [Fact]
     public async Task Every_scenario_of_the_command_line_plays_to_its_end()
     {
         var list = (await LearnAsync("--list")).Split('\n', StringSplitOptions.RemoveEmptyEntries);

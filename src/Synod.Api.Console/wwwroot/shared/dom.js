@@ -43,6 +43,9 @@ export function route() {
 
 export function markNavigation(page) {
   for (const link of document.querySelectorAll('nav a')) link.ariaCurrent = link.hash === `#${page}` ? 'page' : null;
+  // On a phone the links are one row that scrolls sideways.
+  const current = document.querySelector('nav [aria-current]');
+  current?.parentElement.scrollTo(current.offsetLeft - (innerWidth - current.offsetWidth) / 2, 0);
 }
 
 /** Connects the buttons that both sites have in their header. */
