@@ -1,4 +1,5 @@
 // Requests to the node. The token is in the storage of this tab, and no cookie exists that another site could use.
+import { storage } from './shared/dom.js';
 
 const TOKEN = 'synod-token';
 const USER = 'synod-user';
@@ -6,11 +7,15 @@ const STREAMS_MAX = 3;
 const REQUEST_MS_MAX = 15000;
 const SILENCE_MS_MAX = 5000;
 
-export const token = () => sessionStorage.getItem(TOKEN);
+const session = storage('sessionStorage');
+// The address of the page can contain the password of a proxy, and fetch refuses such addresses.
+const urlOf = path => new URL(path, location.origin + location.pathname);
+
+export const token = () => session.getItem(TOKEN);
 
 async function request(path, options) {
   const headers = token() ? { Authorization: token() } : {};
-  const answer = await fetch(path, { headers, signal: AbortSignal.timeout(REQUEST_MS_MAX), ...options });
+  const answer = await fetch(urlOf(path), { headers, signal: AbortSignal.timeout(REQUEST_MS_MAX), ...options });
   if (answer.ok) return answer;
   const isJson = answer.headers.get('Content-Type')?.includes('json');
   const message = isJson ? (await answer.json()).message : `HTTP status ${answer.status}`;
@@ -24,14 +29,14 @@ export const read = async (path, query) => (await request(`console/${path}?${new
 
 /** Returns whether the previous login of this tab had the same user. */
 export async function logIn(name, password) {
-  sessionStorage.setItem(TOKEN, (await call('auth/authenticate', { name, password })).token);
-  const isSameUser = sessionStorage.getItem(USER) === name;
-  sessionStorage.setItem(USER, name);
+  session.setItem(TOKEN, (await call('auth/authenticate', { name, password })).token);
+  const isSameUser = session.getItem(USER) === name;
+  session.setItem(USER, name);
   return isSameUser;
 }
 
 export function logOut() {
-  sessionStorage.removeItem(TOKEN);
+  session.removeItem(TOKEN);
   location.reload();
 }
 
@@ -51,15 +56,15 @@ async function reserveStream(signal) {
 }
 
 /** Yields the reports of the node, or only one if this window gets no stream. EventSource cannot send a token. */
-export async function* reports() {
+export async function* reports(wantsStream) {
   const end = new AbortController();
   const guarded = work => {
     const timer = setTimeout(() => end.abort(), SILENCE_MS_MAX);
     return work.finally(() => clearTimeout(timer));
   };
   try {
-    // Browsers offer locks only with TLS or on loopback. Elsewhere the window with the focus gets the stream.
-    const isReserved = navigator.locks && await reserveStream(end.signal);
+    // Locks need TLS or loopback, and permission for site data. Otherwise the window with the focus gets the stream.
+    const isReserved = wantsStream && await reserveStream(end.signal).catch(() => null);
     const mayStream = () => isReserved ?? document.hasFocus();
     if (!mayStream()) {
       yield await guarded(request('console/status', { signal: end.signal }).then(answer => answer.json()));
@@ -79,14 +84,24 @@ export async function* reports() {
 
 /** Watches a range until the signal ends it. */
 export function watch(range, signal, onEvents, onEnd) {
-  const socket = new WebSocket(
-    new URL('v3/watch', location).href.replace(/^http/, 'ws'), token() ? ['Bearer', token()] : []);
+  const socket = new WebSocket(urlOf('v3/watch').href.replace(/^http/, 'ws'), token() ? ['Bearer', token()] : []);
+  let isAnswered = true;
+  // A connection can die without a notice, and proxies close idle ones. So the node has to answer regularly.
+  const probes = setInterval(() => {
+    if (!isAnswered) return onEnd('the node does not answer');
+    isAnswered = false;
+    if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify({ progress_request: {} }));
+  }, REQUEST_MS_MAX);
   socket.onopen = () => socket.send(JSON.stringify({ create_request: range }));
   socket.onclose = () => signal.aborted || onEnd('the connection was closed');
   socket.onmessage = ({ data }) => {
     const { result, error } = JSON.parse(data);
+    isAnswered = true;
     if (!result || result.canceled) onEnd(result?.cancel_reason ?? error?.message ?? 'the node has cancelled it');
-    else onEvents(result.events ?? []);
+    else if (result.created || result.events) onEvents(result.events ?? []);
   };
-  signal.addEventListener('abort', () => socket.close());
+  signal.addEventListener('abort', () => {
+    clearInterval(probes);
+    socket.close();
+  });
 }

@@ -48,6 +48,12 @@ function pointOf(before, now) {
 }
 
 export function take(report) {
+  // A proxy can switch to another node or cluster, and a clock can be set back. The old points do not fit then.
+  const last = cluster.report ?? report;
+  if (last.cluster !== report.cluster) Object.assign(cluster, { report: null, events: [] });
+  if (last.cluster !== report.cluster || last.name !== report.name || last.time > report.time) {
+    [cluster.points, measured] = [[], report];
+  }
   const known = cluster.report ? factsOf(cluster.report) : new Map();
   for (const [text, tone] of factsOf(report)) {
     if (!known.has(text)) cluster.events = [{ time: report.time, text, tone }, ...cluster.events].slice(0, EVENTS_MAX);

@@ -3,7 +3,7 @@
 const SHOWN_CHARACTERS_MAX = 200;
 const ARGUMENTS_MAX = 8192;
 // Invisible characters, spaces that HTML drops, and a backslash that looks like the start of an escape.
-const AMBIGUOUS = /[\p{Cc}\p{Cf}]|[^\S ]|^ | $|(?<= ) |\\(?=x)/gu;
+const AMBIGUOUS = /[\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}]|[^\S ]|^ | $|(?<= ) |\\(?=x)/gu;
 const byteEscape = byte => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`;
 const textEscape = text => Array.from(atob(encode(text)), byteEscape).join('');
 
@@ -27,15 +27,15 @@ export function decode(base64 = '') {
 }
 
 // Long keys often differ only at their end.
-const shortened = (text, show) => text.length <= SHOWN_CHARACTERS_MAX ? show(text)
-  : `${show(text.slice(0, SHOWN_CHARACTERS_MAX / 2))}…${show(text.slice(-SHOWN_CHARACTERS_MAX / 2))}`;
+const shortened = (text, max, show) => text.length <= max ? show(text)
+  : `${show(text.slice(0, max / 2))}…${show(text.slice(-max / 2))}`;
 
 /** Short text for any bytes. Invisible characters are escaped, so that different keys look different. */
-export function shown(base64 = '') {
+export function shown(base64 = '', charactersMax = SHOWN_CHARACTERS_MAX) {
   const text = decode(base64);
   return text == null
-    ? shortened(atob(base64), part => part.replace(AMBIGUOUS, byteEscape).replace(/[^ -~]/g, byteEscape))
-    : shortened(text, part => part.replace(AMBIGUOUS, textEscape));
+    ? shortened(atob(base64), charactersMax, part => part.replace(AMBIGUOUS, byteEscape).replace(/[^ -~]/g, byteEscape))
+    : shortened(text, charactersMax, part => part.replace(AMBIGUOUS, textEscape));
 }
 
 export const keyAfter = key => btoa(`${atob(key)}\0`);

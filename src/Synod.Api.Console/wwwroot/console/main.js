@@ -3,7 +3,7 @@
 import { byId, fill, h, markNavigation, route, say, startHeader } from './shared/dom.js';
 import { logIn, logOut, reports, token } from './api.js';
 import { cluster, healthOf, take } from './cluster.js';
-import { action, heading } from './widgets.js';
+import { action, hasUnsavedText, heading, mayDiscardText } from './widgets.js';
 import { overview } from './pages/overview.js';
 import { alarms, groups, members } from './pages/tables.js';
 import { keys } from './pages/keys.js';
@@ -11,6 +11,7 @@ import { buckets, objects, registers } from './pages/stores.js';
 import { elections, leases, locks } from './pages/coordination.js';
 
 const RECONNECT_MS = 1000;
+const POLLING_MS = 300000;
 const pages = { overview, members, groups, alarms, keys, registers, objects, buckets, leases, locks, elections };
 let page, leaving;
 
@@ -22,6 +23,10 @@ function openPage() {
   markNavigation(name);
   say(byId('problem'), '');
   fill(byId('page'), page.content);
+  updatePage();
+}
+
+function updatePage() {
   document.title = `${document.querySelector('h1').textContent} · ${cluster.report.name} · Synod`;
   page.update(cluster.report);
 }
@@ -33,12 +38,14 @@ function showHealth(text, tone) {
 }
 
 function showReport(report) {
+  const isOtherCluster = cluster.report && cluster.report.cluster !== report.cluster;
   take(report);
   say(byId('offline'), '');
   say(byId('node'), report.name);
   showHealth(...healthOf(report));
-  if (page) page.update(report);
+  if (page && !isOtherCluster) updatePage();
   else openPage();
+  if (isOtherCluster) say(byId('problem'), `This address now leads to another cluster, ${report.cluster}.`);
 }
 
 function showOffline(error) {
@@ -76,16 +83,25 @@ async function askForLogin() {
 
 // A hidden tab leaves its stream to the visible ones.
 async function follow() {
+  let pollsUntil = 0;
   while (true) {
     if (document.hidden) await new Promise(shown => addEventListener('visibilitychange', shown, { once: true }));
+    const wantsStream = Date.now() >= pollsUntil;
+    let hasReported = false;
     try {
-      for await (const report of reports()) {
+      for await (const report of reports(wantsStream)) {
+        hasReported = true;
         queueMicrotask(() => showReport(report)); // A bug in a page must not look like a dead node.
         if (document.hidden) break;
       }
     } catch (error) {
       if (error.status === 401) {
         await askForLogin();
+        continue;
+      }
+      // A proxy that buffers answers delivers no event, but it delivers single reports.
+      if (error.name === 'AbortError' && wantsStream && !hasReported) {
+        pollsUntil = Date.now() + POLLING_MS;
         continue;
       }
       showOffline(error);
@@ -95,8 +111,16 @@ async function follow() {
 }
 
 startHeader();
-byId('logout').onclick = logOut;
-addEventListener('hashchange', () => page && openPage());
+byId('logout').onclick = () => {
+  if (!mayDiscardText()) return;
+  document.querySelector('textarea')?.remove(); // Otherwise the browser asks again.
+  logOut();
+};
+addEventListener('hashchange', ({ oldURL }) => {
+  if (!mayDiscardText()) history.replaceState(null, '', new URL(oldURL).hash);
+  else if (page) openPage();
+});
+addEventListener('beforeunload', event => hasUnsavedText() && event.preventDefault());
 addEventListener('keydown', event => {
   const search = document.querySelector('[type=search]');
   if (event.key !== '/' || !search || event.target.matches('input, textarea')) return;

@@ -22,6 +22,9 @@ export function refresh(element, ...children) {
   if (!isInUse(element)) fill(element, children);
 }
 
+export const hasUnsavedText = () => [...document.querySelectorAll('textarea')].some(area => area.value !== area.defaultValue);
+export const mayDiscardText = () => !hasUnsavedText() || confirm('Discard the unsaved value?');
+
 /** Makes an event handler that shows its failure. */
 export const action = work => async event => {
   event?.preventDefault();

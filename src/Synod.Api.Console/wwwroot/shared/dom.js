@@ -48,14 +48,25 @@ export function markNavigation(page) {
   current?.parentElement.scrollTo(current.offsetLeft - (innerWidth - current.offsetWidth) / 2, 0);
 }
 
+/** The storage with this name. If the browser blocks site data, a substitute that lasts until the page is closed. */
+export function storage(name) {
+  try {
+    if (window[name]) return window[name];
+  } catch {
+    // Reading the property throws.
+  }
+  const items = new Map();
+  return { getItem: key => items.get(key), setItem: (key, value) => items.set(key, value), removeItem: key => items.delete(key) };
+}
+
 /** Connects the buttons that both sites have in their header. */
 export function startHeader() {
   const root = document.documentElement.dataset;
-  root.theme = localStorage.getItem('synod-theme') ?? '';
+  root.theme = storage('localStorage').getItem('synod-theme') ?? '';
   byId('skip').onclick = () => document.querySelector('main').focus();
   byId('theme').onclick = () => {
     const isDark = root.theme ? root.theme === 'dark' : matchMedia('(prefers-color-scheme: dark)').matches;
     root.theme = isDark ? 'light' : 'dark';
-    localStorage.setItem('synod-theme', root.theme);
+    storage('localStorage').setItem('synod-theme', root.theme);
   };
 }

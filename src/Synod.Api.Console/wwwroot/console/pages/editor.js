@@ -4,6 +4,7 @@ import { decode, encode, hex, number, shown } from '../format.js';
 import { action, code, pagedList, table } from '../widgets.js';
 
 const VERSIONS_MAX = 5;
+const TITLE_CHARACTERS_MAX = 4096;
 
 /** Lists the versions of a key since its creation. Each one is read just below the revision of its successor. */
 function history({ key, mod_revision }) {
@@ -39,7 +40,10 @@ export function editor(kv, prefix, onChanged) {
 
   async function send(operation, fields) {
     const key = kv?.key ?? encode(name.value);
-    const { succeeded } = await call('kv/txn', {
+    // After a restore or a fresh start, the same revision can have another value.
+    // The transaction does not compare values, because two large values exceed the limit of a request.
+    const current = kv && (await call('kv/range', { key })).kvs?.[0];
+    const { succeeded } = JSON.stringify(current) === JSON.stringify(kv) && await call('kv/txn', {
       compare: [{ key, target: 'MOD', result: 'EQUAL', mod_revision: kv?.mod_revision ?? 0 }],
       success: [{ [operation]: { key, ...fields } }],
     });
@@ -50,7 +54,7 @@ export function editor(kv, prefix, onChanged) {
   const save = () => change('request_put', { value: isText ? encode(value.value) : value.value, lease: kv?.lease });
   const remove = () => confirm(`Delete ${shown(kv.key)}?`) && change('request_delete_range');
   return [
-    h('h2', {}, kv ? shown(kv.key) : 'New key'),
+    h('h2', {}, kv ? shown(kv.key, TITLE_CHARACTERS_MAX) : 'New key'),
     h('form', { class: 'stack', onsubmit: action(save) },
       !kv && h('label', {}, 'Key', name), h('label', {}, isText ? 'Value' : 'Value (binary, as Base64)', value),
       h('div', { class: 'row' },

@@ -1,7 +1,7 @@
 import { badge, button, fill, h, say } from '../shared/dom.js';
 import { call, watch } from '../api.js';
 import { keyAfter, number, rangeOf, shown } from '../format.js';
-import { ROWS_MAX, action, card, code, empty, heading, pagedList, prefixForm, table } from '../widgets.js';
+import { ROWS_MAX, action, card, code, empty, heading, mayDiscardText, pagedList, prefixForm, table } from '../widgets.js';
 import { editor } from './editor.js';
 
 const CHANGES_MAX = 10;
@@ -39,7 +39,8 @@ function watcher(leaving, prefixOf) {
 export function keys(signal) {
   const detail = h('section', { class: 'card stack', tabindex: -1, 'aria-label': 'Selected key' });
   const close = () => fill(detail, empty('Select a key to see its value and history.'));
-  const form = prefixForm(() => list.restart(), button('New key', action(open), { class: 'primary' }));
+  const select = key => action(() => mayDiscardText() && open(key));
+  const form = prefixForm(() => list.restart(), button('New key', select(), { class: 'primary' }));
   const list = pagedList(async from => {
     const range = { ...rangeOf(form.submitted), ...from && { key: from } };
     const { kvs = [], more } = await call('kv/range', { ...range, limit: ROWS_MAX, keys_only: true }).catch(error => {
@@ -48,7 +49,7 @@ export function keys(signal) {
     return {
       next: more ? keyAfter(kvs.at(-1).key) : null,
       content: table('Keys', ['Key', 'Version', 'Revision', 'Lease'], kvs.map(kv => [
-        button(code(shown(kv.key)), action(() => open(kv.key)), { class: 'link' }),
+        button(code(shown(kv.key)), select(kv.key), { class: 'link' }),
         number(kv.version), number(kv.mod_revision), kv.lease ? badge('leased') : '–',
       ]), 'No keys here yet.'),
     };

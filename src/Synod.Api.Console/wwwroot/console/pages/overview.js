@@ -1,4 +1,4 @@
-import { fill, h } from '../shared/dom.js';
+import { fill, h, say } from '../shared/dom.js';
 import { chart } from '../chart.js';
 import { ballotOf, cluster } from '../cluster.js';
 import { clock, number, size } from '../format.js';
@@ -7,6 +7,7 @@ import { card, heading, refresh } from '../widgets.js';
 
 export function overview(signal) {
   const [tiles, picture, events] = [h('div', { class: 'tiles' }), h('div'), h('ul', { class: 'feed' })];
+  const viewpoint = h('span');
   const charts = [
     { title: 'Writes', field: 'writes', unit: '/ s', digits: 0 },
     { title: 'Disk sync', field: 'sync', unit: 'ms', tone: 'good' },
@@ -14,12 +15,13 @@ export function overview(signal) {
   ].map(options => chart(options, signal));
   return {
     content: [
-      heading('Overview', `Cluster ${cluster.report.cluster}, as ${cluster.report.name} sees it.`), tiles,
+      heading('Overview', viewpoint), tiles,
       h('div', { class: 'split' }, card('Cluster map', picture), card('Events since this page was opened', events)),
       h('div', { class: 'charts' }, charts.map(each => each.element)),
     ],
     update(report) {
       const { store, groups: [log] } = report;
+      say(viewpoint, `Cluster ${report.cluster}, as ${report.name} sees it.`);
       refresh(tiles, Object.entries({
         Leader: log.leader ?? 'none', Ballot: ballotOf(log), Slot: number(log.chosen),
         Keys: number(store.keys), Leases: number(store.leases), Data: size(store.bytes),
