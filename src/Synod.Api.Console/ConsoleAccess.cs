@@ -3,6 +3,7 @@ using Synod.Engine.Requests;
 using Synod.Hosting.Http;
 using Synod.Hosting.Security;
 using Synod.KeyValue.Access;
+using Synod.Transport.Tls;
 
 namespace Synod.Api.Console;
 
@@ -19,6 +20,11 @@ internal sealed class ConsoleAccess(Authenticator authenticator, IReadOnlyList<s
             return (
                 StatusCodes.Status421MisdirectedRequest,
                 "The node does not know this host name. Use its IP address, or add the origin of this page to --cors.");
+        }
+        // Another site cannot read the answer. But it could cause the work, even with the user's client certificate.
+        if ((string?)http.Request.Headers["Sec-Fetch-Site"] is "cross-site" or "same-site")
+        {
+            return (StatusCodes.Status403Forbidden, "Pages of other origins cannot use the console.");
         }
         // Registers and objects do not depend on the log of the store, whose users can be outdated after a start.
         if (needsRoot && !authenticator.HasCaughtUp
@@ -44,12 +50,14 @@ internal sealed class ConsoleAccess(Authenticator authenticator, IReadOnlyList<s
         {
             var token =
                 header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? header[Bearer.Length..] : header;
-            caller = (await authenticator.IdentifyAsync(token).ConfigureAwait(false)).Caller;
+            caller = await authenticator.IdentifyEvenWithoutLeaderAsync(token).ConfigureAwait(false);
         }
         return authenticator.Access.RightsOf(caller);
     }
 
-    private bool IsHostKnown(HttpRequest request) => DnsRebinding.IsImpossible(request.Host.Host, request.IsHttps)
+    // Kestrel does not know of the node's own TLS, so HttpRequest.IsHttps says nothing about it.
+    private bool IsHostKnown(HttpRequest request) =>
+        DnsRebinding.IsImpossible(request.Host.Host, request.HttpContext.Features.Get<TlsConnection>() is not null)
         || originsAllowed.Any(origin => origin == "*" || (Uri.TryCreate(origin, UriKind.Absolute, out var url)
             && string.Equals(url.Host, request.Host.Host, StringComparison.OrdinalIgnoreCase)));
 }

@@ -21,6 +21,7 @@ public sealed class ConsoleApi : IHttpApi
     private readonly SiteFiles _files;
     private readonly ConsoleAccess _access;
     private readonly StatusFeed _feed;
+    private readonly PageLimit _limit = new();
 
     /// <summary>Creates the console of a node.</summary>
     /// <param name="node">The node.</param>
@@ -45,11 +46,24 @@ public sealed class ConsoleApi : IHttpApi
     {
         var http = exchange.Http;
         var path = http.Request.Path;
-        if (!(HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method))
-            || !(path.Value == "/" || path.StartsWithSegments("/console") || path.StartsWithSegments("/learn")))
-        {
-            return null;
-        }
+        return (HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method))
+            && (path.Value == "/" || path.StartsWithSegments("/console") || path.StartsWithSegments("/learn"))
+            ? _limit.ServeAsync(http, TryServePage)
+            : null;
+    }
+
+    /// <inheritdoc/>
+    public void WriteMetrics(StringBuilder text)
+    {
+        // The host counts the connections of consoles with those of all clients.
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _feed.DisposeAsync();
+
+    private Task? TryServePage(HttpContext http)
+    {
+        var path = http.Request.Path;
         http.Response.Headers.ContentSecurityPolicy = Policy;
         http.Response.Headers.XContentTypeOptions = "nosniff";
         http.Response.Headers.CacheControl = "no-store";
@@ -71,15 +85,6 @@ public sealed class ConsoleApi : IHttpApi
             _ => _files.TryServe(http, path.Value![1..]),
         };
     }
-
-    /// <inheritdoc/>
-    public void WriteMetrics(StringBuilder text)
-    {
-        // The host counts the connections of consoles with those of all clients.
-    }
-
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _feed.DisposeAsync();
 
     private async Task ServeAsync(HttpContext http, bool needsRoot, Func<Task> serve)
     {

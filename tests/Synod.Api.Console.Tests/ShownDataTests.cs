@@ -28,6 +28,18 @@ public sealed class ShownDataTests(Site site) : BrowserTest(site)
         await CallAsync("lease/revoke", new { ID = -2 });
     }
 
+    [Fact]
+    public async Task A_client_that_waits_for_another_key_of_the_prefix_is_not_shown_as_the_holder()
+    {
+        await CallAsync("lease/grant", new { ID = 7, TTL = 3600 });
+        await PutAsync("job/settings", "text");
+        await PutAsync("job/7", "", 7);
+        await Page.GotoAsync("/#locks");
+        await Expect(Page.Locator("[aria-label=job] td:first-child")).ToHaveTextAsync("1");
+        await SeeAsync("The older key job/settings");
+        await CallAsync("lease/revoke", new { ID = 7 });
+    }
+
     [Theory]
     [InlineData(true, true, "The registers have stopped")]
     [InlineData(false, false, "A group is waiting")]

@@ -15,6 +15,7 @@ internal sealed class HttpApplication(IReadOnlyList<IHttpApi> apis, IReadOnlyDic
 {
     private readonly IHttpApi[] _apis = [.. apis];
     private readonly FrozenDictionary<string, PlainPage> _pages = pages.ToFrozenDictionary(StringComparer.Ordinal);
+    private readonly PageLimit _limit = new();
 
     /// <summary>Whether connections can belong to an <see cref="IDedicatedHttpApi"/>.</summary>
     public bool HasDedicatedApis { get; init; }
@@ -51,6 +52,6 @@ internal sealed class HttpApplication(IReadOnlyList<IHttpApi> apis, IReadOnlyDic
         {
             return PlainPage.Write(http, StatusCodes.Status200OK, PlainPage.Text, ""); // HAProxy's default check.
         }
-        return PlainPage.ServeAsync(_pages, http) ?? PlainPage.NotFound(http);
+        return _limit.ServeAsync(http, request => PlainPage.ServeAsync(_pages, request));
     }
 }

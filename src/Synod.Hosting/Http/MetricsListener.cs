@@ -21,6 +21,9 @@ internal sealed class MetricsListener : IHttpApplication<HttpContext>, IDisposab
     /// </summary>
     private const int ConnectionsMax = 16;
 
+    /// <summary>The most HTTP/2 requests on one connection. An answer stays in memory until it is read.</summary>
+    private const int StreamsPerConnectionMax = 16;
+
     /// <summary>A connection without a request is closed after this time.</summary>
     private static readonly TimeSpan IdleConnection = TimeSpan.FromMinutes(2);
 
@@ -40,6 +43,7 @@ internal sealed class MetricsListener : IHttpApplication<HttpContext>, IDisposab
         _pages = pages.Where(page => page.Value.IsForMonitoring).ToDictionary(StringComparer.Ordinal);
         var kestrel = KestrelSetup.OptionsFor(new HttpHostOptions { ListenUrls = urls, Tls = tls }, out _addresses);
         kestrel.Limits.MaxConcurrentConnections = ConnectionsMax;
+        kestrel.Limits.Http2.MaxStreamsPerConnection = StreamsPerConnectionMax;
         kestrel.Limits.KeepAliveTimeout = IdleConnection;
         _server = new KestrelServer(
             Options.Create(kestrel),

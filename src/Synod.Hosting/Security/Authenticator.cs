@@ -126,6 +126,14 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
             : new Login(Caller.Anonymous, Access.IsEnabled ? failure ?? Failure.BadCredentials : null);
     }
 
+    /// <summary>
+    /// Finds the caller of a token for a page that must work without a quorum. It does not wait for a leader. The
+    /// caller is anonymous if the token is not valid.
+    /// </summary>
+    public async ValueTask<Caller> IdentifyEvenWithoutLeaderAsync(string token) => node.Status.Leader == NodeId.None
+        ? CallerOf(token) ?? Caller.Anonymous
+        : (await IdentifyAsync(token).ConfigureAwait(false)).Caller;
+
     private Caller? CallerOf(string token)
     {
         var access = Access;

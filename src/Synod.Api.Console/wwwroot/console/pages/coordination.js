@@ -52,7 +52,11 @@ async function placesOf(name) {
   const all = kvs.filter(kv => queueOf(kv) === name);
   const success = all.slice(0, PLACES_MAX).map(({ key }) => ({ request_range: { key } }));
   const { responses = [] } = success.length ? await call('kv/txn', { success }) : {};
-  return { name, count: `${number(all.length)}${more ? ' or more' : ''}`, places: responses.flatMap(r => r.response_range.kvs ?? []) };
+  return {
+    name, count: `${number(all.length)}${more ? ' or more' : ''}`, places: responses.flatMap(r => r.response_range.kvs ?? []),
+    // A client of etcd waits for every older key below NAME/, also for one that is no place in this queue.
+    blocker: kvs[0] !== all[0] && kvs[0].key,
+  };
 }
 
 /** Searches a limited number of keys for queues, because the store has no index of them. */
@@ -69,9 +73,11 @@ async function findQueues(range) {
 // Locks and elections have the same keys. Only the candidates of an election have values.
 const queuePage = (title, text, isElection) => () => {
   const form = prefixForm(() => list.restart());
-  const queueCard = ({ name, count, places }) => card([shown(btoa(name)), ' ', badge(`${count} in the queue`)],
+  const queueCard = ({ name, count, places, blocker }) => card([shown(btoa(name)), ' ', badge(`${count} in the queue`)],
+    blocker && h('p', { class: 'notice' }, 'The older key ', code(shown(blocker)),
+      ' has the same prefix. Clients such as etcdctl wait until it is deleted. The .NET client ignores it.'),
     table(shown(btoa(name)), ['Place', isElection ? 'Candidate' : 'Key', 'Fencing token', 'Lease'], places.map((kv, i) => [
-      i ? i + 1 : badge(isElection ? 'leader' : 'holder', 'good'),
+      i || blocker ? i + 1 : badge(isElection ? 'leader' : 'holder', 'good'),
       code(shown(isElection ? kv.value : kv.key)), number(kv.create_revision), code(hex(kv.lease ?? 0)),
     ])));
   const list = pagedList(async from => {
