@@ -61,5 +61,19 @@ public class SandboxTests
         Assert.Equal("Promise 1.p2, accepted red at 1.p1", run.Lines[^1].Line.Text);
     }
 
+    [Fact]
+    public void A_proposer_shows_the_value_that_it_will_propose()
+    {
+        var run = new Sandbox(Find("none"));
+        const string Moves = "begin:p1 deliver:Prepare-1.p1-a1 deliver:Prepare-1.p1-a2 deliver:Promise-1.p1-a1 "
+            + "deliver:Promise-1.p1-a2 deliver:Accept-1.p1-a1 begin:p2 deliver:Prepare-1.p2-a1 deliver:Promise-1.p2-a1 "
+            + "begin:p2 deliver:Prepare-2.p2-a2 deliver:Prepare-2.p2-a3 deliver:Promise-2.p2-a2 "
+            + "deliver:Promise-2.p2-a3";
+        Assert.All(Moves.Split(' '), move => Assert.True(run.TryMove(move)));
+        Assert.Equal("Promise 2.p2: a quorum, proposes red", run.Lines[^1].Line.Text);
+        Assert.Equal("wants red, promised by 2 of 3", run.StateOf(0));
+        Assert.Equal("adopted red, promised by 2 of 3", run.StateOf(1));
+    }
+
     private static PlantedBug Find(string name) => PlantedBug.All.Single(bug => bug.Name == name);
 }

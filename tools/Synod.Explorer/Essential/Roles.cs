@@ -88,6 +88,9 @@ public class EssentialProposer(NodeId self, Configuration configuration) : IProp
     /// <inheritdoc/>
     public MemberSet Promises => _proposer.Promises;
 
+    /// <inheritdoc cref="Proposer.Value"/>
+    public Value? Value => _proposer.Value;
+
     /// <inheritdoc/>
     public virtual Accept? Propose(Value value) => _proposer.Propose(value);
 

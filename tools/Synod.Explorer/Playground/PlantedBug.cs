@@ -45,7 +45,8 @@ public sealed record PlantedBug(string Name, string Title, PaxosWorldOptions Wor
             world, new ExplorationLimits(),
             World.DropsDeadMessages ? PaxosProperties.All : [PaxosProperties.Agreement]);
         var states = result.UniqueStates.ToString("N0", CultureInfo.InvariantCulture);
-        var setup = StoryLine.Remark("p1 wants the value a, and p2 wants b. Each has one ballot.");
+        var setup = StoryLine.Remark("p1 wants the value a, and p2 wants b. Each has one ballot. "
+            + (World.AcceptorCrashesMax == 0 ? "No process crashes." : "One acceptor can crash, once."));
         if (result[PaxosProperties.Agreement.Name].Trace is not { } trace)
         {
             Check.That(result.IsClean);

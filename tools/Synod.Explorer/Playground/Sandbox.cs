@@ -64,7 +64,7 @@ public sealed class Sandbox
     {
         _ when _isDown[lane] => "down",
         < FirstAcceptor => string.Create(
-            CultureInfo.InvariantCulture, $"wants {Values[lane]}, promised by {_proposers[lane].Promises.Count} of 3"),
+            CultureInfo.InvariantCulture, $"{AimOf(lane)}, promised by {_proposers[lane].Promises.Count} of 3"),
         LearnerLane => $"learned {_learner.Chosen?.ToString() ?? "none"}",
         _ => Describe(_acceptors[lane - FirstAcceptor].State),
     };
@@ -133,6 +133,12 @@ public sealed class Sandbox
                 return false;
         }
     }
+
+    // A proposer keeps a reported value in its later ballots, even if their promises report none.
+    private string AimOf(int lane) =>
+        _proposers[lane] is EssentialProposer { Value: { } value } && value.ToString() != Values[lane]
+            ? $"adopted {value}"
+            : $"wants {Values[lane]}";
 
     private void Restart(int lane)
     {
