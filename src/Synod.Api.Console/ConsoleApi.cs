@@ -76,7 +76,8 @@ public sealed class ConsoleApi : IHttpApi
                 ServeAsync(http, needsRoot: true, () => RegisterPage.ServeAsync(http, _node.Registers)),
             "/console/objects" => ServeAsync(http, needsRoot: true, () => ObjectPage.ServeAsync(http, _node.Groups)),
             "/console/buckets" => ServeAsync(http, needsRoot: true, () => BucketPage.ServeAsync(http, _node.Blobs)),
-            "/console" or "/console/" => Answers.Redirect(http, "/"),
+            "/console" => Answers.Redirect(http, "./"), // Relative, because a proxy can add a path.
+            "/console/" => Answers.Redirect(http, "../"),
             "/learn" => Answers.Redirect(http, "learn/"),
             "/learn/" when !_files.HasExplorer =>
                 PlainPage.Write(http, StatusCodes.Status404NotFound, PlainPage.Text, SiteFiles.NoExplorer + "\n"),

@@ -20,10 +20,18 @@ public sealed class S3Api : IDedicatedHttpApi
     private const int TransfersMax = 64;
     private const int WaitingTransfersMax = 256;
 
+    /// <summary>The memory of a listing or a deletion of many keys: 64 records of the largest size.</summary>
+    private const int BatchBytes = 64 << 20;
+
+    private const int BatchesMin = 2;
+    private const int BatchesMax = 16;
+    private const int WaitingBatchesMax = 1024;
+
     private readonly BlobNode _store;
     private readonly TimeProvider _time;
     private readonly RequestAuthenticator _authenticator;
     private readonly ConcurrencyLimiter _transfers;
+    private readonly ConcurrencyLimiter _batches;
 
     /// <summary>Creates the API for a node that has an object store.</summary>
     public S3Api(HostedNode node, IReadOnlyList<string> listenUrls, bool waivesCertificates = false)
@@ -35,6 +43,11 @@ public sealed class S3Api : IDedicatedHttpApi
         {
             PermitLimit = (int)Math.Clamp(node.Memory.RequestsBytesMax / TransferBytes, TransfersMin, TransfersMax),
             QueueLimit = WaitingTransfersMax,
+        });
+        _batches = new ConcurrencyLimiter(new ConcurrencyLimiterOptions
+        {
+            PermitLimit = (int)Math.Clamp(node.Memory.RequestsBytesMax / BatchBytes, BatchesMin, BatchesMax),
+            QueueLimit = WaitingBatchesMax,
         });
     }
 
@@ -54,7 +67,7 @@ public sealed class S3Api : IDedicatedHttpApi
         }
         try
         {
-            using var call = new S3Call(http, _store, _transfers, _time);
+            using var call = new S3Call(http, _store, _transfers, _batches, _time);
             if (call is { Method: "POST", Target: { Bucket: "", Subresource: "access-key" } })
             {
                 await _authenticator.SendAccessKeyAsync(call);
@@ -71,7 +84,11 @@ public sealed class S3Api : IDedicatedHttpApi
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _transfers.Dispose();
+    public void Dispose()
+    {
+        _transfers.Dispose();
+        _batches.Dispose();
+    }
 
     /// <summary>Some clients misread the next answer on a connection if they got no <c>100 Continue</c>.</summary>
     private static void CloseAfterAnswer(HttpContext http)

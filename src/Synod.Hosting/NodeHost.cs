@@ -294,6 +294,7 @@ public sealed class NodeHost : IAsyncDisposable
             observer.MemberListChanged += _blobs.Wake;
             await _blobs.OpenAsync(blobs, directory, memory, _links!, _loggers, cancellationToken).ConfigureAwait(false);
         }
+        HoldChangesForStoppedStores(directory);
         _peers.Start();
         _discovery.Start(_node.Node, _peers, directory.Record.Identity, Fault);
         if (Store.State.AppliedUpTo == Slot.Zero
@@ -351,6 +352,24 @@ public sealed class NodeHost : IAsyncDisposable
         }
         _links = new SharedLinks(_peers!, bytesMax, _linksThread.Wake) { PeerLacksGroup = ReportLackingPeer };
         return _links.Open(0, options.Identity, _threads.WakeCore);
+    }
+
+    /// <summary>
+    /// Registers that no member runs cannot follow a change of members. If the change completed, the new members would
+    /// later form a quorum without the data.
+    /// </summary>
+    private void HoldChangesForStoppedStores(NodeDirectory directory)
+    {
+        if (_registers is null && RegisterHost.HasBegun(directory, RegisterHostOptions.DefaultName))
+        {
+            Store.Membership.RegistersCompleteAt = 0;
+            _log.StoreIsOff(RegisterHostOptions.DefaultName, "--listen-redis-urls");
+        }
+        if (_blobs is null && RegisterHost.HasBegun(directory, BlobHost.RegistersName))
+        {
+            Store.Membership.ChunksCompleteAt = 0;
+            _log.StoreIsOff(BlobHost.RegistersName, "--listen-s3-urls");
+        }
     }
 
     /// <summary>Such a peer looks healthy, so the missing copy would show only when another member fails.</summary>

@@ -95,6 +95,10 @@ internal sealed class RegisterHost : IDisposable
         }
     }
 
+    /// <summary>Whether the node has run these registers in an earlier process.</summary>
+    public static bool HasBegun(NodeDirectory directory, string name) =>
+        directory.Files.OpenDisk().List().Any(file => file == BegunPrefix + name || file == name + FormerBegunSuffix);
+
     /// <summary>The member list has changed.</summary>
     public void Wake() => _core.Wake();
 
@@ -131,8 +135,8 @@ internal sealed class RegisterHost : IDisposable
         var marks = directory.Files.OpenDisk();
         var begunFile = BegunPrefix + options.Name;
         var hasBegun = marks.List().Contains(begunFile);
-        var mustExist = hasBegun || marks.List().Contains(options.Name + FormerBegunSuffix);
-        var journal = memory.Limit(new JournalOptions { Identity = identity, MustExist = mustExist });
+        var journal = memory.Limit(
+            new JournalOptions { Identity = identity, MustExist = HasBegun(directory, options.Name) });
         Node = new RegisterNode(options.Limits, options.Function, new RegisterEnvironment(
             directory.Record.Node, journal, _links.Open(options.Group, identity, _core.Wake),
             BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)), _core.Wake, _journal.Wake)

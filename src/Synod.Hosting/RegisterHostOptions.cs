@@ -8,6 +8,8 @@ namespace Synod.Hosting;
 /// </summary>
 public sealed record RegisterHostOptions
 {
+    internal const string DefaultName = "registers";
+
     /// <summary>Interprets the changes of clients; the same on every member.</summary>
     public required IChangeFunction Function { get; init; }
 
@@ -15,7 +17,7 @@ public sealed record RegisterHostOptions
     public RegisterOptions Limits { get; init; } = new();
 
     /// <summary>The name of the directory and of the threads.</summary>
-    internal string Name { get; init; } = "registers";
+    internal string Name { get; init; } = DefaultName;
 
     /// <summary>The number in the shared links.</summary>
     internal uint Group { get; init; } = RegisterHost.Group;

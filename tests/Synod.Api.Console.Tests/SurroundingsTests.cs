@@ -80,6 +80,14 @@ public sealed class SurroundingsTests(Site site) : BrowserTest(site)
     }
 
     [Fact]
+    public async Task The_console_works_if_others_have_all_streams_of_the_node()
+    {
+        await Page.RouteAsync("**/events", route => route.FulfillAsync(new() { Status = 503 }));
+        await Page.GotoAsync("/#groups");
+        await SeeAsync("Groups", "h1");
+    }
+
+    [Fact]
     public async Task The_console_works_with_blocked_site_data_and_a_password_in_the_address()
     {
         await Page.AddInitScriptAsync("""

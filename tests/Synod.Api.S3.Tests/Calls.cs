@@ -1,3 +1,4 @@
+using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Synod.Api.S3.Protocol;
@@ -7,10 +8,13 @@ namespace Synod.Api.S3.Tests;
 
 internal static class Calls
 {
-    public static S3Call Of(string method, string target, ManualTime? time = null, BlobNode? store = null)
+    private static readonly ConcurrencyLimiter Unlimited = new(new() { PermitLimit = int.MaxValue });
+
+    public static S3Call Of(
+        string method, string target, ManualTime? time = null, BlobNode? store = null, RateLimiter? batches = null)
     {
         var http = new DefaultHttpContext { Request = { Method = method } };
         http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget = target;
-        return new S3Call(http, store!, null!, time ?? new ManualTime());
+        return new S3Call(http, store!, null!, batches ?? Unlimited, time ?? new ManualTime());
     }
 }

@@ -1,4 +1,6 @@
+using System.Threading.RateLimiting;
 using Synod.Api.S3.Operations;
+using Synod.Api.S3.Protocol;
 using Synod.Blobs;
 using Synod.Blobs.Metadata;
 using Synod.Blobs.Tests;
@@ -33,6 +35,21 @@ public sealed class FullMetadataTests
         await _store.Catalog.UpdateAsync(Bucket.KeyOf("k"), record => record.With(version));
         await DeleteAsync(target, versioning);
         Assert.Null((await _store.Catalog.ReadAsync(Bucket.KeyOf("k"))).Current);
+    }
+
+    [Fact]
+    public async Task A_listing_waits_for_memory_and_is_refused_if_too_many_wait()
+    {
+        using var batches = new ConcurrencyLimiter(new() { PermitLimit = 1, QueueLimit = 1 });
+        using var first = Calls.Of("GET", "/b", store: _store, batches: batches);
+        using var second = Calls.Of("GET", "/b", store: _store, batches: batches);
+        var taken = await batches.AcquireAsync();
+        var waiting = new Listing(first, Bucket).SendObjectsAsync();
+        var error = await Assert.ThrowsAsync<S3Exception>(new Listing(second, Bucket).SendObjectsAsync);
+        Assert.Equal(("SlowDown", false), (error.Code, waiting.IsCompleted));
+        taken.Dispose();
+        await waiting;
+        Assert.Equal(1, batches.GetStatistics()!.CurrentAvailablePermits);
     }
 
     private async Task DeleteAsync(string target, Versioning versioning)

@@ -55,6 +55,16 @@ public sealed class RegisterHostTests : IAsyncLifetime
         Assert.Equal("ab", await AppendAsync(0, "b"));
     }
 
+    [Fact]
+    public async Task Registers_that_are_switched_off_never_report_a_complete_change_of_members()
+    {
+        await _nodes[0]!.StopAsync();
+        _options[0] = _options[0] with { Registers = null };
+        await StartAsync(0);
+        var board = _nodes[0]!.Store.Membership;
+        Assert.Equal((0UL, ulong.MaxValue), (board.RegistersCompleteAt, board.ChunksCompleteAt));
+    }
+
     private async Task StartAsync(int node) =>
         _nodes[node] = await NodeHost.StartAsync(_options[node], NullLoggerFactory.Instance);
 

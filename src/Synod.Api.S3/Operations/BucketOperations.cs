@@ -51,6 +51,7 @@ internal static partial class BucketOperations
 
     public static async Task DeleteAsync(S3Call call, Bucket bucket)
     {
+        using var permit = await call.ReserveBatchAsync();
         if (!await call.Catalog.TryDeleteBucketAsync(bucket, call.Store.NewId()))
         {
             throw new S3Exception(409, "BucketNotEmpty", "The bucket has objects or versions, or is in use.");

@@ -32,9 +32,12 @@ internal static class DeleteOperations
             throw S3Exception.Unsupported("conditions on size and time");
         }
         List<XElement> results = [];
-        foreach (var batch in items.Chunk(KeysInFlightMax))
+        using (await call.ReserveBatchAsync())
         {
-            results.AddRange(await Task.WhenAll(batch.Select(item => DeleteItemAsync(call, bucket, item))));
+            foreach (var batch in items.Chunk(KeysInFlightMax))
+            {
+                results.AddRange(await Task.WhenAll(batch.Select(item => DeleteItemAsync(call, bucket, item))));
+            }
         }
         var isQuiet = request.Text("Quiet") == "true";
         await call.SendAsync("DeleteResult", results.Where(result => !isQuiet || result.Name == "Error"));

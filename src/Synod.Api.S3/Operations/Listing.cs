@@ -76,6 +76,7 @@ internal sealed class Listing(S3Call call, Bucket bucket)
         string after, int countMax, Func<ObjectRecord, bool> counts,
         Func<string, ObjectRecord, IEnumerable<Entry>> expand)
     {
+        using var permit = await call.ReserveBatchAsync();
         await foreach (var (name, record) in call.Catalog.ListAsync(bucket, _prefix, _delimiter, after, counts))
         {
             var entries = record is not null ? expand(name, record)

@@ -12,7 +12,8 @@ using Synod.KeyValue.Access;
 namespace Synod.Api.S3.Protocol;
 
 /// <summary>One request with its caller and its answer.</summary>
-internal sealed class S3Call(HttpContext http, BlobNode store, RateLimiter transfers, TimeProvider time) : IDisposable
+internal sealed class S3Call(
+    HttpContext http, BlobNode store, RateLimiter transfers, RateLimiter batches, TimeProvider time) : IDisposable
 {
     /// <summary>Roles grant access to the object <c>b/k</c> as if it were the key <c>s3/b/k</c>.</summary>
     private const string RightsPrefix = "s3/";
@@ -89,6 +90,15 @@ internal sealed class S3Call(HttpContext http, BlobNode store, RateLimiter trans
             throw new S3Exception(503, "SlowDown", "Too many uploads and downloads wait on this node.");
         }
     }
+
+    /// <summary>
+    /// Waits until the node has memory for the records of many keys. Dispose the permit before the answer is sent,
+    /// because a slow client would keep it.
+    /// </summary>
+    public async Task<IDisposable> ReserveBatchAsync() =>
+        await batches.AcquireAsync(1, http.RequestAborted) is { IsAcquired: true } permit
+            ? permit
+            : throw new S3Exception(503, "SlowDown", "Too many listings and deletions wait on this node.");
 
     /// <summary>
     /// The token for the next read or write. It ends a stalled transfer, which would keep its permit.

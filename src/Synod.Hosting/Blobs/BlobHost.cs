@@ -20,6 +20,7 @@ namespace Synod.Hosting.Blobs;
 internal sealed class BlobHost : IDisposable
 {
     public const uint RegistersGroup = RegisterHost.Group - 1;
+    public const string RegistersName = RegistersName;
 
     private const uint ChunksGroup = RegisterHost.Group - 2;
 

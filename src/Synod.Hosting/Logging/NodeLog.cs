@@ -56,6 +56,12 @@ internal static partial class NodeLog
     public static partial void PeerLacksData(this ILogger log, string peer, string what);
 
     [LoggerMessage(
+        LogLevel.Warning,
+        "the data directory has {Name}, but {Setting} is not set. A change of members does not complete until it is. "
+        + "To give up this data, see docs/operations.md")]
+    public static partial void StoreIsOff(this ILogger log, string name, string setting);
+
+    [LoggerMessage(
         LogLevel.Error,
         "the registers stopped because of a fault; the log continues. Restart the process to start them again: {Why}")]
     public static partial void RegistersStopped(this ILogger log, string why);

@@ -8,8 +8,8 @@ namespace Synod.Simulation.Blobs;
 #pragma warning disable CA2007 // The client runs on the actor of its node.
 
 /// <summary>
-/// The only writer of one key: it puts, copies, deletes, and abandons uploads. Each chunk is one letter, so uploads
-/// often share chunks with each other and with garbage. The entity tag is the content.
+/// The only writer of one key: it puts, copies, lists, deletes, and abandons uploads. Each chunk is one letter, so
+/// uploads often share chunks with each other and with garbage. The entity tag is the content.
 /// </summary>
 internal sealed class BlobClient(BlobWorld world, ObjectKey key, Chance chance)
 {
@@ -35,7 +35,8 @@ internal sealed class BlobClient(BlobWorld world, ObjectKey key, Chance chance)
             {
                 hasBucket = hasBucket
                     || await node.Catalog.UpdateBucketAsync(key.Bucket, _ => BlobWorld.Bucket) != null;
-                Judge((await node.Catalog.ReadAsync(key)).Current?.ETag ?? "");
+                var record = chance.OneIn(4) ? await FindInListingAsync(node) : await node.Catalog.ReadAsync(key);
+                Judge(record?.Current?.ETag ?? "");
                 await (chance.OneIn(4) ? DeleteAsync(node) : PutAsync(node));
                 await JudgeCopiesAsync(node, key);
                 await JudgeCopiesAsync(node, chance.Pick(world.Clients).Key);
@@ -61,6 +62,17 @@ internal sealed class BlobClient(BlobWorld world, ObjectKey key, Chance chance)
             Judge(content);
         }
         return content;
+    }
+
+    private async Task<ObjectRecord?> FindInListingAsync(BlobNode node)
+    {
+        ObjectRecord? found = null;
+        await foreach (var (name, record) in node.Catalog.ListAsync(
+            BlobWorld.Bucket, "", "", "", static each => each.Current is not null))
+        {
+            found = name == key.Name ? record : found;
+        }
+        return found;
     }
 
     private void Judge(string content)

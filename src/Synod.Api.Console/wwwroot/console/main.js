@@ -99,8 +99,8 @@ async function follow() {
         await askForLogin();
         continue;
       }
-      // A proxy that buffers answers delivers no event, but it delivers single reports.
-      if (error.name === 'AbortError' && wantsStream && !hasReported) {
+      // A proxy that buffers answers delivers no event, and the node has a limit of streams. Single reports still work.
+      if ((error.name === 'AbortError' || error.status === 503) && wantsStream && !hasReported) {
         pollsUntil = Date.now() + POLLING_MS;
         continue;
       }
