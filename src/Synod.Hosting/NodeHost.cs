@@ -263,6 +263,7 @@ public sealed class NodeHost : IAsyncDisposable
             _options, options, memory, _linksThread is null ? _threads.WakeCore : _linksThread.Wake, _loggers)
         {
             Tls = _tls.Peers,
+            TakeFrames = _linksThread is null ? null : _linksThread.TurnOrWake,
             AnswerInquiry = _discovery.Answer,
             Incarnation = directory.Record.Incarnation,
         };

@@ -39,6 +39,12 @@ public sealed record TcpPeersOptions : PeerLinkOptions
     /// <summary>Whether incoming connections must use TLS, with a certificate from a trusted authority.</summary>
     public bool ListensWithTls { get; init; }
 
+    /// <summary>
+    /// Called instead of the wake when frames have arrived; null to wake. The receiving thread holds no lock, so the
+    /// owner can take its events on that thread. It must not block or throw.
+    /// </summary>
+    public Action? TakeFrames { get; init; }
+
     /// <summary>The clock for all timeouts and waits.</summary>
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 

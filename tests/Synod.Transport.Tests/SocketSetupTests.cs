@@ -3,11 +3,19 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Transport.Handshakes;
+using Synod.Transport.Links;
 
 namespace Synod.Transport.Tests;
 
 public sealed class SocketSetupTests
 {
+    [Fact]
+    public void The_runtime_still_has_the_setting_for_inline_completions()
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        Assert.True(InlineCompletions.TryEnable(socket));
+    }
+
     [Fact]
     public void Sockets_use_no_delay_keep_alive_and_a_user_timeout()
     {

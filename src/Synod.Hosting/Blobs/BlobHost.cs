@@ -20,7 +20,7 @@ namespace Synod.Hosting.Blobs;
 internal sealed class BlobHost : IDisposable
 {
     public const uint RegistersGroup = RegisterHost.Group - 1;
-    public const string RegistersName = RegistersName;
+    public const string RegistersName = "s3-registers";
 
     private const uint ChunksGroup = RegisterHost.Group - 2;
 
@@ -55,7 +55,7 @@ internal sealed class BlobHost : IDisposable
         var registers = new RegisterHostOptions
         {
             Function = new CompareAndSet(),
-            Name = "s3-registers",
+            Name = RegistersName,
             Group = RegistersGroup,
             Completed = (_, number) => Volatile.Write(ref _registersCompleteAt, number),
         };

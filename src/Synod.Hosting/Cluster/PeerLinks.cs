@@ -33,6 +33,9 @@ internal sealed class PeerLinks(
     /// <summary>The incarnation at the start. Peers only log it; they decide by the identity.</summary>
     public required uint Incarnation { get; init; }
 
+    /// <inheritdoc cref="TcpPeersOptions.TakeFrames"/>
+    public Action? TakeFrames { get; init; }
+
     public long ReceiveBytesMax { get; private set; }
 
     /// <summary>Replaces the members. The first call creates the links.</summary>
@@ -138,6 +141,7 @@ internal sealed class PeerLinks(
                 Listen = url.IsZeroMq ? [] : [new IPEndPoint(AddressOf(url), url.Port)],
                 ListensWithTls = url.IsTls,
                 Tls = Tls,
+                TakeFrames = TakeFrames,
             }),
             wake, loggers));
     }

@@ -20,6 +20,12 @@ internal sealed class PumpThread : IDisposable
     private readonly MonotonicClock _clock;
     private readonly Thread _thread;
     private readonly WakeSignal _signal;
+    private readonly Lock _turning = new();
+
+    /// <summary>When the thread wakes by itself. It is null while no other thread may run a turn.</summary>
+    private Instant? _due;
+
+    private bool _hasFailed;
     private int _stopping;
     private long _lastTurn;
 
@@ -27,7 +33,7 @@ internal sealed class PumpThread : IDisposable
     /// <param name="name">The actor's name, for the thread and the log.</param>
     /// <param name="clock">The clock for the turns.</param>
     /// <param name="turn">One turn of the actor.</param>
-    /// <param name="faulted">Called on this thread with the exception of a turn.</param>
+    /// <param name="faulted">Called with the exception of a turn, on the thread of that turn.</param>
     /// <param name="signal">The signal to sleep on, which this object disposes; null for the default.</param>
     public PumpThread(
         string name, MonotonicClock clock, Func<Instant, Instant> turn, Action<PumpThread, Exception> faulted,
@@ -53,6 +59,32 @@ internal sealed class PumpThread : IDisposable
     /// <summary>Causes a turn that begins after this call. Any thread may call it.</summary>
     public void Wake() => _signal.Set();
 
+    /// <summary>
+    /// Runs a turn on the calling thread, which saves a thread switch. If a turn is in progress, it wakes the actor
+    /// instead. Use it only for an actor whose turns are short and never block.
+    /// </summary>
+    public void TurnOrWake()
+    {
+        if (_turning.IsHeldByCurrentThread || !_turning.TryEnter())
+        {
+            Wake();
+            return;
+        }
+        bool needsThread;
+        try
+        {
+            needsThread = _due is not { } due || TryTurn() is not { } next || next < due;
+        }
+        finally
+        {
+            _turning.Exit();
+        }
+        if (needsThread)
+        {
+            Wake();
+        }
+    }
+
     /// <summary>Ends the thread after one more turn.</summary>
     /// <param name="timeout">How long to wait for the end.</param>
     /// <returns>Whether the thread has ended.</returns>
@@ -68,30 +100,47 @@ internal sealed class PumpThread : IDisposable
 
     private void Run()
     {
+        while (true)
+        {
+            // Reset the signal before reading _stopping; otherwise a stop between the two would not end the next
+            // sleep. Read _stopping before the turn, so that one whole turn runs after everything that was done
+            // before Stop.
+            _signal.Reset();
+            var isLast = Volatile.Read(ref _stopping) == 1;
+            Instant? due;
+            lock (_turning)
+            {
+                var next = TryTurn();
+                _due = due = isLast ? null : next;
+            }
+            if (due is null)
+            {
+                return;
+            }
+            SleepUntil(due.Value);
+        }
+    }
+
+    /// <summary>Returns the time of the next turn; null if this turn or an earlier one has failed.</summary>
+    private Instant? TryTurn()
+    {
+        if (_hasFailed)
+        {
+            return null;
+        }
         try
         {
-            while (true)
-            {
-                // Reset the signal before reading _stopping; otherwise a stop between the two would not end the next
-                // sleep. Read _stopping before the turn, so that one whole turn runs after everything that was done
-                // before Stop.
-                _signal.Reset();
-                var isLast = Volatile.Read(ref _stopping) == 1;
-                var now = _clock.Now;
-                Volatile.Write(ref _lastTurn, now.Nanoseconds);
-                var next = _turn(now);
-                if (isLast)
-                {
-                    return;
-                }
-                SleepUntil(next);
-            }
+            var now = _clock.Now;
+            Volatile.Write(ref _lastTurn, now.Nanoseconds);
+            return _turn(now);
         }
 #pragma warning disable CA1031 // Every exception of a turn ends the node.
         catch (Exception e)
 #pragma warning restore CA1031
         {
+            _hasFailed = true;
             _faulted(this, e);
+            return null;
         }
     }
 

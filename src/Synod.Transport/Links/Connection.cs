@@ -47,6 +47,10 @@ internal sealed class Connection : IDisposable
         Remote = socket.RemoteEndPoint;
         var options = environment.Options;
         socket.Raw.Blocking = socket.Tls is not null; // A stream needs this mode. It is only used asynchronously.
+        if (socket.Tls is null && lane.Which != PeerLane.Bulk)
+        {
+            InlineCompletions.TryEnable(socket.Raw); // Decryption and bulk data would delay other sockets.
+        }
         _sender = new Sender(this, socket, lane.Meter, options.SendBytesMax(lane.Which), options.HoldBytesMax);
         _receiver = new Receiver(this, socket, options.ReceiveBufferBytes, options.FrameBytesMax);
     }
@@ -116,7 +120,11 @@ internal sealed class Connection : IDisposable
             _lane.ReceiveWindow.Add(frames, frameBytes);
             _lane.Meter.CountIn(frames, bytesRead);
         }
-        if (frames > 0)
+        if (frames > 0 && _environment.Options.TakeFrames is { } takeFrames)
+        {
+            takeFrames();
+        }
+        else if (frames > 0)
         {
             _environment.Events.Wake();
         }

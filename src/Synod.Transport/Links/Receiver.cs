@@ -17,6 +17,9 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
 {
     private const int RestsPerBlock = 8;
 
+    /// <summary>After so many reads in a row a pool thread continues, because this one may serve all sockets.</summary>
+    private const int ReadsMax = 8;
+
     private readonly Connection _connection;
     private readonly Socket _socket;
     private readonly SslStream? _tls;
@@ -74,8 +77,14 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
             _ = RunAsync(_tls);
             return;
         }
+        var reads = 0;
         do
         {
+            if (++reads > ReadsMax)
+            {
+                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+                return;
+            }
             if (!TryBeginRead())
             {
                 return;

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Synod.Hosting.Threads;
 using Synod.Paxos;
 
@@ -33,6 +34,65 @@ public sealed class PumpThreadTests
             Assert.True(answered.Wait(Deadline), $"no turn after wake {i}");
         }
         Assert.True(pump.Stop(Deadline));
+    }
+
+    [Fact]
+    public void Turns_on_other_threads_never_overlap_and_miss_no_input()
+    {
+        const int inputs = 20_000;
+        var (posted, inside) = (0, 0);
+        using var allSeen = new ManualResetEventSlim();
+        var faults = new ConcurrentQueue<Exception>();
+        using var pump = new PumpThread("test", new MonotonicClock(), _ =>
+        {
+            Assert.Equal(1, Interlocked.Increment(ref inside));
+            if (Volatile.Read(ref posted) == inputs)
+            {
+                allSeen.Set();
+            }
+            Interlocked.Decrement(ref inside);
+            return Instant.Never;
+        }, (_, e) => faults.Enqueue(e));
+        pump.Start();
+        Parallel.For(0, inputs, _ =>
+        {
+            Interlocked.Increment(ref posted);
+            pump.TurnOrWake();
+        });
+        Assert.True(allSeen.Wait(Deadline));
+        Assert.True(pump.Stop(Deadline));
+        Assert.Empty(faults);
+    }
+
+    [Fact]
+    public void Another_thread_runs_turns_only_between_start_and_stop_and_its_timer_is_kept()
+    {
+        var (caller, turnsOfCaller) = (Environment.CurrentManagedThreadId, 0);
+        var hasTimerRun = false;
+        using var pump = new PumpThread("test", new MonotonicClock(), now =>
+        {
+            if (Environment.CurrentManagedThreadId == caller)
+            {
+                turnsOfCaller++;
+                return now;
+            }
+            Volatile.Write(ref hasTimerRun, turnsOfCaller > 0);
+            return Instant.Never;
+        }, (_, e) => Assert.Fail(e.ToString()));
+        pump.TurnOrWake();
+        Assert.Equal(0, turnsOfCaller);
+        pump.Start();
+        Assert.True(SpinWait.SpinUntil(
+            () =>
+            {
+                pump.TurnOrWake();
+                return turnsOfCaller > 0;
+            },
+            Deadline));
+        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref hasTimerRun), Deadline));
+        Assert.True(pump.Stop(Deadline));
+        pump.TurnOrWake();
+        Assert.Equal(1, turnsOfCaller);
     }
 
     [Fact]

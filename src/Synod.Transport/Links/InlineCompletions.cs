@@ -1,0 +1,30 @@
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+
+namespace Synod.Transport.Links;
+
+/// <summary>
+/// Lets the runtime's thread for socket events complete the operations of one socket itself. Otherwise it wakes a
+/// thread of the pool for each packet. The code that follows a completion must not block, because all sockets of the
+/// process would wait. See docs/decisions/0021.
+/// </summary>
+internal static class InlineCompletions
+{
+    /// <summary>Returns false if the runtime has no such setting. Then completions run on the thread pool.</summary>
+    public static bool TryEnable(Socket socket)
+    {
+        try
+        {
+            SetPreference(socket, true);
+            return true;
+        }
+        catch (MissingMethodException)
+        {
+            return false;
+        }
+    }
+
+    // The only public way is an environment variable, which would change all sockets of an application.
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_PreferInlineCompletions")]
+    private static extern void SetPreference(Socket socket, bool value);
+}
