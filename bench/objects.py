@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Compares three Synod nodes with ZEO's own server and a FileStorage: reads of one object, and commits of 1 and 8 clients.
 
-Both get the same requests by turns, from a raw client and from ZEO's own. Every sync takes 5 ms longer on both sides, as on a disk that
-is not on the same machine. Needs ZEO and msgpack for Python. See bench/README.md.
+Both get the same requests by turns, from a raw client and from ZEO's own. Every sync takes 5 ms longer on both
+sides, as on a disk that is not on the same machine. Needs ZEO and msgpack for Python. See bench/README.md.
 """
 
 import argparse

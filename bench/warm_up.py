@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Repeats a load until the .NET runtime has compiled its code: warm_up.py PID,PID,... COMMAND [ARGUMENT...]
 
-A node starts with precompiled code. The runtime compiles each busy method twice more, on a thread of its own. This takes
-several seconds of processor time for each node. A measurement during this time mostly measures the compiler.
+A node starts with precompiled code. The runtime compiles each busy method again, on a thread of its own. This takes
+some seconds of processor time for each node. A measurement during this time mostly measures the compiler.
 The load should take about two seconds. Linux only.
 """
 
