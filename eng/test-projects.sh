@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 
 results=artifacts/test-results
-project_seconds_max=3600
+project_seconds_max=2700
 passed=0
 failed=0
 skipped=0

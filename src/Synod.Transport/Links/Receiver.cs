@@ -17,7 +17,7 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
 {
     private const int RestsPerBlock = 8;
 
-    /// <summary>After so many reads in a row a pool thread continues, because this one may serve all sockets.</summary>
+    /// <summary>The most reads in one call. Then a pool thread continues, so that other sockets do not wait.</summary>
     private const int ReadsMax = 8;
 
     private readonly Connection _connection;
