@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using System.Text;
 using Google.Protobuf;
 using Synod.LoadGenerator;
-using Synod.LoadGenerator.Http2;
+using Synod.Protocol.Etcd.Http2;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.FanOut;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Synod.LoadGenerator.Http2;
+using Synod.Protocol.Etcd.Http2;
 
 namespace Synod.LoadGenerator;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using Synod.LoadGenerator.Http2;
+using Synod.Protocol.Etcd.Http2;
 
 namespace Synod.LoadGenerator;
 
@@ -31,7 +31,7 @@ internal sealed partial class LoadConnection
                 TakeHeaderPart(header, payload, now);
                 break;
             case FrameType.RstStream:
-                TakeReset(header.StreamId, ReadNumber(payload, "RST_STREAM"), now);
+                TakeReset(header.StreamId, FrameReader.Number(header, payload), now);
                 break;
             case FrameType.Settings when !header.Has(FrameFlags.Ack):
                 TakeSettings(payload);
@@ -40,7 +40,7 @@ internal sealed partial class LoadConnection
                 _output.Append(new FrameHeader(payload.Length, FrameType.Ping, FrameFlags.Ack, 0), payload);
                 break;
             case FrameType.WindowUpdate when header.StreamId == 0:
-                _sendWindow += ReadNumber(payload, "WINDOW_UPDATE") & int.MaxValue;
+                _sendWindow += FrameReader.Number(header, payload) & int.MaxValue;
                 break;
             case FrameType.GoAway:
                 throw GoAwayFailure(payload);
@@ -171,9 +171,4 @@ internal sealed partial class LoadConnection
         var detail = System.Text.Encoding.ASCII.GetString(payload[FixedBytes..]);
         return new LoadFailure($"{Endpoint.Authority} sent GOAWAY: {code}{(detail.Length > 0 ? ", " + detail : "")}");
     }
-
-    private static uint ReadNumber(ReadOnlySpan<byte> payload, string frame) =>
-        payload.Length == sizeof(uint)
-            ? BinaryPrimitives.ReadUInt32BigEndian(payload)
-            : throw new Http2ProtocolException($"a {frame} frame of {payload.Length} bytes");
 }

@@ -1,6 +1,6 @@
 using System.Buffers.Text;
 using System.Text;
-using Synod.LoadGenerator.Http2;
+using Synod.Protocol.Etcd.Http2;
 
 namespace Synod.LoadGenerator;
 

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Synod.LoadGenerator.Http2;
+using Synod.Protocol.Etcd.Http2;
 
 namespace Synod.LoadGenerator;
 

@@ -52,6 +52,16 @@ internal sealed class CallAdmission(INode node, Authenticator authenticator)
             : AdmitAsync(audience, token, caller);
     }
 
+    /// <summary>Identifies the caller of a method for <see cref="Audience.Users"/>, without waiting.</summary>
+    /// <param name="token">The token of the request, or null.</param>
+    /// <param name="ofCertificate">The caller of requests without a token.</param>
+    /// <returns>Null if the caller is no user, or if only the leader can tell.</returns>
+    public Caller? TryAdmitUser(string? token, Caller ofCertificate)
+    {
+        var caller = token is null ? ofCertificate : authenticator.CallerOf(WithoutScheme(token));
+        return caller is not null && node.Access.RightsOf(caller).IsUser ? caller : null;
+    }
+
     private static string? TokenOf(IHeaderDictionary headers, bool isGateway)
     {
         var token = (string?)headers[isGateway ? "Grpc-Metadata-Token" : "token"] ?? (string?)headers.Authorization;
@@ -60,10 +70,11 @@ internal sealed class CallAdmission(INode node, Authenticator authenticator)
         {
             return ofBrowser;
         }
-        return string.IsNullOrEmpty(token) ? null
-            : token.StartsWith(Bearer + " ", StringComparison.OrdinalIgnoreCase) ? token[(Bearer.Length + 1)..]
-            : token;
+        return string.IsNullOrEmpty(token) ? null : WithoutScheme(token);
     }
+
+    private static string WithoutScheme(string token) =>
+        token.StartsWith(Bearer + " ", StringComparison.OrdinalIgnoreCase) ? token[(Bearer.Length + 1)..] : token;
 
     private async ValueTask<Login> AdmitAsync(Audience audience, string? token, Caller ofCertificate)
     {

@@ -1,5 +1,7 @@
 using System.Text;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
+using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Metrics;
 using Synod.Api.Etcd.Services;
 using Synod.Hosting;
@@ -89,6 +91,10 @@ public sealed class EtcdApi : IHttpApi
 
     /// <inheritdoc/>
     public Task? TryServe(HttpExchange exchange) => _services.Requests.TryServe(exchange);
+
+    /// <inheritdoc/>
+    public ConnectionDelegate InterceptHttp2(ConnectionDelegate kestrel) =>
+        connection => SplitConnection.ServeAsync(connection, kestrel, _services.Direct);
 
     /// <inheritdoc/>
     public void WriteMetrics(StringBuilder text)

@@ -40,33 +40,38 @@ internal static class GrpcFrame
         ref ReadOnlySequence<byte> buffer, int messageBytesMax, out ReadOnlySequence<byte> message, out uint length)
     {
         message = default;
+        Span<byte> prefix = stackalloc byte[PrefixBytes];
+        buffer.Slice(0, Math.Min(PrefixBytes, buffer.Length)).CopyTo(prefix);
+        var verdict = Judge(prefix, buffer.Length, messageBytesMax, out length);
+        if (verdict == FrameVerdict.Message)
+        {
+            message = buffer.Slice(PrefixBytes, length);
+            buffer = buffer.Slice(PrefixBytes + length);
+        }
+        return verdict;
+    }
+
+    /// <summary>Returns the state of a message.</summary>
+    /// <param name="start">The first bytes that have arrived.</param>
+    /// <param name="arrived">The number of all bytes that have arrived.</param>
+    /// <param name="messageBytesMax">The length of the longest allowed message.</param>
+    /// <param name="length">The length in the prefix.</param>
+    public static FrameVerdict Judge(ReadOnlySpan<byte> start, long arrived, int messageBytesMax, out uint length)
+    {
         length = 0;
-        if (buffer.Length < PrefixBytes)
+        if (arrived < PrefixBytes)
         {
             return FrameVerdict.Incomplete;
         }
-        Span<byte> prefix = stackalloc byte[PrefixBytes];
-        buffer.Slice(0, PrefixBytes).CopyTo(prefix);
-        if (prefix[0] > 1)
+        if (start[0] > 1)
         {
             return FrameVerdict.Malformed;
         }
-        length = BinaryPrimitives.ReadUInt32BigEndian(prefix[1..]);
-        if (length > (uint)messageBytesMax)
-        {
-            return FrameVerdict.TooLarge;
-        }
-        if (prefix[0] == 1)
-        {
-            return FrameVerdict.Compressed;
-        }
-        if (buffer.Length < PrefixBytes + length)
-        {
-            return FrameVerdict.Incomplete;
-        }
-        message = buffer.Slice(PrefixBytes, length);
-        buffer = buffer.Slice(PrefixBytes + length);
-        return FrameVerdict.Message;
+        length = BinaryPrimitives.ReadUInt32BigEndian(start[1..]);
+        return length > (uint)messageBytesMax ? FrameVerdict.TooLarge
+            : start[0] == 1 ? FrameVerdict.Compressed
+            : arrived < PrefixBytes + length ? FrameVerdict.Incomplete
+            : FrameVerdict.Message;
     }
 
     /// <summary>Writes the prefix of an uncompressed message.</summary>

@@ -1,5 +1,7 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Metrics;
+using Synod.Api.Etcd.Protocol;
 using Synod.Contracts;
 
 namespace Synod.Api.Etcd.Hosting;
@@ -62,6 +64,17 @@ internal abstract class GrpcMethod(string service, string name, string type = Gr
 
     /// <summary>Serves a call and sends its status to the client. The returned status is only for metrics.</summary>
     public abstract ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context);
+
+    /// <summary>Returns the status of a call that threw an exception. The exception is logged if it is a bug.</summary>
+    public GrpcStatus StatusAfter(Exception exception, ILogger logger)
+    {
+        if (exception is AnswerTooLargeException or OutOfMemoryException)
+        {
+            return EtcdErrors.AnswerTooLarge;
+        }
+        ApiLog.CallFailed(logger, Path, exception);
+        return new GrpcStatus(GrpcCode.Internal, "etcdserver: internal error");
+    }
 
     /// <summary>Counts a new call.</summary>
     public void CountStart() => Interlocked.Increment(ref _started);

@@ -25,6 +25,20 @@ internal static class GrpcResponse
     /// <summary>Begins a response with messages.</summary>
     public static void Begin(HttpResponse response) => response.ContentType = ContentType;
 
+    /// <summary>The headers with the status of a response that has no messages.</summary>
+    public static IEnumerable<(string Name, string Value)> FieldsOf(GrpcStatus status)
+    {
+        yield return (StatusHeader, status.CodeText);
+        if (!status.IsOk)
+        {
+            yield return (MessageHeader, status.EncodedMessage());
+        }
+        if (status == EtcdErrors.NoSpace)
+        {
+            yield return (OutcomeHeader, "not-done"); // After the same error of etcd, the outcome is unknown.
+        }
+    }
+
     /// <summary>
     /// Ends a response. If nothing was sent yet, the status is in the headers and there are no trailers. This is how
     /// gRPC distinguishes a refused call from a broken stream.
@@ -34,14 +48,9 @@ internal static class GrpcResponse
         if (!bodyBegun && !response.HasStarted)
         {
             response.ContentType = ContentType;
-            response.Headers[StatusHeader] = status.CodeText;
-            if (!status.IsOk)
+            foreach (var (name, value) in FieldsOf(status))
             {
-                response.Headers[MessageHeader] = status.EncodedMessage();
-            }
-            if (status == EtcdErrors.NoSpace)
-            {
-                response.Headers[OutcomeHeader] = "not-done"; // After the same error of etcd, the outcome is unknown.
+                response.Headers[name] = value;
             }
             return;
         }

@@ -3,17 +3,21 @@ namespace Synod.Api.Etcd.Hosting;
 /// <summary>The <c>grpc-timeout</c> header: at most eight digits and a unit.</summary>
 internal static class GrpcTimeout
 {
-    private const int DigitsMax = 8;
+    /// <summary>The most characters of a valid value.</summary>
+    public const int LengthMax = 9;
 
     /// <summary>A longer timeout is reduced to this one, because timers do not support much longer ones.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromDays(20);
+
+    /// <summary>The status of a call whose time is over.</summary>
+    public static GrpcStatus Exceeded => new(GrpcCode.DeadlineExceeded, "context deadline exceeded");
 
     /// <summary>Reads the value of the header.</summary>
     /// <returns>False if it is malformed.</returns>
     public static bool TryParse(ReadOnlySpan<char> text, out TimeSpan timeout)
     {
         timeout = default;
-        if (text.Length is < 2 or > DigitsMax + 1)
+        if (text.Length is < 2 or > LengthMax)
         {
             return false;
         }

@@ -53,6 +53,20 @@ internal sealed class PooledBuffer(AnswerBudget? budget = null) : IBufferWriter<
     /// <summary>Removes all bytes and keeps the memory.</summary>
     public void Clear() => Length = 0;
 
+    /// <summary>Removes the first <paramref name="count"/> bytes. An empty buffer returns its memory.</summary>
+    public void RemoveFirst(int count)
+    {
+        if (count == Length)
+        {
+            Return();
+        }
+        else if (count > 0)
+        {
+            Written[count..].CopyTo(_bytes);
+            Length -= count;
+        }
+    }
+
     /// <summary>Removes all bytes after the first <paramref name="length"/> ones.</summary>
     public void Truncate(int length)
     {

@@ -9,7 +9,7 @@ namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>A call that reads the store.</summary>
 internal abstract class ReadCall(bool linearizable, PooledBuffer answer)
-    : ReadRequest(linearizable), IUnaryCall, IValueTaskSource<GrpcStatus>
+    : ReadRequest(linearizable), IStoreCall, IValueTaskSource<GrpcStatus>
 {
     private UnaryCore _core = new(answer);
 
@@ -21,6 +21,13 @@ internal abstract class ReadCall(bool linearizable, PooledBuffer answer)
 
     /// <inheritdoc/>
     public void Submit(INode node) => node.Submit(this);
+
+    /// <inheritdoc/>
+    public void Submit(INode node, ICallReceiver receiver)
+    {
+        _core.Receiver = receiver;
+        node.Submit(this);
+    }
 
     /// <inheritdoc/>
     public bool TryAbandon(GrpcStatus status) => _core.TryAbandon(status);

@@ -102,16 +102,7 @@ internal sealed class RequestDispatcher
                 code = GrpcCode.Cancelled;
                 return;
             }
-            var status = new GrpcStatus(GrpcCode.Internal, "etcdserver: internal error");
-            if (e is AnswerTooLargeException or OutOfMemoryException)
-            {
-                status = EtcdErrors.AnswerTooLarge;
-            }
-            else
-            {
-                ApiLog.CallFailed(_logger, method.Path, e);
-            }
-            await RefuseAsync(http, route, status).ConfigureAwait(false);
+            await RefuseAsync(http, route, method.StatusAfter(e, _logger)).ConfigureAwait(false);
         }
         finally
         {

@@ -32,6 +32,23 @@ internal interface IUnaryCall
     bool MayWaitLong => false;
 }
 
+/// <summary>A call that is one request to the node.</summary>
+internal interface IStoreCall : IUnaryCall
+{
+    /// <summary>
+    /// Sends the call to the node. The result goes to <paramref name="receiver"/> instead of
+    /// <see cref="IUnaryCall.Ended"/>, which saves a thread switch for each call.
+    /// </summary>
+    void Submit(INode node, ICallReceiver receiver);
+}
+
+/// <summary>Gets the result of an <see cref="IStoreCall"/>.</summary>
+internal interface ICallReceiver
+{
+    /// <summary>Called once, usually by the apply actor. It must be short and must not block or throw.</summary>
+    void Ended(GrpcStatus status);
+}
+
 /// <summary>The common state of <see cref="ReadCall"/> and <see cref="WriteCall"/>.</summary>
 internal struct UnaryCore
 {
@@ -52,6 +69,9 @@ internal struct UnaryCore
     /// <summary>The buffer for the answer's frame. It is complete only if the call succeeded.</summary>
     public PooledBuffer Answer { get; }
 
+    /// <summary>Gets the result instead of the value task. It is set before the call can end.</summary>
+    public ICallReceiver? Receiver { get; set; }
+
     /// <summary>See <see cref="IUnaryCall.IsAbandoned"/>.</summary>
     public readonly bool IsAbandoned => _end == Abandoned;
 
@@ -64,7 +84,7 @@ internal struct UnaryCore
         var before = Interlocked.CompareExchange(ref _end, Done, Open);
         if (before == Open)
         {
-            _source.SetResult(status);
+            Deliver(status);
         }
         else if (before == Abandoned)
         {
@@ -79,7 +99,7 @@ internal struct UnaryCore
         {
             return false;
         }
-        _source.SetResult(status);
+        Deliver(status);
         return true;
     }
 
@@ -90,4 +110,16 @@ internal struct UnaryCore
     public void OnCompleted(
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _source.OnCompleted(continuation, state, token, flags);
+
+    private void Deliver(GrpcStatus status)
+    {
+        if (Receiver is { } receiver)
+        {
+            receiver.Ended(status);
+        }
+        else
+        {
+            _source.SetResult(status);
+        }
+    }
 }

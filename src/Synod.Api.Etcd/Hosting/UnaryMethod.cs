@@ -23,7 +23,7 @@ internal sealed class UnaryMethod(
     private const string TimeoutHeader = "grpc-timeout";
 
     private static readonly Action<object?> OnDeadline = static call =>
-        ((IUnaryCall)call!).TryAbandon(new GrpcStatus(GrpcCode.DeadlineExceeded, "context deadline exceeded"));
+        ((IUnaryCall)call!).TryAbandon(GrpcTimeout.Exceeded);
 
     private static readonly Action<object?> OnClientGone = static call =>
         ((IUnaryCall)call!).TryAbandon(new GrpcStatus(GrpcCode.Cancelled, "context canceled"));

@@ -9,7 +9,7 @@ namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>A call that changes the store.</summary>
 internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer answer)
-    : WriteRequest(command), IUnaryCall, IValueTaskSource<GrpcStatus>
+    : WriteRequest(command), IStoreCall, IValueTaskSource<GrpcStatus>
 {
     private UnaryCore _core = new(answer);
 
@@ -21,6 +21,13 @@ internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer ans
 
     /// <inheritdoc/>
     public void Submit(INode node) => node.Submit(this);
+
+    /// <inheritdoc/>
+    public void Submit(INode node, ICallReceiver receiver)
+    {
+        _core.Receiver = receiver;
+        node.Submit(this);
+    }
 
     /// <inheritdoc/>
     public bool TryAbandon(GrpcStatus status) => _core.TryAbandon(status);

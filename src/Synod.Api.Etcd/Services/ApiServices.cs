@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Coordination;
+using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Gateway;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Metrics;
@@ -35,13 +36,14 @@ internal sealed class ApiServices : IDisposable
         _leader = new LeaderRequirement(node, options, time);
         _streams = new WatchStreams(node, identity, options, time, logger);
         _coordination = new CoordinationMethods(node, _leader, identity, options, time);
+        DirectMethod[] direct =
+        [
+            Store("Range", kv.Range), Store("Put", kv.Put), Store("DeleteRange", kv.DeleteRange), Store("Txn", kv.Txn),
+        ];
         GrpcMethod[] methods =
         [
             .. _coordination.All,
-            Unary(KvService.Name, "Range", kv.Range),
-            Unary(KvService.Name, "Put", kv.Put),
-            Unary(KvService.Name, "DeleteRange", kv.DeleteRange),
-            Unary(KvService.Name, "Txn", kv.Txn),
+            .. direct.Select(static method => method.Method),
             Unary(KvService.Name, "Compact", kv.Compact),
             new WatchMethod(_leader, _streams, options),
             Unary(ClusterService.Name, "MemberList", (message, answer, out refusal) =>
@@ -71,9 +73,12 @@ internal sealed class ApiServices : IDisposable
         _meter = new ApiMeter(host.MeterScope, methods, _streams, health, identity);
         _calls = new OpenCalls(options.OpenCallsMax);
         var gateway = new JsonGateway(methods, options, answers, requests, _closing.Token);
-        Requests = new RequestDispatcher(
-            methods, gateway, new RequestLimits(_calls, answers, requests), new CallAdmission(node, authenticator),
-            logger);
+        var limits = new RequestLimits(_calls, answers, requests);
+        var admission = new CallAdmission(node, authenticator);
+        Requests = new RequestDispatcher(methods, gateway, limits, admission, logger);
+        Direct = new DirectService(direct, node, admission, limits, options, time, logger);
+
+        DirectMethod Store(string name, BeginStoreCall begin) => new(Unary(KvService.Name, name, begin.Invoke), begin);
 
         UnaryMethod Unary(string service, string name, BeginUnary begin) =>
             new(service, name, node, _leader, options, time, begin);
@@ -87,6 +92,9 @@ internal sealed class ApiServices : IDisposable
 
     /// <summary>Serves the requests.</summary>
     public RequestDispatcher Requests { get; }
+
+    /// <summary>Serves the most frequent calls without Kestrel.</summary>
+    public DirectService Direct { get; }
 
     /// <summary>Waits until no call is open, or until the time limit.</summary>
     public Task CallsEndedAsync(TimeSpan within, TimeSpan waitingWithin) => _calls.EndedAsync(within, waitingWithin);

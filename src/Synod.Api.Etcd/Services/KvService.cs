@@ -24,7 +24,7 @@ internal sealed class KvService(ApiIdentity identity, EtcdApiOptions options)
     // The size limit applies to the client's request. Its command has about the same size.
     private readonly CommandLimits _limits = new(options.MessageBytesMax, options.TransactionOperationsMax);
 
-    public IUnaryCall? Range(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal)
+    public IStoreCall? Range(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal)
     {
         if (!KvRequests.TryReadRange(message, out var query, out var serializable))
         {
@@ -35,7 +35,7 @@ internal sealed class KvService(ApiIdentity identity, EtcdApiOptions options)
         return refusal.IsOk ? new RangeCall(message.ToArray(), !serializable, answer, identity) : null;
     }
 
-    public IUnaryCall? Put(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal)
+    public IStoreCall? Put(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal)
     {
         if (!KvRequests.TryReadPut(message, out var put))
         {
@@ -49,7 +49,7 @@ internal sealed class KvService(ApiIdentity identity, EtcdApiOptions options)
         return Command(message, scratch, answer, out refusal);
     }
 
-    public IUnaryCall? DeleteRange(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal)
+    public IStoreCall? DeleteRange(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal)
     {
         if (!KvRequests.TryReadDelete(message, out var delete))
         {
@@ -64,7 +64,7 @@ internal sealed class KvService(ApiIdentity identity, EtcdApiOptions options)
     }
 
     /// <summary>Parses a transaction. If it only reads, it becomes a read and uses no slot of the log.</summary>
-    public IUnaryCall? Txn(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal)
+    public IStoreCall? Txn(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal)
     {
         TxnRequest request;
         try
@@ -95,7 +95,7 @@ internal sealed class KvService(ApiIdentity identity, EtcdApiOptions options)
             : null;
     }
 
-    public IUnaryCall? Compact(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal)
+    public IStoreCall? Compact(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal)
     {
         if (RequestParser.Parse(CompactionRequest.Parser, message, out refusal) is not { } request)
         {

@@ -54,7 +54,7 @@ public sealed class HttpHost : IAsyncDisposable
         Time = time ?? TimeProvider.System;
         _log = loggers.CreateLogger("Synod.Hosting");
         _kestrelLoggers = new KestrelLoggers(loggers);
-        var kestrel = KestrelSetup.OptionsFor(options, out _addresses);
+        var kestrel = KestrelSetup.OptionsFor(options, _apis, out _addresses);
         var clients = new ClientConnections(options.ConnectionsMax, Time, _log);
         (_sockets, _inlineSockets) = (CreateSockets(runInline: false), CreateSockets(runInline: true));
         _server = new KestrelServer(
@@ -99,7 +99,7 @@ public sealed class HttpHost : IAsyncDisposable
             _server.Options, url, Uri.UriSchemeHttp, tls, listen => listen.Use(next => connection =>
             {
                 connection.Features.Set(api);
-                return PrefaceDetection.Middleware(next)(connection);
+                return PrefaceDetection.Middleware(next, next)(connection);
             }))));
     }
 

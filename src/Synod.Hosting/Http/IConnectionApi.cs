@@ -16,7 +16,7 @@ public interface IConnectionApi : IAsyncDisposable
 
     /// <summary>
     /// Whether the API runs on the thread that has read from the socket, and sends on the thread that flushes. This
-    /// saves two thread switches per request. The API must never block, and must flush only on the thread pool.
+    /// saves two thread switches per request. The API must never block. A flush sends on the calling thread.
     /// </summary>
     bool RunsInline => false;
 

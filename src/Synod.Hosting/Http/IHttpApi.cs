@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.AspNetCore.Connections;
 
 namespace Synod.Hosting.Http;
 
@@ -20,6 +21,14 @@ public interface IHttpApi : IAsyncDisposable
     /// A task that completes when the request ends; null if another API or a page may serve the request.
     /// </returns>
     Task? TryServe(HttpExchange exchange);
+
+    /// <summary>
+    /// Lets the API serve streams of HTTP/2 connections before Kestrel sees them. Kestrel adds nothing to the client's
+    /// header table, so the API can write responses between Kestrel's frames.
+    /// </summary>
+    /// <param name="kestrel">Serves a connection that begins with the HTTP/2 preface.</param>
+    /// <returns>The replacement of <paramref name="kestrel"/>.</returns>
+    ConnectionDelegate InterceptHttp2(ConnectionDelegate kestrel) => kestrel;
 
     /// <summary>
     /// Appends metrics to <c>/metrics</c> that are not instruments of <c>System.Diagnostics.Metrics</c>.

@@ -31,8 +31,12 @@ internal static class KestrelSetup
     private static readonly TimeSpan PingAnswer = TimeSpan.FromSeconds(20);
 
     /// <summary>Translates the host's options into Kestrel's.</summary>
+    /// <param name="options">Addresses and limits.</param>
+    /// <param name="apis">The APIs of the addresses. The list can grow until the server starts.</param>
+    /// <param name="addresses">The addresses, which know their ports after the start.</param>
     /// <exception cref="NodeStartException">An address is malformed.</exception>
-    public static KestrelServerOptions OptionsFor(HttpHostOptions options, out List<ListenAddress> addresses)
+    public static KestrelServerOptions OptionsFor(
+        HttpHostOptions options, IReadOnlyList<IHttpApi> apis, out List<ListenAddress> addresses)
     {
         var kestrel = new KestrelServerOptions
         {
@@ -40,6 +44,8 @@ internal static class KestrelSetup
             // gRPC clients send the scheme of their channel. By default Kestrel rejects a request whose scheme does not
             // match the connection.
             AllowAlternateSchemes = true,
+            // See IHttpApi.InterceptHttp2: a header table cannot be shared by two encoders.
+            AllowResponseHeaderCompression = false,
             ApplicationServices = NoServices.Instance,
             RequestHeaderEncodingSelector = AuthorityDecoding.Select,
         };
@@ -61,7 +67,8 @@ internal static class KestrelSetup
             addresses.Add(Listen(kestrel, url, Uri.UriSchemeHttp, options.Tls, listen =>
             {
                 listen.Protocols = HttpProtocols.Http1AndHttp2;
-                listen.Use(PrefaceDetection.Middleware);
+                listen.Use(next => PrefaceDetection.Middleware(
+                    next, apis.Aggregate(next, static (http2, api) => api.InterceptHttp2(http2))));
             }));
         }
         return kestrel;

@@ -41,7 +41,7 @@ internal sealed class MetricsListener : IHttpApplication<HttpContext>, IDisposab
         ILoggerFactory loggers)
     {
         _pages = pages.Where(page => page.Value.IsForMonitoring).ToDictionary(StringComparer.Ordinal);
-        var kestrel = KestrelSetup.OptionsFor(new HttpHostOptions { ListenUrls = urls, Tls = tls }, out _addresses);
+        var kestrel = KestrelSetup.OptionsFor(new HttpHostOptions { ListenUrls = urls, Tls = tls }, [], out _addresses);
         kestrel.Limits.MaxConcurrentConnections = ConnectionsMax;
         kestrel.Limits.Http2.MaxStreamsPerConnection = StreamsPerConnectionMax;
         kestrel.Limits.KeepAliveTimeout = IdleConnection;

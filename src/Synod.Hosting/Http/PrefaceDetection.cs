@@ -23,7 +23,9 @@ internal static class PrefaceDetection
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
     /// <summary>The connection middleware.</summary>
-    public static ConnectionDelegate Middleware(ConnectionDelegate next) => async connection =>
+    /// <param name="http1">Serves a connection without the preface.</param>
+    /// <param name="http2">Serves a connection with the preface, which is still unread.</param>
+    public static ConnectionDelegate Middleware(ConnectionDelegate http1, ConnectionDelegate http2) => async connection =>
     {
         var input = connection.Transport.Input;
         bool? isHttp2 = null;
@@ -49,10 +51,8 @@ internal static class PrefaceDetection
         {
             connection.Features.Set<ITlsApplicationProtocolFeature>(NegotiatedHttp2.Instance);
             connection.Features.Set<ITlsConnectionFeature>(NegotiatedHttp2.Instance);
-            connection.Transport = new Http2Transport(
-                new IdleStreamResets(input, Preface.Length), connection.Transport.Output);
         }
-        await next(connection).ConfigureAwait(false);
+        await (isHttp2.Value ? http2 : http1)(connection).ConfigureAwait(false);
     };
 
     /// <summary>True for the preface, false for anything else, null while only its beginning has arrived.</summary>
@@ -71,8 +71,6 @@ internal static class PrefaceDetection
         }
         return isCompleted ? false : null;
     }
-
-    private sealed record Http2Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     private sealed class NegotiatedHttp2 : ITlsApplicationProtocolFeature, ITlsConnectionFeature
     {

@@ -134,7 +134,8 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
         ? CallerOf(token) ?? Caller.Anonymous
         : (await IdentifyAsync(token).ConfigureAwait(false)).Caller;
 
-    private Caller? CallerOf(string token)
+    /// <summary>Returns the caller of a token; null if it is not valid for the users that this node has applied.</summary>
+    public Caller? CallerOf(string token)
     {
         var access = Access;
         return _tokens.Verify(token, access.TokenKey) is { } caller && access.RightsOf(caller).IsUser ? caller : null;

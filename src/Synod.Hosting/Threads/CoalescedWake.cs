@@ -4,7 +4,7 @@ namespace Synod.Hosting.Threads;
 /// Wakes an actor once for a burst of requests. Requests that arrive in one packet are queued in the thread pool
 /// together. If the first one woke the actor, the actor would run a whole turn for it alone, with its own packets and
 /// sync, while the others wait for a processor. So the wake is a work item too, behind the requests that are already
-/// queued.
+/// queued. Within a <see cref="Burst"/>, it happens at the end of the burst instead.
 /// </summary>
 internal sealed class CoalescedWake(Action wake) : IThreadPoolWorkItem
 {
@@ -13,7 +13,7 @@ internal sealed class CoalescedWake(Action wake) : IThreadPoolWorkItem
     /// <summary>Wakes the actor soon. Any thread may call it.</summary>
     public void Request()
     {
-        if (Interlocked.Exchange(ref _isQueued, 1) == 0)
+        if (!Burst.TryDelay(wake) && Interlocked.Exchange(ref _isQueued, 1) == 0)
         {
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }

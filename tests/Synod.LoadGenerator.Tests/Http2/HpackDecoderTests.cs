@@ -1,4 +1,4 @@
-using Synod.LoadGenerator.Http2;
+using Synod.Protocol.Etcd.Http2;
 
 namespace Synod.LoadGenerator.Tests.Http2;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Synod.LoadGenerator.Http2;
+using Synod.Protocol.Etcd.Http2;
 
 namespace Synod.LoadGenerator.Tests.Http2;
 

@@ -1,4 +1,4 @@
-namespace Synod.LoadGenerator.Http2;
+namespace Synod.Protocol.Etcd.Http2;
 
 /// <summary>Receives decoded header fields. The spans are valid until the call returns.</summary>
 internal interface IHeaderSink
@@ -15,11 +15,13 @@ internal sealed class HpackDecoder(int tableBytesLimit = HpackDecoder.TableBytes
     public const int TableBytesDefault = 4096;
 
     /// <summary>The maximum length of a name or value.</summary>
-    public const int StringBytesMax = 16_384;
+    public const int StringBytesMax = 32_768;
+
+    // Room for a decoded name and value. It belongs to the thread, because a server has thousands of decoders.
+    [ThreadStatic]
+    private static byte[]? _scratch;
 
     private readonly HpackDynamicTable _table = new(tableBytesLimit);
-    private readonly byte[] _name = new byte[StringBytesMax];
-    private readonly byte[] _value = new byte[StringBytesMax];
 
     public HpackDynamicTable Table => _table;
 
@@ -101,11 +103,12 @@ internal sealed class HpackDecoder(int tableBytesLimit = HpackDecoder.TableBytes
         ref ReadOnlySpan<byte> block, int prefixBits, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> value)
     {
         var index = ReadInteger(ref block, prefixBits);
-        name = index == 0 ? ReadString(ref block, _name) : Lookup(index).Name;
-        value = ReadString(ref block, _value);
+        var scratch = _scratch ??= new byte[2 * StringBytesMax];
+        name = index == 0 ? ReadString(ref block, scratch.AsSpan(0, StringBytesMax)) : Lookup(index).Name;
+        value = ReadString(ref block, scratch.AsSpan(StringBytesMax));
     }
 
-    private static ReadOnlySpan<byte> ReadString(ref ReadOnlySpan<byte> block, byte[] scratch)
+    private static ReadOnlySpan<byte> ReadString(ref ReadOnlySpan<byte> block, Span<byte> scratch)
     {
         var huffman = !block.IsEmpty && block[0] >= 0x80;
         var length = ReadInteger(ref block, 7);
@@ -117,7 +120,7 @@ internal sealed class HpackDecoder(int tableBytesLimit = HpackDecoder.TableBytes
         block = block[length..];
         if (huffman)
         {
-            return scratch.AsSpan(0, HuffmanCode.Decode(raw, scratch));
+            return scratch[..HuffmanCode.Decode(raw, scratch)];
         }
         if (length > StringBytesMax)
         {

@@ -1,4 +1,4 @@
-namespace Synod.LoadGenerator.Http2;
+namespace Synod.Protocol.Etcd.Http2;
 
 /// <summary>
 /// HPACK's Huffman code (RFC 7541, Appendix B). The code is canonical (ordered by length, then by symbol), so the

@@ -1,10 +1,19 @@
 using System.Globalization;
 
-namespace Synod.LoadGenerator.Http2;
+namespace Synod.Protocol.Etcd.Http2;
 
-/// <summary>The names of the HTTP/2 error codes (RFC 9113, §7).</summary>
+/// <summary>The HTTP/2 error codes (RFC 9113, §7).</summary>
 internal static class Http2Error
 {
+    public const uint None = 0;
+    public const uint Protocol = 1;
+    public const uint Internal = 2;
+    public const uint FlowControl = 3;
+    public const uint FrameSize = 6;
+    public const uint Cancel = 8;
+    public const uint Compression = 9;
+    public const uint EnhanceYourCalm = 11;
+
     private static readonly string[] Names =
     [
         "NO_ERROR", "PROTOCOL_ERROR", "INTERNAL_ERROR", "FLOW_CONTROL_ERROR", "SETTINGS_TIMEOUT", "STREAM_CLOSED",

@@ -1,4 +1,4 @@
-namespace Synod.LoadGenerator.Http2;
+namespace Synod.Protocol.Etcd.Http2;
 
 /// <summary>The types of frames (RFC 9113, §6).</summary>
 internal enum FrameType : byte

@@ -1,4 +1,6 @@
-namespace Synod.LoadGenerator.Http2;
+using System.Buffers.Binary;
+
+namespace Synod.Protocol.Etcd.Http2;
 
 /// <summary>Splits received bytes into frames without copying.</summary>
 internal static class FrameReader
@@ -21,7 +23,8 @@ internal static class FrameReader
         header = FrameHeader.Read(received);
         if (header.Length > FrameBytesMax)
         {
-            throw new Http2ProtocolException($"a frame of {header.Length} bytes; at most {FrameBytesMax} were allowed");
+            throw new Http2ProtocolException(
+                $"a frame of {header.Length} bytes; at most {FrameBytesMax} were allowed", Http2Error.FrameSize);
         }
         if (received.Length - FrameHeader.Bytes < header.Length)
         {
@@ -31,6 +34,12 @@ internal static class FrameReader
         received = received[(FrameHeader.Bytes + header.Length)..];
         return true;
     }
+
+    /// <summary>Returns the number in a RST_STREAM or WINDOW_UPDATE frame.</summary>
+    /// <exception cref="Http2ProtocolException">The frame has another length.</exception>
+    public static uint Number(FrameHeader header, ReadOnlySpan<byte> payload) => payload.Length == sizeof(uint)
+        ? BinaryPrimitives.ReadUInt32BigEndian(payload)
+        : throw new Http2ProtocolException($"a {header.Type} frame of {payload.Length} bytes", Http2Error.FrameSize);
 
     /// <summary>
     /// Returns the content of a DATA or HEADERS frame without padding and priority (RFC 9113, §6.1, §6.2).

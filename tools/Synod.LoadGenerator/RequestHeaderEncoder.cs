@@ -1,6 +1,7 @@
 using System.Text;
+using Synod.Protocol.Etcd.Http2;
 
-namespace Synod.LoadGenerator.Http2;
+namespace Synod.LoadGenerator;
 
 /// <summary>
 /// Encodes the header blocks of gRPC requests. The first request of a path adds its fields to the server's table, so

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Synod.LoadGenerator.Http2;
+namespace Synod.Protocol.Etcd.Http2;
 
 /// <summary>The header of a frame (RFC 9113, §4.1).</summary>
 internal readonly record struct FrameHeader(int Length, FrameType Type, byte Flags, int StreamId)

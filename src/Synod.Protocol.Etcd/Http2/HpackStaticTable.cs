@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Synod.LoadGenerator.Http2;
+namespace Synod.Protocol.Etcd.Http2;
 
 /// <summary>A header field as bytes.</summary>
 internal sealed record HeaderField(byte[] Name, byte[] Value)

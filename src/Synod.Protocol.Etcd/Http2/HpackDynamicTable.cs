@@ -1,4 +1,4 @@
-namespace Synod.LoadGenerator.Http2;
+namespace Synod.Protocol.Etcd.Http2;
 
 /// <summary>HPACK's dynamic table: a queue with a limit in bytes (RFC 7541, §2.3.2 and §4).</summary>
 internal sealed class HpackDynamicTable(int bytesLimit)
@@ -55,6 +55,7 @@ internal sealed class HpackDynamicTable(int bytesLimit)
         while (Bytes > bytesMax)
         {
             Bytes -= Get(Count - 1).TableBytes;
+            _ring[(_head - Count) & (_ring.Length - 1)] = null!; // Otherwise the ring would keep large old fields.
             Count--;
         }
     }

@@ -1,9 +1,8 @@
 using System.Buffers.Binary;
-using Synod.LoadGenerator.Http2;
 
-namespace Synod.LoadGenerator;
+namespace Synod.Protocol.Etcd.Http2;
 
-/// <summary>The settings of the server (RFC 9113, §6.5.2).</summary>
+/// <summary>The settings of the other end of a connection (RFC 9113, §6.5.2).</summary>
 internal struct PeerSettings
 {
     /// <summary>The initial flow-control window (RFC 9113, §6.9.2).</summary>
@@ -16,6 +15,7 @@ internal struct PeerSettings
     }
 
     public int HeaderTableBytes = HpackDecoder.TableBytesDefault;
+    public bool HasReducedHeaderTable;
     public long StreamsMax = uint.MaxValue;
     public long StreamWindowBytes = WindowBytesInitial;
     public int FrameBytesMax = FrameReader.FrameBytesMax;
@@ -24,7 +24,7 @@ internal struct PeerSettings
     {
         if (payload.Length % EntryBytes != 0)
         {
-            throw new Http2ProtocolException("a SETTINGS frame that ends inside a setting");
+            throw new Http2ProtocolException("a SETTINGS frame that ends inside a setting", Http2Error.FrameSize);
         }
         for (; !payload.IsEmpty; payload = payload[EntryBytes..])
         {
@@ -33,6 +33,7 @@ internal struct PeerSettings
             {
                 case SettingId.HeaderTableSize:
                     HeaderTableBytes = (int)Math.Min(value, int.MaxValue);
+                    HasReducedHeaderTable |= value < HpackDecoder.TableBytesDefault;
                     break;
                 case SettingId.MaxConcurrentStreams:
                     StreamsMax = value;

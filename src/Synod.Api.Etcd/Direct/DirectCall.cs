@@ -1,0 +1,156 @@
+using System.Diagnostics;
+using Synod.Api.Etcd.Hosting;
+using Synod.Api.Etcd.Protocol;
+
+namespace Synod.Api.Etcd.Direct;
+
+/// <summary>
+/// A unary call that is served without Kestrel, from its first byte of data to its result. It behaves like
+/// <see cref="UnaryMethod"/>.
+/// </summary>
+/// <param name="service">The API.</param>
+/// <param name="admitted">The method and the caller.</param>
+/// <param name="stream">The stream for the response.</param>
+/// <param name="ended">Called once, on any thread. The owner must then call <see cref="Respond"/>.</param>
+internal sealed class DirectCall(
+    DirectService service, AdmittedCall admitted, int stream, Action<DirectCall> ended) : ICallReceiver
+{
+    private readonly long _started = Stopwatch.GetTimestamp();
+    private readonly PooledBuffer _answer = new(service.Limits.Answers);
+    private PooledBuffer? _request;
+    private IncomingBytes? _incoming;
+    private IStoreCall? _call;
+    private ITimer? _deadline;
+    private GrpcStatus _status;
+
+    public int Stream => stream;
+
+    /// <summary>Whether the call still needs bytes of its request.</summary>
+    public bool IsReceiving { get; private set; } = true;
+
+    /// <summary>Whether the client has ended its side of the stream.</summary>
+    public bool HasClientEnded { get; private set; }
+
+    /// <summary>Whether the stream is reset, so that nothing more is sent.</summary>
+    public bool IsCancelled { get; private set; }
+
+    /// <summary>The bytes that the client has added to the initial window of the stream.</summary>
+    public long Granted { get; set; }
+
+    /// <summary>The next call in the owner's list of ended calls.</summary>
+    public DirectCall? Next { get; set; }
+
+    /// <summary>Takes bytes of the request. The call goes to the node when its message is complete.</summary>
+    public void Receive(ReadOnlySpan<byte> data, bool isLast)
+    {
+        HasClientEnded |= isLast;
+        if (!IsReceiving)
+        {
+            return;
+        }
+        if (_request is not null)
+        {
+            _request.Append(data);
+            data = _request.Written;
+        }
+        var bytesMax = service.Options.MessageBytesMax;
+        var verdict = GrpcFrame.Judge(data, data.Length, bytesMax, out var length);
+        if (verdict == FrameVerdict.Message)
+        {
+            Begin(data.Slice(GrpcFrame.PrefixBytes, (int)length));
+        }
+        else if (verdict != FrameVerdict.Incomplete || isLast)
+        {
+            Refuse(GrpcFrame.Refusal(verdict, length, bytesMax));
+        }
+        else if (!(_incoming ??= new IncomingBytes(service.Limits.Requests)).TryHold(data.Length))
+        {
+            Refuse(EtcdErrors.TooManyRequests);
+        }
+        else if (_request is null)
+        {
+            _request = new PooledBuffer();
+            _request.Append(data);
+        }
+    }
+
+    /// <summary>Discards the response. A call that the node already has still ends there.</summary>
+    public void Cancel()
+    {
+        IsCancelled = true;
+        if (IsReceiving)
+        {
+            Refuse(new GrpcStatus(GrpcCode.Cancelled, "context canceled"));
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Ended(GrpcStatus status)
+    {
+        _status = status;
+        ended(this);
+    }
+
+    /// <summary>Counts the end of the call and returns its result.</summary>
+    /// <param name="answer">The frame of the answer, which now belongs to the caller; null after an error.</param>
+    public GrpcStatus Respond(out PooledBuffer? answer)
+    {
+        _deadline?.Dispose();
+        var method = admitted.Method.Method;
+        answer = _status.IsOk ? _answer : null;
+        if (answer is not null)
+        {
+            method.Sent.Count(answer.Length - GrpcFrame.PrefixBytes);
+        }
+        else if (_call is not { IsAbandoned: true })
+        {
+            _answer.Return();
+        }
+        service.Limits.Calls.Leave(waits: false);
+        method.CountEnd(_status.Code, Stopwatch.GetElapsedTime(_started));
+        return _status;
+    }
+
+    private void Begin(ReadOnlySpan<byte> message)
+    {
+        admitted.Method.Method.Received.Count(message.Length);
+        GrpcStatus refusal;
+        try
+        {
+            _call = admitted.Method.Begin(message, _answer, out refusal);
+        }
+#pragma warning disable CA1031 // An exception ends only this call. It is logged if it is a bug.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            refusal = admitted.Method.Method.StatusAfter(e, service.Logger);
+        }
+        if (_call is null)
+        {
+            Refuse(refusal);
+            return;
+        }
+        StopReceiving();
+        _call.Caller = admitted.Caller;
+        _call.Submit(service.Node, this);
+        if (admitted.Timeout is { } timeout)
+        {
+            _deadline = service.Time.CreateTimer(
+                static call => ((IStoreCall)call!).TryAbandon(GrpcTimeout.Exceeded), _call, timeout,
+                Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    private void Refuse(GrpcStatus status)
+    {
+        StopReceiving();
+        Ended(status);
+    }
+
+    private void StopReceiving()
+    {
+        IsReceiving = false;
+        _incoming?.Release();
+        _request?.Return();
+    }
+}

@@ -1,0 +1,98 @@
+using Synod.Api.Etcd.Hosting;
+using Synod.Engine.Requests;
+using Synod.Protocol.Etcd.Http2;
+
+namespace Synod.Api.Etcd.Direct;
+
+/// <summary>The direct calls of one connection. One thread at a time may use it; calls can end on any thread.</summary>
+internal sealed class DirectCalls
+{
+    /// <summary>The most direct calls of a connection, unread responses included. Kestrel serves further ones.</summary>
+    public const int OpenMax = 1024;
+
+    private readonly Dictionary<int, DirectCall> _open = [];
+    private readonly DirectService _service;
+    private readonly Caller _ofCertificate;
+    private readonly ClientOutput _output;
+    private readonly IConnectionOwner _owner;
+    private readonly Action<DirectCall> _addEnded;
+
+    /// <summary>The calls that have ended since <see cref="RespondToEnded"/>, the latest first.</summary>
+    private DirectCall? _ended;
+
+    public DirectCalls(DirectService service, Caller ofCertificate, ClientOutput output, IConnectionOwner owner)
+    {
+        (_service, _ofCertificate, _output, _owner) = (service, ofCertificate, output, owner);
+        _addEnded = AddEnded;
+    }
+
+    /// <summary>Whether a call still runs, or its response is incomplete.</summary>
+    public bool HasOpen => _open.Count > 0;
+
+    /// <summary>Returns the call of a stream, or null.</summary>
+    public DirectCall? Find(int stream) => _open.GetValueOrDefault(stream);
+
+    /// <summary>Opens a call if the request can be served without Kestrel.</summary>
+    public DirectCall? TryOpen(int stream, RequestHead head) =>
+        _open.Count < OpenMax && _service.TryAdmit(head, _ofCertificate) is { } admitted
+            ? _open[stream] = new DirectCall(_service, admitted, stream, _addEnded)
+            : null;
+
+    /// <summary>Cancels a call and tells the client.</summary>
+    public void Reset(DirectCall call, uint code)
+    {
+        if (!call.IsCancelled && _open.ContainsKey(call.Stream))
+        {
+            call.Cancel();
+            _output.Bytes.Reset(call.Stream, code);
+        }
+    }
+
+    /// <summary>Cancels all calls, because the connection has ended.</summary>
+    public void CancelAll()
+    {
+        foreach (var call in _open.Values)
+        {
+            call.Cancel();
+        }
+    }
+
+    /// <summary>Queues the responses of all calls that have ended, in the order in which they ended.</summary>
+    public void RespondToEnded()
+    {
+        DirectCall? first = null;
+        for (var call = Interlocked.Exchange(ref _ended, null); call is not null;)
+        {
+            (call.Next, first, call) = (first, call, call.Next);
+        }
+        while (first is { } call)
+        {
+            (first, call.Next) = (call.Next, null);
+            var response = new DirectResponse(call, call.Respond(out var answer), answer, _open);
+            if (answer is { IsCounted: true })
+            {
+                LimitReadingTime(call, response);
+            }
+            _output.Enqueue(response);
+        }
+    }
+
+    /// <summary>A client that never reads a large answer would keep memory that other clients need.</summary>
+    private void LimitReadingTime(DirectCall call, DirectResponse response) =>
+        _ = _service.Limits.Answers.WaitForClientAsync(
+            response.Done, _service.Options.ClientReadMax, () => _owner.Run(() => Reset(call, Http2Error.Cancel)));
+
+    private void AddEnded(DirectCall call)
+    {
+        DirectCall? before;
+        do
+        {
+            call.Next = before = Volatile.Read(ref _ended);
+        }
+        while (Interlocked.CompareExchange(ref _ended, call, before) != before);
+        if (before is null)
+        {
+            _owner.CallsEnded();
+        }
+    }
+}

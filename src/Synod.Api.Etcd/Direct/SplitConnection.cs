@@ -1,0 +1,214 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
+using Synod.Engine.Requests;
+using Synod.Hosting.Threads;
+
+namespace Synod.Api.Etcd.Direct;
+
+/// <summary>Connects a <see cref="StreamSplitter"/> to a client's connection and to Kestrel.</summary>
+internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
+{
+    /// <summary>The most bytes that are parsed at once. It is more than the longest frame.</summary>
+    private const int SliceBytesMax = 64 * 1024;
+
+    /// <summary>The client's frames wait while it has this many bytes to read, because they can cause more.</summary>
+    private const int UnsentBytesMax = 4 * ClientOutput.FullBytes;
+
+    /// <summary>
+    /// After this many bytes of the client, other work of the thread pool goes first. Otherwise a client that sends
+    /// without a pause would keep its thread.
+    /// </summary>
+    private const int TurnBytesMax = 4 * SliceBytesMax;
+
+    /// <summary>How long direct calls and the last frames can take after Kestrel has ended.</summary>
+    private static readonly TimeSpan LastFramesWithin = TimeSpan.FromSeconds(2);
+
+    // Kestrel's reader only copies the bytes, so it needs no thread of its own.
+    private static readonly PipeOptions s_toKestrel = new(
+        readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false);
+
+    private static readonly PipeOptions s_fromKestrel = new(useSynchronizationContext: false);
+
+    private readonly Lock _gate = new();
+    private readonly Pipe _kestrelInput = new(s_toKestrel);
+    private readonly Pipe _kestrelOutput = new(s_fromKestrel);
+    private readonly TaskCompletionSource _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConnectionContext _connection;
+    private readonly IDuplexPipe _client;
+    private readonly StreamSplitter _splitter;
+    private readonly Outlet _toClient;
+    private readonly Outlet _toKestrel;
+
+    private SplitConnection(ConnectionContext connection, DirectService service)
+    {
+        (_connection, _client) = (connection, connection.Transport);
+        _splitter = new StreamSplitter(service, connection.Features.Get<Caller>() ?? Caller.Anonymous, this);
+        _toClient = new Outlet(_splitter.ToClient, _client.Output, _gate, Refill);
+        _toKestrel = new Outlet(_splitter.ToKestrel, _kestrelInput.Writer, _gate, static () => { });
+    }
+
+    /// <summary>Serves a connection whose unread bytes begin with the HTTP/2 preface.</summary>
+    public static Task ServeAsync(ConnectionContext connection, ConnectionDelegate kestrel, DirectService service) =>
+        new SplitConnection(connection, service).RunAsync(kestrel, service.Time);
+
+    /// <inheritdoc/>
+    public void CallsEnded() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+
+    /// <inheritdoc/>
+    public void Run(Action action)
+    {
+        lock (_gate)
+        {
+            action();
+        }
+        Send();
+    }
+
+    /// <inheritdoc/>
+    void IThreadPoolWorkItem.Execute() => Send();
+
+    private async Task RunAsync(ConnectionDelegate kestrel, TimeProvider time)
+    {
+        _connection.Transport = new Pipes(_kestrelInput.Reader, _kestrelOutput.Writer);
+        Send();
+        var reading = ReadClientAsync();
+        var relaying = ReadKestrelAsync();
+        try
+        {
+            await kestrel(_connection).ConfigureAwait(false);
+        }
+        finally
+        {
+            _connection.Transport = _client;
+            await _kestrelInput.Reader.CompleteAsync().ConfigureAwait(false);
+            await _kestrelOutput.Writer.CompleteAsync().ConfigureAwait(false);
+            using var timeout = new CancellationTokenSource(LastFramesWithin, time);
+            await using var abort = timeout.Token.Register(_connection.Abort).ConfigureAwait(false);
+            await Task.WhenAll(relaying, reading).ConfigureAwait(false);
+            await _toClient.WaitUntilBelowAsync(0).ConfigureAwait(false);
+        }
+    }
+
+    private async Task ReadClientAsync()
+    {
+        var input = _client.Input;
+        try
+        {
+            await _begun.Task.ConfigureAwait(false);
+            var preface = await input.ReadAtLeastAsync(StreamSplitter.Preface.Length).ConfigureAwait(false);
+            input.AdvanceTo(preface.Buffer.GetPosition(Math.Min(preface.Buffer.Length, StreamSplitter.Preface.Length)));
+            var turnBytes = 0L;
+            while (!_splitter.IsClosed)
+            {
+                var read = await input.ReadAsync().ConfigureAwait(false);
+                turnBytes += Math.Min(read.Buffer.Length, SliceBytesMax);
+                if (!Take(input, read, isFromClient: true))
+                {
+                    break;
+                }
+                if (turnBytes >= TurnBytesMax)
+                {
+                    turnBytes = 0;
+                    await Task.Yield();
+                }
+                await _toKestrel.WaitUntilBelowAsync(ClientOutput.FullBytes).ConfigureAwait(false);
+                await _toClient.WaitUntilBelowAsync(UnsentBytesMax).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
+        {
+            // The connection was reset, lost or aborted. Kestrel only needs to see the end of its input.
+        }
+        finally
+        {
+            Run(_splitter.Close);
+            await _toKestrel.WaitUntilBelowAsync(0).ConfigureAwait(false);
+            await _kestrelInput.Writer.CompleteAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task ReadKestrelAsync()
+    {
+        var input = _kestrelOutput.Reader;
+        try
+        {
+            while (Take(input, await input.ReadAsync().ConfigureAwait(false), isFromClient: false)
+                && !_splitter.IsClosed)
+            {
+                if (_splitter.HasBegun)
+                {
+                    _begun.TrySetResult();
+                }
+                await _toClient.WaitUntilBelowAsync(ClientOutput.FullBytes).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await input.CompleteAsync().ConfigureAwait(false);
+            Run(_splitter.KestrelEnded);
+            _begun.TrySetResult();
+            await _closed.Task.ConfigureAwait(false);
+            _client.Input.CancelPendingRead();
+        }
+    }
+
+    /// <summary>Passes received bytes to the splitter, and sends what follows from them.</summary>
+    /// <returns>False at the end of the input.</returns>
+    private bool Take(PipeReader input, ReadResult read, bool isFromClient)
+    {
+        var slice = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, SliceBytesMax));
+        var isAll = slice.Length == read.Buffer.Length;
+        var copy = slice.IsSingleSegment ? null : ArrayPool<byte>.Shared.Rent((int)slice.Length);
+        if (copy is not null)
+        {
+            slice.CopyTo(copy);
+        }
+        var bytes = copy is null ? slice.FirstSpan : copy.AsSpan(0, (int)slice.Length);
+        int taken;
+        bool hasStopped;
+        using (Burst.Begin())
+        {
+            lock (_gate)
+            {
+                taken = isFromClient ? _splitter.FromClient(bytes) : _splitter.FromKestrel(bytes);
+                hasStopped = isFromClient && _splitter.IsKestrelFull;
+            }
+        }
+        if (copy is not null)
+        {
+            ArrayPool<byte>.Shared.Return(copy);
+        }
+        input.AdvanceTo(slice.GetPosition(taken), hasStopped ? slice.GetPosition(taken) : slice.End);
+        Send();
+        return !read.IsCompleted || !isAll || hasStopped;
+    }
+
+    private void Send()
+    {
+        Refill();
+        _toClient.Send();
+    }
+
+    private void Refill()
+    {
+        bool hasForKestrel;
+        lock (_gate)
+        {
+            _splitter.Fill();
+            hasForKestrel = _splitter.ToKestrel.Length > 0;
+            if (_splitter.IsClosed)
+            {
+                _closed.TrySetResult();
+            }
+        }
+        if (hasForKestrel)
+        {
+            _toKestrel.Send();
+        }
+    }
+
+    private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+}

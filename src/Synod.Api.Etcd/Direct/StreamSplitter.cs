@@ -1,0 +1,315 @@
+using System.Text;
+using Synod.Api.Etcd.Hosting;
+using Synod.Engine.Requests;
+using Synod.Protocol.Etcd.Http2;
+
+namespace Synod.Api.Etcd.Direct;
+
+/// <summary>Runs a <see cref="StreamSplitter"/>. Any thread may call it.</summary>
+internal interface IConnectionOwner
+{
+    /// <summary>Asks for a call of <see cref="StreamSplitter.Fill"/> soon. It must not block.</summary>
+    void CallsEnded();
+
+    /// <summary>Runs an action while no other thread uses the splitter, and then sends its output.</summary>
+    void Run(Action action);
+}
+
+/// <summary>
+/// Divides the streams of an HTTP/2 connection between direct calls and Kestrel, and merges their frames again. Kestrel
+/// sees a valid connection with some stream numbers missing. It still handles settings, pings and timeouts. This class
+/// has no I/O: bytes go in, and bytes for both sides come out. See decision 0023.
+/// </summary>
+internal sealed class StreamSplitter
+{
+    /// <summary>
+    /// Kestrel gets at least one call in this time, if there are any. Otherwise it would close a busy connection as idle.
+    /// </summary>
+    public static readonly TimeSpan KestrelCallInterval = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// The client's frames wait while Kestrel has this many bytes to read. Otherwise one packet of compressed headers
+    /// could become hundreds of megabytes of literals.
+    /// </summary>
+    public const int KestrelFullBytes = 128 * 1024;
+
+    /// <summary>The client gets its connection window back in parts of this size, a quarter of the smallest one.</summary>
+    private const int ReturnedBytesMin = 16 * 1024;
+
+    private readonly ClientOutput _output = new();
+    private readonly RequestHead _head = new();
+    private readonly PooledBuffer _block = new();
+    private readonly KestrelRelay _kestrel;
+    private readonly DirectCalls _calls;
+    private readonly TimeProvider _time;
+    private FrameHeader? _unfinishedBlock;
+    private bool _hasSettings;
+    private int _lastStream;
+    private int _lastKestrelStream;
+    private long _lastKestrelCall;
+    private bool _isKestrelIdle;
+    private bool _hasKestrelEnded;
+    private int _unreturned;
+
+    /// <param name="service">Admits and executes direct calls.</param>
+    /// <param name="ofCertificate">The caller of requests without a token.</param>
+    /// <param name="owner">The owner of this object.</param>
+    public StreamSplitter(DirectService service, Caller ofCertificate, IConnectionOwner owner)
+    {
+        _kestrel = new KestrelRelay(_output, ToKestrel);
+        _calls = new DirectCalls(service, ofCertificate, _output, owner);
+        _time = service.Time;
+        _lastKestrelCall = _time.GetTimestamp();
+        ToKestrel.Append(Preface);
+    }
+
+    /// <summary>The start of every connection. The caller removes it from the client's bytes.</summary>
+    public static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
+
+    public PooledBuffer ToClient => _output.Bytes;
+
+    public PooledBuffer ToKestrel { get; } = new();
+
+    /// <summary>Whether Kestrel has sent its settings. Before that, <see cref="FromClient"/> must not be called.</summary>
+    public bool HasBegun => _kestrel.HasBegun;
+
+    /// <summary>Whether the connection has ended. <see cref="ToClient"/> can still have its last frames.</summary>
+    public bool IsClosed { get; private set; }
+
+    /// <summary>Whether <see cref="FromClient"/> takes no more frames until <see cref="ToKestrel"/> is sent.</summary>
+    public bool IsKestrelFull => ToKestrel.Length >= KestrelFullBytes;
+
+    /// <summary>
+    /// Takes the complete frames among bytes of the client until <see cref="IsKestrelFull"/>, and returns their length.
+    /// </summary>
+    public int FromClient(ReadOnlySpan<byte> bytes)
+    {
+        _isKestrelIdle = _time.GetElapsedTime(_lastKestrelCall) >= KestrelCallInterval;
+        var taken = Take(bytes, isFromClient: true);
+        _head.Release();
+        return taken;
+    }
+
+    /// <summary>Takes the complete frames among bytes of Kestrel, and returns their length.</summary>
+    public int FromKestrel(ReadOnlySpan<byte> bytes) => Take(bytes, isFromClient: false);
+
+    /// <summary>Adds waiting frames to <see cref="ToClient"/>. Call it after each input and after each send.</summary>
+    public void Fill()
+    {
+        _calls.RespondToEnded();
+        if (IsClosed)
+        {
+            _output.DiscardCancelled();
+        }
+        else
+        {
+            _output.Fill();
+            IsClosed = _hasKestrelEnded && !_calls.HasOpen && !_output.HasSources;
+        }
+    }
+
+    /// <summary>
+    /// Notes the end of Kestrel's frames. Kestrel does not wait for direct calls or for the client's window. So after a
+    /// graceful end, the connection stays open until all responses are sent. The owner must limit that time.
+    /// </summary>
+    public void KestrelEnded()
+    {
+        _hasKestrelEnded = true;
+        if (!_kestrel.IsEndingGracefully)
+        {
+            Close();
+        }
+    }
+
+    /// <summary>Cancels all calls. Calls that the node has still end later, and still need <see cref="Fill"/>.</summary>
+    public void Close()
+    {
+        IsClosed = true;
+        _calls.CancelAll();
+    }
+
+    private int Take(ReadOnlySpan<byte> bytes, bool isFromClient)
+    {
+        var rest = bytes;
+        try
+        {
+            while (!IsClosed && !(isFromClient && IsKestrelFull)
+                && FrameReader.TryTake(ref rest, out var header, out var payload))
+            {
+                if (isFromClient)
+                {
+                    Take(header, payload);
+                }
+                else
+                {
+                    _kestrel.Take(header, payload);
+                }
+            }
+        }
+        catch (Http2ProtocolException e)
+        {
+            ToClient.GoAway(_lastStream, e.Code, Encoding.ASCII.GetBytes(e.Message));
+            Close();
+        }
+        return IsClosed ? bytes.Length : bytes.Length - rest.Length;
+    }
+
+    private void Take(FrameHeader header, ReadOnlySpan<byte> payload)
+    {
+        Require(_hasSettings || header.Type == FrameType.Settings, "a first frame that is not SETTINGS");
+        Require(
+            _unfinishedBlock is { } open
+                ? header.Type == FrameType.Continuation && header.StreamId == open.StreamId
+                : header.Type != FrameType.Continuation,
+            "a header block whose frames are not consecutive");
+        switch (header.Type)
+        {
+            case FrameType.Headers or FrameType.Continuation:
+                TakeHeaderPart(header, payload);
+                break;
+            case FrameType.Data:
+                TakeData(header, payload);
+                break;
+            case FrameType.WindowUpdate:
+                TakeWindowUpdate(header, payload);
+                break;
+            case FrameType.RstStream:
+                TakeReset(header, payload);
+                break;
+            case FrameType.Settings when !header.Has(FrameFlags.Ack):
+                _hasSettings = true;
+                _kestrel.ExpectAcknowledgement(payload);
+                ToKestrel.Frame(header, payload);
+                break;
+            case FrameType.GoAway when header.StreamId == 0:
+                // The client closes the connection when it has its responses. Kestrel would not wait for direct calls.
+                break;
+            default:
+                ToKestrel.Frame(header, payload);
+                break;
+        }
+    }
+
+    private void TakeHeaderPart(FrameHeader header, ReadOnlySpan<byte> payload)
+    {
+        var part = header.Type == FrameType.Headers ? FrameReader.Content(header, payload) : payload;
+        if (_unfinishedBlock is null && header.Has(FrameFlags.EndHeaders))
+        {
+            TakeHeaders(header, part);
+            return;
+        }
+        var first = _unfinishedBlock ?? header;
+        _block.Append(part);
+        RequestHead.CheckLength(_block.Length);
+        _unfinishedBlock = header.Has(FrameFlags.EndHeaders) ? null : first;
+        if (_unfinishedBlock is null)
+        {
+            TakeHeaders(first, _block.Written);
+            _block.Return();
+        }
+    }
+
+    private void TakeHeaders(FrameHeader header, ReadOnlySpan<byte> block)
+    {
+        var (stream, isLast) = (header.StreamId, header.Has(FrameFlags.EndStream));
+        Require(int.IsOddInteger(stream), "a request with an even stream number");
+        _head.Decode(block);
+        if (stream <= _lastStream)
+        {
+            // These are trailers. Their stream can be closed already.
+            Require(isLast, "a second request on a stream");
+            _calls.Find(stream)?.Receive([], isLast);
+            if (_kestrel.Receiving.Remove(stream))
+            {
+                ToKestrel.Headers(stream, _head.Block, isLast);
+                return;
+            }
+            // Kestrel's limits do not see these fields, and decoding them again and again would be expensive.
+            Require(_head.IsShort, "long trailers");
+            return;
+        }
+        _lastStream = stream;
+        if (!isLast && _kestrel.IsOpen && !_isKestrelIdle && _calls.TryOpen(stream, _head) is not null)
+        {
+            _kestrel.LastDirectStream = stream;
+            return;
+        }
+        (_lastKestrelStream, _lastKestrelCall, _isKestrelIdle) = (stream, _time.GetTimestamp(), false);
+        ToKestrel.Headers(stream, _head.Block, isLast);
+        if (!isLast)
+        {
+            _kestrel.Receiving.Add(stream);
+        }
+    }
+
+    private void TakeData(FrameHeader header, ReadOnlySpan<byte> payload)
+    {
+        var (stream, isLast) = (header.StreamId, header.Has(FrameFlags.EndStream));
+        Require(int.IsOddInteger(stream) && stream <= _lastStream, "data for a stream that was never opened");
+        if (_calls.Find(stream) is { } call)
+        {
+            call.Receive(FrameReader.Content(header, payload), isLast);
+            if (call.IsReceiving && !payload.IsEmpty)
+            {
+                ToClient.WindowUpdate(stream, payload.Length);
+            }
+        }
+        else if (isLast ? _kestrel.Receiving.Remove(stream) : _kestrel.Receiving.Contains(stream))
+        {
+            ToKestrel.Frame(header, payload);
+            return;
+        }
+        // Kestrel returns only the window that its own frames have used.
+        _unreturned += payload.Length;
+        if (_unreturned >= ReturnedBytesMin)
+        {
+            ToClient.WindowUpdate(0, _unreturned);
+            _unreturned = 0;
+        }
+    }
+
+    private void TakeWindowUpdate(FrameHeader header, ReadOnlySpan<byte> payload)
+    {
+        var bytes = (int)(FrameReader.Number(header, payload) & int.MaxValue);
+        Require(bytes > 0, "a window update of 0 bytes");
+        if (header.StreamId == 0)
+        {
+            _output.Grant(bytes);
+        }
+        else if (_calls.Find(header.StreamId) is { } call)
+        {
+            call.Granted += bytes;
+        }
+        else if (header.StreamId <= _lastKestrelStream)
+        {
+            ToKestrel.Frame(header, payload); // Kestrel ignores it if the stream is closed or was a direct call.
+        }
+    }
+
+    /// <remarks>
+    /// The gRPC libraries for Python, C++, Ruby and PHP reset a stream that they never opened, if its call is cancelled
+    /// early (grpc/grpc issue 19655). Kestrel would close the connection, which ends every watch, lock and lease renewal
+    /// on it. So such a reset is dropped, as etcd does.
+    /// </remarks>
+    private void TakeReset(FrameHeader header, ReadOnlySpan<byte> payload)
+    {
+        FrameReader.Number(header, payload);
+        if (_calls.Find(header.StreamId) is { } call)
+        {
+            call.Cancel();
+        }
+        else if (header.StreamId <= _lastKestrelStream)
+        {
+            _kestrel.Receiving.Remove(header.StreamId);
+            ToKestrel.Frame(header, payload);
+        }
+    }
+
+    private static void Require(bool condition, string violation)
+    {
+        if (!condition)
+        {
+            throw new Http2ProtocolException(violation);
+        }
+    }
+}

@@ -1,0 +1,26 @@
+using Synod.Hosting.Threads;
+
+namespace Synod.Hosting.Tests.Threads;
+
+public sealed class BurstTests
+{
+    [Fact]
+    public void Wakes_wait_for_the_end_of_the_outermost_burst_and_happen_once()
+    {
+        var wakes = 0;
+        Action wake = () => wakes++;
+        using (Burst.Begin())
+        {
+            using (Burst.Begin())
+            {
+                Assert.True(Burst.TryDelay(wake));
+            }
+            Assert.True(Burst.TryDelay(wake));
+            Assert.Equal(0, wakes);
+        }
+        Assert.Equal(1, wakes);
+        Assert.False(Burst.TryDelay(wake));
+        Burst.Begin().Dispose();
+        Assert.Equal(1, wakes);
+    }
+}
