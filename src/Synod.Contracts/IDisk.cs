@@ -48,7 +48,10 @@ public enum DiskOperation
 /// <param name="Name">File name within the data directory, without a path.</param>
 /// <param name="Offset">The position of the write, in bytes.</param>
 /// <param name="Bytes">The bytes to write.</param>
-/// <param name="Length">The length of the file to create, in bytes.</param>
+/// <param name="Length">
+/// The length of the file to create, in bytes. For <see cref="DiskOperation.WriteAndSync"/>, the number of unused bytes
+/// after the write, which the disk may overwrite with zeros.
+/// </param>
 public readonly record struct DiskRequest(
     ulong Id, DiskOperation Operation, string Name, long Offset, ReadOnlyMemory<byte> Bytes, long Length);
 

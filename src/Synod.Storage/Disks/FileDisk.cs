@@ -25,7 +25,7 @@ public abstract class FileDisk : IDisk, IDisposable
 
     private const int FillBytes = 1 << 20;
 
-    private static readonly byte[] s_zeros = new byte[FillBytes];
+    private static readonly Memory<byte> s_zeros = AlignedMemory.Allocate(FillBytes);
 
     private readonly string _directory;
     private readonly Dictionary<string, SafeFileHandle> _handles = []; // The order of enumeration has no effect.
@@ -110,6 +110,14 @@ public abstract class FileDisk : IDisk, IDisposable
     /// <summary>Opens a file for reading and writing. Only its owner can read a new file.</summary>
     internal abstract SafeFileHandle OpenFile(string path, bool create);
 
+    /// <summary>Writes bytes on the owner's thread. It may overwrite the unused bytes after them with zeros.</summary>
+    internal virtual void Write(SafeFileHandle handle, ReadOnlySpan<byte> bytes, long offset, long unusedAfter) =>
+        RandomAccess.Write(handle, bytes, offset);
+
+    /// <summary>Writes zeros from <see cref="AlignedMemory"/> into a new file, on any thread.</summary>
+    internal virtual void WriteZeros(SafeFileHandle handle, ReadOnlySpan<byte> zeros, long offset) =>
+        RandomAccess.Write(handle, zeros, offset);
+
     /// <summary>Makes all written bytes of the file durable, or throws.</summary>
     internal abstract void SyncData(SafeFileHandle handle);
 
@@ -160,7 +168,7 @@ public abstract class FileDisk : IDisk, IDisposable
         {
             case DiskOperation.WriteAndSync:
                 var handle = HandleOf(request.Name);
-                RandomAccess.Write(handle, request.Bytes.Span, request.Offset);
+                Write(handle, request.Bytes.Span, request.Offset, unusedAfter: request.Length);
                 SyncData(handle);
                 break;
             case DiskOperation.CreateZeroFilled:
@@ -189,7 +197,7 @@ public abstract class FileDisk : IDisk, IDisposable
             {
                 throw new IOException("cancelled: the disk is being closed");
             }
-            RandomAccess.Write(file, s_zeros.AsSpan(0, (int)Math.Min(FillBytes, length - at)), at);
+            WriteZeros(file, s_zeros.Span[..(int)Math.Min(FillBytes, length - at)], at);
             SyncData(file); // In small steps, so that a sync of the journal never waits behind many megabytes.
         }
     });

@@ -17,6 +17,15 @@ internal static partial class LinuxCalls
     private const int LockExclusive = 2;
     private const int LockWithoutWaiting = 4;
     private const int WouldBlock = 11;
+    private const int SetStatusFlags = 4;
+
+    /// <summary>O_DIRECT, whose value depends on the processor; 0 if it is not known.</summary>
+    private static readonly int s_direct = RuntimeInformation.ProcessArchitecture switch
+    {
+        Architecture.X64 => 0x4000,
+        Architecture.Arm64 => 0x10000,
+        _ => 0,
+    };
 
     internal static SafeFileHandle OpenFile(string path, bool create, bool truncate)
     {
@@ -29,6 +38,18 @@ internal static partial class LinuxCalls
         if (fdatasync(handle) != 0)
         {
             throw Failed("fdatasync");
+        }
+    }
+
+    /// <summary>Makes reads and writes of a handle bypass the page cache. Returns false if they cannot.</summary>
+    internal static bool TryBypassCache(SafeFileHandle handle) =>
+        s_direct != 0 && fcntl(handle, SetStatusFlags, s_direct) == 0;
+
+    internal static void UseCache(SafeFileHandle handle)
+    {
+        if (fcntl(handle, SetStatusFlags, 0) != 0)
+        {
+            throw Failed("fcntl");
         }
     }
 
@@ -73,6 +94,9 @@ internal static partial class LinuxCalls
 
     [LibraryImport(C, SetLastError = true)]
     private static partial int fdatasync(SafeFileHandle handle);
+
+    [LibraryImport(C, SetLastError = true)]
+    private static partial int fcntl(SafeFileHandle handle, int command, int argument);
 
     [LibraryImport(C, SetLastError = true)]
     private static partial int fsync(SafeFileHandle handle);

@@ -10,8 +10,26 @@ namespace Synod.Storage.Disks;
 [SupportedOSPlatform("linux")]
 internal sealed class LinuxDisk(string directory) : FileDisk(directory)
 {
+    private readonly DirectWriter _direct = new();
+
     internal override SafeFileHandle OpenFile(string path, bool create) =>
         LinuxCalls.OpenFile(path, create, truncate: create);
+
+    internal override void Write(SafeFileHandle handle, ReadOnlySpan<byte> bytes, long offset, long unusedAfter)
+    {
+        if (!_direct.TryAppend(handle, bytes, offset, unusedAfter))
+        {
+            RandomAccess.Write(handle, bytes, offset);
+        }
+    }
+
+    internal override void WriteZeros(SafeFileHandle handle, ReadOnlySpan<byte> zeros, long offset)
+    {
+        if (!_direct.TryWriteBlocks(handle, zeros, offset))
+        {
+            RandomAccess.Write(handle, zeros, offset);
+        }
+    }
 
     internal override void SyncData(SafeFileHandle handle) => LinuxCalls.SyncData(handle);
 

@@ -169,7 +169,8 @@ internal sealed class JournalWriter
         _trimmer.Wrote(_write.LastNumber, _write.HighestKey);
         _writeId = ++lastRequestId;
         _disk.Submit(new DiskRequest(
-            _writeId, DiskOperation.WriteAndSync, _segments.CurrentName, _write.Offset, bytes, 0));
+            _writeId, DiskOperation.WriteAndSync, _segments.CurrentName, _write.Offset, bytes,
+            _segments.Current.Room));
         return true;
     }
 
