@@ -38,6 +38,41 @@ public sealed class LimitTests
     }
 
     [Fact]
+    public async Task A_peer_that_sends_without_a_pause_does_not_keep_the_thread_for_socket_events()
+    {
+        const int ReadsMax = 100; // Far more than the limit, because a late packet starts its count again.
+        var frame = RawPeer.Framed([1]);
+        RawPeer? peer = null;
+        var (inline, onPool) = (0, 0);
+        await using var world = new PeerWorld();
+        var node = world.Start(2, 2, options => options with { TakeFrames = TakeFrames });
+        using (peer = RawPeer.Connected(node.Port, 1, 2))
+        {
+            // A pool thread has done the handshake, and reads until it finds the socket empty.
+            for (var sent = 1; Volatile.Read(ref inline) == 0; sent++)
+            {
+                Assert.True(sent < 1_000, "No frame was read on the thread for socket events.");
+                peer.Write(frame);
+                world.Until(
+                    "the reads end", () => Volatile.Read(ref onPool) == sent || Volatile.Read(ref inline) == ReadsMax);
+            }
+            Assert.InRange(Volatile.Read(ref inline), 1, ReadsMax - 1);
+        }
+
+        void TakeFrames()
+        {
+            if (Thread.CurrentThread.IsThreadPoolThread)
+            {
+                Interlocked.Increment(ref onPool);
+            }
+            else if (Interlocked.Increment(ref inline) < ReadsMax)
+            {
+                peer!.Write(frame); // The next read completes at once.
+            }
+        }
+    }
+
+    [Fact]
     public async Task Reconnections_are_counted()
     {
         await using var world = new PeerWorld();
