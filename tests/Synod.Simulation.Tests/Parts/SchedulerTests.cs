@@ -26,6 +26,34 @@ public sealed class SchedulerTests
         Assert.Contains(Enumerable.Range(1, 20), seed => !OrderUnder((ulong)seed).SequenceEqual(OrderUnder(5)));
     }
 
+    [Fact]
+    public void An_event_that_was_moved_happens_once_and_at_its_new_instant()
+    {
+        var chance = new Chance(1);
+        var scheduler = new Scheduler(chance.Fork());
+        var planned = new Dictionary<int, (int Ticket, Instant When)>();
+        for (var i = 0; i < 2000; i++)
+        {
+            var (number, when) = (i, scheduler.Now + chance.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1)));
+            planned[number] = (scheduler.At(when, () => Happen(number)), when);
+            var (moved, (ticket, before)) = planned.ElementAt(chance.Below(planned.Count));
+            var earlier = scheduler.Now + (before - scheduler.Now) / 2;
+            scheduler.MoveEarlier(ticket, earlier);
+            planned[moved] = (ticket, earlier);
+            scheduler.RunUntil(scheduler.Now + TimeSpan.FromMilliseconds(chance.Below(10)));
+            Assert.All(planned.Values, waiting => Assert.True(waiting.When > scheduler.Now));
+        }
+        scheduler.RunUntil(scheduler.Now + TimeSpan.FromSeconds(1));
+        Assert.Empty(planned);
+
+        void Happen(int number)
+        {
+            Assert.True(planned.Remove(number, out var plan));
+            Assert.Equal(plan.When, scheduler.Now);
+            Assert.DoesNotContain(planned.Values, waiting => waiting.When < scheduler.Now);
+        }
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(20_000)]

@@ -33,7 +33,8 @@ internal interface IActorProcess
 internal sealed class Actor(IActorProcess process, string name, Func<Instant, Instant> turn)
 {
     private Instant _due = Instant.Never;
-    private ulong _planned;
+    private int _ticket;
+    private Action? _run;
 
     /// <summary>Something was posted to it.</summary>
     public void Wake()
@@ -50,19 +51,21 @@ internal sealed class Actor(IActorProcess process, string name, Func<Instant, In
         {
             return;
         }
+        if (_due == Instant.Never)
+        {
+            _ticket = process.Scheduler.At(when, _run ??= Run);
+        }
+        else
+        {
+            process.Scheduler.MoveEarlier(_ticket, when);
+        }
         _due = when;
-        var plan = ++_planned;
-        process.Scheduler.At(when, () => Run(plan));
     }
 
-    private void Run(ulong plan)
+    private void Run()
     {
-        if (plan != _planned || !process.IsRunning)
-        {
-            return;
-        }
         _due = Instant.Never;
-        if (process.IsPaused)
+        if (!process.IsRunning || process.IsPaused)
         {
             return; // Resuming wakes it.
         }

@@ -11,18 +11,7 @@ namespace Synod.Simulation.Time;
 /// </summary>
 internal sealed class Scheduler(Chance chance)
 {
-    private readonly record struct Due(long At, ulong Tie);
-
-    private sealed class DueOrder : IComparer<Due>
-    {
-        public int Compare(Due x, Due y)
-        {
-            var byTime = x.At.CompareTo(y.At);
-            return byTime != 0 ? byTime : x.Tie.CompareTo(y.Tie);
-        }
-    }
-
-    private readonly PriorityQueue<Action, Due> _queue = new(new DueOrder());
+    private readonly EventQueue _queue = new();
     private ulong _sequence;
 
     /// <summary>The true instant; every node's own clock deviates from it.</summary>
@@ -38,35 +27,26 @@ internal sealed class Scheduler(Chance chance)
     public Action<Instant, string>? Reader { get; set; }
 
     /// <summary>Something will happen.</summary>
-    public void At(Instant when, Action happening)
-    {
-        Check.That(when >= Now && when != Instant.Never);
-        // The sequence makes ties unique and so the order total; the draw in front of it makes it a seeded one.
-        var tie = (chance.Next() << 40) | (++_sequence & 0xFF_FFFF_FFFF);
-        _queue.Enqueue(happening, new Due(when.Nanoseconds, tie));
-    }
+    /// <returns>The ticket for <see cref="MoveEarlier"/>. It is valid until the event happens.</returns>
+    public int At(Instant when, Action happening) => _queue.Add(DueAt(when), happening);
 
     /// <summary>Something will happen after a while.</summary>
     public void After(TimeSpan wait, Action happening) => At(Now + wait, happening);
 
-    /// <summary>Goes on until <paramref name="end"/>, or until <paramref name="stop"/> says so.</summary>
-    public void RunUntil(Instant end, Func<bool>? stop = null)
+    /// <summary>A planned event will happen at an earlier instant instead.</summary>
+    public void MoveEarlier(int ticket, Instant when) => _queue.MoveEarlier(ticket, DueAt(when));
+
+    /// <summary>Goes on until <paramref name="end"/>.</summary>
+    public void RunUntil(Instant end)
     {
-        while (_queue.TryPeek(out var happening, out var due) && due.At <= end.Nanoseconds)
+        Check.That(end != Instant.Never);
+        while (_queue.Next is var next && next <= end)
         {
-            if (stop is not null && stop())
-            {
-                return;
-            }
-            _queue.Dequeue();
-            Now = new Instant(due.At);
+            Now = next;
             Events++;
-            happening();
+            _queue.TakeFirst()();
         }
-        if (stop is null || !stop())
-        {
-            Now = end > Now ? end : Now;
-        }
+        Now = end > Now ? end : Now;
     }
 
     /// <summary>Mixes something that happened into the trace.</summary>
@@ -85,6 +65,13 @@ internal sealed class Scheduler(Chance chance)
 
     /// <summary>Whether anybody reads along: lines cost time.</summary>
     public bool IsRead => Reader is not null;
+
+    private Due DueAt(Instant when)
+    {
+        Check.That(when >= Now && when != Instant.Never);
+        // The sequence makes ties unique and so the order total; the draw in front of it makes it a seeded one.
+        return new Due(when.Nanoseconds, (chance.Next() << 40) | (++_sequence & 0xFF_FFFF_FFFF));
+    }
 }
 
 /// <summary>What a note of the trace is about.</summary>
