@@ -155,7 +155,7 @@ public sealed class SimulatedDisk : IDisk
         switch (request.Operation)
         {
             case DiskOperation.CreateZeroFilled:
-                if (_medium.UsedBytes + request.Length > _medium.CapacityBytes)
+                if (!_medium.HasRoomFor(request.Length))
                 {
                     return false;
                 }

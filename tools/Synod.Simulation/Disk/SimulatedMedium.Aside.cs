@@ -5,7 +5,7 @@ namespace Synod.Simulation.Disk;
 /// <content>Files that grow beside the others and get their name when they are finished.</content>
 public sealed partial class SimulatedMedium
 {
-    private readonly SortedDictionary<string, List<byte>> _unfinished = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<byte>> _unfinished = new(StringComparer.Ordinal);
 
     /// <summary>
     /// A planted bug: what is finished gets its name before it is synced, and is never synced at all.
@@ -19,7 +19,7 @@ public sealed partial class SimulatedMedium
         {
             _unfinished[name] = [];
         }
-        if (UsedBytes + bytes.Length > CapacityBytes)
+        if (!HasRoomFor(bytes.Length))
         {
             return false;
         }

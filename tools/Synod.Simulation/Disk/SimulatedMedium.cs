@@ -43,7 +43,7 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
         internal byte[] Medium = [];
     }
 
-    private readonly SortedDictionary<string, Image> _files = new(StringComparer.Ordinal);
+    private readonly SortedList<string, Image> _files = new(StringComparer.Ordinal);
     private readonly List<SimulatedDisk> _disks = [];
     private readonly List<Range> _unsynced = [];
     private readonly List<Range> _forgotten = [];
@@ -166,6 +166,8 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
         return copy;
     }
 
+    internal bool HasRoomFor(long bytes) => CapacityBytes == long.MaxValue || UsedBytes + bytes <= CapacityBytes;
+
     internal bool Exists(string name) => _files.ContainsKey(name);
 
     internal ReadOnlySpan<byte> Cache(string name) =>
@@ -186,9 +188,9 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
         }
         foreach (var range in _unsynced)
         {
-            if (range.Name == name)
+            if (range.Name == name && _files[name] is var image)
             {
-                Copy(_files[name].Cache, _files[name].Medium, range);
+                Copy(image.Cache, image.Medium, range);
             }
         }
         _unsynced.RemoveAll(range => range.Name == name);

@@ -16,7 +16,7 @@ internal sealed class AgreementJudge(Verdicts verdicts, Scheduler scheduler)
 
     public void Watch(Life life)
     {
-        var who = $"{life.Machine.Name} in life {life.Number}";
+        var who = life.Name;
         var last = 0UL;
         life.Node!.State.OnInstalled = slot =>
         {

@@ -11,7 +11,7 @@ namespace Synod.Simulation.Judges;
 /// </summary>
 internal sealed class BallotJudge(Verdicts verdicts, int nodes)
 {
-    private readonly SortedDictionary<Ballot, ulong> _lifeOf = [];
+    private readonly Dictionary<Ballot, ulong> _lifeOf = [];
     private readonly Dictionary<(Ballot, Slot), ulong> _proposed = [];
     private readonly ulong[] _lives = new ulong[nodes];
 

@@ -26,15 +26,15 @@ internal sealed class EffectSumJudge(Verdicts verdicts)
             : new Picture(state.Store.EffectSum, state.Store.CurrentRevision, state.Store.LeaseLeader);
         if (!_seen.TryGetValue(state.AppliedUpTo.Number, out var known))
         {
-            _seen.Add(state.AppliedUpTo.Number, (picture, $"{life.Machine.Name} in life {life.Number}"));
+            _seen.Add(state.AppliedUpTo.Number, (picture, life.Name));
         }
         else if (known.Picture != picture && !_haveDiffered)
         {
             _haveDiffered = true; // Everything later differs because of this.
             verdicts.Add("effects", life.KeyValue is null
-                ? $"after slot {state.AppliedUpTo}, {life.Machine.Name} in life {life.Number} and {known.Who} have different "
+                ? $"after slot {state.AppliedUpTo}, {life.Name} and {known.Who} have different "
                     + "states: Apply is not deterministic, or a snapshot does not restore the whole state"
-                : $"after slot {state.AppliedUpTo} {life.Machine.Name} in life {life.Number} has {picture}, {known.Who} had "
+                : $"after slot {state.AppliedUpTo} {life.Name} has {picture}, {known.Who} had "
                     + $"{known.Picture}");
         }
     }

@@ -1,4 +1,4 @@
-using Synod.Contracts;
+using Synod.Contracts.Messages;
 using Synod.Engine.Groups;
 using Synod.Engine.Snapshots;
 using Synod.KeyValue;
@@ -38,11 +38,18 @@ internal sealed class JudgeSet
         Watches = new WatchJudge(Verdicts, ReferenceHistory);
         Past = new PastJudge(Verdicts, ReferenceHistory, world);
         var own = world.Host is null ? 0u : 1u;
-        world.Network.OnSent += (from, to, lane, frame) =>
+        var sender = 0;
+        Action<MessageKind, ReadOnlyMemory<byte>> take = (kind, body) =>
+        {
+            _promises.Sent(sender, kind, body);
+            _ballots.Sent(sender, kind, body);
+        };
+        world.Network.OnSent += (from, _, _, frame) =>
         {
             if (SharedLinks.TryUnwrap(frame, out var group, out var content) && group == own)
             {
-                Sent(from, to, lane, content);
+                sender = from;
+                PacketText.ForEach(content, take);
             }
         };
     }
@@ -155,11 +162,4 @@ internal sealed class JudgeSet
         Watches.Close(world.Load.Watchers);
         Past.Close();
     }
-
-    private void Sent(int from, int to, PeerLane lane, ReadOnlyMemory<byte> frame) =>
-        PacketText.ForEach(frame, (kind, body) =>
-        {
-            _promises.Sent(from, kind, body);
-            _ballots.Sent(from, kind, body);
-        });
 }

@@ -18,7 +18,7 @@ internal sealed class SoundnessJudge(Verdicts verdicts, TimeSpan nodeTimeout)
     {
         if (life.Node!.Fault is { } fault && _faulted.Add(life) && !life.HadDiskFault && life.Machine.IsMember)
         {
-            verdicts.Add("soundness", $"{life.Machine.Name} in life {life.Number} stopped without cause: {fault}");
+            verdicts.Add("soundness", $"{life.Name} stopped without cause: {fault}");
         }
     }
 

@@ -139,12 +139,11 @@ internal sealed partial class SimulatedNetwork
     private void Travel(Link link, ulong connection, int from, int to, byte[] frame, bool inOrder)
     {
         var conditions = _conditions[from, to];
-        void Arrive() => Deliver(link, connection, from, to, frame);
         if (conditions.Stops(link.Lane))
         {
             if (conditions.Keeps && _kept.Count < KeptMax)
             {
-                _kept.Add((from, to, Arrive));
+                _kept.Add((from, to, Arrival(link, connection, from, to, frame)));
             }
             return;
         }
@@ -162,8 +161,12 @@ internal sealed partial class SimulatedNetwork
                 link.LastToHigh = when;
             }
         }
-        _scheduler.At(when, Arrive);
+        _scheduler.At(when, Arrival(link, connection, from, to, frame));
     }
+
+    // A lambda in Deliver itself would allocate its closure at every call.
+    private Action Arrival(Link link, ulong connection, int from, int to, byte[] frame) =>
+        () => Deliver(link, connection, from, to, frame);
 
     private void Deliver(Link link, ulong connection, int from, int to, byte[] frame)
     {
@@ -172,7 +175,7 @@ internal sealed partial class SimulatedNetwork
         {
             if (conditions.Keeps && _kept.Count < KeptMax)
             {
-                _kept.Add((from, to, () => Deliver(link, connection, from, to, frame)));
+                _kept.Add((from, to, Arrival(link, connection, from, to, frame)));
             }
             return;
         }

@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Paxos;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Time;
 
@@ -53,11 +54,13 @@ internal sealed class DiskSchedule(Scheduler scheduler, DiskConditions condition
                 last = done;
             }
             scheduler.Note(TraceKind.DiskAsked, (ulong)machine, (ulong)request.Operation);
-            var (id, operation) = (request.Id, request.Operation);
-            scheduler.At(done, () => Complete(process, disk, id, operation));
+            CompleteAt(done, process, disk, request.Id, request.Operation);
         };
         return disk;
     }
+
+    private void CompleteAt(Instant at, IDiskProcess process, SimulatedDisk disk, ulong id, DiskOperation operation) =>
+        scheduler.At(at, () => Complete(process, disk, id, operation));
 
     /// <summary>
     /// Completes one request. After a stall the calls can come in another order than the requests, so each completes the
@@ -71,9 +74,8 @@ internal sealed class DiskSchedule(Scheduler scheduler, DiskConditions condition
         }
         if (conditions.StalledUntil > scheduler.Now)
         {
-            scheduler.At(
-                conditions.StalledUntil + chance.Between(conditions.SyncLeast, conditions.SyncMost),
-                () => Complete(process, disk, request, operation));
+            var done = conditions.StalledUntil + chance.Between(conditions.SyncLeast, conditions.SyncMost);
+            CompleteAt(done, process, disk, request, operation);
             return;
         }
         if (operation >= DiskOperation.Delete)

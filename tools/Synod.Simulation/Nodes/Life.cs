@@ -45,6 +45,7 @@ internal sealed class Life : IActorProcess, IDiskProcess
     private readonly Actor _apply;
     private readonly Actor _links;
     private JournalOpening? _opening;
+    private Action? _diskDone;
     private Stage _stage;
 
     public Life(Machine machine, ulong number)
@@ -67,6 +68,9 @@ internal sealed class Life : IActorProcess, IDiskProcess
 
     /// <summary>Counts the lives of a machine, from 1.</summary>
     public ulong Number { get; }
+
+    /// <summary>Names this life in verdicts.</summary>
+    public string Name => field ??= $"{Machine.Name} in life {Number}";
 
     public DriftingClock Clock { get; }
 
@@ -143,7 +147,7 @@ internal sealed class Life : IActorProcess, IDiskProcess
 
     public void Requested(in DiskRequest request) => Machine.OnDiskRequest?.Invoke(request);
 
-    public void Completed() => Machine.Guard(DiskDone);
+    public void Completed() => Machine.Guard(_diskDone ??= DiskDone);
 
     public TimeSpan TurnLatency() => Machine.TurnLatency();
 

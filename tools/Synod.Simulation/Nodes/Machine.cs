@@ -40,7 +40,7 @@ internal sealed class Machine
 
     public NodeId Id => new((uint)Index + 1);
 
-    public string Name => $"n{Index + 1}";
+    public string Name => field ??= $"n{Index + 1}";
 
     public string PeerUrl => $"sim://{Name}";
 
