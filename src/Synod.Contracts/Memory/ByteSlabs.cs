@@ -4,8 +4,8 @@ using Synod.Paxos;
 namespace Synod.Contracts.Memory;
 
 /// <summary>
-/// Stores keys and values in large arrays, which the garbage collector neither moves nor scans. Each slab is divided
-/// into blocks of one size. Its free blocks form a linked list inside the blocks themselves. An empty slab is released.
+/// Stores keys and values in large arrays, which the garbage collector does not scan. Each slab is divided into blocks
+/// of one size. Its free blocks form a linked list inside the blocks themselves. An empty slab is released.
 /// </summary>
 internal sealed class ByteSlabs
 {
@@ -16,6 +16,9 @@ internal sealed class ByteSlabs
     /// The size of the first slab of a size class. Each further slab is twice as large, so small stores stay small.
     /// </summary>
     private const int SlabBytesMin = 4096;
+
+    /// <summary>Slabs of a small store are not pinned, because only a full collection frees pinned arrays.</summary>
+    private const int UnpinnedBytesMax = 256 * 1024;
     private const int OwnSlab = -1;
 
     private byte[][] _data = [[]];
@@ -32,7 +35,7 @@ internal sealed class ByteSlabs
 
     public int Arrays { get; private set; }
 
-    /// <summary>The bytes of a reference. They do not move until they are freed.</summary>
+    /// <summary>The bytes of a reference. They are valid until they are freed.</summary>
     public ReadOnlySpan<byte> this[SlabRef bytes] => _data[bytes.Slab].AsSpan(bytes.Offset, bytes.Length);
 
     public SlabRef Store(ReadOnlySpan<byte> bytes)
@@ -141,7 +144,7 @@ internal sealed class ByteSlabs
         }
         _slabs[number] = new Slab { SizeClass = sizeClass };
         // Only written bytes are read, so the array need not be cleared.
-        _data[number] = GC.AllocateUninitializedArray<byte>(bytes, pinned: true);
+        _data[number] = GC.AllocateUninitializedArray<byte>(bytes, pinned: AllocatedBytes + bytes > UnpinnedBytesMax);
         AllocatedBytes += bytes;
         Arrays++;
         return number;

@@ -4,8 +4,8 @@ using Synod.Paxos;
 namespace Synod.Contracts.Memory;
 
 /// <summary>
-/// A growing table of structs, addressed by number. Its arrays never move, so a reference to an entry stays valid while
-/// the table grows. Number 0 is never used and means "none".
+/// A growing table of structs, addressed by number. Its arrays are never replaced, so a reference to an entry stays
+/// valid while the table grows. Number 0 is never used and means "none".
 /// </summary>
 internal sealed class StructTable<T>(int chunkLog)
     where T : unmanaged
@@ -31,8 +31,13 @@ internal sealed class StructTable<T>(int chunkLog)
             {
                 Array.Resize(ref _chunks, Math.Max(8, _chunkCount * 2));
             }
-            _chunks[_chunkCount++] = GC.AllocateArray<T>(_mask + 1, pinned: true);
+            // Pinning spares the collector from copying large tables. A small table is not pinned, because only a
+            // full collection frees pinned arrays.
+            var chunk = GC.AllocateUninitializedArray<T>(_mask + 1, pinned: _chunkCount > 0);
+            chunk[0] = default; // Callers may read entry 0.
+            _chunks[_chunkCount++] = chunk;
         }
+        this[_next] = default;
         return _next++;
     }
 }

@@ -97,7 +97,8 @@ internal sealed class PositionIndex
             Array.Resize(ref pages.All, (int)Math.Min(Math.Max(at + 1, 2 * (ulong)pages.All.Length), PagesMax));
         }
         // Pinned, because the garbage collector would otherwise copy the long-lived page from generation to generation.
-        return pages.All[at] ??= GC.AllocateArray<ulong>(PageKeys, pinned: true);
+        // The first page is not, because only a full collection frees pinned arrays, and simulated logs are short.
+        return pages.All[at] ??= GC.AllocateArray<ulong>(PageKeys, pinned: page > 0);
     }
 
     private Pages? PagesOf(uint group)
