@@ -62,10 +62,10 @@ internal sealed class SnapshotRecovery(NodeOptions options, INodeObserver observ
         // A state machine that has stored more than the snapshot holds keeps its state, and needs only the sessions.
         installer = new StateInstaller(state.Machine, readsMachine: state.Machine.DurableUpTo < slot);
         length = 0;
-        var buffer = new byte[ReadBytes];
         try
         {
             length = disk.LengthOf(name);
+            var buffer = new byte[Math.Min(length, ReadBytes)];
             for (var at = 0L; at < length && installer.Error is null && !installer.IsComplete;)
             {
                 var count = disk.Read(name, at, buffer);

@@ -12,7 +12,7 @@ internal sealed class WriteBuffer(uint salt)
 {
     private readonly record struct Indexed(uint Group, ulong Key, long Offset);
 
-    private byte[] _bytes = new byte[64 << 10];
+    private byte[] _bytes = new byte[4 << 10];
     private Indexed[] _indexed = new Indexed[256];
     private int _length;
     private int _indexedCount;

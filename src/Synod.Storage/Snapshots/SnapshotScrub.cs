@@ -28,7 +28,7 @@ public sealed class SnapshotScrub(IDisk disk, byte lastKind, TimeSpan every)
     /// </summary>
     public static readonly TimeSpan SliceEvery = TimeSpan.FromMilliseconds(50);
 
-    private readonly byte[] _slice = new byte[SliceBytes];
+    private byte[]? _slice;
     private Instant _next;
     private bool _hasBegun;
     private SnapshotFile _current;
@@ -96,6 +96,7 @@ public sealed class SnapshotScrub(IDisk disk, byte lastKind, TimeSpan every)
 
     private string? Read()
     {
+        _slice ??= new byte[SliceBytes];
         int count;
         try
         {
