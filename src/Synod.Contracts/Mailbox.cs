@@ -38,7 +38,9 @@ public sealed class Mailbox<T>(int limit, Action wake)
     /// <summary>Takes the oldest item. Returns false if the mailbox is empty.</summary>
     public bool TryTake(out T item)
     {
-        if (_queue.TryDequeue(out item!))
+        // Most mailboxes are empty in most turns. The count rises before an item is added, so zero means empty.
+        item = default!;
+        if (Count > 0 && _queue.TryDequeue(out item!))
         {
             Interlocked.Decrement(ref _count);
             return true;

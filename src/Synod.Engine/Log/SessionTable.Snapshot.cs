@@ -84,14 +84,12 @@ public sealed partial class SessionTable
         var countAt = into.Length;
         var words = 0u;
         into.U32(0);
-        for (var at = 0; at < done.Length; at++)
+        for (var at = 0; done.AsSpan(at).IndexOfAnyExcept(0UL) is var zeros and >= 0; at++)
         {
-            if (done[at] != 0)
-            {
-                words++;
-                into.U32((uint)at);
-                into.U64(done[at]);
-            }
+            at += zeros;
+            words++;
+            into.U32((uint)at);
+            into.U64(done[at]);
         }
         into.PatchU32(countAt, words);
     }
