@@ -2,12 +2,13 @@ namespace Synod.Contracts.Messages;
 
 /// <summary>
 /// Allocates memory for many small byte sequences that live for some seconds, such as recent decrees. The memory is a
-/// slice of a larger pinned block. Each slice is handed out once. The garbage collector frees a block when no slice of
+/// slice of a larger block. Each slice is handed out once. The garbage collector frees a block when no slice of
 /// it is referenced any more.
 /// </summary>
 /// <remarks>
 /// Separate arrays would survive the young generations of the garbage collector, which would copy them twice. These
-/// copies caused its longest pauses. Pinned blocks are never moved or promoted.
+/// copies caused its longest pauses. Blocks are on the large object heap, which has no young generation. They are not
+/// pinned, because the stores fill the pinned heap, and the garbage of a heap grows with its size (decision 0025).
 /// </remarks>
 public sealed class ByteBlocks
 {
@@ -22,6 +23,9 @@ public sealed class ByteBlocks
     /// unused.
     /// </summary>
     public const int SharedBytesMax = BlockBytes / 8;
+
+    /// <summary>The runtime puts arrays of this size on the large object heap.</summary>
+    private const int LargeObjectBytesMin = 85_000;
 
     private byte[] _block = [];
     private int _used;
@@ -43,6 +47,7 @@ public sealed class ByteBlocks
         return taken;
     }
 
-    /// <summary>Returns a pinned array of its own. Its content is undefined.</summary>
-    public static byte[] NewBlock(int bytes) => GC.AllocateUninitializedArray<byte>(bytes, pinned: true);
+    /// <summary>Returns an array of its own, outside the young generations. Its content is undefined.</summary>
+    public static byte[] NewBlock(int bytes) =>
+        GC.AllocateUninitializedArray<byte>(bytes, pinned: bytes < LargeObjectBytesMin);
 }

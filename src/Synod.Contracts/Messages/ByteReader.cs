@@ -14,8 +14,11 @@ namespace Synod.Contracts.Messages;
 /// </remarks>
 public ref struct ByteReader(ReadOnlyMemory<byte> memory)
 {
-    /// <summary>Values of frames up to this size are never copied.</summary>
-    public const int FrameBytesKeptMin = 64 * 1024;
+    /// <summary>
+    /// Values of frames up to this size are never copied. It is just large enough to make the blocks of
+    /// <see cref="ByteBlocks"/> large objects.
+    /// </summary>
+    public const int FrameBytesKeptMin = 84 * 1024;
 
     /// <summary>A value of a larger frame is copied if it is smaller than the frame divided by this number.</summary>
     public const int KeptShareMax = 4;

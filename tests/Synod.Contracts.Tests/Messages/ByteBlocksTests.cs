@@ -36,6 +36,16 @@ public sealed class ByteBlocksTests
         Assert.Equal([1, 2, 3], part.ToArray());
     }
 
+    [Theory]
+    [InlineData(ByteBlocks.SharedBytesMax + 1)]
+    [InlineData(ByteBlocks.BlockBytes)]
+    public void A_block_is_never_in_a_young_generation(int bytes) =>
+        Assert.Equal(GC.MaxGeneration, GC.GetGeneration(ByteBlocks.NewBlock(bytes)));
+
+    [Fact]
+    public void A_shared_block_is_a_large_object_without_being_pinned() =>
+        Assert.Equal(GC.MaxGeneration, GC.GetGeneration(new byte[ByteBlocks.BlockBytes]));
+
     [Fact]
     public void A_long_slice_has_an_array_of_its_own()
     {
