@@ -73,6 +73,7 @@ internal sealed partial class KeyIndex
 
     private void SplitLeaf(KeyPosition position, SlabRef key, uint version)
     {
+        _pathLeaf = 0;
         var rightNumber = AddLeaf();
         ref var left = ref _leaves[position.Leaf];
         ref var right = ref _leaves[rightNumber];

@@ -25,6 +25,7 @@ internal sealed partial class KeyIndex
         leaf.Count--;
         if (leaf.Count == 0 && _depth > 0)
         {
+            _pathLeaf = 0;
             DropLeaf(position.Leaf);
             RemoveChild(_depth - 1);
             LowerRoot();

@@ -25,6 +25,9 @@ internal sealed partial class KeyIndex
     private SlabRef _leafLow;
     private SlabRef _leafHigh;
 
+    // The leaf at the end of that path, or 0 if a split or a removal has changed the tree since.
+    private uint _pathLeaf;
+
     private uint _root;
     private int _depth;
 
@@ -76,8 +79,19 @@ internal sealed partial class KeyIndex
         }
         _leafLow = low;
         _leafHigh = high;
-        var place = LowerBound(ref _leaves[node], key, out var found);
-        return new KeyPosition(node, place, found);
+        _pathLeaf = node;
+        return LocateInPathLeaf(key);
+    }
+
+    /// <summary>
+    /// The same as <see cref="Locate"/>, but faster for a key in the leaf of the previous search. This suits keys that
+    /// come in order.
+    /// </summary>
+    public KeyPosition LocateNearby(ReadOnlySpan<byte> key)
+    {
+        var isNearby = _pathLeaf != 0 && _bytes[_leafLow].SequenceCompareTo(key) <= 0
+            && (_leafHigh.IsNone || key.SequenceCompareTo(_bytes[_leafHigh]) < 0);
+        return isNearby ? LocateInPathLeaf(key) : Locate(key);
     }
 
     /// <summary>
@@ -108,6 +122,12 @@ internal sealed partial class KeyIndex
     }
 
     public ReadOnlySpan<byte> KeyAt(KeyPosition position) => _bytes[_leaves[position.Leaf].Keys[position.Slot]];
+
+    private KeyPosition LocateInPathLeaf(ReadOnlySpan<byte> key)
+    {
+        var place = LowerBound(ref _leaves[_pathLeaf], key, out var found);
+        return new KeyPosition(_pathLeaf, place, found);
+    }
 
     /// <summary>The last child whose separator is at most the key.</summary>
     private int ChildSlot(ref InnerNode inner, ReadOnlySpan<byte> key)

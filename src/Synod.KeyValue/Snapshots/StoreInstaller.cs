@@ -22,7 +22,6 @@ public sealed class StoreInstaller(bool isFirstFormat = false) : ISnapshotBuilde
     private KeySpace _space = null!; // Created by the first slice, so that refused bytes cost no memory.
     private StoreSlice _last;
     private byte[] _lastKey = [];
-    private bool _hasKey;
 
     /// <summary>The number of leases, keys, events and alarms installed so far.</summary>
     public long Taken { get; private set; }
@@ -92,6 +91,7 @@ public sealed class StoreInstaller(bool isFirstFormat = false) : ISnapshotBuilde
 
     private bool TakeKeys(ref ByteReader reader)
     {
+        ReadOnlySpan<byte> lastKey = _lastKey;
         while (!reader.IsAtEnd)
         {
             var record = new VersionRecord
@@ -103,15 +103,15 @@ public sealed class StoreInstaller(bool isFirstFormat = false) : ISnapshotBuilde
             };
             var key = reader.Bytes().Span;
             var value = reader.Bytes().Span;
-            var inOrder = !_hasKey || key.SequenceCompareTo(_lastKey) > 0;
+            var inOrder = key.SequenceCompareTo(lastKey) > 0;
             if (reader.IsBad || !inOrder || IsTooLong(key, value) || !_space.InstallKey(in record, key, value))
             {
                 return false;
             }
-            _lastKey = key.ToArray();
-            _hasKey = true;
+            lastKey = key;
             Taken++;
         }
+        _lastKey = lastKey.ToArray();
         return true;
     }
 

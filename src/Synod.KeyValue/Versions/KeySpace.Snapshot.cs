@@ -73,7 +73,7 @@ internal sealed partial class KeySpace
     /// <returns>False if the record is invalid.</returns>
     public bool InstallKey(in VersionRecord made, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        var position = _index.Locate(key);
+        var position = _index.LocateNearby(key);
         if (position.Found || made.ModRevision >= CompactedRevision || made.Version < 1)
         {
             return false;
@@ -93,7 +93,7 @@ internal sealed partial class KeySpace
     public bool InstallEvent(
         bool isDelete, long revision, long lease, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        var position = _index.Locate(key);
+        var position = _index.LocateNearby(key);
         var newest = position.Found ? _index.Leaf(position.Leaf).Newest[position.Slot] : 0;
         var exists = newest != 0 && !Versions[newest].IsDeleted;
         var inOrder = Events.First == Events.End || Versions[Events[Events.End - 1]].ModRevision <= revision;

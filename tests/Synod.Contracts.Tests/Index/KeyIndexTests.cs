@@ -83,6 +83,31 @@ public class KeyIndexTests
         Verify();
     }
 
+    [Fact]
+    public void A_nearby_search_equals_a_full_search_while_leaves_are_split_and_removed()
+    {
+        var random = new Random(4);
+        for (var i = 0; i < 10_000; i++)
+        {
+            var key = $"key{i + random.Next(200):d8}";
+            var bytes = Encoding.Latin1.GetBytes(key);
+            var position = _index.LocateNearby(bytes);
+            Assert.Equal(!_expected.Add(key), position.Found);
+            if (!position.Found)
+            {
+                _index.Insert(position, _bytes.Store(bytes), 1);
+            }
+            Assert.Equal(_index.LocateNearby(bytes), _index.Locate(bytes));
+        }
+        Verify();
+        foreach (var key in _expected.ToArray())
+        {
+            Remove(key);
+            var bytes = Encoding.Latin1.GetBytes(key);
+            Assert.Equal(_index.LocateNearby(bytes), _index.Locate(bytes));
+        }
+    }
+
     private static string RandomKey(Random random)
     {
         var length = random.Next(1, 12);
