@@ -24,6 +24,9 @@ public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<Le
     /// <summary>Statements of leaders from <see cref="ChosenFile"/>. Set it before the first record.</summary>
     public IReadOnlyList<Chosen> ChosenStatements { get; set; } = [];
 
+    private readonly ByteWriter _payload = new();
+    private readonly ByteBlocks _blocks = new();
+    private Slot _snapshot;
     private ulong _last;
 
     /// <inheritdoc/>
@@ -56,7 +59,7 @@ public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<Le
     /// <inheritdoc/>
     public void Visit(in JournalRecord record, ReadOnlySpan<byte> payload)
     {
-        if (record.Stream != LogHost.Stream || !RecordCodec.TryRead(payload.ToArray(), out var state))
+        if (record.Stream != LogHost.Stream || !TryRead(payload, out var state))
         {
             throw new JournalRefusedException(
                 null,
@@ -65,7 +68,7 @@ public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<Le
         EnterConfigurationOf(record);
         replica.Recover(state, record.Number, output);
         _last = record.Number;
-        if (state.Kind == StateRecordKind.Accepted && IsStatedChosen(state))
+        if (state.Kind == StateRecordKind.Accepted && state.Slot > replica.ChosenUpTo && IsStatedChosen(state))
         {
             replica.RecoverChosen(state.Slot);
         }
@@ -96,6 +99,7 @@ public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<Le
         if (snapshot > Slot.Zero)
         {
             replica.RecoverSnapshot(snapshot, configuration);
+            _snapshot = snapshot;
         }
     }
 
@@ -116,6 +120,22 @@ public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<Le
     /// <summary>The slot up to which the journal may be trimmed, because snapshots cover it.</summary>
     public Slot TrimmedUpTo { get; private set; }
 
+    /// <summary>
+    /// Reads and checks a record. Its decree is copied only if it comes after the snapshot, because the replica ignores
+    /// all others.
+    /// </summary>
+    private bool TryRead(ReadOnlySpan<byte> payload, out StateRecord state)
+    {
+        _payload.Clear();
+        payload.CopyTo(_payload.Take(payload.Length));
+        var isKnown = RecordCodec.TryRead(_payload.Memory, out state);
+        var value = state.Slot > _snapshot ? state.Decree.Value.Span : default;
+        var copy = _blocks.Take(value.Length);
+        value.CopyTo(copy.Span);
+        state = state with { Decree = state.Decree with { Value = new Value(copy) } };
+        return isKnown;
+    }
+
     private void EnterConfigurationOf(in JournalRecord record)
     {
         if (record.Configuration == replica.NextConfiguration?.Number)
@@ -132,9 +152,9 @@ public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<Le
 
     private bool IsStatedChosen(in StateRecord accepted)
     {
-        foreach (var statement in ChosenStatements)
+        for (var i = 0; i < ChosenStatements.Count; i++)
         {
-            if (statement.Ballot == accepted.Ballot && statement.UpTo >= accepted.Slot)
+            if (ChosenStatements[i].Ballot == accepted.Ballot && ChosenStatements[i].UpTo >= accepted.Slot)
             {
                 return true;
             }

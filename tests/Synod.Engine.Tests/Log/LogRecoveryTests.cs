@@ -144,6 +144,34 @@ public sealed class LogRecoveryTests
         Assert.Equal(new Slot(2), _replica.ChosenUpTo);
     }
 
+    [Fact]
+    public void Decrees_after_the_snapshot_keep_their_bytes_while_later_records_are_read()
+    {
+        _recovery.BeginAfter(new Slot(1));
+        foreach (var (slot, text) in new[] { (1UL, "one"), (2UL, "two"), (3UL, "three") })
+        {
+            var decree = new Decree(DecreeKind.Command, Value.FromText(text));
+            Visit(new StateRecord(StateRecordKind.Accepted, B, new Slot(slot), decree));
+        }
+        Visit(new StateRecord(StateRecordKind.ChosenUpTo, default, new Slot(3), default));
+        Assert.Equal(["two", "three"], _applied.Select(learned => learned.Decree.Value.ToString()));
+    }
+
+    [Fact]
+    public void A_record_that_the_snapshot_covers_still_raises_the_promise_and_allocates_nothing()
+    {
+        _recovery.BeginAfter(new Slot(5));
+        _recovery.ChosenStatements = [new Chosen(B, new Slot(5))];
+        var writer = new ByteWriter();
+        var decree = new Decree(DecreeKind.Command, Value.FromText("command"));
+        RecordCodec.Write(writer, new StateRecord(StateRecordKind.Accepted, B, new Slot(2), decree));
+        _recovery.Visit(new JournalRecord(1, 0, LogHost.Stream, 1, 0), writer.Span);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        _recovery.Visit(new JournalRecord(2, 0, LogHost.Stream, 1, 0), writer.Span);
+        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        Assert.Equal(B, _replica.Promised);
+    }
+
     private static byte[] Carry(Slot trimmedUpTo)
     {
         var writer = new ByteWriter();
