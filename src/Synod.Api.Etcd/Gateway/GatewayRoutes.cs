@@ -87,6 +87,10 @@ internal static class GatewayRoutes
         ("election/resign", Election + "Resign"),
     ];
 
+    /// <summary>Whether a path begins like those of the gateway.</summary>
+    public static bool HasPrefix(string path) =>
+        s_prefixes.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal));
+
     /// <summary>Creates the routes of all methods in the .proto files.</summary>
     public static FrozenDictionary<string, GatewayRoute> For(IEnumerable<GrpcMethod> methods)
     {

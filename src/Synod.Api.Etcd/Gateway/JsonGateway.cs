@@ -24,7 +24,7 @@ internal sealed class JsonGateway
 
     private readonly AnswerBudget _answers;
     private readonly TimeSpan _readMax;
-    private readonly FrozenDictionary<string, GatewayRoute> _routes;
+    private readonly Lazy<FrozenDictionary<string, GatewayRoute>> _routes;
     private readonly GatewayRequests _requests;
     private readonly GatewayStreams _streams;
     private readonly WebSocketGateway _sockets;
@@ -36,7 +36,8 @@ internal sealed class JsonGateway
     {
         _answers = answers;
         _readMax = options.ClientReadMax;
-        _routes = GatewayRoutes.For(methods);
+        // The routes need the descriptors of all messages. Building them at once would slow the start of the node.
+        _routes = new(() => GatewayRoutes.For(methods), LazyThreadSafetyMode.PublicationOnly);
         _requests = new GatewayRequests(options.MessageBytesMax * JsonBytesPerMessageByte, requests);
         _streams = new GatewayStreams(_requests, answers, options.ClientReadMax);
         _sockets = new WebSocketGateway(this, _requests, _streams, closing);
@@ -44,7 +45,11 @@ internal sealed class JsonGateway
     }
 
     /// <summary>Finds the route for a path.</summary>
-    public bool TryFind(string path, out GatewayRoute route) => _routes.TryGetValue(path, out route!);
+    public bool TryFind(string path, out GatewayRoute route)
+    {
+        route = null!;
+        return GatewayRoutes.HasPrefix(path) && _routes.Value.TryGetValue(path, out route!);
+    }
 
     /// <summary>Answers requests that must not reach a method. Returns null if the call may start.</summary>
     public Task? Refusal(GatewayRoute route, HttpContext http)

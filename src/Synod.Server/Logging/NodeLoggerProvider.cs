@@ -11,15 +11,16 @@ internal sealed class NodeLoggerProvider(
     private const string FrameworkPrefix = "Microsoft.";
 
     /// <summary>Creates a logger factory with this provider.</summary>
-    public static ILoggerFactory CreateFactory(ServeOptions options, LogWriter writer) =>
-        LoggerFactory.Create(builder =>
-        {
-            builder.SetMinimumLevel(LogLevel.Trace);
+    public static ILoggerFactory CreateFactory(ServeOptions options, LogWriter writer)
+    {
+        // LoggerFactory.Create would build a container of services, which slows the start.
+        var factory = new LoggerFactory([], new LoggerFilterOptions { MinLevel = LogLevel.Trace });
 #pragma warning disable CA2000 // The factory disposes the provider.
-            builder.AddProvider(new NodeLoggerProvider(
-                options.Node.Name, options.LogFormat, options.LogLevel, TimeProvider.System, writer));
+        factory.AddProvider(new NodeLoggerProvider(
+            options.Node.Name, options.LogFormat, options.LogLevel, TimeProvider.System, writer));
 #pragma warning restore CA2000
-        });
+        return factory;
+    }
 
     /// <inheritdoc/>
     public ILogger CreateLogger(string categoryName) => new NodeLogger(
