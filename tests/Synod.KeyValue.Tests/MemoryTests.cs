@@ -22,8 +22,8 @@ public class MemoryTests
         // The goal is ten thousand objects for a million keys.
         Assert.InRange(ReachableObjects(store), 1, Keys / 100);
         Assert.InRange(store.Size.Arrays, 1, Keys / 100);
-        Assert.InRange(store.Size.AllocatedBytes, store.Size.UsedBytes, Keys * 205L);
-        Assert.InRange(store.Size.UsedBytes, Keys * 140L, Keys * 170L);
+        Assert.InRange(store.Size.AllocatedBytes, store.Size.UsedBytes, Keys * 189L);
+        Assert.InRange(store.Size.UsedBytes, Keys * 140L, Keys * 154L);
     }
 
     [Fact]

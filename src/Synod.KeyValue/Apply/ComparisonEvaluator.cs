@@ -40,12 +40,13 @@ internal static class ComparisonEvaluator
 
     private static bool Holds(KeySpace space, in Comparison comparison, in VersionRecord record)
     {
+        var numbers = space.Versions.NumbersOf(in record);
         var order = comparison.Target switch
         {
-            ComparisonTarget.Version => record.Version.CompareTo(comparison.Number),
-            ComparisonTarget.CreateRevision => record.CreateRevision.CompareTo(comparison.Number),
-            ComparisonTarget.ModRevision => record.ModRevision.CompareTo(comparison.Number),
-            ComparisonTarget.Lease => record.Lease.CompareTo(comparison.Number),
+            ComparisonTarget.Version => numbers.Version.CompareTo(comparison.Number),
+            ComparisonTarget.CreateRevision => numbers.CreateRevision.CompareTo(comparison.Number),
+            ComparisonTarget.ModRevision => numbers.ModRevision.CompareTo(comparison.Number),
+            ComparisonTarget.Lease => numbers.Lease.CompareTo(comparison.Number),
             _ => space.Bytes[record.Value].SequenceCompareTo(comparison.Value),
         };
         return comparison.Result switch

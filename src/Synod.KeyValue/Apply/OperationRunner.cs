@@ -61,7 +61,7 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
                 ref var record = ref space.Versions[present];
                 // Storing the same bytes again does not move the old block, so the span stays valid.
                 value = put.KeepValue ? space.Bytes[record.Value] : value;
-                lease = put.KeepLease ? record.Lease : lease;
+                lease = put.KeepLease ? space.Versions.LeaseOf(present) : lease;
             }
         }
         var before = space.Put(put.Key, value, lease);
@@ -136,7 +136,7 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
     {
         try
         {
-            return new(new KeyValueView(space.Bytes, in space.Versions[version]));
+            return new(new KeyValueView(space, in space.Versions[version]));
         }
         catch (OutOfMemoryException)
         {

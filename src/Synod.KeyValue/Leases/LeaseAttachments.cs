@@ -34,24 +34,24 @@ internal sealed class LeaseAttachments(StructTable<LeaseRecord> leases, VersionT
         }
         record.FirstAttachment = number;
         record.Keys++;
-        versions[version].Attachment = number;
+        versions.AttachmentOf(version) = number;
     }
 
     /// <summary>Updates the link of a key that has a newer version and the same lease.</summary>
     public void Move(uint from, uint to)
     {
-        var number = versions[from].Attachment;
+        var number = versions.AttachmentOf(from);
         Check.That(number != 0 && _links[number].Version == from);
         _links[number].Version = to;
-        versions[from].Attachment = 0;
-        versions[to].Attachment = number;
+        versions.AttachmentOf(from) = 0;
+        versions.AttachmentOf(to) = number;
     }
 
     /// <summary>Detaches a key from its lease. <paramref name="version"/> is the newest version of the key.</summary>
     public void Detach(uint version)
     {
-        var number = versions[version].Attachment;
-        versions[version].Attachment = 0;
+        var number = versions.AttachmentOf(version);
+        versions.AttachmentOf(version) = 0;
         ref var link = ref _links[number];
         Check.That(number != 0 && link.Version == version);
         ref var record = ref leases[link.Lease];

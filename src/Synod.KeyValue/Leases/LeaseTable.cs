@@ -126,9 +126,9 @@ internal sealed class LeaseTable
     /// <param name="now">The new version of the key.</param>
     public void KeyPut(uint before, uint now)
     {
-        var lease = _versions[now].Lease;
-        var wasAttached = before != 0 && _versions[before].Attachment != 0;
-        if (wasAttached && _versions[before].Lease == lease)
+        var lease = _versions.LeaseOf(now);
+        var wasAttached = before != 0 && _versions.IsAttached(before);
+        if (wasAttached && _versions.LeaseOf(before) == lease)
         {
             _attachments.Move(before, now);
             return;
@@ -147,7 +147,7 @@ internal sealed class LeaseTable
     /// <param name="before">The previous version of the key.</param>
     public void KeyDeleted(uint before)
     {
-        if (_versions[before].Attachment != 0)
+        if (_versions.IsAttached(before))
         {
             _attachments.Detach(before);
         }
@@ -156,7 +156,7 @@ internal sealed class LeaseTable
     /// <summary>Attaches a key to the lease that its newest version names.</summary>
     public void AttachKey(uint version)
     {
-        var number = Find(_versions[version].Lease);
+        var number = Find(_versions.LeaseOf(version));
         Check.That(number != 0);
         _attachments.Attach(number, version);
     }

@@ -16,7 +16,7 @@ public readonly ref struct EventView
         _space = space;
         _previous = version.Previous;
         IsDelete = version.IsDeleted;
-        KeyValue = new KeyValueView(space.Bytes, in version);
+        KeyValue = new KeyValueView(space, in version);
     }
 
     /// <summary>Whether the key was deleted.</summary>
@@ -35,7 +35,7 @@ public readonly ref struct EventView
             previous = default;
             return false;
         }
-        previous = new KeyValueView(_space.Bytes, in _space.Versions[_previous]);
+        previous = new KeyValueView(_space, in _space.Versions[_previous]);
         return true;
     }
 }

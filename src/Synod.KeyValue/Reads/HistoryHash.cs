@@ -97,10 +97,11 @@ public sealed class HistoryHash(long revision)
             }
             if (record.ModRevision <= Revision)
             {
-                hash.Add((ulong)record.ModRevision);
-                hash.Add((ulong)record.CreateRevision);
-                hash.Add((ulong)record.Version);
-                hash.Add((ulong)record.Lease);
+                var numbers = space.Versions.NumbersOf(in record);
+                hash.Add((ulong)numbers.ModRevision);
+                hash.Add((ulong)numbers.CreateRevision);
+                hash.Add((ulong)numbers.Version);
+                hash.Add((ulong)numbers.Lease);
                 hash.Add(space.Bytes[record.Key]);
                 hash.Add(record.IsDeleted ? default : space.Bytes[record.Value]);
                 count++;

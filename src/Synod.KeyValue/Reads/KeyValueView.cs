@@ -1,4 +1,3 @@
-using Synod.Contracts.Memory;
 using Synod.KeyValue.Versions;
 
 namespace Synod.KeyValue.Reads;
@@ -8,14 +7,11 @@ namespace Synod.KeyValue.Reads;
 /// </summary>
 public readonly ref struct KeyValueView
 {
-    internal KeyValueView(ByteSlabs bytes, in VersionRecord version, bool withoutValue = false)
+    internal KeyValueView(KeySpace space, in VersionRecord version, bool withoutValue = false)
     {
-        Key = bytes[version.Key];
-        Value = withoutValue ? default : bytes[version.Value];
-        CreateRevision = version.CreateRevision;
-        ModRevision = version.ModRevision;
-        Version = version.Version;
-        Lease = version.Lease;
+        Key = space.Bytes[version.Key];
+        Value = withoutValue ? default : space.Bytes[version.Value];
+        (ModRevision, CreateRevision, Version, Lease) = space.Versions.NumbersOf(in version);
     }
 
     /// <summary>The key.</summary>

@@ -55,7 +55,7 @@ internal sealed class RangeReader(KeySpace space)
         where TSink : IKeyValueSink, allows ref struct
     {
         var number = space.Find(query.Key, revision);
-        if (number != 0 && !query.CountOnly && Passes(in query, in space.Versions[number]))
+        if (number != 0 && !query.CountOnly && Passes(in query, number))
         {
             Emit(in query, number, ref sink);
         }
@@ -97,7 +97,7 @@ internal sealed class RangeReader(KeySpace space)
         while (walk.Next(out var number))
         {
             count++;
-            if (Passes(in query, in space.Versions[number]))
+            if (Passes(in query, number))
             {
                 _gathered.Add(number);
             }
@@ -119,13 +119,16 @@ internal sealed class RangeReader(KeySpace space)
     private void Emit<TSink>(in RangeQuery query, uint number, ref TSink sink)
         where TSink : IKeyValueSink, allows ref struct
     {
-        var view = new KeyValueView(space.Bytes, in space.Versions[number], query.KeysOnly);
+        var view = new KeyValueView(space, in space.Versions[number], query.KeysOnly);
         sink.Take(in view);
     }
 
-    private static bool Passes(in RangeQuery query, in VersionRecord record) =>
-        (query.MinModRevision == 0 || record.ModRevision >= query.MinModRevision)
-        && (query.MaxModRevision == 0 || record.ModRevision <= query.MaxModRevision)
-        && (query.MinCreateRevision == 0 || record.CreateRevision >= query.MinCreateRevision)
-        && (query.MaxCreateRevision == 0 || record.CreateRevision <= query.MaxCreateRevision);
+    private bool Passes(in RangeQuery query, uint number)
+    {
+        var (modRevision, createRevision, _, _) = space.Versions.NumbersOf(in space.Versions[number]);
+        return (query.MinModRevision == 0 || modRevision >= query.MinModRevision)
+            && (query.MaxModRevision == 0 || modRevision <= query.MaxModRevision)
+            && (query.MinCreateRevision == 0 || createRevision >= query.MinCreateRevision)
+            && (query.MaxCreateRevision == 0 || createRevision <= query.MaxCreateRevision);
+    }
 }

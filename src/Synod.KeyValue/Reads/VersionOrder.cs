@@ -15,8 +15,8 @@ internal readonly struct VersionOrder(KeySpace space, SortTarget target, bool de
         ref var other = ref space.Versions[right];
         var order = target switch
         {
-            SortTarget.Version => one.Version.CompareTo(other.Version),
-            SortTarget.CreateRevision => one.CreateRevision.CompareTo(other.CreateRevision),
+            SortTarget.Version => NumbersOf(in one).Version.CompareTo(NumbersOf(in other).Version),
+            SortTarget.CreateRevision => NumbersOf(in one).CreateRevision.CompareTo(NumbersOf(in other).CreateRevision),
             SortTarget.ModRevision => one.ModRevision.CompareTo(other.ModRevision),
             SortTarget.Value => space.Bytes[one.Value].SequenceCompareTo(space.Bytes[other.Value]),
             SortTarget.Key => space.Bytes[one.Key].SequenceCompareTo(space.Bytes[other.Key]),
@@ -28,4 +28,6 @@ internal readonly struct VersionOrder(KeySpace space, SortTarget target, bool de
         }
         return space.Bytes[one.Key].SequenceCompareTo(space.Bytes[other.Key]);
     }
+
+    private VersionNumbers NumbersOf(in VersionRecord record) => space.Versions.NumbersOf(in record);
 }

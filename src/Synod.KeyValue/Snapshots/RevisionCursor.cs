@@ -61,7 +61,7 @@ public sealed class RevisionCursor
     public IReadOnlyList<(long Id, long TtlSeconds)> Leases { get; }
 
     /// <summary>The version at the cursor's position.</summary>
-    public KeyValueView Current => new(_space.Bytes, in _space.Versions[_current]);
+    public KeyValueView Current => new(_space, in _space.Versions[_current]);
 
     /// <summary>Whether <see cref="Current"/> is a deletion.</summary>
     public bool IsDelete => _space.Versions[_current].IsDeleted;

@@ -219,10 +219,11 @@ public sealed class StoreCursor : ISnapshotCursor
             return;
         }
         ref var record = ref _space.Versions[number];
-        into.I64(record.ModRevision);
-        into.I64(record.CreateRevision);
-        into.I64(record.Version);
-        into.I64(record.Lease);
+        var numbers = _space.Versions.NumbersOf(in record);
+        into.I64(numbers.ModRevision);
+        into.I64(numbers.CreateRevision);
+        into.I64(numbers.Version);
+        into.I64(numbers.Lease);
         into.Bytes(_space.Bytes[record.Key]);
         into.Bytes(record.Value.IsNone ? default : _space.Bytes[record.Value]);
         Written++;
@@ -238,7 +239,7 @@ public sealed class StoreCursor : ISnapshotCursor
             into.Bytes(_space.Bytes[record.Key]);
             if (!record.IsDeleted)
             {
-                into.I64(record.Lease);
+                into.I64(_space.Versions.NumbersOf(in record).Lease);
                 into.Bytes(record.Value.IsNone ? default : _space.Bytes[record.Value]);
             }
             Written++;

@@ -66,7 +66,7 @@ public sealed class StoreImport
         {
             return false;
         }
-        var record = new VersionRecord
+        var record = new VersionNumbers
         {
             ModRevision = modRevision,
             CreateRevision = createRevision,

@@ -94,7 +94,7 @@ public sealed class StoreInstaller(bool isFirstFormat = false) : ISnapshotBuilde
         ReadOnlySpan<byte> lastKey = _lastKey;
         while (!reader.IsAtEnd)
         {
-            var record = new VersionRecord
+            var record = new VersionNumbers
             {
                 ModRevision = reader.I64(),
                 CreateRevision = reader.I64(),

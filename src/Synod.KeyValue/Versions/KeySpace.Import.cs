@@ -13,7 +13,7 @@ internal sealed partial class KeySpace
     /// Imports a put. Puts and deletions must come in the order of revisions, up to <see cref="Revision"/>.
     /// </summary>
     /// <returns>False if the record contradicts the ones before it.</returns>
-    public bool ImportPut(in VersionRecord made, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public bool ImportPut(in VersionNumbers made, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         AddEffect(in made, key, value);
         if (made.ModRevision < Revision)
@@ -23,9 +23,7 @@ internal sealed partial class KeySpace
         var position = _index.Locate(key);
         var before = position.Found ? _index.Leaf(position.Leaf).Newest[position.Slot] : 0;
         var exists = before != 0 && !Versions[before].IsDeleted;
-        var follows = exists
-            ? Versions[before].Version == made.Version - 1 && Versions[before].CreateRevision == made.CreateRevision
-            : made.Version == 1 && made.CreateRevision == made.ModRevision;
+        var follows = made == NumbersOfPut(exists ? before : 0, made.ModRevision, made.Lease);
         return (follows || ReplaceBefore(in made, key, value))
             && InstallEvent(isDelete: false, made.ModRevision, made.Lease, key, value);
     }
@@ -36,7 +34,7 @@ internal sealed partial class KeySpace
     /// <returns>False if the record contradicts the ones before it.</returns>
     public bool ImportDelete(long revision, ReadOnlySpan<byte> key)
     {
-        AddEffect(new VersionRecord { ModRevision = revision }, key, default);
+        AddEffect(VersionNumbers.OfDeletion(revision), key, default);
         return revision < Revision
             ? RemoveImported(key)
             : FindNow(key) == 0 || InstallEvent(isDelete: true, revision, 0, key, default);
@@ -47,16 +45,18 @@ internal sealed partial class KeySpace
     /// Events take their version and create revision from the previous version. Its value is unknown, so the new value
     /// is used.
     /// </summary>
-    private bool ReplaceBefore(in VersionRecord made, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    private bool ReplaceBefore(in VersionNumbers made, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var isFirst = made.Version == 1;
         if (isFirst != (made.CreateRevision == made.ModRevision) || !RemoveImported(key))
         {
             return false;
         }
-        var before = made;
-        before.Version--;
-        before.ModRevision = before.Version == 1 ? made.CreateRevision : made.ModRevision - 1;
+        var before = made with
+        {
+            Version = made.Version - 1,
+            ModRevision = made.Version == 2 ? made.CreateRevision : made.ModRevision - 1,
+        };
         return isFirst || InstallKey(in before, key, value);
     }
 

@@ -71,17 +71,15 @@ internal sealed partial class KeySpace
 
     /// <summary>Installs a key as it was just below the compacted revision. Keys must come in key order.</summary>
     /// <returns>False if the record is invalid.</returns>
-    public bool InstallKey(in VersionRecord made, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public bool InstallKey(in VersionNumbers made, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var position = _index.LocateNearby(key);
         if (position.Found || made.ModRevision >= CompactedRevision || made.Version < 1)
         {
             return false;
         }
-        var number = Versions.Add();
+        var number = Versions.Add(in made);
         ref var record = ref Versions[number];
-        record = made;
-        record.Previous = 0;
         record.Key = Bytes.Store(key);
         record.Value = Bytes.Store(value);
         _index.Insert(position, record.Key, number);
@@ -101,16 +99,11 @@ internal sealed partial class KeySpace
         {
             return false;
         }
-        var number = Versions.Add();
+        var number = Versions.Add(
+            isDelete ? VersionNumbers.OfDeletion(revision) : NumbersOfPut(exists ? newest : 0, revision, lease));
         ref var record = ref Versions[number];
-        record = new VersionRecord { ModRevision = revision, Previous = newest };
-        if (!isDelete)
-        {
-            record.Lease = lease;
-            record.Value = Bytes.Store(value);
-            record.CreateRevision = exists ? Versions[newest].CreateRevision : revision;
-            record.Version = exists ? Versions[newest].Version + 1 : 1;
-        }
+        record.Previous = newest;
+        record.Value = isDelete ? default : Bytes.Store(value);
         if (newest != 0)
         {
             record.Key = Versions[newest].Key;
@@ -138,7 +131,7 @@ internal sealed partial class KeySpace
             for (var slot = position.Slot; slot < leaf.Count; slot++)
             {
                 var newest = leaf.Newest[slot];
-                var lease = Versions[newest].Lease;
+                var lease = Versions.LeaseOf(newest);
                 if (lease != 0 && Leases.Find(lease) == 0)
                 {
                     return false;

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Synod.Contracts.Index;
 using Synod.Contracts.Memory;
 using Synod.KeyValue.Access;
@@ -100,27 +99,17 @@ internal sealed partial class KeySpace
     {
         var position = _index.Locate(key);
         var newest = position.Found ? _index.Leaf(position.Leaf).Newest[position.Slot] : 0;
-        var number = Versions.Add();
+        var before = newest != 0 && !Versions[newest].IsDeleted ? newest : 0;
+        var numbers = NumbersOfPut(before, Revision + 1, lease);
+        var number = Versions.Add(in numbers);
         ref var record = ref Versions[number];
-        record.ModRevision = Revision + 1;
-        record.Lease = lease;
         record.Value = Bytes.Store(value);
         record.Previous = newest;
-        record.Attachment = 0;
-        record.CreateRevision = record.ModRevision;
-        record.Version = 1;
-        uint before = 0;
         if (newest != 0)
         {
-            ref var previous = ref Versions[newest];
-            record.Key = previous.Key;
-            if (!previous.IsDeleted)
-            {
-                HistoryBytes += BytesOf(in previous); // The bytes of a deletion are counted when it is made.
-                before = newest;
-                record.CreateRevision = previous.CreateRevision;
-                record.Version = previous.Version + 1;
-            }
+            record.Key = Versions[newest].Key;
+            // The bytes of a deletion are counted when it is made.
+            HistoryBytes += before != 0 ? BytesOf(in Versions[before]) : 0;
             _index.SetNewest(position, number, live: true);
         }
         else
@@ -130,7 +119,7 @@ internal sealed partial class KeySpace
         }
         Leases.KeyPut(before, number);
         Events.Append(number);
-        AddEffect(in record, key, value);
+        AddEffect(in numbers, key, value);
         return before;
     }
 
@@ -232,6 +221,17 @@ internal sealed partial class KeySpace
         return error;
     }
 
+    /// <summary>The numbers of a put. <paramref name="before"/> is 0 if the key does not exist.</summary>
+    private VersionNumbers NumbersOfPut(uint before, long revision, long lease)
+    {
+        if (before == 0)
+        {
+            return new VersionNumbers(revision, revision, 1, lease);
+        }
+        var previous = Versions.NumbersOf(in Versions[before]);
+        return new VersionNumbers(revision, previous.CreateRevision, previous.Version + 1, lease);
+    }
+
     private bool DeleteAt(KeyPosition position, VersionList? deleted)
     {
         var newest = _index.Leaf(position.Leaf).Newest[position.Slot];
@@ -241,18 +241,15 @@ internal sealed partial class KeySpace
         }
         deleted?.Add(newest);
         Leases.KeyDeleted(newest);
-        var number = Versions.Add();
+        var numbers = VersionNumbers.OfDeletion(Revision + 1);
+        var number = Versions.Add(in numbers);
         ref var record = ref Versions[number];
-        record = new VersionRecord
-        {
-            ModRevision = Revision + 1,
-            Key = Versions[newest].Key,
-            Previous = newest,
-        };
+        record.Key = Versions[newest].Key;
+        record.Previous = newest;
         HistoryBytes += BytesOf(in Versions[newest]) + BytesOf(in record);
         _index.SetNewest(position, number, live: false);
         Events.Append(number);
-        AddEffect(in record, Bytes[record.Key], default);
+        AddEffect(in numbers, Bytes[record.Key], default);
         return true;
     }
 
@@ -260,15 +257,15 @@ internal sealed partial class KeySpace
     /// The bytes that are freed with a version. The key is freed with its deletion, and a value with its version.
     /// </summary>
     private static long BytesOf(in VersionRecord version) =>
-        Unsafe.SizeOf<VersionRecord>() + (version.IsDeleted ? version.Key.Length : version.Value.Length);
+        VersionTable.SizeOf(in version) + (version.IsDeleted ? version.Key.Length : version.Value.Length);
 
-    private void AddEffect(in VersionRecord record, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    private void AddEffect(in VersionNumbers numbers, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var hash = new EffectHash(_effectSum);
-        hash.Add((ulong)record.ModRevision);
-        hash.Add((ulong)record.CreateRevision);
-        hash.Add((ulong)record.Version);
-        hash.Add((ulong)record.Lease);
+        hash.Add((ulong)numbers.ModRevision);
+        hash.Add((ulong)numbers.CreateRevision);
+        hash.Add((ulong)numbers.Version);
+        hash.Add((ulong)numbers.Lease);
         hash.Add(key);
         hash.Add(value);
         _effectSum = hash.Sum;
