@@ -58,9 +58,10 @@ public sealed record ReplicaOptions
     public long AcceptAheadBytesMax { get; init; } = 128L << 20;
 
     /// <summary>
-    /// The most chosen decrees that are kept in memory for peers. Older ones are read from the journal.
+    /// The most chosen decrees that are kept in memory for peers. Older ones are read from the journal. By default
+    /// these decrees and a full window fit into a ring of 65,536 slots, whose next size is twice as large.
     /// </summary>
-    public int LogTailSlotsMax { get; init; } = 65536;
+    public int LogTailSlotsMax { get; init; } = 60_000;
 
     /// <summary>The most bytes of chosen decrees that are kept in memory for peers.</summary>
     public long LogTailBytesMax { get; init; } = 64L << 20;
