@@ -29,7 +29,8 @@ public static class SnapshotChunk
     public static byte[] Seal(byte kind, byte version, ReadOnlySpan<byte> payload, ref uint chain)
     {
         Check.That(payload.Length <= PayloadBytesMax);
-        var chunk = new byte[HeaderBytes + payload.Length];
+        var chunk = GC.AllocateUninitializedArray<byte>(HeaderBytes + payload.Length);
+        chunk.AsSpan(0, HeaderBytes).Clear();
         BinaryPrimitives.WriteUInt32LittleEndian(chunk, (uint)payload.Length);
         chunk[4] = kind;
         chunk[5] = version;
