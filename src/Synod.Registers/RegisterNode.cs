@@ -98,6 +98,7 @@ public sealed class RegisterNode : IRegisterNode
         _acceptor = new RegisterAcceptor(
             _environment.Self, _options, _storage.Table, _storage.Records, _storage.Expiries, _storage.Floor);
         _acceptor.RefuseUpTo(_storage.Records.Membership.RefusedUpTo);
+        _acceptor.PromiseAll(_storage.Mark);
         _membership = new RegisterMembership(
             _environment, _options, _function, _storage, _acceptor, _inbox, Counters);
     }

@@ -19,7 +19,8 @@ public sealed class BallotCounter(NodeId node, uint incarnation, ulong mark)
     private ulong _last = mark;
 
     /// <summary>
-    /// No ballot of this node has a higher round. The host must write the mark to disk whenever it has changed.
+    /// No ballot that this node has used or covered has a higher round. The host must write the mark to disk whenever
+    /// it has changed.
     /// </summary>
     public ulong Mark { get; private set; } = mark;
 
@@ -29,11 +30,18 @@ public sealed class BallotCounter(NodeId node, uint incarnation, ulong mark)
     {
         var ballot = new Ballot(Math.Max(_last, above.Round), node, incarnation).NextFor(node, incarnation);
         _last = ballot.Round;
-        if (_last > Mark)
-        {
-            Mark = _last + RoundsPerMark;
-        }
+        Cover(ballot);
         return ballot;
+    }
+
+    /// <summary>Raises the <see cref="Mark"/> if it is below the round of a ballot.</summary>
+    /// <param name="ballot">A ballot of any node, for example one that this node promises.</param>
+    public void Cover(Ballot ballot)
+    {
+        if (ballot.Round > Mark)
+        {
+            Mark = ballot.Round + RoundsPerMark;
+        }
     }
 
     /// <summary>Writes the state as canonical bytes: equal states give equal bytes.</summary>

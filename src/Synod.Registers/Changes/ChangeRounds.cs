@@ -22,7 +22,10 @@ internal sealed class ChangeRounds
     private readonly AttemptTable<KeyProposer> _attempts;
     private readonly KeyTable<KeyProposer> _keys = new();
     private readonly List<KeyProposer> _ready = [];
-    private readonly Queue<OwnReply> _ownReplies = new();
+
+    // In one queue, a promise that needs no sync would wait behind acceptances.
+    private readonly Queue<OwnReply> _ownPromises = new();
+    private readonly Queue<OwnReply> _ownAcceptances = new();
     private readonly Action<KeyProposer> _continue;
 
     public ChangeRounds(RegisterContext context, ChangeApplication application)
@@ -99,6 +102,9 @@ internal sealed class ChangeRounds
         }
     }
 
+    /// <summary>Discards the prepared ballots. The next change of each register begins with phase 1.</summary>
+    public void DiscardPrepared() => _prepared.Discard();
+
     /// <summary>Continues attempts that are due, and begins all rounds of this turn.</summary>
     /// <param name="persistedUpTo">
     /// The last durable record. A reply of this node's acceptor counts only after the record of its state is durable.
@@ -118,11 +124,8 @@ internal sealed class ChangeRounds
                 }
             }
             _ready.Clear();
-            while (_ownReplies.TryPeek(out var own) && own.After <= persistedUpTo)
-            {
-                _ownReplies.Dequeue();
-                Check.That(TryTake(own.Ticket, own.Reply));
-            }
+            TakeDurable(_ownPromises, persistedUpTo);
+            TakeDurable(_ownAcceptances, persistedUpTo);
         }
         while (_ready.Count > 0);
     }
@@ -193,7 +196,8 @@ internal sealed class ChangeRounds
             var above = Ballot.Max(state.Promised, key.Proposer.HighestRefusal);
             var prepare = key.Prepare(_context.Ballots.Next(above));
             SendPrepare(key);
-            AddOwn(key, _context.Acceptor.Step(key.Key.Span, key.Hash, prepare, state.Report(_context.Self)));
+            var reply = _context.Acceptor.Step(key.Key.Span, prepare, state.Report(_context.Self));
+            _ownPromises.Enqueue(new OwnReply(_context.RecordOfPromise(key.Hash), key.Ticket, reply));
         }
     }
 
@@ -219,7 +223,7 @@ internal sealed class ChangeRounds
         key.Accept = key.Proposer.Propose(next, _context.Ballots.Next());
         SendAccept(key);
         Check.That(_context.Acceptor.TryStep(key.Key.Span, key.Hash, key.Accept, out var reply));
-        AddOwn(key, reply);
+        _ownAcceptances.Enqueue(new OwnReply(_context.Acceptor.RecordOf(key.Hash), key.Ticket, reply));
     }
 
     private bool TryStep(KeyProposer key, in Reply reply)
@@ -338,8 +342,14 @@ internal sealed class ChangeRounds
         }
     }
 
-    private void AddOwn(KeyProposer key, in Reply reply) =>
-        _ownReplies.Enqueue(new OwnReply(_context.Acceptor.RecordOf(key.Hash), key.Ticket, reply));
+    private void TakeDurable(Queue<OwnReply> replies, ulong persistedUpTo)
+    {
+        while (replies.TryPeek(out var own) && own.After <= persistedUpTo)
+        {
+            replies.Dequeue();
+            Check.That(TryTake(own.Ticket, own.Reply));
+        }
+    }
 
     private void SendPrepare(KeyProposer key)
     {

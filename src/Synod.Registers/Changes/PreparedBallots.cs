@@ -18,6 +18,8 @@ internal sealed class PreparedBallots(NodeId self, uint incarnation)
     private const int BucketEntries = 8;
 
     private readonly ulong[] _rounds = new ulong[1 << 18];
+    private ulong _highest;
+    private ulong _discardedUpTo;
 
     /// <summary>Adds a ballot whose phase 1 is complete and under which no value was proposed.</summary>
     public void Add(ulong hash, in Ballot ballot)
@@ -29,7 +31,11 @@ internal sealed class PreparedBallots(NodeId self, uint incarnation)
             oldest = bucket[place] < bucket[oldest] ? place : oldest;
         }
         bucket[oldest] = ballot.Round;
+        _highest = Math.Max(_highest, ballot.Round);
     }
+
+    /// <summary>Discards all ballots.</summary>
+    public void Discard() => _discardedUpTo = _highest;
 
     /// <summary>
     /// Takes the prepared ballot of a register. A ballot can be taken only once, so it is used for one value at most.
@@ -39,7 +45,7 @@ internal sealed class PreparedBallots(NodeId self, uint incarnation)
         var bucket = BucketOf(hash);
         var round = state.Promised.Round;
         var place = bucket.IndexOf(round);
-        if (round == 0 || place < 0 || state.Promised != new Ballot(round, self, incarnation))
+        if (round <= _discardedUpTo || place < 0 || state.Promised != new Ballot(round, self, incarnation))
         {
             return false;
         }

@@ -11,7 +11,7 @@ namespace Synod.Registers.Core;
 
 /// <summary>
 /// The acceptor of this node for all registers. A reply may be sent only after the record of the register's state is
-/// durable.
+/// durable. The promise of a Prepare has no record of its own, because the ballot mark covers it.
 /// </summary>
 internal sealed class RegisterAcceptor(
     NodeId self, RegisterOptions options, RegisterTable table, RecordOutbox records, ExpiryClock expiries, ulong floor)
@@ -35,8 +35,8 @@ internal sealed class RegisterAcceptor(
     /// <summary>The highest round that this acceptor has promised in any register.</summary>
     public ulong HighestRound => Math.Max(table.HighestRound, Floor);
 
-    /// <summary>The acceptor refuses every ballot up to this round, in all registers.</summary>
-    public ulong RefusedUpTo => _refused.Round;
+    /// <summary>Since the last change of members, the acceptor refuses every ballot up to this round.</summary>
+    public ulong RefusedUpTo { get; private set; }
 
     /// <summary>The current time; the owner sets it in each turn.</summary>
     public Instant Now { get; set; }
@@ -53,6 +53,16 @@ internal sealed class RegisterAcceptor(
     /// (<see cref="Membership.MembershipState"/>).
     /// </summary>
     public void RefuseUpTo(ulong round)
+    {
+        RefusedUpTo = Math.Max(RefusedUpTo, round);
+        PromiseAll(round);
+    }
+
+    /// <summary>
+    /// Promises a round in all registers. A node that starts does so with its ballot mark. Otherwise it would break the
+    /// promises that it had only in memory.
+    /// </summary>
+    public void PromiseAll(ulong round)
     {
         _floor = _floor.AtLeast(round);
         _refused = Ballot.Max(_refused, new RegisterFloor(round).Absent.Promised);
@@ -180,21 +190,19 @@ internal sealed class RegisterAcceptor(
         return _restoredUpTo is not null;
     }
 
-    /// <summary>Answers a Prepare.</summary>
+    /// <summary>Answers a Prepare. A promise may count only when a durable ballot mark covers it.</summary>
     /// <param name="key">The register.</param>
-    /// <param name="hash">The hash of the key.</param>
     /// <param name="prepare">The request.</param>
     /// <param name="known">
     /// What the proposer has accepted. If the acceptor has the same value, the promise does not copy it.
     /// </param>
-    public Reply Step(ReadOnlySpan<byte> key, ulong hash, in Prepare prepare, in Report known)
+    public Reply Step(ReadOnlySpan<byte> key, in Prepare prepare, in Report known)
     {
         var state = table.TryView(key, out var register) ? StateOf(register) : _floor.Absent;
         var reply = state.Step(self, prepare, out var next);
         if (next.Promised != state.Promised)
         {
             table.SetPromise(key, next.Promised);
-            records.Add(hash, new StoredRegister(key, next.Promised, register.Accepted, register.Value));
         }
         return reply.AcceptedBallot.IsNone ? reply : reply with { AcceptedValue = ValueOf(register, known) };
     }

@@ -63,7 +63,11 @@ internal sealed class RegisterActor
     public void SetLink(NodeId peer, bool isUp)
     {
         _context.Peers.SetLink(peer, isUp);
-        if (!isUp)
+        if (isUp)
+        {
+            _rounds.DiscardPrepared(); // The peer may have restarted. Then it refuses these ballots.
+        }
+        else
         {
             _rounds.TakeBack(peer);
         }

@@ -38,6 +38,9 @@ internal sealed record RegisterContext(
     /// <summary>The current time; the actor sets it in each turn.</summary>
     public Instant Now { get; set; }
 
+    /// <summary>A promise counts when this record is durable. It depends on the mark and on the value.</summary>
+    public ulong RecordOfPromise(ulong hash) => Math.Max(Ballots.Record, Acceptor.RecordOf(hash));
+
     /// <summary>
     /// A random start for tickets, below the bits that serve as flags. An answer can arrive after a restart or a change
     /// of members. With a fixed start, a new read would take that old answer as its own.

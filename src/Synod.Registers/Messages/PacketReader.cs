@@ -79,8 +79,14 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
             case MessageKind.Nack:
                 var refused = OwnBallot(reader.U64());
                 var promised = reader.Ballot();
-                return !reader.IsBad && IsPossible(promised)
-                    && rounds.TryTake(ticket, new Reply(ReplyKind.Nack, from, refused, promised, Ballot.None, null));
+                if (reader.IsBad || !IsPossible(promised))
+                {
+                    return false;
+                }
+                // A peer that has restarted refuses all rounds up to its mark. The others may accept before its refusal
+                // arrives. If this node did not skip those rounds, that peer would miss every change.
+                context.Ballots.Next(above: promised);
+                return rounds.TryTake(ticket, new Reply(ReplyKind.Nack, from, refused, promised, Ballot.None, null));
             case MessageKind.Query:
                 return TryQuery(from, ticket, ref reader);
             case MessageKind.Report:
@@ -176,10 +182,10 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         {
             return false;
         }
-        var hash = KeyHash.Of(key);
-        var reply = context.Acceptor.Step(key, hash, new Prepare(ballot), new Report(from, known, null));
+        context.Ballots.Cover(ballot);
+        var reply = context.Acceptor.Step(key, new Prepare(ballot), new Report(from, known, null));
         MessageWriter.Reply(context.Outbox, ticket, reply, known);
-        context.Outbox.Send(from, context.Acceptor.RecordOf(hash));
+        context.Outbox.Send(from, context.RecordOfPromise(KeyHash.Of(key)));
         return true;
     }
 

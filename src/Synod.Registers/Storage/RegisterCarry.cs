@@ -6,7 +6,7 @@ namespace Synod.Registers.Storage;
 /// <summary>
 /// The data that each journal segment repeats at its beginning, because the original records may have been deleted.
 /// </summary>
-/// <param name="Mark">The ballot mark: no ballot of this node has a higher round.</param>
+/// <param name="Mark">The ballot mark: this node has used or promised no higher round in phase 1.</param>
 /// <param name="Floor">A register that the table does not contain counts as promised up to this round.</param>
 /// <param name="TrimmedUpTo">Records up to this number may be missing, because two checkpoints contain them.</param>
 /// <param name="RunningTime">The running time of the node, in milliseconds; see <see cref="Expiry.ExpiryClock"/>.</param>

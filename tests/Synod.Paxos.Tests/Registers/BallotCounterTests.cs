@@ -42,6 +42,15 @@ public sealed class BallotCounterTests
         Assert.Equal(3, marks.Count);
     }
 
+    [Fact]
+    public void The_mark_covers_a_promised_ballot_and_never_falls()
+    {
+        var counter = new BallotCounter(Self, 1, 0);
+        counter.Cover(new Ballot(1_000_000, new NodeId(9), 1));
+        counter.Cover(new Ballot(1, new NodeId(9), 1));
+        Assert.True(counter.Mark >= 1_000_000);
+    }
+
     [Checklist("3", "4")]
     [Fact]
     public void A_refusal_raises_the_next_ballot_and_never_lowers_it()

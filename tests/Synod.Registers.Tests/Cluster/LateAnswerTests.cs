@@ -38,10 +38,10 @@ public sealed class LateAnswerTests
         var set = _cluster.Begin(1, "key", "set a");
         Pass(milliseconds: 500);
         var replace = _cluster.Begin(1, "key", "replace b");
+        // Only node 1 accepts "b". Its next promise waits for that record, so the next phase 1 finds no value.
+        _cluster.StalledDisks.Add(1);
         Hold((_, kind) => kind == MessageKind.Accept);
         Pass(milliseconds: 300);
-        // Only node 1 has accepted "b". Its next promise is late, so the next phase 1 finds no value.
-        _cluster.StalledDisks.Add(1);
         _cluster.Run(() => set.HasEnded);
         Hold((_, _) => false);
         _cluster.Run(() => replace.HasEnded);

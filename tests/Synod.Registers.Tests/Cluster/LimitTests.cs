@@ -82,7 +82,8 @@ public sealed class LimitTests
     {
         var cluster = new TestCluster(3, new RegisterOptions { PayloadBytesMax = 50_000, OutcomeBytesMax = 60_000 });
         var text = new string('x', 40_000);
-        cluster.Change(1, "key", "set " + text);
+        // From now on the nodes forward their changes. If their ballots competed, an outcome could be unknown.
+        Array.ForEach([1, 2, 3], node => cluster.Change(node, "key", "set " + text));
         var changes = new List<TestChange>();
         for (var i = 0; i < 300; i++)
         {

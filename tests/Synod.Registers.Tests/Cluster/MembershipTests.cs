@@ -181,11 +181,17 @@ public sealed class MembershipTests
         Assert.True(read.State!.Value.Version > 51, $"version {read.State.Value.Version}");
     }
 
-    [Fact]
-    public void Acceptors_answer_only_when_their_state_is_durable()
+    /// <summary>The first promise waits for the ballot mark. The mark then covers later promises.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Acceptors_answer_only_when_their_state_is_durable(bool isPrepared)
     {
         var cluster = new TestCluster();
-        cluster.Change(1, "other", "set a");
+        if (isPrepared)
+        {
+            cluster.Change(1, "key", "set old");
+        }
         var answers = new List<MessageKind>();
         cluster.Network.Passes = (from, _, packet) =>
         {
@@ -203,6 +209,6 @@ public sealed class MembershipTests
         Assert.Empty(answers);
         cluster.StalledDisks.Clear();
         cluster.Run(() => change.HasEnded);
-        Assert.Equal(MessageKind.Promise, answers[0]);
+        Assert.Equal(isPrepared ? MessageKind.Accepted : MessageKind.Promise, answers[0]);
     }
 }

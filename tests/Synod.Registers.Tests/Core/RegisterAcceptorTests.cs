@@ -1,7 +1,6 @@
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
-using Synod.Registers.Contents;
 using Synod.Registers.Core;
 using Synod.Registers.Storage;
 using Synod.Registers.Tests.Storage;
@@ -52,6 +51,6 @@ public class RegisterAcceptorTests
     {
         var bytes = System.Text.Encoding.UTF8.GetBytes(key);
         return _acceptor.Step(
-            bytes, KeyHash.Of(bytes), new Prepare(new Ballot(round, new NodeId(2), 1)), new Report(Self, default, null)).Kind;
+            bytes, new Prepare(new Ballot(round, new NodeId(2), 1)), new Report(Self, default, null)).Kind;
     }
 }

@@ -50,9 +50,16 @@ internal sealed record RegisterBug(
     private static RegisterBug Api(string name, string what, int within, RegisterApiBugs bugs) =>
         new(name, what, within, o => o with { Apis = bugs }, static _ => { });
 
-    private static void RestoreBackups(RegisterWorld world) => world.Scheduler.After(TimeSpan.FromSeconds(1), () =>
+    /// <summary>Restores two nodes, one after the other. The others mostly hide the loss at a single one.</summary>
+    private static void RestoreBackups(RegisterWorld world)
     {
-        var machine = world.Machines[(int)(world.Options.Seed % (ulong)world.Options.Nodes)];
+        RestoreBackup(world, TimeSpan.FromSeconds(1), world.Options.Seed);
+        RestoreBackup(world, TimeSpan.FromMilliseconds(1100), world.Options.Seed + 1);
+    }
+
+    private static void RestoreBackup(RegisterWorld world, TimeSpan at, ulong place) => world.Scheduler.After(at, () =>
+    {
+        var machine = world.Machines[(int)(place % (ulong)world.Options.Nodes)];
         var backup = machine.Medium.Clone();
         world.Scheduler.After(TimeSpan.FromMilliseconds(500), () =>
         {

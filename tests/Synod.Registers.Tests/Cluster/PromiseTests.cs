@@ -1,0 +1,93 @@
+using Synod.Contracts.Messages;
+using Synod.Paxos;
+using Synod.Registers.Messages;
+
+namespace Synod.Registers.Tests.Cluster;
+
+/// <summary>A promise has no record of its own. The ballot mark of the acceptor covers it.</summary>
+public sealed class PromiseTests
+{
+    private static readonly NodeId Proposer = new(1);
+    private static readonly NodeId Acceptor = new(2);
+
+    private readonly TestCluster _cluster = new();
+    private readonly List<MessageKind> _answers = [];
+
+    public PromiseTests() => _cluster.Network.Passes = (from, _, packet) =>
+    {
+        if (from == Acceptor)
+        {
+            _answers.Add((MessageKind)packet.Span[RegisterPacketHeader.Length]);
+        }
+        return true;
+    };
+
+    [Fact]
+    public void A_promise_waits_for_the_disk_only_if_its_round_is_above_the_mark()
+    {
+        Assert.Equal(MessageKind.Promise, Prepare("a", 10));
+        _cluster.StalledDisks.Add(2);
+        Assert.Equal(MessageKind.Promise, Prepare("b", 20));
+        Assert.Null(Prepare("c", 1_000_000));
+        _cluster.StalledDisks.Clear();
+        _cluster.Run(() => _answers.Contains(MessageKind.Promise));
+    }
+
+    [Fact]
+    public void A_promise_is_kept_after_a_loss_of_power()
+    {
+        Assert.Equal(MessageKind.Promise, Prepare("a", 10));
+        Assert.Equal(MessageKind.Promise, Prepare("b", 20));
+        Assert.Equal(MessageKind.Promise, Prepare("c", 1_000_000));
+        _cluster.Kill(2);
+        _cluster.Restart(2);
+        Assert.Equal(MessageKind.Nack, Prepare("b", 19));
+        Assert.Equal(MessageKind.Nack, Prepare("c", 999_999));
+        Assert.Equal(MessageKind.Promise, Prepare("c", 2_000_000));
+    }
+
+    [Fact]
+    public void A_promise_in_a_register_with_a_value_is_kept_after_a_loss_of_power()
+    {
+        _cluster.Change(1, "key", "set a");
+        Assert.Equal(MessageKind.Promise, Prepare("key", 1000));
+        _cluster.Kill(2);
+        _cluster.Restart(2);
+        Assert.Equal(MessageKind.Nack, Prepare("key", 999));
+    }
+
+    /// <summary>Node 3 refuses the old rounds after its restart, but node 1 has a quorum without it.</summary>
+    [Fact]
+    public void A_node_that_has_restarted_takes_part_in_changes_again()
+    {
+        _cluster.Change(3, "mark", "set a");
+        _cluster.Change(1, "old", "set a");
+        _cluster.Kill(3);
+        _cluster.Restart(3);
+        _cluster.Change(1, "first", "set a");
+        _cluster.Kill(2);
+        _cluster.Change(1, "old", "set b");
+        _cluster.Change(1, "new", "set b");
+        Assert.Equal(0, _cluster[1].Counters.Refusals);
+    }
+
+    /// <summary>Returns the answer of node 2, or null if it sends none.</summary>
+    private MessageKind? Prepare(string key, ulong round)
+    {
+        _cluster.Step(); // Earlier packets arrive.
+        var packet = new ByteWriter();
+        new RegisterPacketHeader(_cluster.Configuration.Number, 1).Write(packet);
+        packet.U8((byte)MessageKind.Prepare);
+        packet.U64(0); // The ticket.
+        packet.U64(round);
+        packet.Ballot(Ballot.None);
+        packet.Bytes(System.Text.Encoding.UTF8.GetBytes(key));
+        _cluster.Network.Forge(Proposer, Acceptor, packet.Span);
+        _answers.Clear();
+        for (var step = 0; step < 10; step++)
+        {
+            _cluster.Step();
+        }
+        return _answers.Count == 0 ? null : _answers[^1];
+    }
+}
