@@ -41,6 +41,9 @@ public sealed class RegisterReader(Configuration configuration)
     /// </summary>
     public bool HasQuorum => configuration.Quorums.IsPhase1Quorum(_answers);
 
+    /// <summary>The voters that have reported.</summary>
+    public MemberSet Answers => _answers;
+
     /// <summary>Begins another read.</summary>
     public void Begin() => (_answers, _holders, ValueBallot, Value) = (default, default, Ballot.None, null);
 

@@ -9,6 +9,7 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     private readonly bool[] _isUp = new bool[configuration.Voters.Count];
     private readonly bool[] _isSilent = new bool[configuration.Voters.Count];
     private readonly Instant[] _heardAt = new Instant[configuration.Voters.Count];
+    private MemberSet _preferred;
 
     /// <summary>Whether all other voters can be reached.</summary>
     public bool AreAllUp
@@ -53,28 +54,35 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     public Instant HeardAt(NodeId peer) => _heardAt[configuration.PlaceOf(peer)];
 
     /// <summary>
-    /// Just enough reachable peers to form a quorum with this node. The choice depends on the key, so that all peers
-    /// get a share of the requests. The result contains all peers if too few can be reached.
+    /// Just enough reachable peers to form a quorum with this node. All reads ask the same peers, so that they share
+    /// packets. The result contains all peers if too few can be reached.
     /// </summary>
-    public MemberSet QuorumFor(ulong hash)
+    public MemberSet ChooseQuorum()
     {
-        var own = MemberSet.Empty.With(configuration.PlaceOf(self));
+        var ownPlace = configuration.PlaceOf(self);
+        var own = MemberSet.Empty.With(ownPlace);
         var quorum = own;
-        var first = (int)(hash % (ulong)_isUp.Length);
-        for (var i = 0; i < _isUp.Length; i++)
+        foreach (var candidates in (ReadOnlySpan<MemberSet>)[_preferred, MemberSet.First(_isUp.Length)])
         {
-            var place = (first + i) % _isUp.Length;
-            if (_isUp[place] && !_isSilent[place])
+            for (var i = 1; i < _isUp.Length; i++)
             {
-                quorum = quorum.With(place);
-                if (configuration.Quorums.IsPhase1Quorum(quorum) && configuration.Quorums.IsPhase2Quorum(quorum))
+                // Each node begins with its successor, so that the nodes ask different peers.
+                var place = (ownPlace + i) % _isUp.Length;
+                if (candidates.Contains(place) && _isUp[place] && !_isSilent[place])
                 {
-                    return own.ComplementIn(quorum);
+                    quorum = quorum.With(place);
+                    if (configuration.Quorums.IsPhase1Quorum(quorum) && configuration.Quorums.IsPhase2Quorum(quorum))
+                    {
+                        return own.ComplementIn(quorum);
+                    }
                 }
             }
         }
         return own.ComplementIn(MemberSet.First(_isUp.Length));
     }
+
+    /// <summary>Records the voters whose answers have completed a read. Later reads ask them first.</summary>
+    public void Prefer(MemberSet answered) => _preferred = answered;
 
     /// <summary>
     /// The node that should propose the changes of a key while several nodes change it (rendezvous hashing, Thaler and

@@ -70,6 +70,7 @@ internal sealed class ReadExchange
         switch (read.Reader.Step(report))
         {
             case ReadProgress.Known:
+                _context.Peers.Prefer(read.Reader.Answers);
                 End(read);
                 break;
             case ReadProgress.Undecided:
@@ -132,7 +133,7 @@ internal sealed class ReadExchange
         {
             // The reports of a quorum are usually equal, so the first try queries only as many peers as necessary.
             _attempts.SetDue(read, _context.Now + _context.Options.ReadPatience);
-            _context.Outbox.Send(_context.Peers.QuorumFor(read.Hash), after: 0);
+            _context.Outbox.Send(_context.Peers.ChooseQuorum(), after: 0);
         }
         else
         {

@@ -1,0 +1,45 @@
+using Synod.Paxos;
+using Synod.Registers.Messages;
+
+namespace Synod.Registers.Tests.Cluster;
+
+/// <summary>Reads go to as few peers as possible.</summary>
+public sealed class QuorumTests
+{
+    private readonly TestCluster _cluster = new(
+        options: new RegisterOptions { ReadPatience = TimeSpan.FromMilliseconds(20) });
+
+    private readonly List<(MessageKind Kind, uint To)> _sent = [];
+
+    public QuorumTests()
+    {
+        _cluster.Network.Passes = (from, to, packet) =>
+        {
+            if (from.Number == 1)
+            {
+                _sent.Add(((MessageKind)packet.Span[RegisterPacketHeader.Length], to.Number));
+            }
+            return true;
+        };
+    }
+
+    [Fact]
+    public void Reads_of_many_keys_share_one_packet()
+    {
+        var reads = Enumerable.Range(0, 20).Select(static i => new TestRead($"key{i}")).ToList();
+        reads.ForEach(_cluster[1].Submit);
+        _cluster.Run(() => reads.TrueForAll(static read => read.HasEnded));
+        Assert.Equal([(MessageKind.Query, 2u)], _sent);
+    }
+
+    [Fact]
+    public void A_silent_peer_is_not_asked_first_again()
+    {
+        _cluster.Network.Isolate(new NodeId(2), silently: true);
+        _cluster.Read(1, "first");
+        _cluster.Network.Rejoin(new NodeId(2));
+        _sent.Clear();
+        _cluster.Read(1, "second");
+        Assert.Equal([(MessageKind.Query, 3u)], _sent);
+    }
+}
