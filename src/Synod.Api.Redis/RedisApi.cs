@@ -81,8 +81,8 @@ public sealed class RedisApi : IConnectionApi
             Login = new SessionLogin(_options.Authenticator, connection),
         };
         var served = new RedisConnection(
-            connection.Transport, session, _commands, new CommandBatch(_node, _answers), _requests, _answers,
-            connection.Abort, _time);
+            connection.Transport, session, _commands, new CommandBatch(_node, _answers),
+            new ConnectionThreads(connection), _requests, _answers, connection.Abort, _time);
         _sessions[session.Id] = session;
         _connections[session.Id] = served;
         try

@@ -45,6 +45,7 @@ internal sealed class RegisterHost : IDisposable
     private readonly ILogger _logger;
     private readonly MonotonicClock _clock = new();
     private readonly PumpThread _core;
+    private readonly CoalescedWake _coreLater;
     private readonly PumpThread _journal;
     private readonly IDataFiles _files;
     private readonly DataIdentity _identity;
@@ -61,6 +62,7 @@ internal sealed class RegisterHost : IDisposable
         _links = links;
         _logger = loggers.CreateLogger("Synod.Registers");
         _core = new PumpThread(options.Name, _clock, TurnCore, Faulted);
+        _coreLater = new CoalescedWake(_core.Wake);
         _journal = new PumpThread($"{options.Name}-journal", _clock, now => Node.JournalTurn(now), Faulted);
         _files = directory.OpenBelow(options.Name);
         _identity = directory.Record.Identity;
@@ -141,7 +143,7 @@ internal sealed class RegisterHost : IDisposable
             directory.Record.Node, journal, _links.Open(options.Group, identity, _core.Wake),
             BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)), _core.Wake, _journal.Wake)
         {
-            WakeRequests = new CoalescedWake(_core.Wake).Request,
+            WakeRequests = WakeForRequest,
         });
         var disk = _files.OpenDisk();
         var opening = Node.OpenJournal(disk, _files.OpenDisk());
@@ -159,6 +161,19 @@ internal sealed class RegisterHost : IDisposable
                 throw new NodeStartException(
                     $"the file {begunFile} in {directory.Files.Path} cannot be written: {saved.Error}");
             }
+        }
+    }
+
+    /// <summary>Only a request from the thread pool can have others queued behind it, which share its wake.</summary>
+    private void WakeForRequest()
+    {
+        if (Thread.CurrentThread.IsThreadPoolThread)
+        {
+            _coreLater.Request();
+        }
+        else
+        {
+            _core.Wake();
         }
     }
 

@@ -49,6 +49,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers)
 
     /// <summary>The number of requests that have not ended, plus one until the batch is awaited.</summary>
     private int _running;
+    private bool _mayEndInline;
     private int _written;
     private long _heldBytes;
 
@@ -57,6 +58,9 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers)
 
     /// <summary>Whether the batch takes no more commands.</summary>
     public bool IsFull => Math.Max(_replies.Count, _waiting.Count) >= CommandsMax;
+
+    /// <summary>Whether the ended requests have only a few short answers.</summary>
+    public bool IsShort { get; private set; }
 
     /// <summary>Adds the answer to a command. The caller adds its calls separately.</summary>
     public void Add(IPendingReply reply) => _replies.Add(reply);
@@ -76,6 +80,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers)
         _ended.Reset();
         _running = 1;
         var count = CountNext();
+        IsShort = _waiting.Count <= ConnectionThreads.InlineAnswersMax;
         if (HasRepeatedKeys(count))
         {
             CombineByKey(count);
@@ -90,16 +95,28 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers)
     }
 
     /// <summary>Records that a request has ended. Any thread may call this method.</summary>
-    public void RequestEnded()
+    /// <param name="isShort">Whether its answer is certainly short.</param>
+    public void RequestEnded(bool isShort = false)
     {
+        if (!isShort)
+        {
+            IsShort = false;
+        }
         if (Interlocked.Decrement(ref _running) == 0)
         {
-            _ended.Set();
+            _ended.Set(isInline: _mayEndInline && IsShort);
         }
     }
 
     /// <summary>Waits until all started requests have ended.</summary>
-    public ValueTask WhenEnded() => Interlocked.Decrement(ref _running) == 0 ? default : _ended.Task;
+    /// <param name="mayEndInline">
+    /// Whether the caller continues on the thread that ends the last request, if the batch <see cref="IsShort"/>.
+    /// </param>
+    public ValueTask WhenEnded(bool mayEndInline = false)
+    {
+        _mayEndInline = mayEndInline;
+        return Interlocked.Decrement(ref _running) == 0 ? default : _ended.Task;
+    }
 
     /// <summary>Writes the next answer, if its command has ended. After the last answer, the next batch begins.</summary>
     public bool TryWriteReply(ReplyWriter reply)
@@ -238,13 +255,17 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers)
     /// <summary>Lets one thread wait for the end of all requests. The object is reused, so waiting allocates nothing.</summary>
     private sealed class Completion : IValueTaskSource
     {
-        private ManualResetValueTaskSourceCore<bool> _core = new() { RunContinuationsAsynchronously = true };
+        private ManualResetValueTaskSourceCore<bool> _core;
 
         public ValueTask Task => new(this, _core.Version);
 
         public void Reset() => _core.Reset();
 
-        public void Set() => _core.SetResult(true);
+        public void Set(bool isInline)
+        {
+            _core.RunContinuationsAsynchronously = !isInline;
+            _core.SetResult(true);
+        }
 
         void IValueTaskSource.GetResult(short token) => _core.GetResult(token);
 

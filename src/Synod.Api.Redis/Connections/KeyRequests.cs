@@ -71,7 +71,7 @@ internal sealed class KeyChange(CommandBatch batch, Command command, KeyCommand 
     public override void Done(ReadOnlyMemory<byte> outcome)
     {
         Answer = outcome;
-        batch.RequestEnded();
+        batch.RequestEnded(isShort: outcome.Length <= ConnectionThreads.InlineBytesMax);
     }
 
     /// <inheritdoc/>
@@ -169,7 +169,9 @@ internal sealed class KeyRead(CommandBatch batch, Command command, KeyCommand fu
     public override void Done(in RegisterView state)
     {
         TakeState(state);
-        batch.RequestEnded();
+        // The answer about a collection can be much longer than the collection.
+        batch.RequestEnded(isShort: state.Payload.GetValueOrDefault().Span
+            is [] or { Length: <= ConnectionThreads.InlineBytesMax } and [(byte)ValueKind.String, ..]);
     }
 
     /// <inheritdoc/>

@@ -15,7 +15,8 @@ namespace Synod.Api.Redis.Connections;
 /// </summary>
 internal sealed class RedisConnection(
     IDuplexPipe transport, ClientSession session, FrozenDictionary<string, SessionCommand> sessionCommands,
-    CommandBatch batch, ByteBudget requests, ByteBudget answers, Action abort, TimeProvider time)
+    CommandBatch batch, ConnectionThreads threads, ByteBudget requests, ByteBudget answers, Action abort,
+    TimeProvider time)
 {
     /// <summary>
     /// When more than this many bytes of answers are unsent, they are sent before the next answer is written. Otherwise
@@ -44,6 +45,9 @@ internal sealed class RedisConnection(
     private readonly ReplyWriter _reply = new(transport.Output);
     private volatile bool _isStopping;
 
+    /// <summary>Whether the last input was short, and has waited for the registers only.</summary>
+    private bool _wasShort;
+
     /// <summary>Serves the connection until the client or the node closes it.</summary>
     public async Task RunAsync()
     {
@@ -52,6 +56,12 @@ internal sealed class RedisConnection(
             while (!session.IsClosing && !_isStopping)
             {
                 var read = await transport.Input.ReadAsync().ConfigureAwait(false);
+                var isShort = _received.Span.Length + read.Buffer.Length <= ConnectionThreads.InlineBytesMax;
+                if (!isShort)
+                {
+                    await threads.MoveToPoolAsync();
+                }
+                _wasShort = false;
                 var fits = _received.TryAppend(read.Buffer);
                 transport.Input.AdvanceTo(read.Buffer.End);
                 if (fits)
@@ -67,10 +77,20 @@ internal sealed class RedisConnection(
                 {
                     return;
                 }
+                if (isShort && _wasShort)
+                {
+                    threads.RunInline();
+                }
+                else
+                {
+                    // Otherwise input that never waits for the registers could occupy a shared thread forever.
+                    await threads.MoveToPoolAsync();
+                }
             }
         }
         finally
         {
+            await threads.MoveToPoolAsync();
             _received.Release();
             batch.ReleaseAll();
         }
@@ -153,6 +173,7 @@ internal sealed class RedisConnection(
 
     private async ValueTask ExecuteAloneAsync(Command command)
     {
+        await threads.MoveToPoolAsync();
         var name = command.Arguments.Name;
         var problem = session.Login.MustCatchUp && !CommandRights.UsesNoKeys(name)
             ? await session.Login.CatchUpAsync().ConfigureAwait(false)
@@ -219,7 +240,14 @@ internal sealed class RedisConnection(
         }
         while (batch.TryStart())
         {
-            await batch.WhenEnded().ConfigureAwait(false);
+            var ended = batch.WhenEnded(threads.IsInline);
+            var hasWaited = !ended.IsCompleted;
+            await ended.ConfigureAwait(false);
+            _wasShort = hasWaited && batch.IsShort;
+            if (!_wasShort)
+            {
+                await threads.MoveToPoolAsync();
+            }
             while (batch.TryWriteReply(_reply))
             {
                 if (transport.Output.UnflushedBytes > UnsentBytesMax)
@@ -245,6 +273,7 @@ internal sealed class RedisConnection(
         try
         {
             var sent = sending.AsTask();
+            await threads.MoveToPoolAsync();
             while (!sent.IsCompleted)
             {
                 await ((Task)sent).WaitAsync(SlowAfter).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

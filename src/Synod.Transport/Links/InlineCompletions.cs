@@ -8,14 +8,19 @@ namespace Synod.Transport.Links;
 /// thread of the pool for each packet. The code that follows a completion must not block, because all sockets of the
 /// process would wait. See docs/decisions/0021.
 /// </summary>
-internal static class InlineCompletions
+public static class InlineCompletions
 {
     /// <summary>Returns false if the runtime has no such setting. Then completions run on the thread pool.</summary>
-    public static bool TryEnable(Socket socket)
+    public static bool TryEnable(Socket socket) => TrySet(socket, true);
+
+    /// <summary>Returns the completions of the socket to the thread pool.</summary>
+    public static void Disable(Socket socket) => TrySet(socket, false);
+
+    private static bool TrySet(Socket socket, bool isInline)
     {
         try
         {
-            SetPreference(socket, true);
+            SetPreference(socket, isInline);
             return true;
         }
         catch (MissingMethodException)
