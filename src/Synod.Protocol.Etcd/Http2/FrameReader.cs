@@ -39,7 +39,9 @@ internal static class FrameReader
     /// <exception cref="Http2ProtocolException">The frame has another length.</exception>
     public static uint Number(FrameHeader header, ReadOnlySpan<byte> payload) => payload.Length == sizeof(uint)
         ? BinaryPrimitives.ReadUInt32BigEndian(payload)
-        : throw new Http2ProtocolException($"a {header.Type} frame of {payload.Length} bytes", Http2Error.FrameSize);
+        : throw new Http2ProtocolException(
+            $"a {(header.Type == FrameType.RstStream ? "RST_STREAM" : "WINDOW_UPDATE")} frame of {payload.Length} bytes",
+            Http2Error.FrameSize);
 
     /// <summary>
     /// Returns the content of a DATA or HEADERS frame without padding and priority (RFC 9113, §6.1, §6.2).
