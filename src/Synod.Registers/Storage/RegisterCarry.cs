@@ -14,8 +14,11 @@ namespace Synod.Registers.Storage;
 internal readonly record struct RegisterCarry(
     ulong Mark, ulong Floor, ulong TrimmedUpTo, ulong RunningTime = 0, MembershipState Membership = default)
 {
-    /// <summary>Version 1 has no running time, and version 2 nothing about members.</summary>
-    private const byte Version = 3;
+    /// <summary>
+    /// Version 1 has no running time, and version 2 nothing about members. Version 3 has the same fields as version 4,
+    /// but its builds do not keep the promises that the mark covers.
+    /// </summary>
+    private const byte Version = 4;
 
     /// <summary>Returns the higher value of each field.</summary>
     public RegisterCarry Max(in RegisterCarry other) => new(

@@ -14,12 +14,18 @@ namespace Synod.Registers.Storage;
 internal static class StateRecordCodec
 {
     private const byte State = 1;
-    private const byte Mark = 2;
+    private const byte FormerMark = 2;
     private const byte Removed = 3;
     private const byte Floor = 4;
     private const byte RunningTime = 5;
     private const byte ExpiresSince = 6;
     private const byte Membership = 7;
+
+    /// <summary>
+    /// The mark that also covers promises. Builds that know only <see cref="FormerMark"/> would break these promises,
+    /// so they must not be able to read it.
+    /// </summary>
+    private const byte Mark = 8;
 
     /// <summary>A node cannot have run for longer: 1,000 years in milliseconds.</summary>
     private const ulong RunningTimeMax = 1000UL * 366 * 24 * 3600 * 1000;
@@ -139,7 +145,7 @@ internal static class StateRecordCodec
                         table?.Remove(key.Span);
                     }
                     break;
-                case Mark:
+                case Mark or FormerMark:
                     carry = carry with { Mark = Math.Max(carry.Mark, Round(ref reader)) };
                     break;
                 case Membership:

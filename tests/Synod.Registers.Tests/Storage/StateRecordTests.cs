@@ -33,6 +33,24 @@ public class StateRecordTests
         Assert.Equal((2, promised, accepted), (table.Count, table.Find("a"u8), table.Find(""u8)));
     }
 
+    /// <summary>
+    /// Builds before decision 0026 know the entries 1 to 7 and the carries 1 to 3. They would break the promises that
+    /// only the mark covers.
+    /// </summary>
+    [Fact]
+    public void Earlier_builds_cannot_read_the_mark_but_their_marks_are_read()
+    {
+        var (entry, carried) = (new ByteWriter(), new ByteWriter());
+        StateRecordCodec.WriteMark(entry, 70_000);
+        new RegisterCarry(70_000, 0, 0).Write(carried);
+        Assert.True(entry.Span[0] > 7);
+        Assert.True(carried.Span[0] > 3);
+        var carry = default(RegisterCarry);
+        Assert.True(StateRecordCodec.TryApply((byte[])[2, .. entry.Span[1..]], null, new ExpiryClock(0), ref carry));
+        Assert.True(RegisterCarry.TryRead((byte[])[3, .. carried.Span[1..]], out var version3));
+        Assert.Equal((70_000UL, 70_000UL), (carry.Mark, version3.Mark));
+    }
+
     [Fact]
     public void Impossible_states_are_refused()
     {
