@@ -25,7 +25,7 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
     /// </summary>
     private const ulong RoundLeapMax = 1UL << 48;
 
-    private ulong _highestRound = 1;
+    private ulong _highestRound = Math.Max(1, context.Acceptor.HighestRound);
 
     /// <summary>Takes a packet.</summary>
     /// <returns>False if a message was malformed. The messages before it were taken.</returns>

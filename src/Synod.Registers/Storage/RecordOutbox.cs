@@ -87,6 +87,7 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
     /// <returns>The number of the record.</returns>
     public ulong AddMark(ulong mark)
     {
+        MakeRoom(0); // Each message of a peer can raise the mark.
         StateRecordCodec.WriteMark(_record, mark);
         _carry = _carry with { Mark = Math.Max(_carry.Mark, mark) };
         return LastRecord + 1;

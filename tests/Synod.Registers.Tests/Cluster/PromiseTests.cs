@@ -71,6 +71,44 @@ public sealed class PromiseTests
         Assert.Equal(0, _cluster[1].Counters.Refusals);
     }
 
+    [Fact]
+    public void Many_marks_in_one_turn_do_not_make_a_record_too_large()
+    {
+        Refuse(Enumerable.Range(1, 40_000).Select(static i => (ulong)i << 17));
+        _cluster.Change(1, "key", "set a");
+    }
+
+    /// <summary>The refusal names the highest round that is plausible in a new cluster.</summary>
+    [Fact]
+    public void A_round_that_was_plausible_stays_so_after_a_restart()
+    {
+        _cluster.Change(1, "first", "set a");
+        _cluster.Change(1, "second", "set a");
+        Refuse([1UL << 48]);
+        _cluster.Change(1, "third", "set a");
+        _cluster.Kill(2);
+        _cluster.Restart(2);
+        _cluster.Kill(3);
+        _cluster.Change(1, "third", "set b");
+        Assert.Empty(_cluster.Network.Refusals);
+    }
+
+    /// <summary>Sends node 1 one packet with refusals that belong to no request.</summary>
+    private void Refuse(IEnumerable<ulong> promisedRounds)
+    {
+        var packet = new ByteWriter();
+        new RegisterPacketHeader(_cluster.Configuration.Number, 1).Write(packet);
+        foreach (var round in promisedRounds)
+        {
+            packet.U8((byte)MessageKind.Nack);
+            packet.U64(0); // The ticket.
+            packet.U64(1);
+            packet.Ballot(new Ballot(round, Acceptor, 1));
+        }
+        _cluster.Network.Forge(Acceptor, Proposer, packet.Span);
+        _cluster.Step();
+    }
+
     /// <summary>Returns the answer of node 2, or null if it sends none.</summary>
     private MessageKind? Prepare(string key, ulong round)
     {
