@@ -1,4 +1,3 @@
-using System.Reflection;
 using Synod.Paxos;
 using Synod.Registers.Changes;
 using Synod.Registers.Core;
@@ -6,6 +5,7 @@ using Synod.Registers.Membership;
 using Synod.Registers.Storage;
 using Synod.Simulation.Registers;
 using Synod.Simulation.Registers.Nodes;
+using static Synod.Simulation.Planted.PrivateFields;
 
 namespace Synod.Simulation.Planted;
 
@@ -15,8 +15,6 @@ namespace Synod.Simulation.Planted;
 /// </summary>
 internal static class BallotReuse
 {
-    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
-
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(1);
 
     /// <summary>P1: recovery forgets the ballot mark, so the rounds begin at 1 again.</summary>
@@ -61,9 +59,4 @@ internal static class BallotReuse
             process.Machine.Kill();
         }
     }
-
-    private static T PartOf<T>(object owner) => (T)FieldOf<T>(owner).GetValue(owner)!;
-
-    private static FieldInfo FieldOf<T>(object owner) =>
-        owner.GetType().GetFields(Private).Single(static field => field.FieldType == typeof(T));
 }

@@ -24,6 +24,8 @@ internal sealed record RegisterBug(
             static o => o, BallotReuse.AfterRestart),
         new("ballot after timeout", "P2: a proposer keeps its ballot after an Accept has timed out", 60,
             static o => o, BallotReuse.AfterTimeout),
+        new("forgotten promises", "an acceptor that restarts does not refuse the rounds up to its mark", 60,
+            static o => o with { Nodes = 3, Spares = 0 }, ForgottenPromises.Plant),
         Api("unasked retry", "a client library repeats changes on its own", 20, new() { RetriesUnasked = true }),
         Api("guessed failure", "a client is told \"not done\" when the outcome is unknown", 40,
             new() { GuessesNotDone = true }),
@@ -50,16 +52,9 @@ internal sealed record RegisterBug(
     private static RegisterBug Api(string name, string what, int within, RegisterApiBugs bugs) =>
         new(name, what, within, o => o with { Apis = bugs }, static _ => { });
 
-    /// <summary>Restores two nodes, one after the other. The others mostly hide the loss at a single one.</summary>
-    private static void RestoreBackups(RegisterWorld world)
+    private static void RestoreBackups(RegisterWorld world) => world.Scheduler.After(TimeSpan.FromSeconds(1), () =>
     {
-        RestoreBackup(world, TimeSpan.FromSeconds(1), world.Options.Seed);
-        RestoreBackup(world, TimeSpan.FromMilliseconds(1100), world.Options.Seed + 1);
-    }
-
-    private static void RestoreBackup(RegisterWorld world, TimeSpan at, ulong place) => world.Scheduler.After(at, () =>
-    {
-        var machine = world.Machines[(int)(place % (ulong)world.Options.Nodes)];
+        var machine = world.Machines[(int)(world.Options.Seed % (ulong)world.Options.Nodes)];
         var backup = machine.Medium.Clone();
         world.Scheduler.After(TimeSpan.FromMilliseconds(500), () =>
         {

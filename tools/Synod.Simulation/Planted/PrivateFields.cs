@@ -1,0 +1,14 @@
+using System.Reflection;
+
+namespace Synod.Simulation.Planted;
+
+/// <summary>Finds the private fields of real nodes by their types, so that bugs can be planted in them.</summary>
+internal static class PrivateFields
+{
+    public const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+
+    public static T PartOf<T>(object owner) => (T)FieldOf<T>(owner).GetValue(owner)!;
+
+    public static FieldInfo FieldOf<T>(object owner) =>
+        owner.GetType().GetFields(Private).Single(static field => field.FieldType == typeof(T));
+}
