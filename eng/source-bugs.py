@@ -114,7 +114,7 @@ BUGS = [
     ("runs twice", "a command that was chosen twice runs twice", [
         (ENGINE + "Log/SessionTable.cs", "if ((word & bit) != 0)", "if ((word & bit) != 0 && !BUG)")]),
     ("snapshot forgets what ran", "a snapshot does not say which commands of a session have run", [
-        (ENGINE + "Log/SessionTable.Snapshot.cs", "if (done[at] != 0)", "if (done[at] != 0 && !BUG)")]),
+        (ENGINE + "Log/SessionTable.Snapshot.cs", "is var zeros and >= 0;", "is var zeros and >= 0 && !BUG;")]),
     ("snapshot forgets answers", "a snapshot lets every session begin with its first number", [
         (ENGINE + "Log/SessionTable.Snapshot.cs", "into.U64(session.AnsweredBelow);", "into.U64(BUG ? 1 : session.AnsweredBelow);")]),
     ("not done after an install", "a command that ran within an installed snapshot is reported as not done", [
@@ -171,10 +171,8 @@ REGISTER_BUGS = [
          "        context.Outbox.Send(from, BUG ? 0 : context.Acceptor.RecordOf(hash));")]),
     ("register promised too early", "a promise leaves before it is durable", [
         (REGISTERS + "Messages/PacketReader.cs",
-         "MessageWriter.Reply(context.Outbox, ticket, reply, known);\n"
-         "        context.Outbox.Send(from, context.Acceptor.RecordOf(hash));",
-         "MessageWriter.Reply(context.Outbox, ticket, reply, known);\n"
-         "        context.Outbox.Send(from, BUG ? 0 : context.Acceptor.RecordOf(hash));")]),
+         "context.Outbox.Send(from, context.RecordOfPromise(KeyHash.Of(key)));",
+         "context.Outbox.Send(from, BUG ? 0 : context.RecordOfPromise(KeyHash.Of(key)));")]),
     ("forwarded change runs twice", "a register does not recognize a change that it keeps", [
         (REGISTERS + "Changes/ChangeApplication.cs", "if (kept.Id == id)", "if (kept.Id == id && !BUG)")]),
     ("forwarded change without a record", "a forwarded change that writes nothing is not kept", [
