@@ -37,7 +37,7 @@ internal sealed class WatchConnection : IDisposable
         Socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         Socket.Connect(endpoint.Host, endpoint.Port);
         Socket.Blocking = false;
-        "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.CopyTo(_output.Append(24));
+        FrameReader.Preface.CopyTo(_output.Append(FrameReader.Preface.Length));
         Span<byte> settings = stackalloc byte[6];
         BinaryPrimitives.WriteUInt16BigEndian(settings, SettingId.InitialWindowSize);
         BinaryPrimitives.WriteInt32BigEndian(settings[2..], StreamWindowBytes);

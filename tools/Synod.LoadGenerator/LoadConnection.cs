@@ -17,8 +17,6 @@ internal sealed partial class LoadConnection : IDisposable
     private const int ConnectionWindowBytes = 1 << 30;
     private const int HeaderBlockBytesMax = 64 << 10;
 
-    private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
-
     private readonly Socket _socket;
     private readonly LoadRun _run;
     private readonly SendBuffer _output = new();
@@ -43,7 +41,7 @@ internal sealed partial class LoadConnection : IDisposable
         _run = run;
         Endpoint = endpoint;
         _slots = new StreamSlots(clients);
-        Preface.CopyTo(_output.Append(Preface.Length));
+        FrameReader.Preface.CopyTo(_output.Append(FrameReader.Preface.Length));
         Span<byte> settings = stackalloc byte[12];
         WriteSetting(settings, SettingId.EnablePush, 0);
         WriteSetting(settings[6..], SettingId.InitialWindowSize, StreamWindowBytes);

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Synod.Engine.Requests;
 using Synod.Hosting.Threads;
+using Synod.Protocol.Etcd.Http2;
 
 namespace Synod.Api.Etcd.Direct;
 
@@ -13,7 +14,7 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     /// <summary>The most bytes that are parsed at once. It is more than the longest frame.</summary>
     private const int SliceBytesMax = 64 * 1024;
 
-    /// <summary>The client's frames wait while it has this many bytes to read, because they can cause more.</summary>
+    /// <summary>Reading pauses while this many bytes wait for the client, because its requests add more.</summary>
     private const int UnsentBytesMax = 4 * ClientOutput.FullBytes;
 
     /// <summary>
@@ -98,8 +99,8 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
         try
         {
             await _begun.Task.ConfigureAwait(false);
-            var preface = await input.ReadAtLeastAsync(StreamSplitter.Preface.Length).ConfigureAwait(false);
-            input.AdvanceTo(preface.Buffer.GetPosition(Math.Min(preface.Buffer.Length, StreamSplitter.Preface.Length)));
+            var preface = await input.ReadAtLeastAsync(FrameReader.Preface.Length).ConfigureAwait(false);
+            input.AdvanceTo(preface.Buffer.GetPosition(Math.Min(preface.Buffer.Length, FrameReader.Preface.Length)));
             var turnBytes = 0L;
             while (!_splitter.IsClosed)
             {

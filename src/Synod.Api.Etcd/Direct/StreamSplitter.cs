@@ -60,11 +60,8 @@ internal sealed class StreamSplitter
         _calls = new DirectCalls(service, ofCertificate, _output, owner);
         _time = service.Time;
         _lastKestrelCall = _time.GetTimestamp();
-        ToKestrel.Append(Preface);
+        ToKestrel.Append(FrameReader.Preface);
     }
-
-    /// <summary>The start of every connection. The caller removes it from the client's bytes.</summary>
-    public static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
     public PooledBuffer ToClient => _output.Bytes;
 
@@ -81,6 +78,7 @@ internal sealed class StreamSplitter
 
     /// <summary>
     /// Takes the complete frames among bytes of the client until <see cref="IsKestrelFull"/>, and returns their length.
+    /// The caller removes the preface first.
     /// </summary>
     public int FromClient(ReadOnlySpan<byte> bytes)
     {

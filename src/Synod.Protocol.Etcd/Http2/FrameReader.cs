@@ -8,6 +8,9 @@ internal static class FrameReader
     /// <summary>The default frame size limit (RFC 9113, §4.2).</summary>
     public const int FrameBytesMax = 16_384;
 
+    /// <summary>The bytes that a client sends before its first frame (RFC 9113, §3.4).</summary>
+    public static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
+
     /// <summary>
     /// Takes the next frame from the beginning of <paramref name="received"/>. Returns false if it is incomplete.
     /// </summary>

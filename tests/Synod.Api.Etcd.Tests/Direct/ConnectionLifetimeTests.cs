@@ -162,7 +162,7 @@ public sealed class ConnectionLifetimeTests
             var pipes = new PipedConnection(new FixedTimers(timers));
             pipes.Frames.Bytes.Frame(FrameType.Settings, 0, 0, []);
             await pipes._kestrel.WriteAsync(pipes.Frames.Take());
-            pipes.Frames.Bytes.Append(StreamSplitter.Preface);
+            pipes.Frames.Bytes.Append(FrameReader.Preface);
             pipes.Frames.Bytes.Frame(FrameType.Settings, 0, 0, []);
             await pipes.SendAsync();
             return pipes;

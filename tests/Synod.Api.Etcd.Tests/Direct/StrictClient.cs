@@ -58,7 +58,7 @@ internal sealed class StrictClient : IDisposable
         var client = new StrictClient();
         await client._socket.ConnectAsync(IPAddress.Loopback, new Uri(api.Address).Port);
         client._stream = new NetworkStream(client._socket);
-        client.Frames.Bytes.Append(StreamSplitter.Preface);
+        client.Frames.Bytes.Append(FrameReader.Preface);
         client.Set(SettingId.MaxFrameSize, 1 << 22); // As gRPC's C core does. Kestrel must not use it.
         return client;
     }

@@ -22,6 +22,7 @@ public sealed class PromiseTests
         return true;
     };
 
+    [Checklist("6")]
     [Fact]
     public void A_promise_waits_for_the_disk_only_if_its_round_is_above_the_mark()
     {
@@ -33,6 +34,7 @@ public sealed class PromiseTests
         _cluster.Run(() => _answers.Contains(MessageKind.Promise));
     }
 
+    [Checklist("6")]
     [Fact]
     public void A_promise_is_kept_after_a_loss_of_power()
     {
@@ -46,6 +48,7 @@ public sealed class PromiseTests
         Assert.Equal(MessageKind.Promise, Prepare("c", 2_000_000));
     }
 
+    [Checklist("6")]
     [Fact]
     public void A_promise_in_a_register_with_a_value_is_kept_after_a_loss_of_power()
     {
