@@ -44,14 +44,21 @@ build_for_tests() {
 # These projects only compute and have no clock. They get the processor time that the others leave unused.
 background_projects=(Synod.Simulation.Tests Synod.Explorer.Tests Synod.Paxos.Tests)
 
-# All other projects, which run one after the other. The end-to-end tests take longest and come last.
+# The end-to-end tests mostly wait. These short projects and the package tests run beside them, at a low priority.
+# The package tests build the sources again, so nothing else may use the output of that build meanwhile.
+side_projects=(Synod.Blobs.Tests Synod.Contracts.Tests Synod.Engine.Tests Synod.KeyValue.Tests Synod.Objects.Tests
+  Synod.Protocol.Etcd.Tests Synod.Protocol.ZeroMq.Tests Synod.Repository.Tests)
+
+# All other projects, which run one after the other before the end-to-end tests.
 foreground_projects() {
   local project name
   for project in tests/*/*.csproj; do
     name=$(basename "$project" .csproj)
-    case " ${background_projects[*]} Synod.EndToEnd.Tests " in *" $name "*) ;; *) echo "$name" ;; esac
+    case " ${background_projects[*]} ${side_projects[*]} Synod.EndToEnd.Tests " in
+      *" $name "*) ;;
+      *) echo "$name" ;;
+    esac
   done
-  echo Synod.EndToEnd.Tests
 }
 
 # The number after a word in the closing line of `dotnet test`, e.g. "Failed:     0, Passed:    64".
@@ -60,11 +67,12 @@ count_of() {
 }
 
 # Runs a project with a niceness. Leaves its log, and a file with its exit code and seconds.
+# A part of a project has a name of its own; the project and a filter follow.
 run_test_project() {
-  local name=$1 niceness=$2 begun=$SECONDS
+  local name=$1 niceness=$2 project=${3:-$1} filter=${4:-} begun=$SECONDS
   rm -f "$results/$name.exit"
   nice -n "$niceness" timeout --kill-after=20 "$project_seconds_max" \
-    dotnet test "tests/$name/bin/Release/net10.0/$name.dll" --nologo \
+    dotnet test "tests/$project/bin/Release/net10.0/$project.dll" --nologo ${filter:+--filter "$filter"} \
     --logger "trx;LogFileName=$name.trx" --results-directory "$results" >"$results/$name.log" 2>&1 </dev/null
   echo "$? $((SECONDS - begun))" >"$results/$name.exit"
 }
@@ -88,6 +96,14 @@ report_test_project() {
   fi
 }
 
+run_side_projects() {
+  local name
+  for name in "${side_projects[@]}"; do
+    run_test_project "$name" 10
+  done
+  run_test_project Packages 10 Synod.EndToEnd.Tests 'FullyQualifiedName~.Packaging.'
+}
+
 run_test_projects() {
   local name
   for name in "${background_projects[@]}"; do
@@ -98,9 +114,11 @@ run_test_projects() {
     run_test_project "$name" 0
     report_test_project "$name"
   done
+  run_side_projects &
+  run_test_project Synod.EndToEnd.Tests 0 Synod.EndToEnd.Tests 'FullyQualifiedName!~.Packaging.'
   wait
   trap - INT TERM
-  for name in "${background_projects[@]}"; do
+  for name in Synod.EndToEnd.Tests "${side_projects[@]}" Packages "${background_projects[@]}"; do
     report_test_project "$name"
   done
 }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -103,7 +102,7 @@ public sealed class EndpointTests(EndpointTests.LoneNode node) : IClassFixture<E
             var (from, validity) = (DateTimeOffset.UtcNow.AddDays(-1), TimeSpan.FromDays(2));
             Authority.Create(from, validity * 2);
             Authority.Issue("n1", [Name], from, validity);
-            var (client, peer) = (new NodeUrl("127.0.0.1", 0), new NodeUrl("127.0.0.1", FreePort()));
+            var (client, peer) = (new NodeUrl("127.0.0.1", 0), new NodeUrl("127.0.0.1", TestPorts.Take()));
             var files = new SiteFiles(typeof(LoneNode).Assembly);
             var options = new NodeHostOptions
             {
@@ -127,13 +126,6 @@ public sealed class EndpointTests(EndpointTests.LoneNode node) : IClassFixture<E
         {
             await _host.DisposeAsync();
             Directory.Delete(_directory, recursive: true);
-        }
-
-        private static int FreePort()
-        {
-            using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-            return ((IPEndPoint)socket.LocalEndPoint!).Port;
         }
     }
 }

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Zeo.Databases;
 using Synod.Hosting;
@@ -53,10 +51,5 @@ public sealed class ServerUnderTest : IAsyncLifetime
     /// <summary>The name of a database that no test has used.</summary>
     internal string NewDatabase() => Names[Interlocked.Increment(ref _used) - 1];
 
-    internal static NodeUrl FreeUrl()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return new NodeUrl("127.0.0.1", ((IPEndPoint)socket.LocalEndPoint!).Port);
-    }
+    internal static NodeUrl FreeUrl() => new("127.0.0.1", TestPorts.Take());
 }

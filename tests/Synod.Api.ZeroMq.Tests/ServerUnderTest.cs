@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.ZeroMq.Requests;
 using Synod.Client.ZeroMq;
@@ -99,10 +97,5 @@ public sealed class ServerUnderTest : IAsyncLifetime
         public void Dispose() => _ended.SetResult();
     }
 
-    private static NodeUrl FreeUrl()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return new NodeUrl("127.0.0.1", ((IPEndPoint)socket.LocalEndPoint!).Port);
-    }
+    private static NodeUrl FreeUrl() => new("127.0.0.1", TestPorts.Take());
 }

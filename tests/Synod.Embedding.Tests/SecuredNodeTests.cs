@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Contracts;
 using Synod.Engine.Requests;
@@ -63,12 +61,7 @@ public sealed class SecuredNodeTests : IDisposable
         Assert.Contains("needs https:", refusal.Message, StringComparison.Ordinal);
     }
 
-    private static string FreeUrl()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return $"https://{listener.LocalEndpoint}";
-    }
+    private static string FreeUrl() => $"https://127.0.0.1:{TestPorts.Take()}";
 
     private SynodNodeOptions OptionsOf(string name)
     {

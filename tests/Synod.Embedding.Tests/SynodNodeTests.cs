@@ -213,18 +213,11 @@ public sealed class SynodNodeTests : IDisposable
         return (workersMin, portsMin, workersMax, portsMax, GCSettings.LatencyMode, GCSettings.IsServerGC);
     }
 
-    private static int FreePort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
-    }
-
     private SynodNodeOptions Alone() => new() { DataDirectory = Path.Combine(_directory.FullName, "alone") };
 
     private SynodNodeOptions[] Three()
     {
-        var members = Enumerable.Range(1, 3).ToDictionary(i => $"n{i}", _ => $"http://127.0.0.1:{FreePort()}");
+        var members = Enumerable.Range(1, 3).ToDictionary(i => $"n{i}", _ => $"http://127.0.0.1:{TestPorts.Take()}");
         return [.. members.Keys.Select(name =>
         {
             var options = new SynodNodeOptions

@@ -82,9 +82,9 @@ internal sealed class DevUnderTest : IAsyncDisposable
         while (true)
         {
             var port = Random.Shared.Next(1_100, 1_380) * 2;
-            if (new[] { 0, 2, 3 }.All(i => TestCluster.IsFree(port + i * PortStep)
-                && TestCluster.IsFree(port + i * PortStep + 1)
-                && TestCluster.IsFree(port + i * PortStep + RedisPortOffset)))
+            if (new[] { 0, 2, 3 }.All(i => TestPorts.IsFree(port + i * PortStep)
+                && TestPorts.IsFree(port + i * PortStep + 1)
+                && TestPorts.IsFree(port + i * PortStep + RedisPortOffset)))
             {
                 return port;
             }

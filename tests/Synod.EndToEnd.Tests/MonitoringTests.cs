@@ -46,7 +46,7 @@ public sealed class MonitoringTests(ITestOutputHelper output)
         await using var cluster = await TestCluster.StartAsync(output, 3);
         var node = cluster.Nodes[0];
         await node.TerminateAsync();
-        var metricsUrl = string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{TestCluster.FreePorts(1)[0]}");
+        var metricsUrl = string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{TestPorts.Take()}");
         node.Start("--listen-metrics-urls", metricsUrl);
         await cluster.WaitUntilServingAsync(node);
         using var client = new GrpcClient(node.ClientUrl);

@@ -34,7 +34,7 @@ public sealed class StartTests(ITestOutputHelper output)
         using var holder = new TcpListener(IPAddress.Loopback, 0);
         holder.Start();
         var taken = ((IPEndPoint)holder.LocalEndpoint).Port;
-        var free = TestCluster.FreePorts(1)[0];
+        var free = TestPorts.Take();
         var directory = Directory.CreateTempSubdirectory("synod-test-").FullName;
         var result = await RunAsync(
             "serve", "--data-dir", Path.Combine(directory, "data"),

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
 using Google.Protobuf;
 using Synod.Client.Etcd;
 using Synod.EndToEnd.Tests.Links;
@@ -23,11 +22,6 @@ internal sealed class TestCluster : IAsyncDisposable
     public const string NodeNumber = "{number}";
 
     private const int LogLinesShown = 60;
-
-    // Below the system's ephemeral ports, so that no other process gets one of them by chance. Those of
-    // DevUnderTest are above.
-    private const int FirstPort = 10_000;
-    private const int LastPort = 20_000;
 
     /// <summary>How long a cluster may take on a busy machine until it does what a test waits for.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
@@ -151,34 +145,7 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Ports without a listener.</summary>
-    public static IReadOnlyList<int> FreePorts(int count)
-    {
-        var ports = new HashSet<int>();
-        while (ports.Count < count)
-        {
-            var port = Random.Shared.Next(FirstPort, LastPort);
-            if (IsFree(port))
-            {
-                ports.Add(port);
-            }
-        }
-        return [.. ports];
-    }
-
-    /// <summary>Whether the port has no listener.</summary>
-    public static bool IsFree(int port)
-    {
-        try
-        {
-            using var listener = new TcpListener(IPAddress.Loopback, port);
-            listener.Start();
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
-    }
+    public static IReadOnlyList<int> FreePorts(int count) => [.. Enumerable.Range(TestPorts.Take(count), count)];
 
     /// <summary>Asks until the condition holds.</summary>
     /// <exception cref="TimeoutException">It does not within <see cref="Patience"/>; the message names it.</exception>

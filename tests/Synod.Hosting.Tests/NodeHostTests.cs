@@ -296,12 +296,7 @@ public sealed class NodeHostTests : IDisposable
         };
     }
 
-    private static NodeUrl FreeUrl()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return new NodeUrl("127.0.0.1", ((IPEndPoint)socket.LocalEndPoint!).Port);
-    }
+    private static NodeUrl FreeUrl() => new("127.0.0.1", TestPorts.Take());
 
     private sealed class Addition(NodeUrl peer, bool staysLearner = false)
         : MemberChangeRequest(new AddMember(peer.ToString(), staysLearner))

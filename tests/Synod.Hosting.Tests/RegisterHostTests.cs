@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Hosting.Cluster;
@@ -106,12 +104,7 @@ public sealed class RegisterHostTests : IAsyncLifetime
         };
     }
 
-    private static NodeUrl FreeUrl()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return new NodeUrl("127.0.0.1", ((IPEndPoint)socket.LocalEndPoint!).Port);
-    }
+    private static NodeUrl FreeUrl() => new("127.0.0.1", TestPorts.Take());
 
     private sealed class Append(string text) : ChangeRequest("key"u8.ToArray(), Encoding.UTF8.GetBytes(text))
     {

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Zeo;
 using Synod.Api.Zeo.Databases;
@@ -17,7 +15,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
         [.. Enumerable.Range(1, 13).Select(static number => string.Create(CultureInfo.InvariantCulture, $"t{number}"))];
 
     private readonly string _directory = Directory.CreateTempSubdirectory("synod-objects-client-").FullName;
-    private readonly int _port = FreePort();
+    private readonly int _port = TestPorts.Take();
     private NodeHost? _host;
     private int _used;
 
@@ -29,7 +27,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
     public async Task InitializeAsync()
     {
         var databases = Names.Select(static name => new ZeoDatabase(name)).ToArray();
-        var (client, peer) = (new NodeUrl("127.0.0.1", FreePort()), new NodeUrl("127.0.0.1", FreePort()));
+        var (client, peer) = (new NodeUrl("127.0.0.1", TestPorts.Take()), new NodeUrl("127.0.0.1", TestPorts.Take()));
         _host = await NodeHost.StartAsync(
             new NodeHostOptions
             {
@@ -54,11 +52,4 @@ public sealed class ServerUnderTest : IAsyncLifetime
 
     /// <summary>The name of a database that no test has used.</summary>
     internal string NewDatabase() => Names[Interlocked.Increment(ref _used) - 1];
-
-    private static int FreePort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
-    }
 }

@@ -29,7 +29,7 @@ public sealed class HostingTests
     public async Task A_silo_and_a_client_find_each_other()
     {
         await using var cluster = await SynodTestCluster.StartAsync(1);
-        var (siloPort, gatewayPort) = (FreePort(), FreePort());
+        var (siloPort, gatewayPort) = (TestPorts.Take(), TestPorts.Take());
         var server = Host.CreateApplicationBuilder();
         server.Services.AddSingleton(cluster.Client);
         server.UseOrleans(silo => silo
@@ -71,12 +71,5 @@ public sealed class HostingTests
         using var host = builder.Build();
         var error = Assert.Throws<InvalidOperationException>(host.Services.GetRequiredService<IMembershipTable>);
         Assert.Contains("AddSynodNode()", error.Message, StringComparison.Ordinal);
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new System.Net.Sockets.TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 
 namespace Synod.Samples.Tests;
 
@@ -9,8 +7,6 @@ namespace Synod.Samples.Tests;
 public sealed class NodeSampleTests
 {
     private const int PortsOfASample = 40;
-    private const int FirstPort = 22_000;
-    private const int LastPort = 32_000; // Above, the system takes ports for outgoing connections.
 
     [Fact]
     public async Task Three_members_count_the_same_although_one_was_killed()
@@ -58,29 +54,5 @@ public sealed class NodeSampleTests
     }
 
     /// <summary>The first of some adjacent ports that no process listens on.</summary>
-    internal static int FreePorts()
-    {
-        while (true)
-        {
-            var first = Random.Shared.Next(FirstPort, LastPort - PortsOfASample);
-            if (Enumerable.Range(first, PortsOfASample).All(IsFree))
-            {
-                return first;
-            }
-        }
-    }
-
-    private static bool IsFree(int port)
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, port);
-        try
-        {
-            listener.Start();
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
-    }
+    internal static int FreePorts() => TestPorts.Take(PortsOfASample);
 }

@@ -41,14 +41,14 @@ internal sealed class PeerWorld : IAsyncDisposable
     /// Starts a node of a cluster of <paramref name="count"/>. It connects to the started nodes with higher numbers.
     /// </summary>
     public PeerNode Start(
-        uint number, int count, Func<PeerLinksOptions, PeerLinksOptions>? change = null, int port = 0)
+        uint number, int count, Func<PeerLinksOptions, PeerLinksOptions>? change = null, int? port = null)
     {
         var ports = new SortedDictionary<uint, int>();
         for (var member = 1u; member <= count; member++)
         {
             ports[member] = _nodes.LastOrDefault(node => node.Number == member)?.Port ?? 1;
         }
-        var options = Wire.Options(number, Cluster, IdentityOf(number), ports, port) with
+        var options = Wire.Options(number, Cluster, IdentityOf(number), ports, port ?? TestPorts.Take()) with
         {
             RedialMost = TimeSpan.FromMilliseconds(200),
             RepeatedLineInterval = TimeSpan.FromDays(1), // Tests count lines, however slow the machine is.

@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 
 namespace Synod.Api.Redis.Tests.Servers;
 
@@ -20,11 +18,7 @@ public sealed class RealRedis : IAsyncLifetime
     {
         var program = Path.Combine(_directory.FullName, "redis-server");
         File.CreateSymbolicLink(program, "/usr/bin/redis-check-rdb");
-        using (var probe = new TcpListener(IPAddress.Loopback, 0))
-        {
-            probe.Start();
-            Port = ((IPEndPoint)probe.LocalEndpoint).Port;
-        }
+        Port = TestPorts.Take();
         _process = Process.Start(new ProcessStartInfo(program, $"--port {Port} --bind 127.0.0.1 --save \"\"")
         {
             WorkingDirectory = _directory.FullName,

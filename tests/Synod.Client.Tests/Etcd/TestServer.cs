@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -67,12 +66,7 @@ internal sealed class TestServer : IAsyncDisposable
     }
 
     /// <summary>An endpoint that refuses connections.</summary>
-    public static Uri Closed()
-    {
-        using var socket = new TcpListener(IPAddress.Loopback, 0);
-        socket.Start();
-        return new Uri($"http://{socket.LocalEndpoint}");
-    }
+    public static Uri Closed() => new($"http://127.0.0.1:{TestPorts.Take()}");
 
     public static async Task<byte[]> ReadMessageAsync(HttpContext context)
     {

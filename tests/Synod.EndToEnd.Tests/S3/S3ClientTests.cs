@@ -57,7 +57,7 @@ public sealed class S3ClientTests(ITestOutputHelper output)
     [Fact]
     public async Task Neither_Redis_clients_nor_web_pages_reach_the_objects()
     {
-        var port = $"{TestCluster.FreePorts(1)[0]}";
+        var port = $"{TestPorts.Take()}";
         await using var s3 = new S3Cluster();
         await s3.StartAsync(output, 1, "--listen-redis-urls", $"redis://127.0.0.1:{port}");
         var (client, url) = (s3.Client(s3.Nodes[0]), $"{s3.UrlOf(s3.Nodes[0])}/{S3Cluster.Bucket}/kept");

@@ -10,7 +10,7 @@ internal sealed class S3Cluster : IAsyncDisposable
 {
     public const string Bucket = "bucket";
 
-    private readonly int _port = TestCluster.FreePorts(1)[0];
+    private readonly int _port = TestPorts.Take();
     private readonly List<AmazonS3Client> _clients = [];
 
     public TestCluster Cluster { get; private set; } = null!;

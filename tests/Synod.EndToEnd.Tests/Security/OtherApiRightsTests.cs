@@ -11,7 +11,7 @@ public sealed class OtherApiRightsTests(ITestOutputHelper output)
     [Fact]
     public async Task Only_S3_can_waive_certificates_and_then_it_serves_only_users()
     {
-        var s3 = $"https://127.0.0.1:{TestCluster.FreePorts(1)[0]}";
+        var s3 = $"https://127.0.0.1:{TestPorts.Take()}";
         await using var secured = new SecuredCluster();
         await secured.StartAsync(output, 1, "--listen-s3-urls", s3, "--s3-keys-only");
         var keys = await CurlAsync("-u", "alice:alice-secret", "-d", "", $"{s3}/?access-key");
