@@ -1,3 +1,4 @@
+using System.Buffers;
 using Synod.Api.Etcd.Hosting;
 using Synod.Protocol.Etcd.Http2;
 
@@ -18,15 +19,21 @@ internal sealed class RequestHead : IHeaderSink
     /// <summary>Kestrel decides about a request with longer headers.</summary>
     private const int PlainBytesMax = 4 * 1024;
 
+    private static readonly SearchValues<byte> s_nameBytes =
+        SearchValues.Create("abcdefghijklmnopqrstuvwxyz0123456789-_."u8);
+
     private readonly HpackDecoder _decoder = new();
     private readonly PooledBuffer _block = new();
     private Values _values;
-    private bool _hasRepeatedField;
+    private bool _isUnusual;
+    private bool _hasRegularField;
 
     private enum Known
     {
         Method,
         Path,
+        Scheme,
+        Authority,
         ContentType,
         Timeout,
         HasLeader,
@@ -40,8 +47,8 @@ internal sealed class RequestHead : IHeaderSink
     /// <summary>Whether the decoded fields are short. A few bytes of the client can produce long ones.</summary>
     public bool IsShort => _block.Length <= PlainBytesMax;
 
-    /// <summary>Whether this is a gRPC request with short headers that have only one meaning.</summary>
-    public bool IsPlainGrpc => !_hasRepeatedField && IsShort
+    /// <summary>Whether this is a gRPC request with short, valid headers that have only one meaning.</summary>
+    public bool IsPlainGrpc => !_isUnusual && IsShort && ValueOf(Known.Scheme).StartsWith("http"u8)
         && ValueOf(Known.Method).SequenceEqual("POST"u8)
         && ValueOf(Known.ContentType) is var type
         && (type.SequenceEqual("application/grpc"u8) || type.SequenceEqual("application/grpc+proto"u8));
@@ -63,7 +70,7 @@ internal sealed class RequestHead : IHeaderSink
     public void Decode(ReadOnlySpan<byte> block)
     {
         _block.Clear();
-        (_values, _hasRepeatedField) = (default, false);
+        (_values, _isUnusual, _hasRegularField) = (default, false, false);
         var sink = this;
         try
         {
@@ -83,17 +90,17 @@ internal sealed class RequestHead : IHeaderSink
     {
         HpackLiteral.Write(_block, name, value);
         CheckLength(_block.Length);
-        Known? known = name.SequenceEqual(":method"u8) ? Known.Method
-            : name.SequenceEqual(":path"u8) ? Known.Path
-            : name.SequenceEqual("content-type"u8) ? Known.ContentType
-            : name.SequenceEqual("grpc-timeout"u8) ? Known.Timeout
-            : name.SequenceEqual("hasleader"u8) ? Known.HasLeader
-            : name.SequenceEqual("token"u8) || name.SequenceEqual("authorization"u8) ? Known.Token
-            : null;
-        if (known is { } field)
+        var isPseudo = name.StartsWith((byte)':');
+        _isUnusual |= (isPseudo && _hasRegularField) || value.ContainsAnyExceptInRange((byte)' ', (byte)'~');
+        _hasRegularField |= !isPseudo;
+        if (KnownOf(name) is { } field)
         {
-            _hasRepeatedField |= Has(field);
+            _isUnusual |= Has(field);
             _values[(int)field] = (_block.Length - value.Length, value.Length);
+        }
+        else
+        {
+            _isUnusual |= !CanIgnore(name, value);
         }
     }
 
@@ -105,6 +112,24 @@ internal sealed class RequestHead : IHeaderSink
             throw new Http2ProtocolException($"headers of more than {BytesMax} bytes", Http2Error.EnhanceYourCalm);
         }
     }
+
+    private static Known? KnownOf(ReadOnlySpan<byte> name) =>
+        name.SequenceEqual(":method"u8) ? Known.Method
+        : name.SequenceEqual(":path"u8) ? Known.Path
+        : name.SequenceEqual(":scheme"u8) ? Known.Scheme
+        : name.SequenceEqual(":authority"u8) ? Known.Authority
+        : name.SequenceEqual("content-type"u8) ? Known.ContentType
+        : name.SequenceEqual("grpc-timeout"u8) ? Known.Timeout
+        : name.SequenceEqual("hasleader"u8) ? Known.HasLeader
+        : name.SequenceEqual("token"u8) || name.SequenceEqual("authorization"u8) ? Known.Token
+        : null;
+
+    /// <summary>False for fields that can make a request malformed (RFC 9113, §8.1.1 and §8.2).</summary>
+    private static bool CanIgnore(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => name.SequenceEqual("te"u8)
+        ? value.SequenceEqual("trailers"u8)
+        : !name.IsEmpty && !name.ContainsAnyExcept(s_nameBytes) && !name.SequenceEqual("content-length"u8)
+            && !name.EndsWith("connection"u8) && !name.SequenceEqual("keep-alive"u8)
+            && !name.SequenceEqual("transfer-encoding"u8) && !name.SequenceEqual("upgrade"u8);
 
     // A value follows its name, so it never starts at 0.
     private bool Has(Known field) => _values[(int)field].Start > 0;

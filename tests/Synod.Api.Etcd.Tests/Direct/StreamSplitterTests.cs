@@ -33,7 +33,9 @@ public sealed class StreamSplitterTests : IAsyncLifetime, IDisposable, IConnecti
     [Fact]
     public void A_usual_call_never_reaches_Kestrel()
     {
-        Assert.True(IsDirect(1, _frames.Block(PutPath, more: [("grpc-timeout", "1H"), ("hasleader", "true")])));
+        (string, string)[] usual =
+            [("grpc-timeout", "1H"), ("hasleader", "true"), ("te", "trailers"), ("user-agent", "grpc-go/1.60 (linux)")];
+        Assert.True(IsDirect(1, _frames.Block(PutPath, more: usual)));
         WaitForCalls();
         Assert.Equal(
             [FrameType.Headers, FrameType.Data, FrameType.Headers],
@@ -48,6 +50,14 @@ public sealed class StreamSplitterTests : IAsyncLifetime, IDisposable, IConnecti
     [InlineData("authorization", "Bearer not.valid")]
     [InlineData(":path", RangePath)]
     [InlineData("hasleader", "true")]
+    [InlineData(":authority", "after a regular field")]
+    [InlineData(":unknown", "x")]
+    [InlineData("Upper-Case", "x")]
+    [InlineData("", "x")]
+    [InlineData("name", "two\r\nlines")]
+    [InlineData("connection", "close")]
+    [InlineData("content-length", "1")]
+    [InlineData("te", "gzip")]
     public void Kestrel_decides_about_a_call_that_might_be_refused(string name, string value)
     {
         _node.LoseLeader();
