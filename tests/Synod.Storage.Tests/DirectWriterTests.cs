@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
 using Synod.Storage.Disks;
@@ -60,6 +61,36 @@ public sealed class DirectWriterTests
             disk.Write(handle, used, 0, unusedAfter: Sector);
             var actual = new byte[AlignedMemory.BlockBytes];
             Assert.Equal([.. used, .. new byte[Sector], .. used], actual[..RandomAccess.Read(handle, actual, 0)]);
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>Most file systems refuse the unaligned write, which shows that it has bypassed the cache.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_direct_write_succeeds_exactly_where_that_of_dd_does(int offset)
+    {
+        var directory = Directory.CreateTempSubdirectory("synod-direct-");
+        try
+        {
+            using var disk = new LinuxDisk(directory.FullName);
+            using var handle = Create(disk, "a").Handle;
+            var block = AlignedMemory.Allocate(AlignedMemory.BlockBytes).Span;
+            using var dd = Process.Start(new ProcessStartInfo("dd")
+            {
+                ArgumentList =
+                {
+                    "if=/dev/zero", $"of={disk.PathOf("a")}", $"bs={block.Length}", "count=1", $"seek={offset}",
+                    "oflag=direct,seek_bytes", "conv=notrunc",
+                },
+                RedirectStandardError = true,
+            })!;
+            dd.WaitForExit();
+            Assert.Equal(dd.ExitCode == 0, new DirectWriter().TryWriteBlocks(handle, block, offset));
         }
         finally
         {
