@@ -27,6 +27,7 @@ declare -A shape_arguments=(
   [serializable-64]="get --serializable --clients 64"
   [mixed-64]="mixed --clients 64"
   [put-1]="put --clients 1"
+  [put-1-leader]="put --clients 1 --leader"
   [get-1]="get --clients 1"
   [put-64x1]="put --clients 64 --connections 64"
   [get-64x1]="get --clients 64 --connections 64"
@@ -152,10 +153,11 @@ client_port() { # system, node
   echo $((port_base + offset + $2))
 }
 
+# Each round begins with another node. Otherwise the result of one client would depend on which node leads.
 endpoints() {
   local node list=""
   for ((node = 0; node < nodes; node++)); do
-    list+=",127.0.0.1:$(client_port "$1" "$node")"
+    list+=",127.0.0.1:$(client_port "$1" $(((node + ${round:-0}) % nodes)))"
   done
   echo "${list:1}"
 }
@@ -216,7 +218,9 @@ measure() { # system, arguments of synod bench; the result goes to $temporary/re
   shift
   check_alive "$system"
   ((SECONDS < minutes_max * 60)) || fail "gave up after $minutes_max minutes (--minutes-max)"
-  timeout $((seconds + 300)) "$synod" bench "$@" --keys "$keys" --json \
+  # The generator compiles each method once, at its first call. Otherwise its compiler would take processor time from the
+  # servers during the first seconds.
+  DOTNET_TieredCompilation=0 DOTNET_ReadyToRun=0 timeout $((seconds + 300)) "$synod" bench "$@" --keys "$keys" --json \
     --endpoints "$(endpoints "$system")" --server-pids "${processes[$system]}" >"$temporary/result" &
   measuring=$!
   wait "$measuring" || status=$?
