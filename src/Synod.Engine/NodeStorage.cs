@@ -35,7 +35,7 @@ internal sealed class NodeStorage
         _node = node;
         _options = options;
         _journalBoxes = new JournalMailboxes(
-            options, node.Wakes.Journal, new Mailbox<JournalEvent>(JournalEventsMax, node.Wakes.Core));
+            options, node.Wakes.Journal, new Mailbox<JournalEvent>(JournalEventsMax, node.Wakes.JournalEvents));
         _snapshotBoxes = new SnapshotMailboxes(node.Wakes.Journal, node.Wakes.Core);
         _snapshots = new SnapshotBoard(node.Wakes.Core, node.Wakes.Apply);
         _snapshotRecovery = new SnapshotRecovery(node.Options, node.Observer);

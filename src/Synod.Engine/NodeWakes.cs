@@ -11,4 +11,10 @@ public sealed record NodeWakes(Action Core, Action Journal, Action Apply)
     /// turn.
     /// </summary>
     public Action Requests { get; init; } = Core;
+
+    /// <summary>
+    /// Wakes the core actor for an event of the journal. It may run the core's turn on the journal's thread, which saves
+    /// a thread switch between a sync and the answers that wait for it.
+    /// </summary>
+    public Action JournalEvents { get; init; } = Core;
 }

@@ -23,4 +23,36 @@ internal static class KeyHead
         }
         return head;
     }
+
+    /// <summary>The number of heads that are less than <paramref name="head"/>. They must be in ascending order.</summary>
+    /// <remarks>
+    /// A binary search would wait for one cache line after the other. These reads do not depend on each other, so the
+    /// processor loads all lines at once.
+    /// </remarks>
+    private static int CountBelow(ReadOnlySpan<ulong> heads, ulong head)
+    {
+        const int HeadsPerLine = 8;
+        var below = 0;
+        for (var last = HeadsPerLine - 1; last < heads.Length; last += HeadsPerLine)
+        {
+            below += (heads[last] < head ? 1 : 0) * HeadsPerLine;
+        }
+        foreach (var other in heads[below..Math.Min(below + HeadsPerLine, heads.Length)])
+        {
+            below += other < head ? 1 : 0;
+        }
+        return below;
+    }
+
+    /// <summary>The positions of the heads that equal <paramref name="head"/>; the end is exclusive.</summary>
+    public static (int Start, int End) FindEqual(ReadOnlySpan<ulong> heads, ulong head)
+    {
+        var start = CountBelow(heads, head);
+        var end = start;
+        while (end < heads.Length && heads[end] == head)
+        {
+            end++;
+        }
+        return (start, end);
+    }
 }

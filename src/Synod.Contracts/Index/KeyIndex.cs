@@ -134,14 +134,11 @@ internal sealed partial class KeyIndex
     {
         // The key lies between the node's fences, so it starts with the prefix that these share.
         var head = KeyHead.Of(key, inner.PrefixLength);
-        ReadOnlySpan<ulong> heads = inner.Heads;
-        var low = 1;
-        var high = inner.Count;
+        var (low, high) = KeyHead.FindEqual(inner.Heads[1..inner.Count], head);
         while (low < high)
         {
             var middle = (low + high) >> 1;
-            var other = heads[middle];
-            if (other < head || (other == head && _bytes[inner.Separators[middle]].SequenceCompareTo(key) <= 0))
+            if (_bytes[inner.Separators[middle + 1]].SequenceCompareTo(key) <= 0)
             {
                 low = middle + 1;
             }
@@ -150,21 +147,17 @@ internal sealed partial class KeyIndex
                 high = middle;
             }
         }
-        return low - 1;
+        return low;
     }
 
     private int LowerBound(ref LeafNode leaf, ReadOnlySpan<byte> key, out bool found)
     {
-        var head = KeyHead.Of(key, leaf.PrefixLength);
-        ReadOnlySpan<ulong> heads = leaf.Heads;
-        var low = 0;
-        var high = leaf.Count;
+        var (low, high) = KeyHead.FindEqual(leaf.Heads[..leaf.Count], KeyHead.Of(key, leaf.PrefixLength));
         found = false;
         while (low < high)
         {
             var middle = (low + high) >> 1;
-            var other = heads[middle];
-            var order = other < head ? -1 : other > head ? 1 : _bytes[leaf.Keys[middle]].SequenceCompareTo(key);
+            var order = _bytes[leaf.Keys[middle]].SequenceCompareTo(key);
             if (order == 0)
             {
                 found = true;

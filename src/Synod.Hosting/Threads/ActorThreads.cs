@@ -31,6 +31,7 @@ internal sealed class ActorThreads : IDisposable
         Wakes = new NodeWakes(_core.Wake, _journal.Wake, _apply.Wake)
         {
             Requests = new CoalescedWake(_core.Wake).Request,
+            JournalEvents = _core.TurnOrWake,
         };
     }
 

@@ -59,9 +59,9 @@ public sealed record ReplicaOptions
 
     /// <summary>
     /// The most chosen decrees that are kept in memory for peers. Older ones are read from the journal. By default
-    /// these decrees and a full window fit into a ring of 65,536 slots, whose next size is twice as large.
+    /// these decrees and a full window fit into a ring of 32,768 slots, whose next size is twice as large.
     /// </summary>
-    public int LogTailSlotsMax { get; init; } = 60_000;
+    public int LogTailSlotsMax { get; init; } = 28_000;
 
     /// <summary>The most bytes of chosen decrees that are kept in memory for peers.</summary>
     public long LogTailBytesMax { get; init; } = 64L << 20;
