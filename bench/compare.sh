@@ -12,7 +12,7 @@ keys=100000
 only=""
 shapes=""
 synod=""
-data=""
+data=${TMPDIR:-/tmp}
 port_base=24700
 results="$here/results"
 minutes_max=45
@@ -47,8 +47,8 @@ Usage: bench/compare.sh [options]
                       (default $shapes_default)
   --only etcd|synod   measure one of them alone
   --synod PATH        a published synod executable (default: publish this repository)
-  --data DIR          where the nodes keep their data (default: a new temporary folder; it must be on a real disk)
-  --port-base N       first of the ports used (default $port_base)
+  --data DIR          a folder on a real disk for the temporary data (default ${TMPDIR:-/tmp})
+  --port-base N       the first of 63 ports (default $port_base)
   --results DIR       where the tables go (default bench/results)
   --minutes-max N     give up after so long (default $minutes_max)
 TEXT
@@ -96,8 +96,33 @@ for tool in python3 timeout; do
   command -v "$tool" >/dev/null || fail "$tool is missing"
 done
 if [[ " ${systems[*]} " == *" etcd "* ]]; then
-  command -v etcd >/dev/null || fail "etcd is missing: apt-get install etcd-server"
+  command -v etcd >/dev/null || fail "etcd is not in PATH: apt-get install etcd-server"
 fi
+if [[ -n $synod ]]; then
+  [[ -f $synod && -x $synod ]] || fail "$synod is not an executable; eng/publish.sh builds artifacts/synod/synod"
+  # A name without a slash would be searched in PATH.
+  [[ $synod == */* ]] || synod=./$synod
+else
+  command -v dotnet >/dev/null || fail "dotnet is not in PATH: install the .NET 10 SDK, or give --synod"
+fi
+
+client_port() { # system, node
+  local offset=0
+  [[ $1 == synod ]] && offset=40
+  echo $((port_base + offset + $2))
+}
+
+# Without this check, the load would go to the server that has the port, and overwrite its keys.
+for system in "${systems[@]}"; do
+  for ((node = 0; node < nodes; node++)); do
+    client=$(client_port "$system" "$node")
+    for port in "$client" $((client + 20)); do
+      if (: <>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then
+        fail "port $port is not free; choose other ports with --port-base"
+      fi
+    done
+  done
+done
 
 # ---- what this script starts, it ends: by process id, also on Ctrl-C
 
@@ -108,7 +133,7 @@ temporary=""
 clean_up() {
   trap - EXIT INT TERM
   local process
-  [[ -n $measuring ]] && started+=("$measuring")
+  [[ -n $measuring ]] && started=("$measuring" "${started[@]}")
   for process in "${started[@]}"; do
     kill -TERM "$process" 2>/dev/null || true
   done
@@ -126,15 +151,11 @@ clean_up() {
 trap clean_up EXIT
 trap 'echo "compare.sh: interrupted" >&2; exit 130' INT TERM
 
-temporary=$(mktemp -d "${TMPDIR:-/tmp}/synod-bench.XXXXXX")
-[[ -n $data ]] || data="$temporary/data"
-for system in "${systems[@]}"; do
-  [[ ! -e $data/$system ]] || fail "$data/$system exists already; the nodes want fresh folders"
-done
 mkdir -p "$data" "$results"
 case $(stat -f -c %T "$data") in
   tmpfs | ramfs) fail "$data is in memory, where a sync costs nothing: give --data a folder on a disk" ;;
 esac
+temporary=$(mktemp -d "$data/synod-bench.XXXXXX")
 
 if [[ -z $synod ]]; then
   echo "publishing synod ..." >&2
@@ -143,15 +164,8 @@ if [[ -z $synod ]]; then
     { tail -20 "$temporary/publish.log" >&2; fail "synod does not build"; }
   synod="$temporary/publish/synod"
 fi
-[[ -x $synod ]] || fail "$synod is not an executable"
 
 # ---- the nodes
-
-client_port() { # system, node
-  local offset=0
-  [[ $1 == synod ]] && offset=40
-  echo $((port_base + offset + $2))
-}
 
 # Each round begins with another node. Otherwise the result of one client would depend on which node leads.
 endpoints() {
@@ -175,8 +189,8 @@ start() { # system
   for ((node = 0; node < nodes; node++)); do
     local client="http://127.0.0.1:$(client_port "$system" "$node")"
     local peer="http://127.0.0.1:$(($(client_port "$system" "$node") + 20))"
-    mkdir -p "$data/$system"
-    "${program[@]}" --name "$system$node" --data-dir "$data/$system/$node" \
+    mkdir -p "$temporary/$system"
+    "${program[@]}" --name "$system$node" --data-dir "$temporary/$system/$node" \
       --listen-client-urls "$client" --advertise-client-urls "$client" \
       --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
       --initial-cluster "${cluster:1}" --initial-cluster-state new --initial-cluster-token "compare-$$" \
@@ -192,7 +206,7 @@ check_alive() { # system
   for process in ${processes[$1]//,/ }; do
     if ! kill -0 "$process" 2>/dev/null; then
       tail -20 "$temporary/$1$node.log" >&2
-      fail "$1 node $node ended by itself; its last lines stand above"
+      fail "$1 node $node has ended; its last lines are above"
     fi
     node=$((node + 1))
   done
@@ -241,17 +255,20 @@ done
 
 stamp=$(date -u +%Y%m%d-%H%M%S)
 raw="$results/$stamp.jsonl"
-: >"$raw"
 load_before=$(cut -d ' ' -f 1 /proc/loadavg)
 for shape in "${shape_list[@]}"; do
   read -ra arguments <<<"${shape_arguments[$shape]}"
   if [[ -n ${processes[synod]:-} ]]; then
-    python3 "$here/warm_up.py" "${processes[synod]}" timeout 60 "$synod" bench "${arguments[@]}" --seconds 2 \
-      --keys "$keys" --json --endpoints "$(endpoints synod)" || fail "the warm-up for $shape failed"
+    echo "$shape: waiting for synod's compiler, at most two minutes ..." >&2
+    python3 "$here/warm_up.py" "${processes[synod]}" "$synod" bench "${arguments[@]}" --seconds 2 \
+      --keys "$keys" --json --endpoints "$(endpoints synod)" &
+    measuring=$!
+    wait "$measuring" || fail "the warm-up for $shape failed"
+    measuring=""
   fi
   for ((round = 1; round <= rounds; round++)); do
     order=("${systems[@]}")
-    # Who goes first changes from round to round.
+    # The order of the systems changes from round to round.
     ((${#systems[@]} == 1 || round % 2)) || order=("${systems[1]}" "${systems[0]}")
     for system in "${order[@]}"; do
       echo "$shape, round $round of $rounds: $system" >&2

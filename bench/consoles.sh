@@ -2,7 +2,11 @@
 # Measures the processor time of an idle node without consoles and with ten open ones. Linux only.
 # Usage: bench/consoles.sh PATH-OF-SYNOD [SECONDS] [FIRST-CLIENT-PORT]
 set -euo pipefail
-synod=$1 seconds=${2:-30} port=${3:-2179}
+if [[ ! -f ${1:-} || ! -x $1 ]]; then
+  echo "Usage: bench/consoles.sh PATH-OF-SYNOD [SECONDS] [FIRST-CLIENT-PORT]" >&2
+  exit 2
+fi
+synod=$(realpath "$1") seconds=${2:-30} port=${3:-2179}
 data=$(mktemp -d)
 "$synod" dev --data-dir "$data/cluster" --first-client-port "$port" >/dev/null &
 dev=$!

@@ -1,29 +1,29 @@
 #!/usr/bin/env python3
-"""Measures how long nobody can write while a leader is killed, stopped or slow: three etcd and three Synod nodes, in turns.
+"""Measures the time without writes while a leader is killed, stopped or slow: three etcd and three Synod nodes, in turns.
 
 Eight clients put through the JSON gateway that both serve, at the two nodes that survive; a request without an answer
 for half a second is given up and the next begins. The gap is the longest time between two acknowledged writes of any
 client. See bench/README.md.
 """
 
-import argparse
 import base64
 import http.client
 import json
 import os
-import shutil
 import signal
 import statistics
 import subprocess
 import sys
-import tempfile
 import threading
 import time
+
+import harness
 
 NODES = 3
 CLIENTS = 8
 REQUEST_SECONDS = 0.5
 READY_SECONDS = 60
+LOG_LINES_SHOWN = 10
 SYNC_DELAY_MICROSECONDS = 300_000
 
 
@@ -50,6 +50,15 @@ class Node:
                     "--initial-cluster", cluster, "--initial-cluster-state", "new",
                 ], stdout=log, stderr=log)
 
+    def keep_waiting(self, deadline):
+        """Ends the script if the node has ended or the time is over. Shows the log, because it is deleted then."""
+        ended = self.process.poll() is not None
+        if ended or time.monotonic() > deadline:
+            with open(self.log, encoding="utf-8", errors="replace") as log:
+                lines = "".join(log.readlines()[-LOG_LINES_SHOWN:])
+            state = f"ended with exit code {self.process.returncode}" if ended else "is not ready in time"
+            harness.fail(f"{self.name} {state}. Its last lines:\n{lines}".rstrip())
+
     def post(self, path, body, timeout=REQUEST_SECONDS):
         connection = http.client.HTTPConnection("127.0.0.1", self.client, timeout=timeout)
         try:
@@ -70,6 +79,7 @@ class Cluster:
         self.text = ",".join(f"{node.name}={node.url(node.peer)}" for node in self.nodes)
 
     def start(self):
+        harness.need_ports(port for node in self.nodes for port in (node.client, node.peer))
         for node in self.nodes:
             node.start(self.text)
         self.wait_ready()
@@ -82,8 +92,7 @@ class Cluster:
                     node.post("/v3/kv/range", {"key": "cmVhZHk="}, timeout=2)
                     break
                 except (OSError, ValueError, http.client.HTTPException):
-                    if time.monotonic() > deadline:
-                        sys.exit(f"faults.py: {node.name} is not ready after {READY_SECONDS} s; see {node.log}")
+                    node.keep_waiting(deadline)
                     time.sleep(0.1)
 
     def leader(self):
@@ -97,7 +106,7 @@ class Cluster:
                 except (OSError, ValueError, KeyError, http.client.HTTPException):
                     continue
             time.sleep(0.05)
-        sys.exit(f"faults.py: {self.system} has no leader")
+        harness.fail(f"{self.system} has no leader")
 
     def end(self):
         for node in self.nodes:
@@ -215,25 +224,7 @@ def slow_disk(cluster):
 FAULTS = {"kill": kill, "stop": stop, "slow-disk": slow_disk}
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--synod", required=True, help="a published synod executable")
-    parser.add_argument("--faults", default="kill,stop,slow-disk", help="of: " + ", ".join(FAULTS))
-    parser.add_argument("--rounds", type=int, default=5, help="how often each fault happens to each system")
-    parser.add_argument("--only", choices=["etcd", "synod"])
-    parser.add_argument("--port-base", type=int, default=24900)
-    parser.add_argument("--data", help="a folder on a real disk (default: a new temporary one)")
-    arguments = parser.parse_args()
-    faults = arguments.faults.split(",")
-    for fault in faults:
-        if fault not in FAULTS:
-            parser.error(f"no fault is called '{fault}'")
-    needed = ["etcd"] if arguments.only != "synod" else []
-    needed += ["strace"] if "slow-disk" in faults else []
-    for tool in needed:
-        if not shutil.which(tool):
-            sys.exit(f"faults.py: {tool} is missing: apt-get install {'etcd-server' if tool == 'etcd' else tool}")
-    data = tempfile.mkdtemp(prefix="synod-faults-", dir=arguments.data)
+def measure(arguments, faults, data):
     programs = {"etcd": ["etcd"], "synod": [arguments.synod, "serve"]}
     clusters = [
         Cluster(system, arguments.port_base + 50 * place, data, program)
@@ -251,7 +242,10 @@ def main():
     finally:
         for cluster in clusters:
             cluster.end()
-        shutil.rmtree(data)
+    return measured
+
+
+def report(measured):
     print("| what | system | median | worst | rounds |\n|---|---|---:|---:|---:|")
     for name, systems in measured.items():
         for system, values in systems.items():
@@ -259,5 +253,24 @@ def main():
             print(f"| {name} | {system} | {statistics.median(values):.3f} | {worst:.3f} | {len(values)} |")
 
 
+def main():
+    parser = harness.parser(__doc__, port_base=24900, ports=73)
+    parser.add_argument("--faults", default=",".join(FAULTS), help="some of %(default)s (default: all)")
+    parser.add_argument("--rounds", type=harness.positive, default=5,
+                        help="how often each fault happens to each system (default: %(default)s)")
+    parser.add_argument("--only", choices=["etcd", "synod"], help="measure one of them alone")
+    arguments = parser.parse_args()
+    faults = arguments.faults.split(",")
+    for fault in faults:
+        if fault not in FAULTS:
+            parser.error(f"no fault is called '{fault}'")
+    if arguments.only != "synod":
+        harness.need("etcd", "etcd-server")
+    if "slow-disk" in faults:
+        harness.need("strace", "strace")
+    with harness.data_folder(arguments.data) as data:
+        report(measure(arguments, faults, data))
+
+
 if __name__ == "__main__":
-    main()
+    harness.run(main)

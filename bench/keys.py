@@ -4,16 +4,16 @@
 Keys have 16 bytes and values 64. Linux only. See bench/README.md.
 """
 
-import argparse
 import os
 import pathlib
 import re
 import subprocess
-import tempfile
+import sys
 import time
 import urllib.request
 
 import faults
+import harness
 
 
 def status_megabytes(node, field):
@@ -37,13 +37,13 @@ def wait_healthy(node):
             with urllib.request.urlopen(node.url(node.client) + "/health", timeout=faults.READY_SECONDS):
                 return
         except OSError:
-            if time.monotonic() > deadline:
-                raise
+            node.keep_waiting(deadline)
             time.sleep(0.02)
 
 
 def measure(cluster, arguments):
     cluster.start()
+    print(f"writing {arguments.keys:,} keys ...", file=sys.stderr)
     endpoints = ",".join(f"127.0.0.1:{node.client}" for node in cluster.nodes)
     subprocess.run(
         [arguments.synod, "bench", "get", "--fill", "--requests", "1", "--clients", "256", "--value-bytes", "64",
@@ -61,16 +61,16 @@ def measure(cluster, arguments):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--synod", required=True, help="the executable")
-    parser.add_argument("--keys", type=int, default=1_000_000)
-    parser.add_argument("--port-base", type=int, default=24900)
-    parser.add_argument("--data", help="a folder for the data and the logs, which is kept; default: a temporary one")
+    parser = harness.parser(__doc__, port_base=24900, ports=23)
+    parser.add_argument("--keys", type=harness.positive, default=1_000_000, help="how many (default: %(default)s)")
+    parser.add_argument("--etcd", action="store_true", help="measure three etcd nodes instead")
     arguments = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="synod-keys-") as temporary:
-        data = arguments.data or temporary
-        os.makedirs(data, exist_ok=True)
-        cluster = faults.Cluster("synod", arguments.port_base, data, [arguments.synod, "serve"])
+    system, program = "synod", [arguments.synod, "serve"]
+    if arguments.etcd:
+        harness.need("etcd", "etcd-server")
+        system, program = "etcd", ["etcd"]
+    with harness.data_folder(arguments.data) as data:
+        cluster = faults.Cluster(system, arguments.port_base, data, program)
         try:
             measure(cluster, arguments)
         finally:
@@ -78,4 +78,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    harness.run(main)

@@ -4,17 +4,16 @@
 The time runs from the start of the process. Eight clients write to the other two nodes. See bench/README.md.
 """
 
-import argparse
 import pathlib
 import re
 import shutil
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
 
 import faults
+import harness
 
 
 def wipe(node):
@@ -37,15 +36,14 @@ def refill(cluster, node):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--synod", required=True, help="a published synod executable")
-    parser.add_argument("--megabytes", type=int, default=100, help="the data, in values of 1,000 bytes")
-    parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--port-base", type=int, default=25900)
-    parser.add_argument("--data", help="a folder on a real disk (default: a new temporary one)")
+    parser = harness.parser(__doc__, port_base=25900, ports=23)
+    parser.add_argument("--megabytes", type=harness.positive, default=100,
+                        help="the data, in values of 1,000 bytes (default: %(default)s)")
+    parser.add_argument("--rounds", type=harness.positive, default=5,
+                        help="how often a member is wiped (default: %(default)s)")
     arguments = parser.parse_args()
     times, gaps = [], []
-    with tempfile.TemporaryDirectory(prefix="synod-members-", dir=arguments.data) as data:
+    with harness.data_folder(arguments.data) as data:
         cluster = faults.Cluster("synod", arguments.port_base, data, [arguments.synod, "serve"])
         try:
             cluster.start()
@@ -71,4 +69,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    harness.run(main)

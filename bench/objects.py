@@ -5,7 +5,7 @@ Both get the same requests by turns, from a raw client and from ZEO's own. Every
 sides, as on a disk that is not on the same machine. Needs ZEO and msgpack for Python. See bench/README.md.
 """
 
-import argparse
+import importlib
 import itertools
 import multiprocessing
 import os
@@ -14,13 +14,14 @@ import statistics
 import struct
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 
-import msgpack
-
+import harness
 from warm_up import until_compiled
+
+with harness.packages("msgpack"):
+    import msgpack
 
 NODES = 3
 OBJECTS = 1000
@@ -157,30 +158,32 @@ def with_children(pid):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--synod", required=True, help="the synod executable")
-    parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--seconds", type=float, default=3)
-    parser.add_argument("--port", type=int, default=24800, help="the first of 20 free ports")
+    parser = harness.parser(__doc__, port_base=24800, ports=13)
+    parser.add_argument("--rounds", type=harness.positive, default=3,
+                        help="measurements of each load and system (default: %(default)s)")
+    parser.add_argument("--seconds", type=float, default=3, help="the length of each (default: %(default)s)")
     parser.add_argument("--no-delay", action="store_true", help="syncs take as long as they take")
     options = parser.parse_args()
+    harness.need_ports(range(options.port_base, options.port_base + 13))
+    with harness.packages("ZEO"):
+        importlib.import_module("ZEO")
     slow = [] if options.no_delay else [sys.executable, os.path.join(os.path.dirname(__file__), "slow_syncs.py"), "5"]
     processes = []
-    with tempfile.TemporaryDirectory(prefix="synod-bench-") as data:
+    with harness.data_folder(options.data) as data:
         try:
-            cluster = ",".join(f"n{i}=http://127.0.0.1:{options.port + 10 + i}" for i in range(NODES))
+            cluster = ",".join(f"n{i}=http://127.0.0.1:{options.port_base + 10 + i}" for i in range(NODES))
             for i in range(NODES):
                 processes.append(subprocess.Popen(
                     slow + [options.synod, "serve", "--name", f"n{i}", "--data-dir", f"{data}/n{i}",
-                            "--listen-client-urls", f"http://127.0.0.1:{options.port + i}",
-                            "--listen-peer-urls", f"http://127.0.0.1:{options.port + 10 + i}",
+                            "--listen-client-urls", f"http://127.0.0.1:{options.port_base + i}",
+                            "--listen-peer-urls", f"http://127.0.0.1:{options.port_base + 10 + i}",
                             "--initial-cluster", cluster,
-                            "--listen-zeo-urls", f"zeo://127.0.0.1:{options.port + 5 + i}"],
+                            "--listen-zeo-urls", f"zeo://127.0.0.1:{options.port_base + 5 + i}"],
                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
             processes.append(subprocess.Popen(
-                slow + [sys.executable, "-c", REFERENCE, str(options.port + 9), f"{data}/Data.fs"],
+                slow + [sys.executable, "-c", REFERENCE, str(options.port_base + 9), f"{data}/Data.fs"],
                 stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
-            systems = {"ZEO": [options.port + 9], "Synod": [options.port + 5 + i for i in range(NODES)]}
+            systems = {"ZEO": [options.port_base + 9], "Synod": [options.port_base + 5 + i for i in range(NODES)]}
             for ports in systems.values():
                 connect(ports[0]).commit(1, range(1, OBJECTS + 1), ZERO)
             warm_up(systems["Synod"], [pid for process in processes[:NODES] for pid in with_children(process.pid)])
@@ -228,4 +231,4 @@ def compare(systems, options):
 
 
 if __name__ == "__main__":
-    main()
+    harness.run(main)

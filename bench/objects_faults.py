@@ -6,7 +6,6 @@ list must contain every acknowledged transaction once, explain every balance, an
 Needs ZEO for Python. See bench/README.md.
 """
 
-import argparse
 import hashlib
 import logging
 import multiprocessing
@@ -15,12 +14,15 @@ import subprocess
 import sys
 import tempfile
 
-import ZEO
-from BTrees.IIBTree import IIBTree
-from persistent.mapping import PersistentMapping
-from ZODB.blob import Blob
-from ZODB.POSException import ConflictError
-from ZEO.Exceptions import ClientDisconnected
+import harness
+
+with harness.packages("ZEO"):
+    import ZEO
+    from BTrees.IIBTree import IIBTree
+    from persistent.mapping import PersistentMapping
+    from ZODB.blob import Blob
+    from ZODB.POSException import ConflictError
+    from ZEO.Exceptions import ClientDisconnected
 
 NODES = 3
 ACCOUNTS = 1000
@@ -95,15 +97,15 @@ def wait_for(commits):
 
 
 def start(options, data, node):
-    url = lambda offset: f"http://127.0.0.1:{options.port + offset}"
+    url = lambda offset: f"http://127.0.0.1:{options.port_base + offset}"
     return subprocess.Popen(
         [options.synod, "serve", "--name", f"n{node}", "--data-dir", f"{data}/n{node}", "--log-level", "error",
-         "--listen-zeo-urls", f"zeo://127.0.0.1:{options.port + node}", "--listen-client-urls", url(3 + node),
+         "--listen-zeo-urls", f"zeo://127.0.0.1:{options.port_base + node}", "--listen-client-urls", url(3 + node),
          "--listen-peer-urls", url(6 + node), "--initial-cluster", ",".join(f"n{n}={url(6 + n)}" for n in range(NODES))])
 
 
 def run(options, data, nodes):
-    ports = [options.port + node for node in range(NODES)]
+    ports = [options.port_base + node for node in range(NODES)]
     database = open_database(ports, data)
     with database.transaction() as connection:
         connection.root.accounts = IIBTree(dict.fromkeys(range(ACCOUNTS), 0))
@@ -135,13 +137,12 @@ def run(options, data, nodes):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--synod", required=True, help="the synod executable")
+    parser = harness.parser(__doc__, port_base=24850, ports=9)
     parser.add_argument("--kills", type=int, default=10, help="every fifth one ends all nodes")
     parser.add_argument("--clients", type=int, default=6)
-    parser.add_argument("--port", type=int, default=24850, help="the first of nine free ports")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="synod-bench-") as data:
+    harness.need_ports(range(options.port_base, options.port_base + 9))
+    with harness.data_folder(options.data) as data:
         nodes = [start(options, data, node) for node in range(NODES)]
         try:
             run(options, data, nodes)
@@ -152,4 +153,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    harness.run(main)

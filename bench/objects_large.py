@@ -5,18 +5,18 @@ It also commits one large transaction and a blob of 4 GB, and reads the blob aga
 Needs msgpack for Python, Linux, and 35 GB of free disk. --scale 0.01 is a short trial.
 """
 
-import argparse
 import os
 import random
 import struct
 import subprocess
-import tempfile
 import time
 import zlib
 
-import msgpack
-
+import harness
 from objects import ZERO, connect
+
+with harness.packages("msgpack"):
+    import msgpack
 
 OBJECTS = 10_000_000
 OBJECT_BYTES = 2000
@@ -90,7 +90,7 @@ class Node:
         self.options, self.data, self.process, self.begun = options, data, None, 0
 
     def start(self):
-        port, self.begun = self.options.port, time.monotonic()
+        port, self.begun = self.options.port_base, time.monotonic()
         self.process = subprocess.Popen(
             [self.options.synod, "serve", "--name", "n", "--data-dir", self.data, "--log-level", "warn",
              "--listen-client-urls", f"http://127.0.0.1:{port}", "--listen-peer-urls", f"http://127.0.0.1:{port + 1}",
@@ -134,14 +134,13 @@ def measure(node, options):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--synod", required=True, help="the synod executable")
+    parser = harness.parser(__doc__, port_base=24830, ports=3)
     parser.add_argument("--scale", type=float, default=1, help="the part of the full size")
     parser.add_argument("--large-scale", type=float, help="the same for the large transaction and the blob")
-    parser.add_argument("--port", type=int, default=24830, help="the first of 3 free ports")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="synod-bench-") as data:
-        node = Node(options, data)
+    harness.need_ports(range(options.port_base, options.port_base + 3))
+    with harness.data_folder(options.data) as data:
+        node = Node(options, f"{data}/n")
         try:
             measure(node, options)
         finally:
@@ -149,4 +148,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    harness.run(main)

@@ -6,7 +6,6 @@ node after the other; etcd gets the same load from "synod bench". --kills N also
 all nodes cannot write while nodes are killed. See bench/README.md.
 """
 
-import argparse
 import csv
 import http.client
 import json
@@ -17,11 +16,12 @@ import socket
 import statistics
 import subprocess
 import sys
-import tempfile
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import faults
+import harness
 from warm_up import until_compiled
 
 CLIENTS = 50
@@ -46,9 +46,14 @@ class SynodCluster(faults.Cluster):
         self.nodes = [SynodNode(number, port_base, data, program) for number in range(nodes)]
         self.text = ",".join(f"{node.name}={node.url(node.peer)}" for node in self.nodes)
 
+    def start(self):
+        harness.need_ports(node.redis for node in self.nodes)
+        super().start()
+
 
 def start_redis(data, port):
     """Debian's redis-tools contains the server; it runs under this name."""
+    harness.need_ports([port])
     program = os.path.join(data, "redis-server")
     os.symlink(shutil.which("redis-server") or "/usr/bin/redis-check-rdb", program)
     process = subprocess.Popen(
@@ -61,30 +66,27 @@ def start_redis(data, port):
             return process
         except OSError:
             time.sleep(0.05)
-    sys.exit("registers.py: redis-server does not start")
+    process.kill()
+    harness.fail("redis-server does not start")
 
 
 def benchmark(ports, seconds, *command):
     """Requests per second and p99 in ms of redis-benchmark; with several ports, of all together."""
-    rates, late = [0.0] * len(ports), [0.0] * len(ports)
 
-    def run(place):
+    def run(port):
         # A short run tells how many requests fill the time.
         count = 5000
         for _ in range(2):
             begun = time.monotonic()
             output = subprocess.run(
-                ["redis-benchmark", "-p", str(ports[place]), "-c", str(max(1, CLIENTS // len(ports))), "-n", str(count),
+                ["redis-benchmark", "-p", str(port), "-c", str(max(1, CLIENTS // len(ports))), "-n", str(count),
                  "-r", str(KEYS), "--csv", *command], check=True, capture_output=True, text=True).stdout
             row = list(csv.reader(output.splitlines()))[-1]
             count = max(1000, int(count / (time.monotonic() - begun) * seconds))
-        rates[place], late[place] = float(row[1]), float(row[6])
+        return float(row[1]), float(row[6])
 
-    threads = [threading.Thread(target=run, args=(place,)) for place in range(len(ports))]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
+    with ThreadPoolExecutor(len(ports)) as pool:
+        rates, late = zip(*pool.map(run, ports))
     return sum(rates), max(late)
 
 
@@ -131,7 +133,7 @@ def interrupt(cluster, put, round_number, how):
         count, deadline = len(times) + WRITES_AROUND_FAULT, time.monotonic() + faults.READY_SECONDS
         while len(times) < count:
             if time.monotonic() > deadline:
-                sys.exit(f"registers.py: {cluster.system} takes no writes")
+                harness.fail(f"{cluster.system} takes no writes")
             time.sleep(0.02)
 
     threads = [threading.Thread(target=write, args=(node,), daemon=True) for node in cluster.nodes]
@@ -169,32 +171,17 @@ def fill(program, port_base, data, count):
                 connection.sendall(b"".join(
                     b"*3\r\n$3\r\nSET\r\n$16\r\nkey:%012d\r\n$%d\r\n%s\r\n" % (n, VALUE_BYTES, value) for n in numbers))
                 if answers.read(5 * len(numbers)) != b"+OK\r\n" * len(numbers):
-                    sys.exit(f"registers.py: a write after {first} keys has failed")
+                    harness.fail(f"a write after {first} keys has failed")
         with open(f"/proc/{node.process.pid}/status") as status:
             peak = next(int(line.split()[1]) for line in status if line.startswith("VmHWM"))
         print(f"{count:,} registers: at most {peak // 1024} MiB resident")
     finally:
         cluster.end()
-        shutil.rmtree(data)
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--synod", required=True, help="a published synod executable")
-    parser.add_argument("--rounds", type=int, default=5, help="measurements of each load and system")
-    parser.add_argument("--seconds", type=int, default=4, help="the length of each measurement")
-    parser.add_argument("--kills", type=int, default=0, help="how many nodes of each cluster are killed")
-    parser.add_argument("--stops", type=int, default=0, help="how many nodes of each cluster get SIGSTOP")
-    parser.add_argument("--fill", type=int, help="only measure the memory of one node with this many registers")
-    parser.add_argument("--port-base", type=int, default=25300)
-    parser.add_argument("--data", help="a folder on a real disk (default: a new temporary one)")
-    arguments = parser.parse_args()
-    if arguments.fill:
-        return fill(arguments.synod, arguments.port_base, tempfile.mkdtemp(dir=arguments.data), arguments.fill)
-    for tool, package in ("etcd", "etcd-server"), ("redis-benchmark", "redis-tools"):
-        if not shutil.which(tool):
-            sys.exit(f"registers.py: {tool} is missing: apt-get install {package}")
-    data = tempfile.mkdtemp(prefix="synod-registers-", dir=arguments.data)
+def compare(arguments, data):
+    harness.need("etcd", "etcd-server")
+    harness.need("redis-benchmark", "redis-tools")
     synod = SynodCluster(arguments.port_base, data, arguments.synod)
     etcd = faults.Cluster("etcd", arguments.port_base + 100, data, ["etcd"])
     redis_port = arguments.port_base + 200
@@ -205,7 +192,8 @@ def main():
 
     def note(what, system, result):
         measured.setdefault(what, {}).setdefault(system, []).append(result)
-        print(f"{what}: {system}: {result}", file=sys.stderr)
+        text = f"{result[0]:,.0f}/s, p99 {result[1]:.2f} ms" if isinstance(result, tuple) else f"{result:.0f}"
+        print(f"{what}: {system}: {text}", file=sys.stderr)
 
     redis = None
     try:
@@ -214,13 +202,14 @@ def main():
         redis = start_redis(data, redis_port)
         every = [node.redis for node in synod.nodes]
         if arguments.rounds:
+            print("waiting for synod's compiler, at most two minutes ...", file=sys.stderr)
             # Other keys than those that are measured, so that only the compiler gains from it.
             until_compiled([node.process.pid for node in synod.nodes], lambda: (
                 benchmark(every, 1, "SET", "warm:__rand_int__", "x"), benchmark(every, 1, "GET", "warm:__rand_int__")))
             etcd_benchmark(arguments.synod, etcd.nodes[0], 3, "put")
         for number in range(arguments.rounds):
             place = number % faults.NODES
-            for what, command, mode in ("write", set_value, "put"), ("read", get_value, "get"):
+            for what, command, mode in ("SET", set_value, "put"), ("GET", get_value, "get"):
                 note(what, "synod", benchmark([every[place]], arguments.seconds, *command))
                 note(what, "etcd", etcd_benchmark(arguments.synod, etcd.nodes[place], arguments.seconds, mode))
                 note(what, "redis", benchmark([redis_port], arguments.seconds, *command))
@@ -236,8 +225,7 @@ def main():
         if redis is not None:
             redis.kill()
             redis.wait()
-        shutil.rmtree(data)
-    print("| load | system | requests/s | Synod's ratio | p99 (ms) |\n|---|---|---:|---:|---:|")
+    print("| load | system | requests/s | Synod divided by it | p99 (ms) |\n|---|---|---:|---:|---:|")
     for what, systems in measured.items():
         if what == "gap (ms)":
             continue
@@ -251,5 +239,23 @@ def main():
             print(f"| {system} | {statistics.median(gaps):.0f} | {max(gaps):.0f} |")
 
 
+def main():
+    parser = harness.parser(__doc__, port_base=25300, ports=201)
+    parser.add_argument("--rounds", type=int, default=5,
+                        help="measurements of each load and system (default: %(default)s)")
+    parser.add_argument("--seconds", type=harness.positive, default=4,
+                        help="the length of each measurement (default: %(default)s)")
+    parser.add_argument("--kills", type=int, default=0, help="how often a node of each cluster is killed")
+    parser.add_argument("--stops", type=int, default=0, help="how often a node of each cluster gets SIGSTOP")
+    parser.add_argument("--fill", type=harness.positive,
+                        help="only measure the memory of one node with this many registers")
+    arguments = parser.parse_args()
+    with harness.data_folder(arguments.data) as data:
+        if arguments.fill:
+            fill(arguments.synod, arguments.port_base, data, arguments.fill)
+        else:
+            compare(arguments, data)
+
+
 if __name__ == "__main__":
-    main()
+    harness.run(main)

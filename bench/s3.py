@@ -1,21 +1,19 @@
 #!/usr/bin/env python3
 """The object store through three nodes, beside a plain copy to the same three directories. About two minutes.
 
-    bench/s3.py --synod artifacts/synod/synod [--directory DIR]
-
 Authentication is off and the client sends no digests, so that it leaves the processors to the nodes.
+Needs 5 GiB of free disk.
 """
-import argparse
 import http.client
 import os
 import selectors
 import socket
 import statistics
 import subprocess
-import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import harness
 from warm_up import until_compiled
 
 MIB = 1 << 20
@@ -98,16 +96,16 @@ def large(ports, root, megabytes, turn):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--synod", required=True)
-    parser.add_argument("--directory", help="where the nodes keep their data; needs 5 GiB")
-    parser.add_argument("--port", type=int, default=19100, help="the first of nine ports")
-    parser.add_argument("--seconds", type=float, default=3, help="of each load with small objects")
-    parser.add_argument("--megabytes", type=int, default=64, help="of a large object")
+    parser = harness.parser(__doc__, port_base=19100, ports=9)
+    parser.add_argument("--seconds", type=float, default=3,
+                        help="of each load with small objects (default: %(default)s)")
+    parser.add_argument("--megabytes", type=harness.positive, default=64,
+                        help="of a large object (default: %(default)s)")
     options = parser.parse_args()
-    ports = [options.port + n for n in NODES]
-    url = lambda offset: f"http://127.0.0.1:{options.port + offset}"
-    with tempfile.TemporaryDirectory(prefix="synod-s3-", dir=options.directory) as root:
+    harness.need_ports(range(options.port_base, options.port_base + 9))
+    ports = [options.port_base + n for n in NODES]
+    url = lambda offset: f"http://127.0.0.1:{options.port_base + offset}"
+    with harness.data_folder(options.data) as root:
         nodes = [subprocess.Popen([
             options.synod, "serve", "--name", f"n{n}", "--data-dir", f"{root}/n{n}", "--log-level", "error",
             "--listen-s3-urls", url(n), "--listen-client-urls", url(3 + n), "--listen-peer-urls", url(6 + n),
@@ -130,4 +128,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    harness.run(main)

@@ -19,8 +19,8 @@ def main(path):
         for line in lines:
             entry = json.loads(line)
             groups.setdefault(entry["shape"], {}).setdefault(entry["system"], []).append(entry["result"])
-    print("| shape | system | " + " | ".join(title for title, *_ in COLUMNS) + " | failures |")
-    print("|---|---|" + "---:|" * (len(COLUMNS) + 1))
+    print("| shape | system | " + " | ".join(title for title, *_ in COLUMNS) + " | failures | requests/s of single rounds |")
+    print("|---|---|" + "---:|" * (len(COLUMNS) + 2))
     for shape, systems in groups.items():
         medians = {}
         for system, results in systems.items():
@@ -30,15 +30,22 @@ def main(path):
             # A run that broke off is worse than any number of refused requests.
             broken = sum(1 for result in results if "failure" in result)
             told = str(failures) + (f", {broken} runs broke off" if broken else "")
-            print(f"| {shape} | {system} | " + " | ".join(cells) + f" | {told} |")
+            rates = [result["throughput"] for result in results]
+            print(f"| {shape} | {system} | " + " | ".join(cells) + f" | {told} | {spread(rates, 0)} |")
         if len(medians) == 2:
             cells = [ratio(medians["synod"][field], medians["etcd"][field]) for _, field, _, _ in COLUMNS]
-            print(f"| {shape} | **Synod / etcd** | " + " | ".join(cells) + " | |")
+            ratios = [ours["throughput"] / theirs["throughput"]
+                      for ours, theirs in zip(systems["synod"], systems["etcd"]) if theirs["throughput"]]
+            print(f"| {shape} | **Synod / etcd** | " + " | ".join(cells) + f" | | {spread(ratios, 2)} |")
 
 
 def median(results, field):
     values = [result[field] for result in results if field in result]
     return statistics.median(values) if values else None
+
+
+def spread(values, digits):
+    return f"{min(values):.{digits}f} to {max(values):.{digits}f}" if values else "?"
 
 
 def number(value, field, digits):

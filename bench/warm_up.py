@@ -12,6 +12,8 @@ import subprocess
 import sys
 import time
 
+import harness
+
 COMPILER_THREAD = ".NET Tiered Com"
 COMPILER_SHARE_MAX = 0.05  # Of one processor, for all nodes together.
 SECONDS_MAX = 120
@@ -46,7 +48,11 @@ def until_compiled(pids, load):
             return
 
 
-if __name__ == "__main__":
+def main():
     if len(sys.argv) < 3:
         sys.exit(__doc__)
     until_compiled(sys.argv[1].split(","), lambda: subprocess.run(sys.argv[2:], check=True, stdout=subprocess.DEVNULL))
+
+
+if __name__ == "__main__":
+    harness.run(main)
