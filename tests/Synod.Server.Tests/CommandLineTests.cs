@@ -101,6 +101,14 @@ public sealed class CommandLineTests
         Assert.Equal(line, error.Split('\n')[0]);
     }
 
+    [Fact]
+    public async Task The_load_generator_refuses_a_server_process_that_does_not_exist()
+    {
+        var (exitCode, _, error) = await RunAsync("bench", "put", "--server-pids", $"{Environment.ProcessId},99999999");
+        Assert.Equal(2, exitCode);
+        Assert.Contains("there is no process 99999999", error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("-h, --help", "snapshot", "restore")]
     [InlineData("-h, --help", "snapshot")]

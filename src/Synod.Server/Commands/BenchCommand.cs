@@ -182,6 +182,11 @@ internal static class BenchCommand
                 {
                     result.AddError("--server-pids: write process ids with commas between");
                 }
+                else if (result.Tokens.SelectMany(token => token.Value.Split(','))
+                    .FirstOrDefault(id => !Directory.Exists($"/proc/{id.Trim()}")) is { } missing)
+                {
+                    result.AddError($"--server-pids: there is no process {missing} in /proc; this option needs Linux");
+                }
             });
             ClientCommands.Bound(_seconds, value => value is > 0 and <= 86_400, "must be above 0 and at most 86400");
         }
