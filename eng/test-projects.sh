@@ -104,12 +104,22 @@ run_side_projects() {
   run_test_project Packages 10 Synod.EndToEnd.Tests 'FullyQualifiedName~.Packaging.'
 }
 
+# Each job is stopped first. Otherwise it would start its next project when the present one is killed.
+end_test_jobs() {
+  local job
+  for job in $(jobs -p); do
+    kill -STOP "$job"
+    pkill -P "$job"
+    kill -KILL "$job"
+  done 2>/dev/null
+}
+
 run_test_projects() {
   local name
   for name in "${background_projects[@]}"; do
     run_test_project "$name" 19 &
   done
-  trap 'for job in $(jobs -p); do pkill -P "$job"; done; exit 130' INT TERM
+  trap 'end_test_jobs; exit 130' INT TERM
   for name in $(foreground_projects); do
     run_test_project "$name" 0
     report_test_project "$name"

@@ -16,6 +16,15 @@ internal static class TestPorts
     private const int Last = 20_000;
     private const int BlockPorts = 100;
 
+    // Chromium refuses to connect to some higher ports, such as 1719 and 2049.
+    private const int DevFirst = 1_100;
+    private const int DevLast = 1_700;
+    private const int DevBlockPorts = 5;
+
+    // "synod dev" adds an offset for the node and one for the protocol to its first port.
+    private static readonly int[] DevNodeOffsets = [0, 20_000, 30_000];
+    private static readonly int[] DevProtocolOffsets = [0, 1, 3_176, 3_177, 4_000, 5_721, 6_621];
+
     private static readonly Lock Gate = new();
     private static readonly List<Socket> Reservations = [];
     private static int _next;
@@ -43,8 +52,36 @@ internal static class TestPorts
         }
     }
 
-    /// <summary>Whether a listener can have the port.</summary>
-    public static bool IsFree(int port)
+    /// <summary>Reserves all ports of a <c>synod dev</c> with three nodes, and returns the first.</summary>
+    /// <remarks>
+    /// Some ports of the third node are in the ephemeral range. So a socket that does not listen stays bound to each
+    /// port. Linux then gives the port to no outgoing connection, but still lets a server listen on it.
+    /// </remarks>
+    public static int TakeForDev()
+    {
+        lock (Gate)
+        {
+            foreach (var block in Enumerable.Range(0, (DevLast - DevFirst) / DevBlockPorts).Shuffle())
+            {
+                var first = DevFirst + block * DevBlockPorts;
+                var ports = DevNodeOffsets.SelectMany(_ => DevProtocolOffsets, (node, offset) => first + node + offset);
+                Socket?[] sockets =
+                [
+                    TryOpen(first + DevBlockPorts - 1, listen: true),
+                    .. ports.Select(port => TryOpen(port, listen: false)),
+                ];
+                if (sockets.All(socket => socket is not null))
+                {
+                    Reservations.AddRange(sockets.OfType<Socket>());
+                    return first;
+                }
+                Array.ForEach(sockets, socket => socket?.Dispose());
+            }
+        }
+        throw new InvalidOperationException($"No first port from {DevFirst} to {DevLast} is free for synod dev.");
+    }
+
+    private static bool IsFree(int port)
     {
         // It does not listen, because a child process that starts just now would keep the port for a moment.
         using var socket = TryOpen(port, listen: false);

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.NetworkInformation;
 using System.Threading.Channels;
 using Synod.EndToEnd.Tests;
 
@@ -11,7 +10,7 @@ public sealed class DevTerminal : IAsyncLifetime
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
     private readonly string _directory = Directory.CreateTempSubdirectory("synod-console-").FullName;
-    private readonly int _firstPort = FreeFirstPort();
+    private readonly int _firstPort = TestPorts.TakeForDev();
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
     private Process _script = null!;
 
@@ -71,16 +70,5 @@ public sealed class DevTerminal : IAsyncLifetime
             _script.Dispose();
             Directory.Delete(_directory, recursive: true);
         }
-    }
-
-    private static int FreeFirstPort()
-    {
-        var network = IPGlobalProperties.GetIPGlobalProperties();
-        var used = network.GetActiveTcpListeners()
-            .Concat(network.GetActiveTcpConnections().Select(c => c.LocalEndPoint))
-            .Select(end => end.Port % 10_000).ToHashSet();
-        int[] offsets = [0, 1, 3_176, 3_177, 4_000, 5_721, 6_621];
-        return Enumerable.Range(1_100, 1_000).Shuffle()
-            .MinBy(port => offsets.Count(offset => used.Contains(port + offset)));
     }
 }

@@ -9,7 +9,7 @@ public sealed class DevTests(ITestOutputHelper output) : IDisposable
 {
     private const string Ready = "Ctrl-C here stops the nodes";
     private readonly string _directory = Directory.CreateTempSubdirectory("synod-test-").FullName;
-    private readonly int _port = DevUnderTest.FreeFirstPort();
+    private readonly int _port = TestPorts.TakeForDev();
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 

@@ -9,7 +9,6 @@ namespace Synod.EndToEnd.Tests;
 internal sealed class DevUnderTest : IAsyncDisposable
 {
     private const int PortStep = 10_000;
-    private const int RedisPortOffset = 4_000;
     private readonly ITestOutputHelper _output;
     private readonly StringBuilder _said = new();
     private readonly Process _process;
@@ -72,24 +71,6 @@ internal sealed class DevUnderTest : IAsyncDisposable
     public static async Task<DevUnderTest> StartWithPathAsync(
         ITestOutputHelper output, string directory, int firstPort, string path) =>
         new(output, [await SynodExecutable.PathAsync()], directory, firstPort, [], [("PATH", path)]);
-
-    /// <summary>
-    /// A first port such that the ports of three nodes are free, and below those that the system gives to clients: none
-    /// of these can take one while the nodes start.
-    /// </summary>
-    public static int FreeFirstPort()
-    {
-        while (true)
-        {
-            var port = Random.Shared.Next(1_100, 1_380) * 2;
-            if (new[] { 0, 2, 3 }.All(i => TestPorts.IsFree(port + i * PortStep)
-                && TestPorts.IsFree(port + i * PortStep + 1)
-                && TestPorts.IsFree(port + i * PortStep + RedisPortOffset)))
-            {
-                return port;
-            }
-        }
-    }
 
     /// <summary>The client address of a node.</summary>
     public string ClientUrl(int node) => string.Create(

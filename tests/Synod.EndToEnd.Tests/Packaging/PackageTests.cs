@@ -49,8 +49,10 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
         var address = ("http://127.0.0.1:2379", cluster.Nodes[0].ClientUrl);
         Assert.Equal("done: True\nlocked: True", await RunExampleAsync("Synod.Client", address));
         Assert.Equal("locked", await RunExampleAsync("Synod.DistributedLock", address));
-        Assert.Contains(
-            "the silo has joined", await RunExampleAsync("Synod.Orleans", address), StringComparison.Ordinal);
+        var silo = await RunExampleAsync(
+            "Synod.Orleans", address, ("siloPort: 11111", $"siloPort: {TestPorts.Take()}"),
+            ("gatewayPort: 30000", $"gatewayPort: {TestPorts.Take()}"));
+        Assert.Contains("the silo has joined", silo, StringComparison.Ordinal);
     }
 
     public void Dispose() => _feed.Dispose();
