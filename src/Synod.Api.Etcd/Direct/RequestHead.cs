@@ -48,7 +48,8 @@ internal sealed class RequestHead : IHeaderSink
     public bool IsShort => _block.Length <= PlainBytesMax;
 
     /// <summary>Whether this is a gRPC request with short, valid headers that have only one meaning.</summary>
-    public bool IsPlainGrpc => !_isUnusual && IsShort && ValueOf(Known.Scheme).StartsWith("http"u8)
+    public bool IsPlainGrpc => !_isUnusual && IsShort
+        && ValueOf(Known.Scheme) is var scheme && (scheme.SequenceEqual("http"u8) || scheme.SequenceEqual("https"u8))
         && ValueOf(Known.Method).SequenceEqual("POST"u8)
         && ValueOf(Known.ContentType) is var type
         && (type.SequenceEqual("application/grpc"u8) || type.SequenceEqual("application/grpc+proto"u8));

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
 using Synod.Engine.Requests;
 using Synod.Hosting.Security;
 using Synod.KeyValue;
@@ -62,9 +63,10 @@ internal sealed class CallAdmission(INode node, Authenticator authenticator)
         return caller is not null && node.Access.RightsOf(caller).IsUser ? caller : null;
     }
 
-    private static string? TokenOf(IHeaderDictionary headers, bool isGateway)
+    /// <summary>The first token counts, as in etcd. Python's etcd3 sends its token twice.</summary>
+    public static string? TokenOf(IHeaderDictionary headers, bool isGateway)
     {
-        var token = (string?)headers[isGateway ? "Grpc-Metadata-Token" : "token"] ?? (string?)headers.Authorization;
+        var token = FirstOf(headers[isGateway ? "Grpc-Metadata-Token" : "token"]) ?? FirstOf(headers.Authorization);
         if (token is null && isGateway
             && headers.GetCommaSeparatedValues("Sec-WebSocket-Protocol") is [Bearer, var ofBrowser, ..])
         {
@@ -72,6 +74,8 @@ internal sealed class CallAdmission(INode node, Authenticator authenticator)
         }
         return string.IsNullOrEmpty(token) ? null : WithoutScheme(token);
     }
+
+    private static string? FirstOf(StringValues values) => values.Count > 0 ? values[0] : null;
 
     private static string WithoutScheme(string token) =>
         token.StartsWith(Bearer + " ", StringComparison.OrdinalIgnoreCase) ? token[(Bearer.Length + 1)..] : token;

@@ -57,6 +57,8 @@ public sealed class GrpcClient : IDisposable
         string path, byte[] body, params (string Name, string Value)[] headers)
     {
         using var request = Request(path, new ByteArrayContent(body), headers);
+        // Real gRPC clients send no length. With one, Kestrel would serve every call, and none would be direct.
+        request.Content!.Headers.ContentLength = null;
         using var response = await _http.SendAsync(request);
         var answer = await response.Content.ReadAsByteArrayAsync();
         return (EndingOf(response), Messages(answer));
