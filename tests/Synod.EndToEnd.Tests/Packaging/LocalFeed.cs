@@ -7,8 +7,8 @@ namespace Synod.EndToEnd.Tests.Packaging;
 /// <summary>A temporary folder of packages, and a package cache that only sees this folder.</summary>
 internal sealed class LocalFeed : IDisposable
 {
-    /// <summary>A build on a busy machine is slow; a process that hangs still ends.</summary>
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
+    /// <summary>These builds have a low priority, so they are slow. A process that hangs still ends.</summary>
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(20);
 
     /// <summary>The directory of the SDK that runs this test.</summary>
     private static readonly string DotnetRoot =
