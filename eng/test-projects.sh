@@ -67,7 +67,7 @@ count_of() {
 }
 
 # Runs a project with a niceness. Leaves its log, and a file with its exit code and seconds.
-# A part of a project has a name of its own; the project and a filter follow.
+# Arguments: the name in the report, the niceness, and for a part of a project, the project and a test filter.
 run_test_project() {
   local name=$1 niceness=$2 project=${3:-$1} filter=${4:-} begun=$SECONDS
   rm -f "$results/$name.exit"

@@ -162,7 +162,7 @@ void Follow()
             }
         }
         writer.Receive(static _ => { });
-        Thread.Sleep(10); // This measures the delay of single updates, so they must not queue behind each other.
+        Thread.Sleep(10); // The next update must find idle nodes, and no event shows when the slowest one has synced.
     }
     var used = ProcessorTime.Of(processes) - usedBefore;
     Console.WriteLine(string.Create(CultureInfo.InvariantCulture,

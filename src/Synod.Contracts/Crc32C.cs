@@ -22,11 +22,6 @@ public static class Crc32C
             state = BitOperations.Crc32C(state, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
             bytes = bytes[sizeof(ulong)..];
         }
-        if (bytes.Length >= sizeof(uint))
-        {
-            state = BitOperations.Crc32C(state, BinaryPrimitives.ReadUInt32LittleEndian(bytes));
-            bytes = bytes[sizeof(uint)..];
-        }
         foreach (var one in bytes)
         {
             state = BitOperations.Crc32C(state, one);

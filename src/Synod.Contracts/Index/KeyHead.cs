@@ -45,6 +45,7 @@ internal static class KeyHead
     }
 
     /// <summary>The positions of the heads that equal <paramref name="head"/>; the end is exclusive.</summary>
+    /// <remarks>If no head is equal, both are the position at which it would be inserted.</remarks>
     public static (int Start, int End) FindEqual(ReadOnlySpan<ulong> heads, ulong head)
     {
         var start = CountBelow(heads, head);
