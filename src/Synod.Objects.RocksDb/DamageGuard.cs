@@ -1,5 +1,3 @@
-using RocksDbSharp;
-
 namespace Synod.Objects.RocksDb;
 
 /// <summary>

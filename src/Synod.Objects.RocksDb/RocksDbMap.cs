@@ -1,5 +1,5 @@
 using System.Globalization;
-using RocksDbSharp;
+using Synod.Objects.RocksDb.Native;
 using Synod.Objects.Storage;
 
 namespace Synod.Objects.RocksDb;
@@ -15,21 +15,20 @@ namespace Synod.Objects.RocksDb;
 public sealed class RocksDbMap : IOrderedMap
 {
     private static readonly byte[] InUseKey = "in use"u8.ToArray();
-    private static readonly WriteOptions Unlogged = new WriteOptions().DisableWal(1);
-    private static readonly FlushOptions Waiting = RocksDbSettings.ForFlush();
-    private static readonly WriteOptions Synced = new WriteOptions().SetSync(true);
+    private static readonly RocksDbHandle Unlogged = RocksDbSettings.ForWrites(isSynced: false);
+    private static readonly RocksDbHandle Synced = RocksDbSettings.ForWrites(isSynced: true);
+    private static readonly RocksDbHandle Waiting = RocksDbSettings.ForFlush();
 
     private readonly Shared _shared;
     private readonly ulong _state;
-    private readonly ColumnFamilyHandle _entries;
+    private readonly RocksDbHandle _entries;
     private readonly RocksDbReader _present;
-    private bool _isDisposed;
 
     private RocksDbMap(Shared shared, ulong state)
     {
         (_shared, _state) = (shared, state);
         _entries = shared.Open(state);
-        _present = new RocksDbReader(shared.Database, shared.Guard, _entries, null);
+        _present = new RocksDbReader(shared.Database, shared.Guard, _entries, isFrozen: false, () => shared.Close(state));
     }
 
     /// <inheritdoc/>
@@ -63,35 +62,17 @@ public sealed class RocksDbMap : IOrderedMap
     public void Write(MapChanges changes)
     {
         ArgumentNullException.ThrowIfNull(changes);
-        using var batch = new WriteBatch();
-        foreach (var change in changes.All)
-        {
-            if (change.IsPrefix)
-            {
-                var end = EndOf(change.Key);
-                batch.DeleteRange(change.Key, (ulong)change.Key.Length, end, (ulong)end.Length, _entries);
-            }
-            else if (change.Value is { } value)
-            {
-                batch.Put(change.Key, value.Span, _entries);
-            }
-            else
-            {
-                batch.Delete(change.Key, _entries);
-            }
-        }
-        _shared.Guard.Run(() => _shared.Database.Write(batch, Unlogged));
+        _shared.Guard.Run(() => _shared.Database.Write(_entries, Unlogged, changes));
     }
 
     /// <inheritdoc/>
-    public IMapReader Freeze() => OpenReader(_shared.Database.CreateSnapshot());
+    public IMapReader Freeze() => OpenReader(isFrozen: true);
 
     /// <inheritdoc/>
-    public IMapReader Share() => OpenReader(null);
+    public IMapReader Share() => OpenReader(isFrozen: false);
 
     /// <inheritdoc/>
-    public void Flush() => _shared.Guard.Run(
-        () => Native.Instance.rocksdb_flush_cf(_shared.Database.Handle, Waiting.Handle, _entries.Handle));
+    public void Flush() => _shared.Guard.Run(() => _shared.Database.Flush(_entries, Waiting));
 
     /// <inheritdoc/>
     public IOrderedMap CreateEmpty() => new RocksDbMap(_shared, _shared.UnusedState());
@@ -100,39 +81,20 @@ public sealed class RocksDbMap : IOrderedMap
     public void Replace()
     {
         Flush();
-        _shared.Database.Put(InUseKey, BitConverter.GetBytes(_state), writeOptions: Synced);
+        var changes = new MapChanges();
+        changes.Put(InUseKey, BitConverter.GetBytes(_state));
+        _shared.Database.Write(_shared.Default, Synced, changes);
         _shared.InUse = _state;
         _shared.DropClosed();
     }
 
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        if (_isDisposed)
-        {
-            return;
-        }
-        _isDisposed = true;
-        _shared.Close(_state); // RocksDB flushes when it is closed. If it cannot, the log has the commands.
-    }
+    /// <summary>RocksDB flushes when it is closed. If it cannot, the log has the commands.</summary>
+    public void Dispose() => _present.Dispose();
 
-    private RocksDbReader OpenReader(Snapshot? snapshot)
+    private RocksDbReader OpenReader(bool isFrozen)
     {
         _shared.Open(_state); // Another thread may read it after this map is closed.
-        return new RocksDbReader(_shared.Database, _shared.Guard, _entries, snapshot, () => _shared.Close(_state));
-    }
-
-    /// <summary>The first key after all keys with a prefix.</summary>
-    private static byte[] EndOf(byte[] prefix)
-    {
-        var end = prefix.ToArray();
-        var last = end.Length - 1;
-        while (end[last] == byte.MaxValue)
-        {
-            last--; // No prefix consists of such bytes only.
-        }
-        end[last]++;
-        return end[..(last + 1)];
+        return new RocksDbReader(_shared.Database, _shared.Guard, _entries, isFrozen, () => _shared.Close(_state));
     }
 
     /// <summary>The database, which all states share.</summary>
@@ -150,36 +112,34 @@ public sealed class RocksDbMap : IOrderedMap
             Directory.CreateDirectory(directory);
             Guard = new DamageGuard(directory);
             Guard.CheckDirectory();
-            var options = RocksDbSettings.ForDatabase();
+            using var options = RocksDbSettings.ForDatabase();
             FamilyOptions = RocksDbSettings.ForEntries(memoryBytes);
-            var families = new ColumnFamilies();
-            if (RocksDbSharp.RocksDb.TryListColumnFamilies(options, directory, out var names))
-            {
-                foreach (var name in names.Where(static name => name != ColumnFamilies.DefaultName))
-                {
-                    families.Add(name, FamilyOptions);
-                    _states.Add(ulong.Parse(name, CultureInfo.InvariantCulture));
-                }
-            }
             try
             {
-                Database = RocksDbSharp.RocksDb.Open(options, directory, families);
-                InUse = Database.Get(InUseKey) is { } bytes ? BitConverter.ToUInt64(bytes) : 0;
+                Database = new Database(directory, options, FamilyOptions);
+                Default = Database.Families[Database.DefaultFamily];
+                using var present = Database.CreateReadOptions(isFrozen: false);
+                InUse = Database.Get(Default, present, InUseKey) is { } bytes ? BitConverter.ToUInt64(bytes) : 0;
             }
             catch (RocksDbException error) when (DamageGuard.IsDamage(error))
             {
                 Database?.Dispose();
                 throw Guard.Describe(error.Message);
             }
+            _states.UnionWith(Database.Families.Keys
+                .Where(static name => name != Database.DefaultFamily)
+                .Select(static name => ulong.Parse(name, CultureInfo.InvariantCulture)));
         }
 
         public DamageGuard Guard { get; }
 
-        public RocksDbSharp.RocksDb Database { get; }
+        public Database Database { get; }
+
+        public RocksDbHandle Default { get; }
 
         public ulong InUse { get; set; }
 
-        private ColumnFamilyOptions FamilyOptions { get; }
+        private RocksDbHandle FamilyOptions { get; }
 
         public ulong UnusedState()
         {
@@ -189,14 +149,14 @@ public sealed class RocksDbMap : IOrderedMap
             }
         }
 
-        public ColumnFamilyHandle Open(ulong state)
+        public RocksDbHandle Open(ulong state)
         {
             lock (_lock)
             {
                 _open[state] = _open.GetValueOrDefault(state) + 1;
                 return _states.Add(state)
-                    ? Database.CreateColumnFamily(FamilyOptions, NameOf(state))
-                    : Database.GetColumnFamily(NameOf(state));
+                    ? Database.CreateFamily(NameOf(state), FamilyOptions)
+                    : Database.Families[NameOf(state)];
             }
         }
 
@@ -207,7 +167,7 @@ public sealed class RocksDbMap : IOrderedMap
             {
                 foreach (var state in _states.Where(state => state != InUse && !_open.ContainsKey(state)).ToList())
                 {
-                    Database.DropColumnFamily(NameOf(state));
+                    Database.DropFamily(NameOf(state));
                     _states.Remove(state);
                 }
             }
@@ -226,6 +186,7 @@ public sealed class RocksDbMap : IOrderedMap
                 if (_open.Count == 0)
                 {
                     Database.Dispose();
+                    FamilyOptions.Dispose();
                 }
             }
         }

@@ -1,39 +1,25 @@
-using RocksDbSharp;
+using Synod.Objects.RocksDb.Native;
 using Synod.Objects.Storage;
 
 namespace Synod.Objects.RocksDb;
 
 /// <summary>Reads a column family, as it is now or as it was at a snapshot.</summary>
-internal sealed class RocksDbReader : IMapReader
+/// <param name="database">The database.</param>
+/// <param name="guard">Reports damage.</param>
+/// <param name="entries">The column family.</param>
+/// <param name="isFrozen">Whether later writes are invisible.</param>
+/// <param name="closed">Called once, when the reader is disposed.</param>
+internal sealed class RocksDbReader(
+    Database database, DamageGuard guard, RocksDbHandle entries, bool isFrozen, Action closed) : IMapReader
 {
-    private readonly RocksDbSharp.RocksDb _database;
-    private readonly ColumnFamilyHandle _entries;
-    private readonly DamageGuard _guard;
-    private readonly Snapshot? _snapshot;
-    private readonly ReadOptions _options = new();
-    private Action? _closed;
-
-    /// <param name="database">The database.</param>
-    /// <param name="guard">Reports damage.</param>
-    /// <param name="entries">The column family.</param>
-    /// <param name="snapshot">What to read; null for the present state.</param>
-    /// <param name="closed">Called once, when the reader is disposed.</param>
-    public RocksDbReader(
-        RocksDbSharp.RocksDb database, DamageGuard guard, ColumnFamilyHandle entries, Snapshot? snapshot,
-        Action? closed = null)
-    {
-        (_database, _guard, _entries, _snapshot, _closed) = (database, guard, entries, snapshot, closed);
-        if (snapshot is not null)
-        {
-            _options.SetSnapshot(snapshot);
-        }
-    }
+    private readonly RocksDbHandle _options = database.CreateReadOptions(isFrozen);
+    private Action? _closed = closed;
 
     /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
         var bytes = key.ToArray();
-        var found = _guard.Run(() => _database.Get(bytes, _entries, _options));
+        var found = guard.Run(() => database.Get(entries, _options, bytes));
         value = found;
         return found is not null;
     }
@@ -41,15 +27,17 @@ internal sealed class RocksDbReader : IMapReader
     /// <inheritdoc/>
     public bool TryFindFirst(ReadOnlySpan<byte> from, out MapEntry entry)
     {
-        using var iterator = _database.NewIterator(_entries, _options);
-        return TryTake(iterator.Seek(from.ToArray()), out entry);
+        using var iterator = database.CreateIterator(entries, _options);
+        iterator.Seek(from);
+        return TryTake(iterator, out entry);
     }
 
     /// <inheritdoc/>
     public bool TryFindFirstKey(ReadOnlySpan<byte> from, out ReadOnlyMemory<byte> key)
     {
-        using var iterator = _database.NewIterator(_entries, _options);
-        var exists = HasEntry(iterator.Seek(from.ToArray()));
+        using var iterator = database.CreateIterator(entries, _options);
+        iterator.Seek(from);
+        var exists = guard.Run(iterator.HasEntry);
         key = exists ? iterator.Key() : default;
         return exists;
     }
@@ -57,13 +45,14 @@ internal sealed class RocksDbReader : IMapReader
     /// <inheritdoc/>
     public bool TryFindLast(ReadOnlySpan<byte> upTo, out MapEntry entry)
     {
-        using var iterator = _database.NewIterator(_entries, _options);
-        return TryTake(iterator.SeekForPrev(upTo.ToArray()), out entry);
+        using var iterator = database.CreateIterator(entries, _options);
+        iterator.SeekForPrevious(upTo);
+        return TryTake(iterator, out entry);
     }
 
     public IEnumerable<MapEntry> Scan(byte[] prefix)
     {
-        using var iterator = _database.NewIterator(_entries, _options);
+        using var iterator = database.CreateIterator(entries, _options);
         for (iterator.Seek(prefix); TryTake(iterator, out var entry) && entry.Key.Span.StartsWith(prefix);
             iterator.Next())
         {
@@ -74,24 +63,17 @@ internal sealed class RocksDbReader : IMapReader
     /// <inheritdoc/>
     public void Dispose()
     {
-        if (Interlocked.Exchange(ref _closed, null) is { } closed)
+        if (Interlocked.Exchange(ref _closed, null) is { } once)
         {
-            _snapshot?.Dispose();
-            closed();
+            _options.Dispose();
+            once();
         }
     }
 
     private bool TryTake(Iterator iterator, out MapEntry entry)
     {
-        var isValid = HasEntry(iterator);
-        entry = isValid ? new MapEntry(iterator.Key(), iterator.Value()) : default;
-        return isValid;
+        var exists = guard.Run(iterator.HasEntry);
+        entry = exists ? new MapEntry(iterator.Key(), iterator.Value()) : default;
+        return exists;
     }
-
-    /// <summary>An iterator also ends at an error. That must not look like the end of the entries.</summary>
-    private bool HasEntry(Iterator iterator) => _guard.Run(() =>
-    {
-        Native.Instance.rocksdb_iter_get_error(iterator.Handle);
-        return iterator.Valid();
-    });
 }

@@ -1,4 +1,4 @@
-using RocksDbSharp;
+using Synod.Objects.RocksDb.Native;
 
 namespace Synod.Objects.RocksDb;
 
@@ -14,43 +14,66 @@ internal static class RocksDbSettings
     /// <summary>Tables are written in such steps, so that the journal never waits for a whole table.</summary>
     private const ulong SyncBytes = 1 << 20;
 
+    private const byte On = 1;
+    private const int TwoLevelIndex = 2;
+    private const int FilterBitsPerKey = 10;
     private const int WriteBuffers = 4;
     private const int OpenFilesMax = 512;
     private const int LogFilesMax = 4;
     private const int LogFileBytesMax = 8 << 20;
 
-    public static DbOptions ForDatabase() => new DbOptions()
-        .SetCreateIfMissing()
-        .SetMaxOpenFiles(OpenFilesMax)
-        .SetBytesPerSync(SyncBytes)
-        .SetKeepLogFileNum(LogFilesMax)
-        .SetMaxLogFileSize(LogFileBytesMax);
-
-    public static ColumnFamilyOptions ForEntries(long memoryBytes)
+    public static RocksDbHandle ForDatabase()
     {
-        // Indexes and filters are loaded in small parts, and count against the cache.
-        var tables = new BlockBasedTableOptions()
-            .SetBlockCache(Cache.CreateLru((ulong)memoryBytes))
-            .SetFilterPolicy(BloomFilterPolicy.Create(10, false))
-            .SetCacheIndexAndFilterBlocks(true)
-            .SetIndexType(BlockBasedTableIndexType.TwoLevelIndex);
-        Native.Instance.rocksdb_block_based_options_set_partition_filters(tables.Handle, 1);
-        var options = new ColumnFamilyOptions()
-            .SetBlockBasedTableFactory(tables)
-            .SetWriteBufferSize((ulong)Math.Min(memoryBytes / WriteBuffers, WriteBufferBytesMax))
-            .SetMaxWriteBufferNumber(WriteBuffers);
-        // Otherwise every search that passes a large value would read its whole block.
-        Native.Instance.rocksdb_options_set_enable_blob_files(options.Handle, 1);
-        Native.Instance.rocksdb_options_set_min_blob_size(options.Handle, LargeValueBytes);
-        Native.Instance.rocksdb_options_set_enable_blob_gc(options.Handle, 1);
+        var options = new RocksDbHandle(LibRocksDb.CreateOptions(), LibRocksDb.DestroyOptions);
+        LibRocksDb.SetCreateIfMissing(options, On);
+        LibRocksDb.SetMaxOpenFiles(options, OpenFilesMax);
+        LibRocksDb.SetBytesPerSync(options, SyncBytes);
+        LibRocksDb.SetKeptLogFiles(options, LogFilesMax);
+        LibRocksDb.SetMaxLogFileSize(options, LogFileBytesMax);
         return options;
     }
 
-    public static FlushOptions ForFlush()
+    public static RocksDbHandle ForEntries(long memoryBytes)
     {
-        var options = new FlushOptions().SetWaitForFlush(true);
-        // Otherwise a flush can wait for a whole compaction.
-        Native.Instance.rocksdb_flushoptions_set_allow_write_stall(options.Handle, 1);
+        using var cache = new RocksDbHandle(LibRocksDb.CreateCache((nuint)memoryBytes), LibRocksDb.DestroyCache);
+        using var tables = new RocksDbHandle(LibRocksDb.CreateTableOptions(), LibRocksDb.DestroyTableOptions);
+        LibRocksDb.SetBlockCache(tables, cache);
+        LibRocksDb.SetFilterPolicy(tables, LibRocksDb.CreateBloomFilter(FilterBitsPerKey)); // The options free it.
+        // Indexes and filters are loaded in small parts, and count against the cache.
+        LibRocksDb.SetCacheIndexesAndFilters(tables, On);
+        LibRocksDb.SetIndexType(tables, TwoLevelIndex);
+        LibRocksDb.SetPartitionFilters(tables, On);
+        var options = new RocksDbHandle(LibRocksDb.CreateOptions(), LibRocksDb.DestroyOptions);
+        LibRocksDb.SetTableOptions(options, tables); // It copies them, and shares their cache.
+        LibRocksDb.SetWriteBufferSize(options, (nuint)Math.Min(memoryBytes / WriteBuffers, WriteBufferBytesMax));
+        LibRocksDb.SetMaxWriteBuffers(options, WriteBuffers);
+        // Otherwise every search that passes a large value would read its whole block.
+        LibRocksDb.SetBlobFiles(options, On);
+        LibRocksDb.SetMinBlobSize(options, LargeValueBytes);
+        LibRocksDb.SetBlobCollection(options, On);
+        return options;
+    }
+
+    /// <summary>A write is either synced to RocksDB's own log, or it is not in that log at all.</summary>
+    public static RocksDbHandle ForWrites(bool isSynced)
+    {
+        var options = new RocksDbHandle(LibRocksDb.CreateWriteOptions(), LibRocksDb.DestroyWriteOptions);
+        if (isSynced)
+        {
+            LibRocksDb.SetSync(options, On);
+        }
+        else
+        {
+            LibRocksDb.DisableLog(options, On);
+        }
+        return options;
+    }
+
+    public static RocksDbHandle ForFlush()
+    {
+        var options = new RocksDbHandle(LibRocksDb.CreateFlushOptions(), LibRocksDb.DestroyFlushOptions);
+        LibRocksDb.SetWait(options, On);
+        LibRocksDb.SetAllowWriteStall(options, On); // Otherwise a flush can wait for a whole compaction.
         return options;
     }
 }
