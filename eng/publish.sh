@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Publishes the executable to artifacts/synod, unless what is there was made from these very sources.
+# The executable is native if the machine can link one. NativeExecutable=true or false decides otherwise.
 # Prints the path of the executable as its last line. Needs bash 3.2 and POSIX tools, as macOS has them.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -8,6 +9,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 need_sdk
 
 target=artifacts/synod
+log=artifacts/publish.log
 mkdir -p artifacts
 # Two scripts may want the executable at once.
 take_lock artifacts/.publish.lock
@@ -16,7 +18,32 @@ take_lock artifacts/.publish.lock
 list_sources() {
   find src tools eng/BrowserExplorer.targets Directory.Build.props Directory.Packages.props global.json -type f \
     ! -path '*/bin/*' ! -path '*/obj/*' ! -name packages.lock.json -exec cksum {} + | LC_ALL=C sort
-  echo "SkipBrowserExplorer=${SkipBrowserExplorer:-}"
+  echo "SkipBrowserExplorer=${SkipBrowserExplorer:-} NativeExecutable=${NativeExecutable:-}"
+}
+
+can_link() {
+  [ "$(uname)" = Linux ] && { command -v clang || command -v gcc; } >/dev/null && command -v objcopy >/dev/null
+}
+
+publish() { # native: true or false
+  rm -rf "$target.new"
+  NativeExecutable=$1 dotnet publish src/Synod.Server -c Release -o "$target.new" -v q >"$log" 2>&1
+}
+
+publish_best() {
+  if [ -n "${NativeExecutable:-}" ]; then
+    publish "$NativeExecutable"
+  elif ! can_link; then
+    publish false
+  else
+    echo "It is compiled to native code. NativeExecutable=false builds sooner, but its nodes start more slowly." >&2
+    publish true && return
+    # An error of the compilers is one of the sources. Any other error means that this SDK lacks a part.
+    ! grep -qE 'error (CS|CA|IDE|IL)[0-9]' "$log" || return 1
+    grep -m 3 error "$log" >&2
+    echo "This machine cannot build a native executable. Building one for the .NET runtime ..." >&2
+    publish false
+  fi
 }
 
 # The way from one absolute directory to another.
@@ -26,15 +53,15 @@ relative_path() {
 
 list_sources >artifacts/.sources
 if [ ! -x "$target/synod" ] || ! cmp -s artifacts/.sources "$target/.sources"; then
-  echo "Building synod (Release); the first time takes a minute ..." >&2
+  echo "Building synod (Release); the first time takes some minutes ..." >&2
   # Into a new directory, renamed at the end: a running node keeps the files it was started from.
-  rm -rf "$target.new" "$target.old"
-  # The executable finds the runtime of this SDK even in a terminal where DOTNET_ROOT is not set.
+  rm -rf "$target.old"
+  # An executable that needs a runtime finds that of this SDK, even in a terminal where DOTNET_ROOT is not set.
   export AppHostDotNetSearch="AppRelative;EnvironmentVariable;Global"
   AppHostRelativeDotNet=$(relative_path "$(pwd -P)/$target" "$(runtime_root)")
   export AppHostRelativeDotNet
-  if ! dotnet publish src/Synod.Server -c Release -o "$target.new" -v q >artifacts/publish.log 2>&1; then
-    cat artifacts/publish.log >&2
+  if ! publish_best; then
+    cat "$log" >&2
     echo "The build failed." >&2
     exit 1
   fi

@@ -101,7 +101,7 @@ public sealed class ZeoApi : IConnectionApi
     internal async Task<byte[]> DescribeStatusAsync()
     {
         var databases = await Task.WhenAll(_databases.Select(DescribeAsync)).ConfigureAwait(false);
-        var json = JsonSerializer.SerializeToUtf8Bytes(databases.ToDictionary());
+        var json = JsonSerializer.SerializeToUtf8Bytes(databases.ToDictionary(), StatusJson.Default.Status);
         var message = new byte[Protocol.ZeoMessage.LengthBytes + json.Length];
         BinaryPrimitives.WriteInt32BigEndian(message, json.Length);
         json.CopyTo(message, Protocol.ZeoMessage.LengthBytes);

@@ -12,7 +12,7 @@ public sealed class SmallMemoryTests(ITestOutputHelper output)
 {
     private const int ValueBytes = 1_000_000;
     private static readonly NodePlace s_small =
-        NodePlace.Here with { Launcher = ["env", "DOTNET_GCHeapHardLimit=0x10000000"] };
+        NodePlace.Here with { Launcher = ["env", "DOTNET_GCHeapHardLimit=10000000"] }; // Hexadecimal: 256 MiB.
 
     [Fact]
     public async Task A_key_that_is_overwritten_for_long_fills_no_node_and_all_start_again()

@@ -1,5 +1,4 @@
 using System.Collections.Frozen;
-using System.Reflection;
 using Google.Protobuf.Reflection;
 using Synod.Api.Etcd.Hosting;
 using Synod.Protocol.Etcd;
@@ -31,6 +30,13 @@ internal static class GatewayRoutes
     /// default; <c>python3-etcd3gw</c> uses the oldest. The messages are the same under every prefix.
     /// </summary>
     private static readonly string[] s_prefixes = ["/v3/", "/v3beta/", "/v3alpha/"];
+
+    private static readonly FileDescriptor[] s_files =
+    [
+        KvReflection.Descriptor, WatchReflection.Descriptor, LeaseReflection.Descriptor, ClusterReflection.Descriptor,
+        MaintenanceReflection.Descriptor, AuthReflection.Descriptor, LockReflection.Descriptor,
+        ElectionReflection.Descriptor,
+    ];
 
     private static readonly (string Path, string Method)[] s_paths =
     [
@@ -109,11 +115,7 @@ internal static class GatewayRoutes
     }
 
     /// <summary>All methods in the .proto files, by service and name.</summary>
-    private static Dictionary<string, MethodDescriptor> MethodDescriptors() => typeof(RangeRequest).Assembly.GetTypes()
-        .Where(type => type is { IsAbstract: true, IsSealed: true }
-            && type.Name.EndsWith("Reflection", StringComparison.Ordinal))
-        .Select(type => type.GetProperty("Descriptor", BindingFlags.Public | BindingFlags.Static)?.GetValue(null))
-        .OfType<FileDescriptor>()
+    private static Dictionary<string, MethodDescriptor> MethodDescriptors() => s_files
         .SelectMany(file => file.Services)
         .SelectMany(service => service.Methods)
         .ToDictionary(method => $"{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Synod.KeyValue.Archives;
 
 namespace Synod.Server.Archives;
@@ -48,7 +48,7 @@ internal sealed record SavedSnapshot(
     }
 
     /// <summary>Formats it as JSON. The first four fields are the same as those of etcdctl.</summary>
-    public string ToJson() => JsonSerializer.Serialize(new Dictionary<string, object>
+    public string ToJson() => new JsonObject
     {
         ["hash"] = Checksum,
         ["revision"] = State.Revision,
@@ -57,5 +57,5 @@ internal sealed record SavedSnapshot(
         ["format"] = Format,
         ["leases"] = State.Leases,
         ["hasSha256"] = HasHash,
-    });
+    }.ToJsonString();
 }

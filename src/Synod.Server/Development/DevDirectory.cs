@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.Development;
@@ -12,6 +13,7 @@ internal sealed class DevDirectory : IDisposable
 {
     private const string LockFile = "lock";
     private const string ClusterFile = "cluster.json";
+    private const string NodesKey = "Nodes";
     private readonly FileStream _lock;
 
     private DevDirectory(FileStream lockFile) => _lock = lockFile;
@@ -89,7 +91,7 @@ internal sealed class DevDirectory : IDisposable
         }
         if (!File.Exists(clusterFile))
         {
-            File.WriteAllText(clusterFile, JsonSerializer.Serialize(new ClusterDescription(options.Nodes)));
+            File.WriteAllText(clusterFile, new JsonObject { [NodesKey] = options.Nodes }.ToJsonString());
         }
         foreach (var plan in options.Plans)
         {
@@ -105,15 +107,13 @@ internal sealed class DevDirectory : IDisposable
         }
         try
         {
-            return JsonSerializer.Deserialize<ClusterDescription>(File.ReadAllText(clusterFile))?.Nodes;
+            return (int?)JsonNode.Parse(File.ReadAllText(clusterFile))?[NodesKey];
         }
-        catch (JsonException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException)
         {
             throw new UserErrorException(
                 $"{clusterFile} cannot be read; --fresh deletes the data of the cluster",
                 SynodCommandLine.ExitCodeFailure);
         }
     }
-
-    private sealed record ClusterDescription(int Nodes);
 }

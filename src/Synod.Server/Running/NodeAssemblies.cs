@@ -1,4 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Synod.Engine;
 using Synod.Hosting;
 using Synod.KeyValue;
@@ -17,11 +19,16 @@ internal static class NodeAssemblies
         [typeof(NodeHost), typeof(StateMachineNode), typeof(KeyValueNode), typeof(Journal), typeof(TcpPeers)];
 
     /// <summary>Loads the assemblies that the layers use directly.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Only the native executable is trimmed.")]
     public static void Load()
     {
-        foreach (var name in Layers.SelectMany(static layer => layer.Assembly.GetReferencedAssemblies()))
+        if (!RuntimeFeature.IsDynamicCodeSupported)
         {
-            Assembly.Load(name);
+            return; // The native executable contains all its code.
+        }
+        foreach (var layer in Layers)
+        {
+            Array.ForEach(layer.Assembly.GetReferencedAssemblies(), static name => Assembly.Load(name));
         }
     }
 }

@@ -34,6 +34,10 @@ internal static class NodeProcess
         {
             log.UnknownVariable(variable);
         }
+        foreach (var variable in RuntimeVariables.Ignored())
+        {
+            log.NumberNotRead(variable);
+        }
         if (options.SettingsWithoutEffect.Count > 0)
         {
             var settings = string.Join(", ", options.SettingsWithoutEffect);
