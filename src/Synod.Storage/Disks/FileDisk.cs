@@ -23,9 +23,7 @@ public abstract class FileDisk : IDisk, IDisposable
     /// <summary>The file that is locked while the directory is in use.</summary>
     internal const string LockFile = "LOCK";
 
-    private const int FillBytes = 1 << 20;
-
-    private static readonly Memory<byte> s_zeros = AlignedMemory.Allocate(FillBytes);
+    private static readonly Memory<byte> s_zeros = AlignedMemory.Allocate(FillPace.LargeStepBytes);
 
     private readonly string _directory;
     private readonly Dictionary<string, SafeFileHandle> _handles = []; // The order of enumeration has no effect.
@@ -34,6 +32,10 @@ public abstract class FileDisk : IDisk, IDisposable
     private readonly TemporaryFile _temporary;
     private BackgroundRequests? _background;
     private volatile bool _disposed;
+
+    // The owner's writes, which set the pace of the fillers.
+    private long _writtenBytes;
+    private long _lastWrite;
 
     private protected FileDisk(string directory)
     {
@@ -170,6 +172,8 @@ public abstract class FileDisk : IDisk, IDisposable
                 var handle = HandleOf(request.Name);
                 Write(handle, request.Bytes.Span, request.Offset, unusedAfter: request.Length);
                 SyncData(handle);
+                Interlocked.Add(ref _writtenBytes, request.Bytes.Length);
+                Volatile.Write(ref _lastWrite, Stopwatch.GetTimestamp());
                 break;
             case DiskOperation.CreateZeroFilled:
                 CreateZeroFilled(request.Name, request.Length);
@@ -191,16 +195,35 @@ public abstract class FileDisk : IDisk, IDisposable
 
     private void CreateZeroFilled(string name, long length) => Create(name, file =>
     {
-        for (var at = 0L; at < length; at += FillBytes)
+        var writtenBefore = Volatile.Read(ref _writtenBytes);
+        for (var at = 0L; at < length;)
         {
             if (_disposed)
             {
                 throw new IOException("cancelled: the disk is being closed");
             }
-            WriteZeros(file, s_zeros.Span[..(int)Math.Min(FillBytes, length - at)], at);
+            var count = (int)Math.Min(WaitForStep(at, writtenBefore), length - at);
+            WriteZeros(file, s_zeros.Span[..count], at);
             SyncData(file); // In small steps, so that a sync of the journal never waits behind many megabytes.
+            at += count;
         }
     });
+
+    private int WaitForStep(long filled, long writtenBefore)
+    {
+        var began = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            var step = FillPace.NextStep(
+                filled, Volatile.Read(ref _writtenBytes) - writtenBefore,
+                Stopwatch.GetElapsedTime(Volatile.Read(ref _lastWrite)), Stopwatch.GetElapsedTime(began));
+            if (step > 0)
+            {
+                return step;
+            }
+            Thread.Sleep(1); // The pause gives the disk to the journal, which should not pay for a wake-up.
+        }
+    }
 
     private void Create(string name, Action<SafeFileHandle> write)
     {
