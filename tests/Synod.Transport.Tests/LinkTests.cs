@@ -30,6 +30,19 @@ public sealed class LinkTests
     }
 
     [Fact]
+    public async Task When_one_lane_reaches_a_restarted_node_the_others_do_not_wait_for_their_timers()
+    {
+        await using var world = new PeerWorld();
+        var (clock, port, redial) = (new StoppedClock(), TestPorts.Take(), TimeSpan.FromMilliseconds(50));
+        var members = Wire.Members(new Dictionary<uint, int> { [1] = 1, [2] = port });
+        var node = world.Start(1, 2, options => options with { Clock = clock, Members = members, RedialLeast = redial });
+        world.Until("three lanes have failed", () => clock.CountDueWithin(redial) == 3);
+        world.Start(2, 2, port: port);
+        clock.Elapse(1);
+        world.Until("all lanes are up", node.IsUpToAll);
+    }
+
+    [Fact]
     public async Task A_damaged_frame_closes_only_its_own_connection()
     {
         // The real n1 reconnects after this time and replaces the forger. Before that the forger must have written.

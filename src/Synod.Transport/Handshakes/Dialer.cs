@@ -21,9 +21,11 @@ internal sealed class Dialer(
             while (!stop.IsCancellationRequested && !lane.IsStopped)
             {
                 ConnectionEnd? end = null;
+                var reached = lane.Peer.NextReached;
                 if (await DialAsync(stop).ConfigureAwait(false) is { } connection)
                 {
                     _lastRefusal = null;
+                    lane.Peer.Reached();
                     end = await connection.Ended.WaitAsync(stop).ConfigureAwait(false);
                 }
                 // A peer that was connected probably returns soon. A refusal is probably permanent.
@@ -36,7 +38,12 @@ internal sealed class Dialer(
                 // The delay is random. Otherwise all members would reconnect to a returning node at the same time.
                 var delay = wait * (0.5 + (Random.Shared.NextDouble() / 2));
                 var holdOff = lane.Peer.HoldOff.Left;
-                await Task.Delay(delay > holdOff ? delay : holdOff, options.Clock, stop).ConfigureAwait(false);
+                // Once another lane has reached the peer, this one follows. Otherwise a node that has restarted would
+                // get heartbeats, but no decrees, for up to RedialMost.
+                var pause = end is null && holdOff <= TimeSpan.Zero
+                    ? reached.WaitAsync(delay, options.Clock, stop)
+                    : Task.Delay(delay > holdOff ? delay : holdOff, options.Clock, stop);
+                await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The loop checks for a stop.
                 wait = wait * 2 < options.RedialMost ? wait * 2 : options.RedialMost;
             }
         }

@@ -9,6 +9,7 @@ namespace Synod.Transport.Links;
 internal sealed class Peer
 {
     private readonly Lane[] _lanes;
+    private TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public Peer(NodeId id, PeerAddress address, LinkEnvironment environment)
     {
@@ -38,6 +39,13 @@ internal sealed class Peer
     public RefusalMemory Refusals { get; } = new();
 
     public HoldOff HoldOff { get; }
+
+    /// <summary>Completes at the next call of <see cref="Reached"/>.</summary>
+    public Task NextReached => Volatile.Read(ref _reached).Task;
+
+    /// <summary>This node has connected one of the lanes.</summary>
+    public void Reached() =>
+        Interlocked.Exchange(ref _reached, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
     /// <summary>Refuses the peer on all lanes and starts a hold-off.</summary>
     public void Refuse(string reason)
