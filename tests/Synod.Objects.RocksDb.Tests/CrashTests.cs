@@ -94,6 +94,52 @@ public sealed class CrashTests : IDisposable
     }
 
     [Fact]
+    public void A_closed_map_throws_instead_of_reading_freed_memory()
+    {
+        var map = RocksDbMap.Open(_directory, 1 << 20);
+        Put(map, 0, 1);
+        map.Dispose();
+        Assert.Throws<ObjectDisposedException>(() => map.TryGet(Key(0), out _));
+        Assert.Throws<ObjectDisposedException>(() => map.TryFindFirst(Key(0), out _));
+        Assert.Throws<ObjectDisposedException>(() => Put(map, 1, 1));
+    }
+
+    [Fact]
+    public void A_scan_can_end_after_its_reader_and_its_map_are_closed()
+    {
+        var map = RocksDbMap.Open(_directory, 1 << 20);
+        Put(map, 0, 2);
+        var frozen = map.Freeze();
+        using (var scan = frozen.Scan([]).GetEnumerator())
+        {
+            Assert.True(scan.MoveNext());
+            frozen.Dispose();
+            map.Dispose();
+            Assert.True(scan.MoveNext());
+            Assert.Equal(Key(1), scan.Current.Key.ToArray());
+        }
+        RocksDbMap.Open(_directory, 1 << 20).Dispose(); // The end of the scan has unlocked the directory.
+    }
+
+    [Fact]
+    public void An_empty_value_is_not_a_missing_one()
+    {
+        using var map = RocksDbMap.Open(_directory, 1 << 20);
+        var changes = new MapChanges();
+        changes.Put(Key(0), Array.Empty<byte>());
+        map.Write(changes);
+        Assert.True(map.TryGet(Key(0), out var value));
+        Assert.True(value.IsEmpty);
+    }
+
+    [Fact]
+    public void A_directory_that_is_in_use_is_not_damaged()
+    {
+        using var map = RocksDbMap.Open(_directory, 1 << 20);
+        Assert.Throws<RocksDbException>(() => RocksDbMap.Open(_directory, 1 << 20));
+    }
+
+    [Fact]
     public void Two_new_states_share_no_entries()
     {
         using var map = RocksDbMap.Open(_directory, 1 << 20);

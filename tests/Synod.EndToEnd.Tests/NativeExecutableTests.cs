@@ -1,0 +1,72 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Synod.Objects.Client;
+using Xunit.Abstractions;
+
+namespace Synod.EndToEnd.Tests;
+
+/// <summary>
+/// Parts that could fail only in a native executable, because they use reflection, events of the runtime, or native
+/// libraries. Their other tests run in the .NET runtime.
+/// </summary>
+public sealed class NativeExecutableTests(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task Objects_are_stored_in_RocksDB_and_described_in_JSON()
+    {
+        var port = TestPorts.Take();
+        string[] flags = ["--listen-zeo-urls", $"zeo://127.0.0.1:{port}"];
+        await using var cluster = await TestCluster.StartAsync(output, 1, flags);
+        var node = cluster.Nodes[0];
+        await using (var store = ObjectStore.Connect<Root>($"127.0.0.1:{port}"))
+        {
+            await store.WriteAsync(root => Task.FromResult(root.Text = "kept"));
+        }
+        Assert.Equal(0, await node.TerminateAsync());
+        Assert.NotEmpty(Directory.GetFiles(node.DataDirectory, "*.sst", SearchOption.AllDirectories));
+        node.Start(flags);
+        await cluster.WaitUntilServingAsync(node);
+        await using (var store = ObjectStore.Connect<Root>($"127.0.0.1:{port}"))
+        {
+            Assert.Equal("kept", await store.ReadAsync(root => Task.FromResult(root.Text)));
+        }
+
+        using var probe = new TcpClient();
+        await probe.ConnectAsync(IPAddress.Loopback, port);
+        await probe.GetStream().WriteAsync("\0\0\0\u0004ruok"u8.ToArray());
+        using var answer = new StreamReader(probe.GetStream(), Encoding.Latin1);
+        var status = await answer.ReadToEndAsync().WaitAsync(TestCluster.Patience);
+        Assert.Contains("\"lock_time\":null,\"timeout-thread-is-alive\":true", status, StringComparison.Ordinal);
+        foreach (var page in (string[])["/console/status", "/console/objects"])
+        {
+            Assert.StartsWith("{", (await cluster.GetTextAsync(node, page)).TrimStart('['), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Pauses_of_the_garbage_collector_are_measured()
+    {
+        await using var cluster = await TestCluster.StartAsync(output, 1);
+        await TestCluster.WaitAsync("a pause is reported", async () =>
+        {
+            await cluster.PutEventuallyAsync("garbage", new string('a', 1_000_000), cluster.Nodes[0]);
+            return await cluster.MetricAsync(cluster.Nodes[0], "dotnet_gc_pause_longest_seconds") > 0;
+        });
+    }
+
+    [Fact]
+    public async Task A_limit_of_the_heap_is_never_ignored_without_a_warning()
+    {
+        var place = NodePlace.Here with { Launcher = ["env", "DOTNET_GCHeapHardLimit=0x10000000"] };
+        await using var cluster = await TestCluster.StartAsync(output, [place], static _ => Task.CompletedTask);
+        var node = cluster.Nodes[0];
+        await node.WaitForLineAsync("limits in bytes");
+        Assert.NotEqual(node.HasLine($"memory={0x10000000} "), node.HasLine("DOTNET_GCHeapHardLimit was ignored"));
+    }
+
+    private sealed class Root
+    {
+        public string Text { get; set; } = "";
+    }
+}
