@@ -24,6 +24,10 @@ internal sealed class RequestHead : IHeaderSink
 
     private readonly HpackDecoder _decoder = new();
     private readonly PooledBuffer _block = new();
+
+    /// <summary>The last encoded block, if the same bytes would have the same fields again; otherwise empty.</summary>
+    private readonly PooledBuffer _repeatable = new();
+
     private Values _values;
     private bool _isUnusual;
     private bool _hasRegularField;
@@ -70,12 +74,18 @@ internal sealed class RequestHead : IHeaderSink
     /// <exception cref="Http2ProtocolException">The block is malformed or too long.</exception>
     public void Decode(ReadOnlySpan<byte> block)
     {
+        if (!block.IsEmpty && block.SequenceEqual(_repeatable.Written))
+        {
+            return;
+        }
+        _repeatable.Clear();
         _block.Clear();
         (_values, _isUnusual, _hasRegularField) = (default, false, false);
         var sink = this;
         try
         {
-            _decoder.Decode(block, ref sink);
+            var hasChangedTable = _decoder.Decode(block, ref sink);
+            _repeatable.Append(hasChangedTable ? [] : block);
         }
         catch (Http2ProtocolException e) when (e.Code == Http2Error.Protocol)
         {
@@ -84,7 +94,11 @@ internal sealed class RequestHead : IHeaderSink
     }
 
     /// <summary>Returns the memory of the fields to the pool.</summary>
-    public void Release() => _block.Return();
+    public void Release()
+    {
+        _block.Return();
+        _repeatable.Return();
+    }
 
     /// <inheritdoc/>
     public void Field(scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> value)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 
 namespace Synod.Api.Etcd.Hosting;
 
@@ -33,6 +34,7 @@ internal sealed class PooledBuffer(AnswerBudget? budget = null) : IBufferWriter<
     public ReadOnlyMemory<byte> WrittenMemory => _bytes.AsMemory(0, Length);
 
     /// <summary>Appends <paramref name="count"/> bytes; the caller must write all of them.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Append(int count)
     {
         Ensure(count);
@@ -108,6 +110,7 @@ internal sealed class PooledBuffer(AnswerBudget? budget = null) : IBufferWriter<
         return _bytes.AsSpan(Length);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Ensure(int count)
     {
         if (Length + (long)count > _bytes.Length)

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Synod.Api.Etcd.Hosting;
 
 namespace Synod.Api.Etcd.Protocol;
@@ -9,9 +10,11 @@ namespace Synod.Api.Etcd.Protocol;
 internal static class ProtobufWriter
 {
     /// <summary>The length of a number as varint.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int SizeOf(ulong value) => (BitOperations.Log2(value | 1) * 9 + 73) / 64;
 
     /// <summary>The length of a numeric field with its tag; 0 if the number is zero.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int SizeOfField(int field, long value) =>
         value == 0 ? 0 : SizeOf((ulong)field << 3) + SizeOf((ulong)value);
 
@@ -22,6 +25,7 @@ internal static class ProtobufWriter
     /// <summary>
     /// The length of a message field with its tag and length prefix. An empty message is written, too.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int SizeOfMessage(int field, int length) =>
         SizeOf((ulong)field << 3) + SizeOf((ulong)length) + length;
 

@@ -157,7 +157,10 @@ internal sealed partial class KeyIndex
         while (low < high)
         {
             var middle = (low + high) >> 1;
-            var order = _bytes[leaf.Keys[middle]].SequenceCompareTo(key);
+            // If prefix and head cover the key, only the lengths can differ. That saves a read from another page.
+            var order = key.Length <= leaf.PrefixLength + sizeof(ulong)
+                ? leaf.Keys[middle].Length - key.Length
+                : _bytes[leaf.Keys[middle]].SequenceCompareTo(key);
             if (order == 0)
             {
                 found = true;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Synod.Paxos;
 
@@ -36,7 +37,11 @@ internal sealed class ByteSlabs
     public int Arrays { get; private set; }
 
     /// <summary>The bytes of a reference. They are valid until they are freed.</summary>
-    public ReadOnlySpan<byte> this[SlabRef bytes] => _data[bytes.Slab].AsSpan(bytes.Offset, bytes.Length);
+    public ReadOnlySpan<byte> this[SlabRef bytes]
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _data[bytes.Slab].AsSpan(bytes.Offset, bytes.Length);
+    }
 
     public SlabRef Store(ReadOnlySpan<byte> bytes)
     {

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
 
@@ -68,15 +69,19 @@ public sealed class ByteWriter(int capacity = 4096)
     /// <summary>
     /// Appends <paramref name="count"/> bytes. The caller fills the returned span before the next write.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Take(int count)
     {
         var needed = checked(Length + count);
         if (needed > _bytes.Length)
         {
-            Array.Resize(ref _bytes, (int)Math.Max(needed, Math.Min(_bytes.Length * 2L, Array.MaxLength)));
+            Grow(needed);
         }
         var span = _bytes.AsSpan(Length, count);
         Length = needed;
         return span;
     }
+
+    private void Grow(int needed) =>
+        Array.Resize(ref _bytes, (int)Math.Max(needed, Math.Min(_bytes.Length * 2L, Array.MaxLength)));
 }

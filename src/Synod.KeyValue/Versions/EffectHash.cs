@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Synod.KeyValue.Versions;
 
@@ -18,6 +19,7 @@ internal struct EffectHash(ulong sum)
     public readonly ulong Sum => _sum;
 
     /// <summary>Mixes in a number. From the same hash, different numbers always lead to different hashes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Add(ulong number)
     {
         var mixed = (_sum ^ number) * First;

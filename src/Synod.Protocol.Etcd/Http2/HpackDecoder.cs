@@ -26,12 +26,13 @@ internal sealed class HpackDecoder(int tableBytesLimit = HpackDecoder.TableBytes
     public HpackDynamicTable Table => _table;
 
     /// <summary>Decodes one complete block.</summary>
+    /// <returns>Whether the block has changed the dynamic table.</returns>
     /// <exception cref="Http2ProtocolException">The block is malformed. The decoder cannot be used any
     /// more.</exception>
-    public void Decode<TSink>(ReadOnlySpan<byte> block, ref TSink sink)
+    public bool Decode<TSink>(ReadOnlySpan<byte> block, ref TSink sink)
         where TSink : IHeaderSink
     {
-        var fieldSeen = false;
+        var (fieldSeen, isChanged) = (false, false);
         while (!block.IsEmpty)
         {
             var first = block[0];
@@ -47,6 +48,7 @@ internal sealed class HpackDecoder(int tableBytesLimit = HpackDecoder.TableBytes
                 Literal(ref block, 6, out var name, out var value);
                 sink.Field(name, value);
                 _table.Add(new HeaderField(name.ToArray(), value.ToArray()));
+                isChanged = true;
             }
             else if (first >= 0x20)
             {
@@ -56,6 +58,7 @@ internal sealed class HpackDecoder(int tableBytesLimit = HpackDecoder.TableBytes
                     throw new Http2ProtocolException("a header table update after a field");
                 }
                 _table.Resize(ReadInteger(ref block, 5));
+                isChanged = true;
                 continue;
             }
             else
@@ -66,6 +69,7 @@ internal sealed class HpackDecoder(int tableBytesLimit = HpackDecoder.TableBytes
             }
             fieldSeen = true;
         }
+        return isChanged;
     }
 
     /// <summary>Reads an integer with a prefix of N bits (RFC 7541, §5.1).</summary>
