@@ -10,19 +10,26 @@ need_sdk
 
 target=artifacts/synod
 log=artifacts/publish.log
+# The log of a failed native build. It stays beside the executable that was built instead.
+native_failure=native-build.log
 mkdir -p artifacts
 # Two scripts may want the executable at once.
 take_lock artifacts/.publish.lock
+# dotnet catches these signals and ends like a failed build.
+trap 'exit 130' INT
+trap 'exit 143' TERM
+
+can_link() {
+  [ "$(uname)" = Linux ] && { command -v clang || command -v gcc; } >/dev/null && command -v objcopy >/dev/null
+}
+
+native=${NativeExecutable:-$(can_link && echo possible || echo false)}
 
 # Checksums, sizes and names of everything that the executable is made from.
 list_sources() {
   find src tools eng/BrowserExplorer.targets Directory.Build.props Directory.Packages.props global.json -type f \
     ! -path '*/bin/*' ! -path '*/obj/*' ! -name packages.lock.json -exec cksum {} + | LC_ALL=C sort
-  echo "SkipBrowserExplorer=${SkipBrowserExplorer:-} NativeExecutable=${NativeExecutable:-}"
-}
-
-can_link() {
-  [ "$(uname)" = Linux ] && { command -v clang || command -v gcc; } >/dev/null && command -v objcopy >/dev/null
+  echo "SkipBrowserExplorer=${SkipBrowserExplorer:-} native=$native"
 }
 
 publish() { # native: true or false
@@ -31,19 +38,17 @@ publish() { # native: true or false
 }
 
 publish_best() {
-  if [ -n "${NativeExecutable:-}" ]; then
-    publish "$NativeExecutable"
-  elif ! can_link; then
-    publish false
-  else
-    echo "It is compiled to native code. NativeExecutable=false builds sooner, but its nodes start more slowly." >&2
-    publish true && return
-    # An error of the compilers is one of the sources. Any other error means that this SDK lacks a part.
-    ! grep -qE 'error (CS|CA|IDE|IL)[0-9]' "$log" || return 1
-    grep -m 3 error "$log" >&2
-    echo "This machine cannot build a native executable. Building one for the .NET runtime ..." >&2
-    publish false
+  if [ "$native" != possible ]; then
+    publish "$native"
+    return
   fi
+  echo "It is compiled to native code. NativeExecutable=false builds sooner, but its nodes start more slowly." >&2
+  publish true && "$target.new/synod" --version >>"$log" 2>&1 && return
+  # An error of the compilers is one of the sources. After any other error, this SDK or machine probably lacks a part.
+  ! grep -qE 'error (CS|CA|IDE|IL)[0-9]' "$log" || return 1
+  mv "$log" "artifacts/$native_failure"
+  echo "The native build failed. Building for the .NET runtime ..." >&2
+  publish false && mv "artifacts/$native_failure" "$target.new/"
 }
 
 # The way from one absolute directory to another.
@@ -69,5 +74,8 @@ if [ ! -x "$target/synod" ] || ! cmp -s artifacts/.sources "$target/.sources"; t
   [ ! -e "$target" ] || mv "$target" "$target.old"
   mv "$target.new" "$target"
   rm -rf "$target.old"
+fi
+if [ -e "$target/$native_failure" ]; then
+  echo "This executable is not native: see $target/$native_failure. To try again, set NativeExecutable=true." >&2
 fi
 echo "$PWD/$target/synod"

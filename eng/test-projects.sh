@@ -39,6 +39,7 @@ build_for_tests() {
     echo "0 passed, 1 failed"
     return 1
   fi
+  grep 'is not native' "$results/publish.log" || true
 }
 
 # These projects only compute and have no clock. They get the processor time that the others leave unused.

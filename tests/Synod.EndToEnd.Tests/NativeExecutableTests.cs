@@ -55,14 +55,16 @@ public sealed class NativeExecutableTests(ITestOutputHelper output)
         });
     }
 
-    [Fact]
-    public async Task A_limit_of_the_heap_is_never_ignored_without_a_warning()
+    [Theory]
+    [InlineData("DOTNET_GCHeapHardLimit=0x10000000")]
+    [InlineData("COMPlus_GCHeapHardLimit=10000000")]
+    public async Task A_limit_of_the_heap_is_never_ignored_without_a_warning(string variable)
     {
-        var place = NodePlace.Here with { Launcher = ["env", "DOTNET_GCHeapHardLimit=0x10000000"] };
+        var place = NodePlace.Here with { Launcher = ["env", variable] };
         await using var cluster = await TestCluster.StartAsync(output, [place], static _ => Task.CompletedTask);
         var node = cluster.Nodes[0];
         await node.WaitForLineAsync("limits in bytes");
-        Assert.NotEqual(node.HasLine($"memory={0x10000000} "), node.HasLine("DOTNET_GCHeapHardLimit was ignored"));
+        Assert.NotEqual(node.HasLine($"memory={0x10000000} "), node.HasLine("GCHeapHardLimit was ignored"));
     }
 
     private sealed class Root

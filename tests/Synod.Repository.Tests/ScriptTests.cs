@@ -20,6 +20,48 @@ public sealed class ScriptTests
         Repository.Read(script).Split('\n').Where(line => !line.TrimStart().StartsWith('#')),
         line => line.Contains(word, StringComparison.Ordinal)));
 
+    [Theory]
+    [InlineData("true", 0, "true", false)]
+    [InlineData("echo error NU1102; exit 1", 0, "true false", true)]
+    [InlineData("echo error IL3050; exit 1", 1, "true true", false)]
+    [InlineData("kill -TERM $PPID; exit 1", 143, "true true", false)]
+    public async Task Only_a_failure_of_the_native_tools_leads_to_a_build_for_the_runtime(
+        string nativeBuild, int exitCode, string builds, bool warns)
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            return; // Only there the script builds a native executable.
+        }
+        var directory = Directory.CreateTempSubdirectory("synod-test-").FullName;
+        try
+        {
+            // The script runs twice in an empty copy of the repository, with stand-ins for all tools.
+            var line = $$"""
+                cd {{directory}}; mkdir bin src tools; cp -r {{Repository.PathOf("eng")}} .
+                touch Directory.Build.props Directory.Packages.props global.json bin/gcc bin/objcopy
+                cat >bin/dotnet <<'END'
+                #!/usr/bin/env bash
+                [ "$1" = publish ] || { echo 10.0; exit; }
+                echo "$NativeExecutable" >>builds
+                [ "$NativeExecutable" = false ] || { {{nativeBuild}}; }
+                mkdir "$6"; install /dev/null "$6/synod"
+                END
+                chmod +x bin/*; export PATH=$PWD/bin:$PATH; unset NativeExecutable
+                eng/publish.sh >first 2>&1; eng/publish.sh >second 2>&1
+                """;
+            using var process = Process.Start("bash", ["-c", line]);
+            await process.WaitForExitAsync();
+            Assert.Equal(exitCode, process.ExitCode);
+            Assert.Equal(builds.Split(' '), await File.ReadAllLinesAsync(Path.Combine(directory, "builds")));
+            var output = await File.ReadAllTextAsync(Path.Combine(directory, "second"));
+            Assert.Equal(warns, output.Contains("is not native", StringComparison.Ordinal));
+        }
+        finally
+        {
+            Directory.Delete(directory, recursive: true);
+        }
+    }
+
     [Fact]
     public async Task Only_one_script_at_a_time_has_the_lock_and_a_dead_one_loses_it()
     {

@@ -36,7 +36,7 @@ internal static class NodeProcess
         }
         foreach (var variable in RuntimeVariables.Ignored())
         {
-            log.NumberNotRead(variable);
+            log.RuntimeVariableIgnored(variable);
         }
         if (options.SettingsWithoutEffect.Count > 0)
         {

@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Runtime.CompilerServices;
 
 namespace Synod.Server.Running;
@@ -6,12 +5,12 @@ namespace Synod.Server.Running;
 /// <summary>Variables of the garbage collector, such as the limit of the heap.</summary>
 internal static class RuntimeVariables
 {
-    /// <summary>The .NET runtime reads numbers that begin with 0x. A native executable silently ignores them.</summary>
+    /// <summary>The variables that the .NET runtime would read, but that a native executable silently ignores.</summary>
     public static IEnumerable<string> Ignored() => RuntimeFeature.IsDynamicCodeSupported
         ? []
-        : from variable in Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
-          let name = (string)variable.Key
-          where name.StartsWith("DOTNET_GC", StringComparison.Ordinal)
-              && variable.Value is string text && text.StartsWith("0x", StringComparison.OrdinalIgnoreCase)
-          select name;
+        : Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(IsIgnored);
+
+    private static bool IsIgnored(string name) => name.StartsWith("COMPlus_GC", StringComparison.Ordinal)
+        || (name.StartsWith("DOTNET_GC", StringComparison.Ordinal)
+            && Environment.GetEnvironmentVariable(name)?.StartsWith("0x", StringComparison.OrdinalIgnoreCase) == true);
 }
