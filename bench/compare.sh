@@ -158,11 +158,7 @@ esac
 temporary=$(mktemp -d "$data/synod-bench.XXXXXX")
 
 if [[ -z $synod ]]; then
-  echo "publishing synod ..." >&2
-  dotnet publish "$repository/src/Synod.Server" -c Release -o "$temporary/publish" -v q -nodeReuse:false \
-    >"$temporary/publish.log" 2>&1 ||
-    { tail -20 "$temporary/publish.log" >&2; fail "synod does not build"; }
-  synod="$temporary/publish/synod"
+  synod=$("$repository/eng/publish.sh" | tail -n 1) || fail "synod does not build"
 fi
 
 # ---- the nodes
@@ -232,8 +228,8 @@ measure() { # system, arguments of synod bench; the result goes to $temporary/re
   shift
   check_alive "$system"
   ((SECONDS < minutes_max * 60)) || fail "gave up after $minutes_max minutes (--minutes-max)"
-  # The generator compiles each method once, at its first call. Otherwise its compiler would take processor time from the
-  # servers during the first seconds.
+  # A generator that is not native compiles each method once, at its first call. Otherwise its compiler would take
+  # processor time from the servers during the first seconds.
   DOTNET_TieredCompilation=0 DOTNET_ReadyToRun=0 timeout $((seconds + 300)) "$synod" bench "$@" --keys "$keys" --json \
     --endpoints "$(endpoints "$system")" --server-pids "${processes[$system]}" >"$temporary/result" &
   measuring=$!
@@ -259,7 +255,7 @@ load_before=$(cut -d ' ' -f 1 /proc/loadavg)
 for shape in "${shape_list[@]}"; do
   read -ra arguments <<<"${shape_arguments[$shape]}"
   if [[ -n ${processes[synod]:-} ]]; then
-    echo "$shape: waiting for synod's compiler, at most two minutes ..." >&2
+    echo "$shape: warming up synod ..." >&2
     python3 "$here/warm_up.py" "${processes[synod]}" "$synod" bench "${arguments[@]}" --seconds 2 \
       --keys "$keys" --json --endpoints "$(endpoints synod)" &
     measuring=$!

@@ -202,7 +202,7 @@ def compare(arguments, data):
         redis = start_redis(data, redis_port)
         every = [node.redis for node in synod.nodes]
         if arguments.rounds:
-            print("waiting for synod's compiler, at most two minutes ...", file=sys.stderr)
+            print("warming up synod ...", file=sys.stderr)
             # Other keys than those that are measured, so that only the compiler gains from it.
             until_compiled([node.process.pid for node in synod.nodes], lambda: (
                 benchmark(every, 1, "SET", "warm:__rand_int__", "x"), benchmark(every, 1, "GET", "warm:__rand_int__")))

@@ -3,7 +3,7 @@
 
 A node starts with precompiled code. The runtime compiles each busy method again, on a thread of its own. This takes
 some seconds of processor time for each node. A measurement during this time mostly measures the compiler.
-The load should take about two seconds. Linux only.
+A native executable has no such thread, so its load runs once. The load should take about two seconds. Linux only.
 """
 
 import glob
