@@ -28,7 +28,8 @@ public sealed class RocksDbMap : IOrderedMap
     {
         (_shared, _state) = (shared, state);
         _entries = shared.Open(state);
-        _present = new RocksDbReader(shared.Database, shared.Guard, _entries, isFrozen: false, () => shared.Close(state));
+        _present = new RocksDbReader(
+            shared.Database, shared.Guard, _entries, isFrozen: false, () => shared.Close(state));
     }
 
     /// <inheritdoc/>

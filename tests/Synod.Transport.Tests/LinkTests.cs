@@ -35,7 +35,8 @@ public sealed class LinkTests
         await using var world = new PeerWorld();
         var (clock, port, redial) = (new StoppedClock(), TestPorts.Take(), TimeSpan.FromMilliseconds(50));
         var members = Wire.Members(new Dictionary<uint, int> { [1] = 1, [2] = port });
-        var node = world.Start(1, 2, options => options with { Clock = clock, Members = members, RedialLeast = redial });
+        var node = world.Start(
+            1, 2, options => options with { Clock = clock, Members = members, RedialLeast = redial });
         world.Until("three lanes have failed", () => clock.CountDueWithin(redial) == 3);
         world.Start(2, 2, port: port);
         clock.Elapse(1);

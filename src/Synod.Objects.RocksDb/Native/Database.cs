@@ -53,7 +53,7 @@ internal sealed unsafe class Database : IDisposable
         _families.Remove(name);
     }
 
-    /// <summary>Options that read the present state, or with <paramref name="isFrozen"/> the state of this moment.</summary>
+    /// <summary>Frozen options always read the state of this moment; the others see later writes.</summary>
     public RocksDbHandle CreateReadOptions(bool isFrozen)
     {
         if (!isFrozen)

@@ -9,7 +9,7 @@ internal sealed unsafe class Iterator(RocksDbHandle handle) : IDisposable
     /// <summary>Moves to the last entry whose key is not above the given one.</summary>
     public void SeekForPrevious(ReadOnlySpan<byte> key) => LibRocksDb.SeekForPrevious(handle, key, (nuint)key.Length);
 
-    /// <summary>An iterator also ends at an error. That must not look like the end of the entries, so it throws.</summary>
+    /// <summary>It throws after an error, which would otherwise look like the end of the entries.</summary>
     public bool HasEntry()
     {
         nint error = 0;

@@ -134,7 +134,7 @@ internal static unsafe partial class LibRocksDb
     [LibraryImport(Library, EntryPoint = "rocksdb_free")]
     private static partial void Free(nint memory);
 
-    /// <summary>The package has a second file for Linux with musl. With zero, the runtime reports its own search.</summary>
+    /// <summary>The package has a second file for Linux with musl. After zero, the runtime throws.</summary>
     private static nint Resolve(string name, Assembly assembly, DllImportSearchPath? path) =>
         NativeLibrary.TryLoad(name, assembly, path, out var library)
         || NativeLibrary.TryLoad($"{name}-musl", assembly, path, out library) ? library : 0;

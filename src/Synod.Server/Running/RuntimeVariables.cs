@@ -5,7 +5,7 @@ namespace Synod.Server.Running;
 /// <summary>Variables of the garbage collector, such as the limit of the heap.</summary>
 internal static class RuntimeVariables
 {
-    /// <summary>The variables that the .NET runtime would read, but that a native executable silently ignores.</summary>
+    /// <summary>Those that the .NET runtime reads, but that a native executable silently ignores.</summary>
     public static IEnumerable<string> Ignored() => RuntimeFeature.IsDynamicCodeSupported
         ? []
         : Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(IsIgnored);

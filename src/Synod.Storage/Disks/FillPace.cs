@@ -11,10 +11,10 @@ internal static class FillPace
 
     public const int SmallStepBytes = 256 << 10;
 
-    /// <summary>The creation of a segment begins when half of the current one is left, so this must be above 2.</summary>
+    /// <summary>It must be above 2, because the zeros begin when half of the current segment is left.</summary>
     private const double ZerosPerWrittenByte = 2.5;
 
-    /// <summary>The longest pause. A journal that has not written for so long is idle, or waits for the segment.</summary>
+    /// <summary>The longest pause. A journal without a write for so long is idle, or needs the segment.</summary>
     public static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(10);
 
     /// <summary>The number of zeros to write and sync next; 0 if the caller should pause and ask again.</summary>
