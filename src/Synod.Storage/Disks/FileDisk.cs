@@ -221,7 +221,7 @@ public abstract class FileDisk : IDisk, IDisposable
             {
                 return step;
             }
-            Thread.Sleep(1); // The pause gives the disk to the journal, which should not pay for a wake-up.
+            Thread.Sleep(1); // Leaves the disk to the journal. A signal instead would slow each of its writes.
         }
     }
 

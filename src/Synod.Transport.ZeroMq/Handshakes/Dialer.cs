@@ -14,6 +14,12 @@ internal sealed class Dialer(Lane lane, HandshakeRules rules, LinkContext contex
     private TimeSpan _wait = context.Options.RedialLeast;
     private string? _lastRefusal;
 
+    /// <summary>The peer's <see cref="Peer.TimesReached"/> at the start of the last attempt.</summary>
+    private long _timesReached;
+
+    /// <summary>Whether the next attempt may begin early. After a refusal it may not.</summary>
+    private bool _followsOtherLanes;
+
     public Peer Peer => lane.Peer;
 
     /// <summary>Ends the attempt in progress, because the peer is no longer a member at this address.</summary>
@@ -33,10 +39,17 @@ internal sealed class Dialer(Lane lane, HandshakeRules rules, LinkContext contex
         {
             return route.IsAttached ? TimeSpan.MaxValue : route.Deadline - now;
         }
+        // Once another lane has reached the peer, this one follows. Otherwise a node that has restarted would get
+        // heartbeats, but no decrees, for up to RedialMost.
+        if (_followsOtherLanes && Peer.TimesReached != _timesReached)
+        {
+            _next = now;
+        }
         if (now < _next)
         {
             return _next - now;
         }
+        _timesReached = Peer.TimesReached;
         if (!_resolver.TryResolve(out var endpoint, out var problem))
         {
             return TimeSpan.MaxValue;
@@ -99,6 +112,8 @@ internal sealed class Dialer(Lane lane, HandshakeRules rules, LinkContext contex
         route.TrySend([], HandshakeCodec.WriteWelcome());
         _lastRefusal = null;
         route.Attach(message.Hello);
+        Peer.TimesReached++;
+        context.Loop.Wake(); // The other lanes follow when the loop looks at its timers.
     }
 
     /// <summary>Ends an attempt to connect.</summary>
@@ -122,6 +137,7 @@ internal sealed class Dialer(Lane lane, HandshakeRules rules, LinkContext contex
         // The delay is random. Otherwise all members would reconnect to a returning node at the same time.
         var delay = _wait * (0.5 + (Random.Shared.NextDouble() / 2));
         var holdOff = lane.Peer.HoldOff.Left;
+        _followsOtherLanes = end is null && holdOff <= TimeSpan.Zero;
         _next = context.Now + (delay > holdOff ? delay : holdOff);
         _wait = _wait * 2 < context.Options.RedialMost ? _wait * 2 : context.Options.RedialMost;
     }

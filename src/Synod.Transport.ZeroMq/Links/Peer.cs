@@ -31,6 +31,9 @@ internal sealed class Peer
     /// <summary>One limiter for all lanes, because they usually fail for the same reason.</summary>
     public LogRateLimiter DialFailureLines { get; }
 
+    /// <summary>How often this node has connected one of the lanes.</summary>
+    public long TimesReached { get; set; }
+
     public Lane[] Lanes => _lanes;
 
     public Lane LaneOf(PeerLane which) => _lanes[(int)which];
