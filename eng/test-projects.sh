@@ -134,10 +134,23 @@ run_test_projects() {
   done
 }
 
+# The first failed tests of a log, each with the start of its message and its line in the tests.
+first_failures() {
+  awk '
+    /^  Failed / { if (++tests > 3) exit; print; message = 0; placed = 0; next }
+    /^  Error Message:/ { message = 3; next }
+    /^  Stack Trace:/ { message = 0 }
+    message > 0 { message--; print; next }
+    tests && !placed && /^   at .*Tests\.cs:line/ { placed = 1; sub(/.* in .*\/tests\//, "   at tests/"); print }
+  ' "$1" | cut -c1-240
+}
+
+# The end of the output names the failed tests again, because a CI service often shows only the end.
 sum_up_tests() {
   local name
   for name in "${broken[@]+"${broken[@]}"}"; do
     echo "Failed: $name; all of it: $results/$name.log"
+    first_failures "$results/$name.log"
   done
   [ "$skipped" -eq 0 ] || echo "$skipped skipped"
   echo "$passed passed, $failed failed"

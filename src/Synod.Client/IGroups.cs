@@ -19,7 +19,10 @@ public interface IGroups
     /// <exception cref="SynodException">No server answered in time.</exception>
     Task<IReadOnlyList<KeyEntry>> ListAsync(string group, CancellationToken cancellationToken = default);
 
-    /// <summary>Returns the present members, and all members after each change.</summary>
+    /// <summary>
+    /// Returns the present members, and all members after each change. Changes are skipped only if the store no longer
+    /// has their history.
+    /// </summary>
     /// <exception cref="SynodException">No server answered in time.</exception>
     IAsyncEnumerable<IReadOnlyList<KeyEntry>> ObserveAsync(
         string group, CancellationToken cancellationToken = default);

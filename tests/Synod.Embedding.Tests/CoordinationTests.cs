@@ -124,24 +124,22 @@ public sealed class CoordinationTests : IAsyncLifetime
     public async Task A_group_shows_who_joined_and_who_left()
     {
         await using var first = await _cluster.Nodes[0].Client.Groups.JoinAsync("web", "n1", "10.0.0.1");
-        var sizes = new List<int>();
-        var observing = Task.Run(async () =>
-        {
-            await foreach (var members in _cluster.Client.Groups.ObserveAsync("web", Waiting.Deadline))
-            {
-                sizes.Add(members.Count);
-                if (sizes.Count == 3)
-                {
-                    return;
-                }
-            }
-        });
-        await Waiting.UntilAsync(() => Task.FromResult(sizes.Count == 1));
+        await using var observed = _cluster.Client.Groups.ObserveAsync("web", Waiting.Deadline).GetAsyncEnumerator();
+        Assert.Equal(["n1"], await NextAsync());
+
+        // The observer is late, so both changes reach it in one response.
         var second = await _cluster.Nodes[1].Client.Groups.JoinAsync("web", "n2", "10.0.0.2");
         Assert.Equal(["n1", "n2"], (await _cluster.Client.Groups.ListAsync("web")).Select(member => member.Key));
         await second.DisposeAsync();
-        await observing;
-        Assert.Equal([1, 2, 1], sizes);
+        Assert.Equal(["n1"], (await _cluster.Client.Groups.ListAsync("web")).Select(member => member.Key));
+        Assert.Equal(["n1", "n2"], await NextAsync());
+        Assert.Equal(["n1"], await NextAsync());
+
+        async Task<IEnumerable<string>> NextAsync()
+        {
+            Assert.True(await observed.MoveNextAsync());
+            return observed.Current.Select(member => member.Key);
+        }
     }
 
     /// <summary>Waits until a lease that began now, and is not renewed, has ended.</summary>

@@ -54,7 +54,8 @@ public sealed class ManyClientsTests(ITestOutputHelper output)
         await cluster.PutEventuallyAsync("a", "before", node);
         await gone.KillAsync();
         await cluster.PutEventuallyAsync("a", "during", node);
-        await LimitOpenFilesAsync(node, 20);
+        // The limit applies to the number of a new descriptor. Only 0, 1 and 2 are certainly taken.
+        await LimitOpenFilesAsync(node, 3);
         using var late = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await late.ConnectAsync(IPAddress.Loopback, node.ClientPort);
         await node.WaitForLineAsync("Client connections cannot be accepted", "Too many open files");

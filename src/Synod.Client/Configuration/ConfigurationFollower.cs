@@ -36,7 +36,7 @@ internal sealed class ConfigurationFollower(
         });
 
     private IAsyncEnumerable<KeySnapshot> SnapshotsOf(SynodConfigurationProvider provider, CancellationToken ended) =>
-        ((KeyStore)client.Keys).FollowAsync(KeyRange.Prefix(provider.Prefix), ended);
+        ((KeyStore)client.Keys).FollowAsync(KeyRange.Prefix(provider.Prefix), showsEachRevision: false, ended);
 
     private async Task FollowAsync(SynodConfigurationProvider provider, CancellationToken stoppingToken)
     {

@@ -22,7 +22,7 @@ internal sealed class GroupStore(KeyStore keys, Places places) : IGroups
 
     public IAsyncEnumerable<IReadOnlyList<KeyEntry>> ObserveAsync(
         string group, CancellationToken cancellationToken = default) =>
-        keys.FollowAsync(Places.RangeOf(group), cancellationToken)
+        keys.FollowAsync(Places.RangeOf(group), showsEachRevision: true, cancellationToken)
             .Expand<KeySnapshot, IReadOnlyList<KeyEntry>>(snapshot => [MembersOf(group, snapshot)], cancellationToken);
 
     private static List<KeyEntry> MembersOf(string group, KeySnapshot snapshot) =>

@@ -58,7 +58,7 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
         {
             try
             {
-                await keys.FollowAsync(place.Key, place.Lost)
+                await keys.FollowAsync(place.Key, showsEachRevision: true, place.Lost)
                     .UntilAsync(snapshot => !place.Is(snapshot.Entries.SingleOrDefault())).ConfigureAwait(false);
                 place.MarkLost();
             }

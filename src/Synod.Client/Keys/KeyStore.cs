@@ -92,10 +92,13 @@ internal sealed class KeyStore(Requests requests) : IKeys
         KeyRange range, long fromRevision, CancellationToken cancellationToken) =>
         requests.WatchAsync(range, fromRevision, cancellationToken).Expand(ChangesOf, cancellationToken);
 
-    /// <summary>Returns all keys of a range, and again after each change.</summary>
+    /// <summary>Returns all keys of a range, and again after changes.</summary>
+    /// <param name="range">The keys.</param>
+    /// <param name="showsEachRevision">If false, the revisions that arrive together give one snapshot.</param>
+    /// <param name="cancellationToken">Ends the sequence.</param>
     /// <exception cref="SynodException">No server answered in time.</exception>
     public async IAsyncEnumerable<KeySnapshot> FollowAsync(
-        KeyRange range, [EnumeratorCancellation] CancellationToken cancellationToken)
+        KeyRange range, bool showsEachRevision, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         while (true) // A gap in the history ends the watch.
         {
@@ -109,19 +112,21 @@ internal sealed class KeyStore(Requests requests) : IKeys
             var responses = requests.WatchAsync(range, snapshot.Revision + 1, cancellationToken);
             await foreach (var response in responses.ConfigureAwait(false))
             {
-                if (response.Events.Count == 0)
+                var events = response.Events;
+                for (var i = 0; i < events.Count; i++)
                 {
-                    continue;
-                }
-                foreach (var change in ChangesOf(response))
-                {
+                    var change = KeyChange.Of(events[i]);
                     entries.Remove(change.Key);
                     if (change.Entry is { } entry)
                     {
                         entries.Add(change.Key, entry);
                     }
+                    var revision = events[i].Kv.ModRevision;
+                    if (i == events.Count - 1 || (showsEachRevision && events[i + 1].Kv.ModRevision != revision))
+                    {
+                        yield return new KeySnapshot(revision, [.. entries.Values]);
+                    }
                 }
-                yield return new KeySnapshot(response.Events[^1].Kv.ModRevision, [.. entries.Values]);
             }
         }
     }

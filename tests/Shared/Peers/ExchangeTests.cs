@@ -154,6 +154,7 @@ public sealed class ExchangeTests
     public async Task Sending_allocates_nothing()
     {
         const int Frames = 10_000;
+        const int RoundsMax = 20;
         await using var world = PeerWorld.Connected(2);
         var sender = world[1].Peers;
         var frame = new byte[64];
@@ -166,10 +167,15 @@ public sealed class ExchangeTests
             }
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
-        SendAll();
-        world.Until("the first are there", () => world[2].Count(PeerEventKind.Frame, 1, PeerLane.Data) == Frames);
-        // Less than a byte per frame: only the test itself and a buffer that grows once allocate.
-        Assert.InRange(SendAll(), 0, Frames - 1);
+        // A buffer grows when the writer is late, which can happen in any round, but only a few times in all.
+        // An allocation for each frame would show in every round.
+        var least = long.MaxValue;
+        for (var rounds = 1; rounds <= RoundsMax && least >= Frames; rounds++)
+        {
+            least = Math.Min(least, SendAll());
+            world.Until("all are there", () => world[2].Count(PeerEventKind.Frame, 1, PeerLane.Data) == rounds * Frames);
+        }
+        Assert.InRange(least, 0, Frames - 1);
     }
 
     [Fact]
