@@ -7,10 +7,13 @@ namespace Synod.Embedding.Tests;
 /// <summary>Locks, elections, barriers and groups, through clients of a whole cluster.</summary>
 public sealed class CoordinationTests : IAsyncLifetime
 {
+    /// <summary>A renewal may be late by almost half of this time. That must cover an election on a busy machine.</summary>
+    private const int SecondsToLive = 6;
+
     private SynodTestCluster _cluster = null!;
 
     public async Task InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
-        configure: static options => options.TimeToLive = TimeSpan.FromSeconds(2));
+        configure: static options => options.TimeToLive = TimeSpan.FromSeconds(SecondsToLive));
 
     public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
 
@@ -149,7 +152,7 @@ public sealed class CoordinationTests : IAsyncLifetime
             [new Uri("http://node")], TimeSpan.FromSeconds(5), new InProcessConnections(_ => _cluster.Nodes[1]));
         var granted = await etcd.CallAnyAsync(
             (invoker, options) => new Lease.LeaseClient(invoker).LeaseGrantAsync(
-                new LeaseGrantRequest { TTL = 2 }, options), isChange: true, default);
+                new LeaseGrantRequest { TTL = SecondsToLive }, options), isChange: true, default);
         var put = KeyTransaction.PutOf("other", "", granted.ID);
         await etcd.PutAsync(put, default);
         await Waiting.UntilAsync(async () => await _cluster.Client.Keys.GetAsync("other") is null);
