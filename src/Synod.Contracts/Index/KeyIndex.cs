@@ -13,7 +13,7 @@ internal sealed partial class KeyIndex
     public const int Fanout = 64;
 
     private const int DepthMax = 32;
-    private const int LeafChunkLog = 7;
+    private const int LeafChunkLog = 5;
     private const int InnerChunkLog = 4;
 
     private readonly ByteSlabs _bytes;

@@ -16,6 +16,8 @@ public sealed record MemberList
     public const string RemovedText = "this member was removed from the cluster. To use the machine again, delete its "
         + "data directory, run synod member add, and start it with the settings that this command prints";
 
+    private readonly MemberEntry[] _members = [];
+
     /// <summary>The id of the cluster.</summary>
     public required ulong ClusterId { get; init; }
 
@@ -29,7 +31,11 @@ public sealed record MemberList
     public required ulong Number { get; init; }
 
     /// <summary>The members in order of their numbers.</summary>
-    public required IReadOnlyList<MemberEntry> Members { get; init; }
+    public required IReadOnlyList<MemberEntry> Members
+    {
+        get => _members;
+        init => _members = value as MemberEntry[] ?? [.. value];
+    }
 
     /// <summary>The highest number that a member has ever had.</summary>
     public required NodeId HighestId { get; init; }
@@ -55,11 +61,11 @@ public sealed record MemberList
     /// <summary>The member with this number, or null.</summary>
     public MemberEntry? Find(NodeId id)
     {
-        for (var i = 0; i < Members.Count; i++)
+        foreach (var member in _members)
         {
-            if (Members[i].Id == id)
+            if (member.Id == id)
             {
-                return Members[i];
+                return member;
             }
         }
         return null;

@@ -17,6 +17,9 @@ internal sealed class PeerIdentities(NodeOptions options, IPeers links)
         public Instant SendAt;
         public ulong ListNumber;
         public Applicant? Application;
+
+        /// <summary>A list that the peer does not need. Every turn would otherwise check that again.</summary>
+        public MemberList? Confirmed;
     }
 
     private readonly SortedList<NodeId, Peer> _peers = [];
@@ -27,7 +30,7 @@ internal sealed class PeerIdentities(NodeOptions options, IPeers links)
         _peers.TryAdd(e.From, new Peer());
         var peer = _peers[e.From];
         var isNew = e.Lane == PeerLane.Control && peer.Shown[(int)e.Lane] != e.Identity;
-        peer.Shown[(int)e.Lane] = e.Identity;
+        (peer.Shown[(int)e.Lane], peer.Confirmed) = (e.Identity, null);
         if (e.Lane == PeerLane.Control)
         {
             (peer.UpSince, peer.SendAt, peer.ListNumber, peer.Application) = (now, now, 1, null);
@@ -53,7 +56,7 @@ internal sealed class PeerIdentities(NodeOptions options, IPeers links)
     {
         if (_peers.TryGetValue(from, out var peer) && peer.Shown[(int)PeerLane.Control] == answer.Identity)
         {
-            peer.ListNumber = answer.Number;
+            (peer.ListNumber, peer.Confirmed) = (answer.Number, null);
             peer.Application = answer.Message == MemberListMessage.Application
                 ? new Applicant(from, answer.Identity, answer.Name)
                 : null;
@@ -64,13 +67,20 @@ internal sealed class PeerIdentities(NodeOptions options, IPeers links)
     /// The peers that ask to be admitted. A directory replaces another one only after its link has lasted an election
     /// timeout. Otherwise a second process with the name of a healthy member would take that member's place.
     /// </summary>
-    public List<Applicant> Applicants(Instant now, MemberList list) =>
-    [
-        .. from peer in _peers.Values
-           where peer.Application is { } applicant && peer.UpSince != Instant.Never
-               && (list.Find(applicant.Id)?.Incarnation == 0 || now - peer.UpSince >= options.Replica.ElectionTimeout)
-           select peer.Application!.Value,
-    ];
+    public List<Applicant> Applicants(Instant now, MemberList list)
+    {
+        var applicants = new List<Applicant>();
+        for (var i = 0; i < _peers.Count; i++)
+        {
+            var peer = _peers.GetValueAtIndex(i);
+            if (peer.Application is { } applicant && peer.UpSince != Instant.Never
+                && (list.Find(applicant.Id)?.Incarnation == 0 || now - peer.UpSince >= options.Replica.ElectionTimeout))
+            {
+                applicants.Add(applicant);
+            }
+        }
+        return applicants;
+    }
 
     /// <summary>Sends the list to strangers, and to peers that have not confirmed it.</summary>
     public void SendList(Instant now, MemberList list)
@@ -78,8 +88,15 @@ internal sealed class PeerIdentities(NodeOptions options, IPeers links)
         for (var i = 0; i < _peers.Count; i++)
         {
             var (id, peer) = (_peers.GetKeyAtIndex(i), _peers.GetValueAtIndex(i));
-            if (peer.UpSince != Instant.Never && now >= peer.SendAt
-                && (peer.ListNumber < list.Number || IsStranger(list, id, PeerLane.Control)))
+            if (ReferenceEquals(peer.Confirmed, list) || peer.UpSince == Instant.Never || now < peer.SendAt)
+            {
+                continue;
+            }
+            if (peer.ListNumber >= list.Number && !IsStranger(list, id, PeerLane.Control))
+            {
+                peer.Confirmed = list;
+            }
+            else
             {
                 peer.SendAt = now + options.Replica.HeartbeatInterval;
                 links.TrySend(id, PeerLane.Control, new MemberListPacket(MemberListMessage.Chosen, list).ToBytes());

@@ -101,7 +101,10 @@ public sealed class SnapshotFiles
         {
             ReportDamage(damaged, error);
         }
-        DeleteSurplus(now);
+        if (_deleteId == 0 && _kept.Count >= KeptFiles && _kept.Count + _surplus.Count + _readings.Count > KeptFiles)
+        {
+            DeleteSurplus(now);
+        }
         while (_unposted.TryPeek(out var e) && _mailboxes.Events.TryPost(e))
         {
             _unposted.Dequeue();
@@ -253,10 +256,6 @@ public sealed class SnapshotFiles
 
     private void DeleteSurplus(Instant now)
     {
-        if (_deleteId != 0 || _kept.Count < KeptFiles)
-        {
-            return;
-        }
         _readings.RemoveAll(reading => now - reading.Last >= ReadPatience);
         for (var i = 0; i + KeptFiles < _kept.Count; i++)
         {

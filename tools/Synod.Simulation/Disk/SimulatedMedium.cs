@@ -37,10 +37,23 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
 
     private readonly record struct Range(string Name, long Offset, byte[] Bytes, bool IsSettled = false);
 
-    private sealed class Image
+    /// <summary>Both images of a file. They share their bytes until one changes, and most files never change.</summary>
+    private sealed class Image(byte[] cache, byte[]? medium = null)
     {
-        internal byte[] Cache = [];
-        internal byte[] Medium = [];
+        private byte[]? _medium = medium;
+
+        internal ReadOnlySpan<byte> Shown => cache;
+
+        internal byte[] Medium => _medium ??= [.. cache];
+
+        internal byte[] Cache
+        {
+            get
+            {
+                _medium ??= [.. cache];
+                return cache;
+            }
+        }
     }
 
     private readonly SortedList<string, Image> _files = new(StringComparer.Ordinal);
@@ -68,7 +81,7 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
 
     /// <summary>Bytes of all files together.</summary>
     public long UsedBytes =>
-        _files.Values.Sum(static image => (long)image.Cache.Length) + _unfinished.Values.Sum(
+        _files.Values.Sum(static image => (long)image.Shown.Length) + _unfinished.Values.Sum(
             static file => (long)file.Count);
 
     /// <summary>A handle for one actor. Handles opened before a crash are dead after it.</summary>
@@ -127,7 +140,7 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
     }
 
     /// <summary>The present image of a file, for tests.</summary>
-    public byte[] Snapshot(string name) => (byte[])_files[name].Cache.Clone();
+    public byte[] Snapshot(string name) => _files[name].Shown.ToArray();
 
     /// <summary>Rot: changes bits of one byte on the medium and in what reads show.</summary>
     public void Rot(string name, long offset, byte bits)
@@ -138,7 +151,7 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
 
     /// <summary>A file loses its end without anybody having asked.</summary>
     public void Cut(string name, int length) =>
-        _files[name] = new Image { Cache = _files[name].Cache[..length], Medium = _files[name].Medium[..length] };
+        _files[name] = new Image(_files[name].Cache[..length], _files[name].Medium[..length]);
 
     /// <summary>A file vanishes without anybody having asked.</summary>
     public void Lose(string name) => Remove(name);
@@ -155,11 +168,7 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
         };
         foreach (var (name, image) in _files)
         {
-            copy._files[name] = new Image
-            {
-                Cache = (byte[])image.Cache.Clone(),
-                Medium = (byte[])image.Medium.Clone(),
-            };
+            copy._files[name] = new Image([.. image.Cache], [.. image.Medium]);
         }
         copy._unsynced.AddRange(_unsynced);
         copy._forgotten.AddRange(_forgotten);
@@ -171,7 +180,7 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
     internal bool Exists(string name) => _files.ContainsKey(name);
 
     internal ReadOnlySpan<byte> Cache(string name) =>
-        _files.TryGetValue(name, out var image) ? image.Cache : throw new FileNotFoundException($"No file {name}");
+        _files.TryGetValue(name, out var image) ? image.Shown : throw new FileNotFoundException($"No file {name}");
 
     internal void WriteCache(string name, long offset, ReadOnlySpan<byte> bytes)
     {
@@ -186,14 +195,14 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
         {
             return;
         }
-        foreach (var range in _unsynced)
+        for (var i = _unsynced.Count - 1; i >= 0; i--)
         {
-            if (range.Name == name && _files[name] is var image)
+            if (_unsynced[i].Name == name && _files[name] is var image)
             {
-                Copy(image.Cache, image.Medium, range);
+                Copy(image.Cache, image.Medium, _unsynced[i]);
+                _unsynced.RemoveAt(i);
             }
         }
-        _unsynced.RemoveAll(range => range.Name == name);
     }
 
     /// <summary>The kernel forgets that a file's pages are dirty: they read back, and are never written.</summary>
@@ -206,7 +215,7 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
     internal void PutWhole(string name, byte[] bytes)
     {
         Remove(name);
-        _files[name] = new Image { Cache = bytes, Medium = (byte[])bytes.Clone() };
+        _files[name] = new Image(bytes);
     }
 
     internal void Remove(string name)
