@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO.Pipelines;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Google.Protobuf;
@@ -114,8 +115,11 @@ internal static class GatewayJson
     /// <summary>Writes a message as JSON without white space.</summary>
     public static void Write(in ReadOnlySequence<byte> message, MessageDescriptor descriptor, IBufferWriter<byte> into)
     {
+        // The answer to a nested transaction can exceed the default depth. Only a stream accepts another limit.
+        using var bytes = PipeReader.Create(message).AsStream();
+        using var input = CodedInputStream.CreateWithLimits(bytes, int.MaxValue, DepthMax);
         using var formatted = JsonDocument.Parse(
-            s_formatter.Format(descriptor.Parser.ParseFrom(message)), new JsonDocumentOptions { MaxDepth = DepthMax });
+            s_formatter.Format(descriptor.Parser.ParseFrom(input)), new JsonDocumentOptions { MaxDepth = DepthMax });
         using var writer = new Utf8JsonWriter(into, s_writer);
         formatted.WriteTo(writer);
     }

@@ -80,6 +80,16 @@ public sealed class GatewayTests : IAsyncLifetime
         Assert.Single(second.RootElement.GetProperty("responses").EnumerateArray());
     }
 
+    [Fact]
+    public async Task A_deeply_nested_transaction_gets_its_answer()
+    {
+        const int Depth = 120;
+        var txn = string.Concat(Enumerable.Repeat("""{"success":[{"request_txn":""", Depth))
+            + """{"success":[{"request_put":{"key":"ZGVlcA=="}}]}""" + string.Concat(Enumerable.Repeat("}]}", Depth));
+        using var response = await s_http.PostAsync(_api.Address + "/v3/kv/txn", Body(txn));
+        Assert.Contains("response_put", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("/v3/kv/put", "{}", 400, 3, "etcdserver: key is not provided")]
     [InlineData("/v3/kv/range", """{"key":"YQ==","revision":"100"}""", 400, 11, "etcdserver: mvcc: required revision is a future revision")]

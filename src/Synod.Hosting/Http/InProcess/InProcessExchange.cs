@@ -98,8 +98,7 @@ internal sealed class InProcessExchange : IHttpRequestLifetimeFeature, IRequestB
         {
             if (_request.Content is { } content)
             {
-                await content.CopyToAsync(_requests.Writer.AsStream(leaveOpen: true), RequestAborted)
-                    .ConfigureAwait(false);
+                await content.CopyToAsync(new RequestStream(_requests.Writer), RequestAborted).ConfigureAwait(false);
             }
         }
 #pragma warning disable CA1031 // The API gets the exception when it reads the request.
