@@ -66,6 +66,37 @@ public sealed class ManyClientsTests(ITestOutputHelper output)
         await cluster.PutEventuallyAsync("a", "after", node);
     }
 
+    [Fact]
+    public async Task A_journal_that_gets_no_file_descriptor_waits_for_one()
+    {
+        await using var cluster = await TestCluster.StartAsync(output, 1);
+        var node = cluster.Nodes[0];
+        using var client = cluster.PatientClient(node);
+        var put = TestCluster.Put("a", new string('a', 1 << 20));
+        await client.PutAsync(put, CancellationToken.None);
+        await LimitOpenFilesAsync(node, 3);
+        var refusal = await Assert.ThrowsAsync<EtcdException>(() => WriteUntilAsync(static () => false));
+        Assert.Contains("space exceeded", refusal.Message, StringComparison.Ordinal);
+        await node.WaitForLineAsync("journal-", "Too many open files");
+
+        // The next segment exists when writes are possible again. It needs no further descriptor.
+        await LimitOpenFilesAsync(node, 4096);
+        await cluster.PutEventuallyAsync("b", "between", node);
+        await LimitOpenFilesAsync(node, 3);
+        var left = 40;
+        await WriteUntilAsync(() => --left < 0);
+        await LimitOpenFilesAsync(node, 4096);
+        await cluster.PutEventuallyAsync("b", "after", node);
+
+        async Task WriteUntilAsync(Func<bool> isDone)
+        {
+            for (var i = 0; i < 100 && !isDone(); i++)
+            {
+                await client.PutAsync(put, CancellationToken.None);
+            }
+        }
+    }
+
     private static async Task LimitOpenFilesAsync(NodeUnderTest node, int count)
     {
         var result = await RunningCommand.RunAsync("prlimit", "--pid", $"{node.ProcessId}", $"--nofile={count}:");

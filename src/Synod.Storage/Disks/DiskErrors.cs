@@ -3,11 +3,16 @@ namespace Synod.Storage.Disks;
 /// <summary>Classifies the I/O errors of the operating systems.</summary>
 internal static class DiskErrors
 {
+    private const int UnixFileTableFull = 23;
+    private const int UnixTooManyOpenFiles = 24;
     private const int LinuxNoSpace = 28;
     private const int LinuxOverQuota = 122;
     private const int MacOverQuota = 69;
     private const int WindowsDiskFull = unchecked((int)0x80070070);
     private const int WindowsHandleDiskFull = unchecked((int)0x80070027);
+
+    internal static bool IsOutOfDescriptors(Exception e) =>
+        !OperatingSystem.IsWindows() && e.HResult is UnixFileTableFull or UnixTooManyOpenFiles;
 
     internal static bool IsOutOfSpace(Exception e) => OperatingSystem.IsWindows()
         ? e.HResult is WindowsDiskFull or WindowsHandleDiskFull

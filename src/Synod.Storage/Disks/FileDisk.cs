@@ -26,7 +26,7 @@ public abstract class FileDisk : IDisk, IDisposable
     private static readonly Memory<byte> s_zeros = AlignedMemory.Allocate(FillPace.LargeStepBytes);
 
     private readonly string _directory;
-    private readonly Dictionary<string, SafeFileHandle> _handles = []; // The order of enumeration has no effect.
+    private readonly ConcurrentDictionary<string, SafeFileHandle> _handles = []; // A filler adds its new file.
     private readonly ConcurrentQueue<DiskCompletion> _done = new();
     private readonly List<Thread> _fillers = [];
     private readonly TemporaryFile _temporary;
@@ -75,7 +75,7 @@ public abstract class FileDisk : IDisk, IDisposable
         Check.That(!_disposed);
         if (request.Operation == DiskOperation.CreateZeroFilled)
         {
-            CloseHandle(request.Name); // Not on the filler's thread, because only the owner's thread uses the handles.
+            CloseHandle(request.Name); // Not on the filler's thread, because the owner may use the handle.
             StartFiller(request);
             return;
         }
@@ -143,8 +143,8 @@ public abstract class FileDisk : IDisk, IDisposable
     {
         var filler = new Thread(() => CarryOut(request)) { IsBackground = true, Name = "Synod segment filler" };
         _fillers.RemoveAll(static thread => !thread.IsAlive);
-        _fillers.Add(filler);
         filler.Start();
+        _fillers.Add(filler); // Only now, because a thread that could not start cannot be joined.
     }
 
     private void CarryOut(in DiskRequest request)
@@ -159,7 +159,9 @@ public abstract class FileDisk : IDisk, IDisposable
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             error = $"{request.Operation} of {PathOf(request.Name)}: {e.Message}";
-            outOfSpace = DiskErrors.IsOutOfSpace(e);
+            // A lack of file descriptors passes like a lack of space, so a new segment is tried again.
+            outOfSpace = DiskErrors.IsOutOfSpace(e)
+                || (request.Operation == DiskOperation.CreateZeroFilled && DiskErrors.IsOutOfDescriptors(e));
         }
         _done.Enqueue(new DiskCompletion(request.Id, error, outOfSpace, Stopwatch.GetElapsedTime(started)));
     }
@@ -177,6 +179,8 @@ public abstract class FileDisk : IDisk, IDisposable
                 break;
             case DiskOperation.CreateZeroFilled:
                 CreateZeroFilled(request.Name, request.Length);
+                // The file is opened now, because a failure at its first write would be a fault of the journal.
+                _handles[request.Name] = OpenExisting(PathOf(request.Name));
                 break;
             case DiskOperation.ReplaceWhole:
                 CloseHandle(request.Name);
@@ -244,15 +248,8 @@ public abstract class FileDisk : IDisk, IDisposable
         }
     }
 
-    private SafeFileHandle HandleOf(string name)
-    {
-        if (!_handles.TryGetValue(name, out var handle))
-        {
-            handle = OpenExisting(PathOf(name));
-            _handles.Add(name, handle);
-        }
-        return handle;
-    }
+    private SafeFileHandle HandleOf(string name) =>
+        _handles.TryGetValue(name, out var handle) ? handle : _handles[name] = OpenExisting(PathOf(name));
 
     private SafeFileHandle OpenExisting(string path)
     {
@@ -268,7 +265,7 @@ public abstract class FileDisk : IDisk, IDisposable
 
     private void CloseHandle(string name)
     {
-        if (_handles.Remove(name, out var handle))
+        if (_handles.TryRemove(name, out var handle))
         {
             handle.Dispose();
         }
