@@ -21,11 +21,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} knows no leader. Check the other members and the network."
       - alert: SynodWritesRefused
-        expr: synod_disk_full == 1 or synod_alarms > 0
+        expr: synod_disk_full == 1 or synod_groups_disk_full > 0 or synod_alarms > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} refuses writes. See docs/alarms.md."
+      - alert: SynodGroupStopped
+        expr: synod_groups_stopped > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A fault has stopped a database on {{ $labels.instance }}. Read its log, and restart it."
       - alert: SynodFrequentElections
         expr: increase(synod_leader_changes_total[15m]) > 4
         for: 5m

@@ -61,6 +61,21 @@ public sealed class RedisApi : IConnectionApi
         _ = CatchUpAsync();
     }
 
+    /// <summary>Loads the native library for scripts now, instead of at the first script.</summary>
+    /// <returns>False if it is missing. All other commands work without it.</returns>
+    public static bool TryLoadLua()
+    {
+        try
+        {
+            new KeraLua.Lua(openLibs: false).Dispose();
+            return true;
+        }
+        catch (DllNotFoundException)
+        {
+            return false;
+        }
+    }
+
     /// <inheritdoc/>
     public string Scheme => "redis";
 

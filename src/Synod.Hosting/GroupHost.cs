@@ -28,6 +28,7 @@ internal sealed class GroupHost : IAsyncDisposable
     private readonly ActorThreads _threads;
     private readonly IDataFiles _files;
     private bool _isRunning;
+    private volatile bool _hasFault;
 
     private GroupHost(GroupOptions group, NodeHostOptions host, SharedLinks links, ILoggerFactory loggers)
     {
@@ -43,6 +44,9 @@ internal sealed class GroupHost : IAsyncDisposable
     public string Name => _group.Name;
 
     public GroupOrder Order { get; }
+
+    /// <summary>Whether a fault has stopped the group. Only a restart of the process starts it again.</summary>
+    public bool HasFault => _hasFault;
 
     /// <summary>The node of the group.</summary>
     public StateMachineNode Node { get; private set; } = null!;
@@ -152,6 +156,7 @@ internal sealed class GroupHost : IAsyncDisposable
 
     private void Fault(string why)
     {
+        _hasFault = true;
         _log.GroupStopped(_group.Name, why);
         _links.Close(_group.Number);
     }

@@ -306,6 +306,7 @@ public sealed class NodeHost : IAsyncDisposable
         }
         _roundTrips = new RoundTripSampler(_node.Node);
         _metrics = new NodeMetrics(_node, observer, _http.MeterScope);
+        _metrics.AddGroups([.. _groups]);
         _registerMetrics = _registers is null ? null : new RegisterMetrics(_registers.Node, _http.MeterScope);
         var hosted = new HostedNode(_node, _http, observer, _peers, _roundTrips)
         {

@@ -45,6 +45,35 @@ public sealed class NativeExecutableTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task An_executable_without_its_libraries_says_what_to_do()
+    {
+        var (synod, directory) = (await SynodExecutable.PathAsync(), Directory.CreateTempSubdirectory("synod-test-"));
+        try
+        {
+            foreach (var file in Directory.GetFiles(Path.GetDirectoryName(synod)!)
+                .Where(file => file == synod || Path.GetExtension(file) is ".dll" or ".json"))
+            {
+                File.Copy(file, Path.Combine(directory.FullName, Path.GetFileName(file)));
+            }
+            var port = TestPorts.Take(4);
+            var result = await RunningCommand.RunAsync(
+                Path.Combine(directory.FullName, Path.GetFileName(synod)), "serve",
+                "--data-dir", Path.Combine(directory.FullName, "data"),
+                "--listen-client-urls", $"http://127.0.0.1:{port}",
+                "--listen-peer-urls", $"http://127.0.0.1:{port + 1}",
+                "--listen-redis-urls", $"redis://127.0.0.1:{port + 2}",
+                "--listen-zeo-urls", $"zeo://127.0.0.1:{port + 3}");
+            Assert.Equal(1, result.ExitCode);
+            Assert.Contains("Redis scripts will fail", result.Everything, StringComparison.Ordinal);
+            Assert.Contains("cannot start: a library cannot be loaded", result.Everything, StringComparison.Ordinal);
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
     public async Task Pauses_of_the_garbage_collector_are_measured()
     {
         await using var cluster = await TestCluster.StartAsync(output, 1);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Contracts;
+using Synod.Engine;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.Hosting.Cluster;
@@ -87,6 +88,21 @@ public sealed class NodeHostTests : IDisposable
         var restarted = options with { ExpectsExistingCluster = true, Groups = [Group("added", 1)] };
         await using var next = await NodeHost.StartAsync(restarted, NullLoggerFactory.Instance);
         Assert.Equal(1u, next.Group("added").State.Group);
+    }
+
+    [Fact]
+    public async Task A_metric_counts_the_groups_that_a_fault_has_stopped()
+    {
+        var broken = Group("broken", 2) with { CreateService = static () => new BrokenService() };
+        var options = Options("node") with { Groups = [Group("sound", 1), broken] };
+        await using var node = await NodeHost.StartAsync(options, NullLoggerFactory.Instance);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var deadline = new CancellationTokenSource(Deadline);
+        var page = $"{options.ListenClientUrls[0]}/metrics";
+        while (!(await http.GetStringAsync(page, deadline.Token)).Contains("\nsynod_groups_stopped 1\n"))
+        {
+            await Task.Delay(10, deadline.Token); // The group fails on a thread of its own.
+        }
     }
 
     [Theory]
@@ -308,6 +324,11 @@ public sealed class NodeHostTests : IDisposable
         public override void Refused(MemberRefusal refusal) => Problem.SetResult(refusal);
 
         public override void Fail(Failure failure) => Problem.SetResult(failure);
+    }
+
+    private sealed class BrokenService : StateMachineService
+    {
+        public override Instant Turn(Instant now, bool isIdle) => throw new IOException("the disk is full");
     }
 
     /// <summary>A state machine that finds the effects of five slots on its disk.</summary>

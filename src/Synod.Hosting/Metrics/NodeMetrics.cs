@@ -27,6 +27,17 @@ internal sealed class NodeMetrics : IDisposable
             "synod_queue_length", () => QueuesOf(node), description: "The length of each queue.");
     }
 
+    /// <summary>Adds the troubles of the node's other groups, which the health pages do not show.</summary>
+    internal void AddGroups(IReadOnlyList<GroupHost> groups)
+    {
+        Gauge(
+            "synod_groups_stopped", "Groups that a fault has stopped on this node.",
+            () => groups.Count(static group => group.HasFault));
+        Gauge(
+            "synod_groups_disk_full", "Groups that refuse writes because their disk is full.",
+            () => groups.Count(static group => group.Node.Status.NoSpace is not null));
+    }
+
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
 

@@ -83,7 +83,7 @@ internal static class SynodCommandLine
 
     private static RootCommand BuildRoot()
     {
-        var root = new RootCommand("Synod: a replicated store for clients of etcd, Redis, ZeroMQ and ZODB.");
+        var root = new RootCommand("Synod: a replicated store for clients of etcd, Redis, ZeroMQ, ZODB and S3.");
         root.Add(ServeCommand.Build());
         root.Add(DevCommand.Build());
         root.Add(MemberCommand.Build());

@@ -21,7 +21,7 @@ internal static class SnapshotCommand
           It has keys, leases and users. Registers, ZODB databases and S3 objects need other backups (docs/backup.md).
 
           To create a cluster from a snapshot, run restore on every member with the same file. Use the settings of synod
-          serve: restore reads the same flags, variables (SYNOD_NAME or ETCD_NAME) and --config-file:
+          serve: restore reads its variables (SYNOD_NAME or ETCD_NAME), its --config-file, and some of its flags:
             synod snapshot restore backup.db --name n1 --data-dir /var/lib/synod \
               --initial-cluster n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380
         """;

@@ -12,6 +12,7 @@ using Synod.Blobs;
 using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Hosting.Http;
+using Synod.Objects.RocksDb;
 using Synod.Server.CommandLine;
 using Synod.Server.Logging;
 using Synod.Server.Serving;
@@ -53,6 +54,10 @@ internal static class NodeProcess
         try
         {
             NodeAssemblies.Load();
+            if (options.ListenRedisUrls.Count > 0 && !RedisApi.TryLoadLua())
+            {
+                log.LuaMissing();
+            }
             node = await StartAsync(WithApis(options, loggers), loggers, stop.Task).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stop.Task.IsCompleted)
@@ -63,6 +68,17 @@ internal static class NodeProcess
         catch (NodeStartException e)
         {
             log.StartRefused(e.Message);
+            return SynodCommandLine.ExitCodeFailure;
+        }
+        catch (RocksDbException e)
+        {
+            log.StartRefused($"a database of --listen-zeo-urls cannot be opened: {e.Message}");
+            return SynodCommandLine.ExitCodeFailure;
+        }
+        catch (Exception e) when (e.GetBaseException() is DllNotFoundException missing)
+        {
+            log.StartRefused("a library cannot be loaded; copy the whole folder of the executable: "
+                + missing.Message.ReplaceLineEndings(" "));
             return SynodCommandLine.ExitCodeFailure;
         }
 #pragma warning disable CA1031 // Every exception becomes a line of the log, and the process ends.
