@@ -81,6 +81,19 @@ public sealed class SnapshotScrubTests
         Assert.Equal(new Slot(10), files.CoveredUpTo);
     }
 
+    [Fact]
+    public void A_lack_of_file_descriptors_is_no_damage_and_only_delays_the_verification()
+    {
+        var disk = new DiskWithoutDescriptors(_medium.Open());
+        var scrub = new SnapshotScrub(disk, EndKind, Every);
+        var files = Opened(_medium, scrub, (10, Snapshot(50)), (20, Snapshot(60)));
+        Assert.Empty(Scrub(files));
+        Assert.Equal(0, scrub.Verified);
+        disk.CanOpen = true;
+        Assert.Empty(Scrub(files));
+        Assert.Equal(2, scrub.Verified);
+    }
+
     private static byte[] Snapshot(params int[] payloads)
     {
         var chain = SnapshotChunk.FirstChain;
@@ -127,5 +140,23 @@ public sealed class SnapshotScrubTests
             _now = next < soonest ? soonest : Instant.Min(next, end);
         }
         return _events[before..];
+    }
+
+    private sealed class DiskWithoutDescriptors(IDisk inner) : IDisk
+    {
+        private const int TooManyOpenFiles = 24;
+
+        public bool CanOpen { get; set; }
+
+        public IReadOnlyList<string> List() => inner.List();
+
+        public long LengthOf(string name) => inner.LengthOf(name);
+
+        public int Read(string name, long offset, Span<byte> into) =>
+            CanOpen ? inner.Read(name, offset, into) : throw new IOException("Too many open files", TooManyOpenFiles);
+
+        public void Submit(in DiskRequest request) => inner.Submit(request);
+
+        public bool TryTakeCompletion(out DiskCompletion completion) => inner.TryTakeCompletion(out completion);
     }
 }

@@ -159,7 +159,7 @@ public abstract class FileDisk : IDisk, IDisposable
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             error = $"{request.Operation} of {PathOf(request.Name)}: {e.Message}";
-            // A lack of file descriptors passes like a lack of space, so a new segment is tried again.
+            // A lack of file descriptors is temporary, like a lack of space. So a new segment is tried again.
             outOfSpace = DiskErrors.IsOutOfSpace(e)
                 || (request.Operation == DiskOperation.CreateZeroFilled && DiskErrors.IsOutOfDescriptors(e));
         }

@@ -101,7 +101,8 @@ public sealed class SnapshotFiles
         {
             ReportDamage(damaged, error);
         }
-        if (_deleteId == 0 && _kept.Count >= KeptFiles && _kept.Count + _surplus.Count + _readings.Count > KeptFiles)
+        var hasWork = _kept.Count > KeptFiles || _surplus.Count > 0 || _readings.Count > 0;
+        if (hasWork && _deleteId == 0 && _kept.Count >= KeptFiles)
         {
             DeleteSurplus(now);
         }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Storage.Disks;
 
 namespace Synod.Storage.Snapshots;
 
@@ -101,6 +102,10 @@ public sealed class SnapshotScrub(IDisk disk, byte lastKind, TimeSpan every)
         try
         {
             count = disk.Read(SnapshotName.Of(_current.Slot), _at, _slice);
+        }
+        catch (IOException e) when (DiskErrors.IsOutOfDescriptors(e))
+        {
+            return null; // The file is not damaged. The next turn reads the same slice.
         }
         catch (IOException e)
         {

@@ -47,5 +47,5 @@ internal sealed class AgreementJudge(Verdicts verdicts, Scheduler scheduler)
     }
 
     public static ulong HashOf(in Decree decree) =>
-        ((ulong)decree.Kind << 60) ^ ((ulong)decree.Value.Length << 32) ^ Crc32C.Of(decree.Value.Span);
+        Fnv1a.Of(decree.Value.Span, SplitMix64.Mix((ulong)decree.Kind));
 }
