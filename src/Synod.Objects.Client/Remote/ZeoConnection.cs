@@ -20,6 +20,7 @@ internal sealed class ZeoConnection : IAsyncDisposable
     private readonly Action<ulong, IReadOnlyList<ulong>>? _changed;
     private readonly ConcurrentDictionary<int, Call> _calls = new();
     private readonly SemaphoreSlim _sending = new(1);
+    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Timer _watch;
     private long _lastHeard = Stopwatch.GetTimestamp();
@@ -173,6 +174,8 @@ internal sealed class ZeoConnection : IAsyncDisposable
         finally
         {
             Close(new EndOfStreamException("the server has closed the connection"));
+            // Another thread can still be in Close, and a completed stream cannot be cancelled.
+            await _closed.Task.ConfigureAwait(false);
             await _sending.WaitAsync().ConfigureAwait(false);
             await _link.Output.CompleteAsync().ConfigureAwait(false);
             _sending.Release();
@@ -247,6 +250,7 @@ internal sealed class ZeoConnection : IAsyncDisposable
             {
                 call.Fail(reason);
             }
+            _closed.SetResult();
         }
     }
 
