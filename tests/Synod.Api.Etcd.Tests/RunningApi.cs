@@ -9,9 +9,10 @@ namespace Synod.Api.Etcd.Tests;
 /// <summary>The real API on a free port, in front of a test double of the node.</summary>
 public sealed class RunningApi : IAsyncDisposable
 {
-    private RunningApi(SingleNode node, HttpHost host)
+    private RunningApi(SingleNode node, HttpHost host, EtcdApi api)
     {
         Node = node;
+        Api = api;
         Host = host;
         Client = new GrpcClient(Address);
     }
@@ -19,6 +20,8 @@ public sealed class RunningApi : IAsyncDisposable
     public SingleNode Node { get; }
 
     public HttpHost Host { get; }
+
+    public EtcdApi Api { get; }
 
     public GrpcClient Client { get; }
 
@@ -31,7 +34,8 @@ public sealed class RunningApi : IAsyncDisposable
         var node = new SingleNode(watchLimits);
         var host = new HttpHost(
             http ?? new HttpHostOptions { ListenUrls = ["http://127.0.0.1:0"] }, NullLoggerFactory.Instance, time);
-        host.Add(new EtcdApi(node, options?.Invoke() ?? new EtcdApiOptions(), host));
+        var api = new EtcdApi(node, options?.Invoke() ?? new EtcdApiOptions(), host);
+        host.Add(api);
         try
         {
             await host.StartAsync();
@@ -43,7 +47,7 @@ public sealed class RunningApi : IAsyncDisposable
             throw;
         }
         node.Members = [node.Members[0] with { ClientUrls = [host.Addresses[0]] }];
-        return new RunningApi(node, host);
+        return new RunningApi(node, host, api);
     }
 
     public async ValueTask DisposeAsync()

@@ -9,18 +9,20 @@ using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Coordination;
 
-/// <summary>Creates all methods of leases, locks and elections. Disposal ends the waiting calls.</summary>
-internal sealed class CoordinationMethods : IDisposable
+/// <summary>Creates all methods of leases, locks and elections.</summary>
+internal sealed class CoordinationMethods
 {
-    private readonly CancellationTokenSource _closing = new();
+    private readonly CancellationToken _closing;
     private readonly INode _node;
     private readonly LeaderRequirement _leader;
     private readonly EtcdApiOptions _options;
     private readonly TimeProvider _time;
 
     public CoordinationMethods(
-        INode node, LeaderRequirement leader, ApiIdentity identity, EtcdApiOptions options, TimeProvider time)
+        INode node, LeaderRequirement leader, ApiIdentity identity, EtcdApiOptions options, TimeProvider time,
+        CancellationToken closing)
     {
+        _closing = closing;
         _leader = leader;
         _node = node;
         _options = options;
@@ -31,7 +33,7 @@ internal sealed class CoordinationMethods : IDisposable
         [
             Unary(LeaseService.Name, "LeaseGrant", leases.Grant),
             Unary(LeaseService.Name, "LeaseRevoke", leases.Revoke),
-            new KeepAliveMethod(leader, renewals, identity, options, _closing.Token),
+            new KeepAliveMethod(leader, renewals, identity, options, closing),
             Waiting(LeaseService.Name, "LeaseTimeToLive", LeaseTimeToLiveRequest.Parser,
                 caller => Times(caller).TimeToLiveAsync),
             Unary(LeaseService.Name, "LeaseLeases", leases.Leases),
@@ -43,7 +45,7 @@ internal sealed class CoordinationMethods : IDisposable
                 waitsForOthers: true),
             Waiting(ElectionService.Name, "Proclaim", ProclaimRequest.Parser, caller => Elections(caller).ProclaimAsync),
             Waiting(ElectionService.Name, "Leader", LeaderRequest.Parser, caller => Elections(caller).LeaderAsync),
-            new ObserveMethod(leader, Queue, identity, options, _closing.Token),
+            new ObserveMethod(leader, Queue, identity, options, closing),
             Waiting(ElectionService.Name, "Resign", ResignRequest.Parser, caller => Elections(caller).ResignAsync),
         ];
 
@@ -55,16 +57,6 @@ internal sealed class CoordinationMethods : IDisposable
 
     public IReadOnlyList<GrpcMethod> All { get; }
 
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        if (!_closing.IsCancellationRequested)
-        {
-            _closing.Cancel();
-            _closing.Dispose();
-        }
-    }
-
     private UnaryMethod Unary(string service, string name, BeginUnary begin, bool waitsForOthers = false) =>
         new(service, name, _node, _leader, _options, _time, begin, waitsForOthers);
 
@@ -75,7 +67,7 @@ internal sealed class CoordinationMethods : IDisposable
         Unary(
             service, name,
             (message, answer, out refusal) => RequestParser.Parse(parser, message, out refusal) is { } request
-                ? new WaitingCall((call, cancelled) => workOf(call.Caller)(request, cancelled), answer, _closing.Token)
+                ? new WaitingCall((call, cancelled) => workOf(call.Caller)(request, cancelled), answer, _closing)
                 : null,
             waitsForOthers);
 }

@@ -19,7 +19,6 @@ internal sealed class ApiServices : IDisposable
 {
     private readonly LeaderRequirement _leader;
     private readonly WatchStreams _streams;
-    private readonly CoordinationMethods _coordination;
     private readonly CancellationTokenSource _closing = new();
     private readonly ApiMeter _meter;
     private readonly OpenCalls _calls;
@@ -35,14 +34,14 @@ internal sealed class ApiServices : IDisposable
         var auth = new AuthService(node, authenticator, identity, _closing.Token);
         _leader = new LeaderRequirement(node, options, time);
         _streams = new WatchStreams(node, identity, options, time, logger);
-        _coordination = new CoordinationMethods(node, _leader, identity, options, time);
+        var coordination = new CoordinationMethods(node, _leader, identity, options, time, _closing.Token);
         DirectMethod[] direct =
         [
             Store("Range", kv.Range), Store("Put", kv.Put), Store("DeleteRange", kv.DeleteRange), Store("Txn", kv.Txn),
         ];
         GrpcMethod[] methods =
         [
-            .. _coordination.All,
+            .. coordination.All,
             .. direct.Select(static method => method.Method),
             Unary(KvService.Name, "Compact", kv.Compact),
             new WatchMethod(_leader, _streams, options),
@@ -102,10 +101,13 @@ internal sealed class ApiServices : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        if (_closing.IsCancellationRequested)
+        {
+            return;
+        }
         _closing.Cancel();
         _closing.Dispose();
         _streams.Dispose();
-        _coordination.Dispose();
         _leader.Dispose();
         _meter.Dispose();
     }

@@ -139,6 +139,19 @@ public sealed class LockCallTests : IAsyncLifetime
         await closing;
     }
 
+    /// <summary>The host still accepts calls while the API waits for the open ones.</summary>
+    [Fact]
+    public async Task A_lock_call_that_arrives_during_shutdown_is_sent_to_another_member()
+    {
+        await GrantAsync(1);
+        await GrantAsync(2);
+        await LockAsync("name", 1);
+        await _api.Api.DisposeAsync();
+        Assert.Equal(
+            new GrpcEnding(14, "etcdserver: server stopped", true),
+            await _api.Client.FailAsync(LockPath, Request("name", 2)));
+    }
+
     [Fact]
     public async Task Errors_of_the_store_get_the_code_unknown()
     {
