@@ -152,14 +152,20 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
     {
         // The start must not continue on the caller's synchronization context, because that thread may wait for it.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        NodeHost host;
         try
         {
-            _host = await NodeHost.StartAsync(HostSettings.Of(_options), _loggers, cancellationToken)
+            host = await NodeHost.StartAsync(HostSettings.Of(_options), _loggers, cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (NodeStartException e) when (ApplicationWording.Of(e.Message) != e.Message)
         {
             throw new NodeStartException(ApplicationWording.Of(e.Message));
+        }
+        if (!TryKeep(host))
+        {
+            await host.StopAsync().ConfigureAwait(false);
+            throw new ObjectDisposedException(typeof(SynodNode).FullName);
         }
         if (_options.Members.Count == 0)
         {
@@ -190,6 +196,16 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
                 throw new NodeStartException(problem);
             }
             await Task.Delay(PollEvery, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>False if this node was disposed during its start. Then the disposal has not seen the host.</summary>
+    private bool TryKeep(NodeHost host)
+    {
+        lock (_gate)
+        {
+            _host = _stopped is null ? host : null;
+            return _stopped is null;
         }
     }
 

@@ -24,6 +24,27 @@ public sealed class SynodNodeTests : IDisposable
         Assert.Equal("value", (await next.Keys.GetAsync("key"))!.Value.ToString());
     }
 
+    /// <summary>The host of an application can be stopped or disposed while it starts its services.</summary>
+    [Fact]
+    public async Task A_node_that_is_disposed_during_its_start_stops_and_frees_its_directory()
+    {
+        TaskCompletionSource starts = new(TaskCreationOptions.RunContinuationsAsynchronously), disposed = new();
+        var options = Alone().AddStateMachine("counter", _ =>
+        {
+            starts.TrySetResult();
+            disposed.Task.Wait();
+            return new Counter();
+        });
+        var node = new SynodNode(options, loggers: null);
+        var opening = node.OpenAsync(CancellationToken.None);
+        await starts.Task.WaitAsync(Waiting.Deadline);
+        await node.DisposeAsync();
+        disposed.SetResult();
+        var failure = await Record.ExceptionAsync(() => opening);
+        await using var next = await SynodNode.StartAsync(options);
+        Assert.IsType<ObjectDisposedException>(failure);
+    }
+
     [Fact]
     public async Task A_node_leaves_the_thread_pool_and_the_collector_as_they_are()
     {

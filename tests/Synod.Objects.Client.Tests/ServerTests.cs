@@ -38,6 +38,19 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
     }
 
     [Fact]
+    public async Task A_connection_that_opens_after_its_store_was_disposed_is_closed()
+    {
+        var disposed = new TaskCompletionSource();
+        var delaying = new DelayingServer(server.Server) { Delay = _ => disposed.Task };
+        var store = ObjectStore.Open<Counter>([delaying], server.NewDatabase(), null);
+        var reading = ReadAsync(store);
+        await store.DisposeAsync();
+        disposed.SetResult();
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => reading);
+        Assert.False(((Stream)delaying.First!.Owner!).CanRead);
+    }
+
+    [Fact]
     public async Task An_object_is_loaded_again_only_after_a_change()
     {
         var (breaking, storage) = (new BreakingServer(server.Server), server.NewDatabase());

@@ -115,7 +115,10 @@ internal sealed class RemoteChannel(ServerList servers, ObjectStoreOptions optio
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        _isDisposed = true;
+        lock (_lock)
+        {
+            _isDisposed = true;
+        }
         if (_reading is { } reading)
         {
             await reading.DisposeAsync().ConfigureAwait(false);
@@ -153,16 +156,36 @@ internal sealed class RemoteChannel(ServerList servers, ObjectStoreOptions optio
         await _opening.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            if (_reading is not { IsOpen: true })
+            ObjectDisposedException.ThrowIf(_isDisposed, typeof(ObjectStore<>));
+            if (_reading is { IsOpen: true } reopened)
             {
-                _reading = await ReadingConnection.OpenAsync(servers, options.CacheBytesMax, cancellationToken)
-                    .ConfigureAwait(false);
+                return reopened;
             }
-            return _reading;
+            var opened = await ReadingConnection.OpenAsync(servers, options.CacheBytesMax, cancellationToken)
+                .ConfigureAwait(false);
+            if (!TryKeep(() => _reading = opened))
+            {
+                await opened.DisposeAsync().ConfigureAwait(false);
+                throw new ObjectDisposedException(typeof(ObjectStore<>).FullName);
+            }
+            return opened;
         }
         finally
         {
             _opening.Release();
+        }
+    }
+
+    /// <summary>Stores a connection, unless the disposal has begun. Otherwise it would stay open forever.</summary>
+    private bool TryKeep(Action store)
+    {
+        lock (_lock)
+        {
+            if (!_isDisposed)
+            {
+                store();
+            }
+            return !_isDisposed;
         }
     }
 
@@ -196,11 +219,7 @@ internal sealed class RemoteChannel(ServerList servers, ObjectStoreOptions optio
         }
         finally
         {
-            if (isClean && !_isDisposed)
-            {
-                _idle.Add(connection);
-            }
-            else
+            if (!isClean || !TryKeep(() => _idle.Add(connection)))
             {
                 await connection.DisposeAsync().ConfigureAwait(false);
             }
