@@ -13,7 +13,9 @@ internal sealed class ZeroMqConnection : IDisposable
     private const int FramesMax = 1 << 20;
 
     private readonly NetworkStream _stream;
+#pragma warning disable CA2213 // Its budget is private, and disposal would cut a message that another thread parses.
     private readonly MessageParser _parser = new(int.MaxValue, FramesMax, new ByteBudget(long.MaxValue));
+#pragma warning restore CA2213
     private readonly MessageWriter _writer = new();
     private readonly byte[] _buffer = new byte[BufferBytes];
     private ReadOnlyMemory<byte> _received;
@@ -113,12 +115,8 @@ internal sealed class ZeroMqConnection : IDisposable
         }
     }
 
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        _stream.Dispose();
-        _parser.Dispose();
-    }
+    /// <summary>Closes the connection. Any thread may call it.</summary>
+    public void Dispose() => _stream.Dispose();
 
     private async Task LogInAsync(NetworkCredential login, CancellationToken cancelled)
     {

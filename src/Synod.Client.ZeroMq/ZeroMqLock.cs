@@ -115,7 +115,7 @@ public sealed class ZeroMqLock : IAsyncDisposable
         {
             if (!_released.IsCancellationRequested)
             {
-                await _lost.CancelAsync().ConfigureAwait(false);
+                _ = _lost.CancelAsync(); // Not awaited, because a callback may wait for the release, or throw.
             }
         }
     }
