@@ -82,20 +82,33 @@ internal sealed class TracedSyncs : IAsyncDisposable
             start.ArgumentList.Add(argument);
         }
         var traced = new TracedSyncs(Process.Start(start)!);
-        await TestCluster.WaitAsync("strace has attached itself to the journal's thread", () =>
+        await TestCluster.WaitAsync("strace has attached itself to the journal's thread", async () =>
         {
-            // A node that ends of what strace does to it may be quicker than this look.
+            // The fault can end the node, and so strace, before its first line is read.
+            var hasEnded = traced._strace.HasExited;
+            await (hasEnded ? traced._strace.WaitForExitAsync() : Task.CompletedTask); // It waits for all lines.
             var isAttached = traced.Said.Contains("attached", StringComparison.Ordinal);
-            Assert.True(isAttached || !traced._strace.HasExited, traced.Said);
-            return Task.FromResult(isAttached);
+            Assert.True(isAttached || !hasEnded, traced.Said);
+            return isAttached;
         });
         return traced;
     }
 
     private static int ThreadOf(int process) => int.Parse(
-        Path.GetFileName(Directory.GetDirectories($"/proc/{process}/task").Single(
-            task => File.ReadAllText(Path.Combine(task, "comm")).Trim() == JournalThread)),
+        Path.GetFileName(Directory.GetDirectories($"/proc/{process}/task").Single(IsJournal)),
         CultureInfo.InvariantCulture);
+
+    private static bool IsJournal(string task)
+    {
+        try
+        {
+            return File.ReadAllText(Path.Combine(task, "comm")).Trim() == JournalThread;
+        }
+        catch (IOException)
+        {
+            return false; // The thread has ended since it was listed.
+        }
+    }
 
     private string Said
     {
