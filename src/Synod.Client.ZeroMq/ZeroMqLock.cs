@@ -1,3 +1,5 @@
+using Synod.Client.Leases;
+
 namespace Synod.Client.ZeroMq;
 
 /// <summary>
@@ -18,11 +20,18 @@ public sealed class ZeroMqLock : IAsyncDisposable
     private readonly Frame _lease;
     private readonly TimeSpan _timeToLive;
     private readonly CancellationTokenSource _lost = new();
-    private readonly CancellationTokenSource _released = new();
+
+    /// <summary>Cancelled by the release or the loss. It has no callbacks of the application, which may block.</summary>
+    private readonly CancellationTokenSource _ended = new();
+    private readonly CancellationTokenRegistration _reportsLoss;
     private Task _renewing = Task.CompletedTask;
 
-    private ZeroMqLock(ZeroMqClient client, Frame lease, TimeSpan timeToLive) =>
+    private ZeroMqLock(ZeroMqClient client, Frame lease, TimeSpan timeToLive)
+    {
         (_client, _lease, _timeToLive) = (client, lease, timeToLive);
+        // Not awaited, because a callback may wait for the release, or throw.
+        _reportsLoss = _ended.Token.UnsafeRegister(_ => _ = _lost.CancelAsync(), null);
+    }
 
     /// <summary>
     /// The fencing token. It is larger for each later owner. Give it to the resource that the lock protects, which then
@@ -75,7 +84,8 @@ public sealed class ZeroMqLock : IAsyncDisposable
     /// <summary>Releases the lock.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _released.CancelAsync().ConfigureAwait(false);
+        _reportsLoss.Unregister();
+        await _ended.CancelAsync().ConfigureAwait(false);
         await _renewing.ConfigureAwait(false);
         try
         {
@@ -93,16 +103,15 @@ public sealed class ZeroMqLock : IAsyncDisposable
     /// </param>
     private async Task RenewAsync(long asked)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_released.Token);
         try
         {
             while (true)
             {
-                deadline.CancelAfter(LeftOf(_timeToLive * HeldPart, asked));
-                await Task.Delay(LeftOf(_timeToLive / RenewalsPerTimeToLive, asked), deadline.Token)
+                LeaseDeadlines.CancelAfter(_ended, LeftOf(_timeToLive * HeldPart, asked));
+                await Task.Delay(LeftOf(_timeToLive / RenewalsPerTimeToLive, asked), _ended.Token)
                     .ConfigureAwait(false);
                 var now = TimeProvider.System.GetTimestamp();
-                await _client.CallAsync("keep", [_lease], deadline.Token).ConfigureAwait(false);
+                await _client.CallAsync("keep", [_lease], _ended.Token).ConfigureAwait(false);
                 asked = now;
             }
         }
@@ -113,10 +122,7 @@ public sealed class ZeroMqLock : IAsyncDisposable
         }
         finally
         {
-            if (!_released.IsCancellationRequested)
-            {
-                _ = _lost.CancelAsync(); // Not awaited, because a callback may wait for the release, or throw.
-            }
+            await _ended.CancelAsync().ConfigureAwait(false);
         }
     }
 

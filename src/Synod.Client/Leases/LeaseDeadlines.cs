@@ -20,6 +20,11 @@ internal static class LeaseDeadlines
     /// <summary>Like <see cref="CancellationTokenSource.CancelAfter(TimeSpan)"/>. No callback may block.</summary>
     public static void CancelAfter(CancellationTokenSource source, TimeSpan delay)
     {
+        if (delay <= TimeSpan.Zero)
+        {
+            source.Cancel(); // Otherwise the caller could return a lock that looks held.
+            return;
+        }
         var deadline = Now + delay;
         lock (s_gate)
         {
