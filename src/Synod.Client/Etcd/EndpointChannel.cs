@@ -28,7 +28,7 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
                 var deadline = DateTime.UtcNow + limit;
                 var headers = await HeadersAsync(requiresLeader: true, limit, cancellation).ConfigureAwait(false);
                 using var call = new Lease.LeaseClient(_channel).LeaseKeepAlive(headers, deadline, cancellation);
-                await call.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease }, cancellation)
+                await WriteAsync(call.RequestStream, new LeaseKeepAliveRequest { ID = lease }, cancellation)
                     .ConfigureAwait(false);
                 return await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false)
                     ? call.ResponseStream.Current
@@ -70,7 +70,7 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
         await TranslateAsync(
             async () =>
             {
-                await call.RequestStream.WriteAsync(new WatchRequest { CreateRequest = create }, cancellation)
+                await WriteAsync(call.RequestStream, new WatchRequest { CreateRequest = create }, cancellation)
                     .ConfigureAwait(false);
                 return true;
             },
@@ -85,6 +85,19 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
     }
 
     public void Dispose() => _channel.Dispose();
+
+    private static async Task WriteAsync<T>(IClientStreamWriter<T> requests, T request, CancellationToken cancellation)
+    {
+        try
+        {
+            await requests.WriteAsync(request, cancellation).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException closed)
+        {
+            // The server has ended the call early. Callers would conclude that this client is disposed.
+            throw new IOException("The stream of the call is closed.", closed);
+        }
+    }
 
     /// <summary>Logs in if that is needed. After a failure the request itself has not been sent.</summary>
     private async ValueTask<Metadata?> HeadersAsync(bool requiresLeader, TimeSpan limit, CancellationToken cancellation)
