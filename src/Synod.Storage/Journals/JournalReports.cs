@@ -51,7 +51,8 @@ internal sealed class JournalReports(Mailbox<JournalEvent> events, ulong persist
         var kind = noSpace is null ? JournalEventKind.SpaceAgain : JournalEventKind.NoSpace;
         var text = noSpace is null
             ? null
-            : $"No disk space for the next journal segment: {noSpace}. Free some space; the node then continues.";
+            : $"The next journal segment cannot be created: {noSpace}. "
+                + "Free some space or file descriptors; the node then continues.";
         if (!events.TryPost(new JournalEvent(kind, 0, text, null)))
         {
             return false;
