@@ -31,7 +31,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "A fault has stopped a database on {{ $labels.instance }}. Read its log, and restart it."
+          summary: "A fault has stopped a database on {{ $labels.instance }}. Read its log."
       - alert: SynodFrequentElections
         expr: increase(synod_leader_changes_total[15m]) > 4
         for: 5m

@@ -6,7 +6,10 @@ namespace Synod.Contracts;
 /// A state machine whose own files take the place of periodic snapshots. The node copies its state only for a peer that
 /// cannot catch up from the log. If the files are lost, the other members refill the node.
 /// </summary>
-/// <remarks>To report damaged files at the start, throw an <c>InvalidDataException</c>.</remarks>
+/// <remarks>
+/// To report damaged files at the start, throw an <c>InvalidDataException</c>. To report a full disk or another error of
+/// intact files, throw a <see cref="StateStorageException"/>.
+/// </remarks>
 public interface IStoredStateMachine : IStateMachine
 {
     /// <summary>Whether this instance has files. Otherwise it gets periodic snapshots.</summary>

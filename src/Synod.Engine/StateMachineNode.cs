@@ -98,6 +98,9 @@ public sealed class StateMachineNode : IServiceHost
     /// <summary>Why the node stopped, or null.</summary>
     public string? Fault => Volatile.Read(ref _fault);
 
+    /// <summary>The exception that caused the fault, or null. It is set before the observer gets the fault.</summary>
+    public Exception? FaultCause { get; private set; }
+
     /// <summary>The replicated state; may be read only between turns of the apply actor.</summary>
     public ReplicatedState State => _node.State;
 
@@ -348,18 +351,19 @@ public sealed class StateMachineNode : IServiceHost
         catch (Exception broken)
 #pragma warning restore CA1031
         {
-            SetFault(broken.ToString());
+            SetFault(broken.ToString(), broken);
             // In its next turns the actor ends the waiting requests. Each request ends only once, even if its end
             // method throws.
             return now + AfterFaultTick;
         }
     }
 
-    private void SetFault(string why)
+    private void SetFault(string why, Exception? cause = null)
     {
         // The exchange is a full memory fence: see Post.
         if (Interlocked.CompareExchange(ref _fault, why, null) is null)
         {
+            FaultCause = cause;
             _node.Observer.Fault(why);
             _node.Wakes.Core();
             _node.Wakes.Apply();

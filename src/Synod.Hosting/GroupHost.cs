@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Groups;
 using Synod.Hosting.Cluster;
@@ -27,16 +28,18 @@ internal sealed class GroupHost : IAsyncDisposable
     private readonly ILogger _log;
     private readonly ActorThreads _threads;
     private readonly IDataFiles _files;
+    private readonly TaskCompletionSource<bool> _faulted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isRunning;
-    private volatile bool _hasFault;
+    private Task<bool>? _closed;
 
-    private GroupHost(GroupOptions group, NodeHostOptions host, SharedLinks links, ILoggerFactory loggers)
+    private GroupHost(
+        GroupOptions group, NodeHostOptions host, SharedLinks links, MonotonicClock clock, ILoggerFactory loggers)
     {
         _group = group;
         _links = links;
-        _log = loggers.CreateLogger($"Synod.Group.{group.Name}");
+        _log = LogOf(group, loggers);
         Order = new GroupOrder(group, _log);
-        _threads = new ActorThreads(_log, Fault);
+        _threads = new ActorThreads(clock, _log, Fault);
         _files = host.OpenFiles(DirectoryOf(host, group));
     }
 
@@ -45,11 +48,13 @@ internal sealed class GroupHost : IAsyncDisposable
 
     public GroupOrder Order { get; }
 
-    /// <summary>Whether a fault has stopped the group. Only a restart of the process starts it again.</summary>
-    public bool HasFault => _hasFault;
+    /// <summary>Completes when a fault has stopped the group. The result is true if the fault is temporary.</summary>
+    public Task<bool> Faulted => _faulted.Task;
 
     /// <summary>The node of the group.</summary>
     public StateMachineNode Node { get; private set; } = null!;
+
+    private Exception? TemporaryCause => Node.FaultCause is StateStorageException { IsTemporary: true } e ? e : null;
 
     /// <summary>Opens the directory of a group and recovers its state.</summary>
     /// <param name="group">The group.</param>
@@ -57,17 +62,17 @@ internal sealed class GroupHost : IAsyncDisposable
     /// <param name="node">The options of group 0, from which this group takes cluster, members and limits.</param>
     /// <param name="memory">The memory that this group may use.</param>
     /// <param name="links">The links of all groups.</param>
+    /// <param name="clock">The time of the turns. A service that is used again must not see it go back.</param>
     /// <param name="loggers">Where the group logs.</param>
     /// <param name="cancellationToken">Ends the start.</param>
     public static async Task<GroupHost> OpenAsync(
         GroupOptions group, NodeHostOptions host, NodeOptions node, MemoryBudget memory, SharedLinks links,
-        ILoggerFactory loggers,
-        CancellationToken cancellationToken)
+        MonotonicClock clock, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
-        var opened = new GroupHost(group, host, links, loggers);
+        var opened = new GroupHost(group, host, links, clock, loggers);
         try
         {
-            await opened.OpenAsync(host, node, memory, loggers, cancellationToken).ConfigureAwait(false);
+            await opened.OpenAsync(host, node, memory, cancellationToken).ConfigureAwait(false);
             return opened;
         }
         catch (InvalidDataException damage)
@@ -77,6 +82,7 @@ internal sealed class GroupHost : IAsyncDisposable
         }
         catch
         {
+            links.Close(group.Number); // Otherwise the next attempt could not open them.
             await opened.DisposeAsync().ConfigureAwait(false);
             throw;
         }
@@ -84,6 +90,9 @@ internal sealed class GroupHost : IAsyncDisposable
 
     public static string DirectoryOf(NodeHostOptions host, GroupOptions group) =>
         Path.Combine(host.DataDirectory, "groups", group.Name);
+
+    public static ILogger LogOf(GroupOptions group, ILoggerFactory loggers) =>
+        loggers.CreateLogger($"Synod.Group.{group.Name}");
 
     /// <summary>Starts the threads.</summary>
     public void Start()
@@ -93,24 +102,31 @@ internal sealed class GroupHost : IAsyncDisposable
     }
 
     /// <summary>Ends waiting requests, writes what is in memory to the journal, and closes the directory.</summary>
-    public async ValueTask DisposeAsync()
+    /// <returns>False if a thread of the group still runs.</returns>
+    public Task<bool> CloseAsync() => _closed ??= CloseOnceAsync();
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => new(CloseAsync());
+
+    private async Task<bool> CloseOnceAsync()
     {
         if (_isRunning)
         {
             Node.Stop();
             await NodeFiles.FlushAsync(Node).ConfigureAwait(false);
         }
-        if (_threads.Stop())
+        var haveEnded = _threads.Stop();
+        if (haveEnded)
         {
             (Node?.State.Machine as IDisposable)?.Dispose(); // Only now, because the threads use it.
         }
         _files.Dispose();
         _threads.Dispose();
+        return haveEnded;
     }
 
     private async Task OpenAsync(
-        NodeHostOptions host, NodeOptions node, MemoryBudget memory, ILoggerFactory loggers,
-        CancellationToken cancellationToken)
+        NodeHostOptions host, NodeOptions node, MemoryBudget memory, CancellationToken cancellationToken)
     {
         // A group can be added to a cluster that exists, so its directory may be empty.
         var directory =
@@ -149,15 +165,23 @@ internal sealed class GroupHost : IAsyncDisposable
             new NodeEnvironment(
                 directory.Identity, journal,
                 _links.Open(_group.Number, directory.Record.Identity, _threads.WakeCore, name),
-                new LogObserver(loggers.CreateLogger($"Synod.Group.{_group.Name}"), node.Members, Fault),
+                new LogObserver(_log, node.Members, Fault) { IsFaultFinal = () => TemporaryCause is null },
                 BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)), _threads.Wakes));
         await NodeFiles.RecoverAsync(Node, directory, _log, cancellationToken).ConfigureAwait(false);
     }
 
     private void Fault(string why)
     {
-        _hasFault = true;
-        _log.GroupStopped(_group.Name, why);
+        var temporary = TemporaryCause;
+        if (temporary is null)
+        {
+            _log.GroupStopped(_group.Name, why);
+        }
+        else
+        {
+            _log.GroupPaused(_group.Name, temporary.Message);
+        }
         _links.Close(_group.Number);
+        _faulted.TrySetResult(temporary is not null);
     }
 }

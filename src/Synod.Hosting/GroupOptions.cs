@@ -21,7 +21,8 @@ public sealed record GroupOptions
 
     /// <summary>
     /// Creates the state machine. The argument is a directory for state that the machine stores itself; it exists, and
-    /// nothing else uses it.
+    /// nothing else uses it. After a <see cref="StateStorageException.IsTemporary">temporary</see> fault this function
+    /// and <see cref="CreateService"/> are called again.
     /// </summary>
     public required Func<string, IStateMachine> Create { get; init; }
 

@@ -39,7 +39,10 @@ public sealed class HostedNode
     /// <summary>The object store of the node; null if it has none.</summary>
     public BlobNode? Blobs { get; init; }
 
-    /// <summary>The nodes of the groups beside the key-value store, by the name of the group.</summary>
+    /// <summary>
+    /// The nodes of the groups beside the key-value store, by the name of the group. A node is replaced after a
+    /// <see cref="Contracts.StateStorageException.IsTemporary">temporary</see> fault.
+    /// </summary>
     public IReadOnlyDictionary<string, StateMachineNode> Groups { get; init; } =
         new Dictionary<string, StateMachineNode>();
 

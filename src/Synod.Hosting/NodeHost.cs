@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
@@ -55,7 +56,8 @@ public sealed class NodeHost : IAsyncDisposable
     private RoundTripSampler? _roundTrips;
     private NodeMetrics? _metrics;
     private KeyValueNode? _node;
-    private readonly List<GroupHost> _groups = [];
+    private readonly List<GroupSupervisor> _groups = [];
+    private readonly ConcurrentDictionary<string, StateMachineNode> _groupNodes = new();
     private RegisterHost? _registers;
     private BlobHost? _blobs;
     private RegisterMetrics? _registerMetrics;
@@ -69,7 +71,7 @@ public sealed class NodeHost : IAsyncDisposable
         _options = options;
         _loggers = loggers;
         _log = loggers.CreateLogger("Synod.Hosting");
-        _threads = new ActorThreads(_log, Fault);
+        _threads = new ActorThreads(new MonotonicClock(), _log, Fault);
         if (options.Groups.Count > 0 || options.Registers is not null || options.Blobs is not null)
         {
             _linksThread = new PumpThread("links", new MonotonicClock(), now => _links!.Turn(now), LinksFailed);
@@ -87,9 +89,10 @@ public sealed class NodeHost : IAsyncDisposable
 
     /// <summary>
     /// The node of a group that <see cref="NodeHostOptions.Groups"/> names. It executes the requests of its clients.
+    /// After a <see cref="StateStorageException.IsTemporary">temporary</see> fault, the group gets a new node.
     /// </summary>
     /// <exception cref="KeyNotFoundException">There is no such group.</exception>
-    public StateMachineNode Group(string name) => _groups.Find(group => group.Name == name)?.Node
+    public StateMachineNode Group(string name) => _groupNodes.GetValueOrDefault(name)
         ?? throw new KeyNotFoundException($"This node has no group {name}.");
 
     /// <summary>The leaderless key-value store of the node; null if it has none.</summary>
@@ -163,7 +166,7 @@ public sealed class NodeHost : IAsyncDisposable
     public ValueTask DisposeAsync() => new(StopAsync());
 
     /// <summary>The last disagreement with a peer about the number of a group; null if there was none.</summary>
-    internal string? ConflictOf(string name) => _groups.Find(group => group.Name == name)?.Order.Conflict;
+    internal string? ConflictOf(string name) => _groups.Find(group => group.Current.Name == name)?.Current.Order.Conflict;
 
     private async Task RepairAsync(Exception damage, CancellationToken cancellationToken)
     {
@@ -176,25 +179,36 @@ public sealed class NodeHost : IAsyncDisposable
 
     private async Task OpenGroupsAsync(NodeOptions options, MemoryBudget memory, CancellationToken cancellationToken)
     {
-        // The present voters found a group that is new to the cluster.
-        var voters = Store.Membership.List?.Members.Where(static m => m.IsVoter).Select(ClusterIdentity.ToInitial);
-        options = options with { Members = [.. voters ?? options.Members] };
         foreach (var group in _options.Groups)
         {
             _openingGroup = group;
-            _groups.Add(await GroupHost.OpenAsync(
-                group, _options, options, memory.ShareOf(_options.Groups.Count), _links!, _loggers, cancellationToken)
-                .ConfigureAwait(false));
-            _groups[^1].Node.Membership.Follow(Store.Membership, group.Number);
+            var clock = new MonotonicClock();
+            Task<GroupHost> OpenAsync(CancellationToken ends) => OpenGroupAsync(group, options, memory, clock, ends);
+            var first = await OpenAsync(cancellationToken).ConfigureAwait(false);
+            _groups.Add(new GroupSupervisor(first, OpenAsync, GroupHost.LogOf(group, _loggers)));
         }
         _openingGroup = null;
+    }
+
+    private async Task<GroupHost> OpenGroupAsync(
+        GroupOptions group, NodeOptions options, MemoryBudget memory, MonotonicClock clock,
+        CancellationToken cancellationToken)
+    {
+        // The present voters found a group that is new to the cluster.
+        var voters = Store.Membership.List?.Members.Where(static m => m.IsVoter).Select(ClusterIdentity.ToInitial);
+        var opened = await GroupHost.OpenAsync(
+            group, _options, options with { Members = [.. voters ?? options.Members] },
+            memory.ShareOf(_options.Groups.Count), _links!, clock, _loggers, cancellationToken).ConfigureAwait(false);
+        opened.Node.Membership.Follow(Store.Membership, group.Number);
+        _groupNodes[group.Name] = opened.Node;
+        return opened;
     }
 
     private async Task CloseAsync()
     {
         if (_isRunning)
         {
-            await Task.WhenAll(_groups.Select(static group => group.Node).Append(Store)
+            await Task.WhenAll(_groupNodes.Values.Append(Store)
                 .Select(node => LeadershipTransfer.RunAsync(node, _options.ElectionTimeout))).ConfigureAwait(false);
         }
         if (_discovery is not null)
@@ -316,7 +330,7 @@ public sealed class NodeHost : IAsyncDisposable
             Clients = clients,
             Registers = _registers?.Node,
             Blobs = _blobs?.Node,
-            Groups = _groups.ToDictionary(static group => group.Name, static group => group.Node),
+            Groups = _groupNodes,
         };
         _tls.Measure(_http.MeterScope, hosted.Authenticator);
         foreach (var create in _options.HttpApis)

@@ -42,8 +42,16 @@ public sealed class RocksDbMap : IOrderedMap
     public static RocksDbMap Open(string directory, long memoryBytes)
     {
         var shared = new Shared(directory, memoryBytes);
-        shared.DropClosed();
-        return new RocksDbMap(shared, shared.InUse);
+        try
+        {
+            shared.DropClosed();
+            return new RocksDbMap(shared, shared.InUse);
+        }
+        catch
+        {
+            shared.Database.Dispose(); // Otherwise the directory stays locked.
+            throw;
+        }
     }
 
     /// <inheritdoc/>
@@ -122,10 +130,14 @@ public sealed class RocksDbMap : IOrderedMap
                 using var present = Database.CreateReadOptions(isFrozen: false);
                 InUse = Database.Get(Default, present, InUseKey) is { } bytes ? BitConverter.ToUInt64(bytes) : 0;
             }
-            catch (RocksDbException error) when (DamageGuard.IsDamage(error))
+            catch (RocksDbException error)
             {
                 Database?.Dispose();
-                throw Guard.Describe(error.Message);
+                if (DamageGuard.IsDamage(error))
+                {
+                    throw Guard.Describe(error.Message);
+                }
+                throw;
             }
             _states.UnionWith(Database.Families.Keys
                 .Where(static name => name != Database.DefaultFamily)
@@ -154,10 +166,12 @@ public sealed class RocksDbMap : IOrderedMap
         {
             lock (_lock)
             {
+                var family = _states.Contains(state)
+                    ? Database.Families[NameOf(state)]
+                    : Database.CreateFamily(NameOf(state), FamilyOptions);
+                _states.Add(state); // Only now, because a failed call must not keep the database open.
                 _open[state] = _open.GetValueOrDefault(state) + 1;
-                return _states.Add(state)
-                    ? Database.CreateFamily(NameOf(state), FamilyOptions)
-                    : Database.Families[NameOf(state)];
+                return family;
             }
         }
 
@@ -183,7 +197,14 @@ public sealed class RocksDbMap : IOrderedMap
                 {
                     _open.Remove(state);
                 }
-                DropClosed();
+                try
+                {
+                    DropClosed();
+                }
+                catch (RocksDbException error) when (error.IsTemporary)
+                {
+                    // The next write reports the error, and the next start deletes the states.
+                }
                 if (_open.Count == 0)
                 {
                     Database.Dispose();

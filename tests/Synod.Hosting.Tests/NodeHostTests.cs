@@ -93,7 +93,7 @@ public sealed class NodeHostTests : IDisposable
     [Fact]
     public async Task A_metric_counts_the_groups_that_a_fault_has_stopped()
     {
-        var broken = Group("broken", 2) with { CreateService = static () => new BrokenService() };
+        var broken = Group("broken", 2) with { CreateService = static () => new BrokenService(new IOException()) };
         var options = Options("node") with { Groups = [Group("sound", 1), broken] };
         await using var node = await NodeHost.StartAsync(options, NullLoggerFactory.Instance);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
@@ -103,6 +103,41 @@ public sealed class NodeHostTests : IDisposable
         {
             await Task.Delay(10, deadline.Token); // The group fails on a thread of its own.
         }
+    }
+
+    [Fact]
+    public async Task A_group_is_opened_again_until_a_temporary_fault_is_over()
+    {
+        var (machines, services) = (0, 0);
+        var full = new StateStorageException("the disk is full", isTemporary: true);
+        var group = Group("paused", 1) with
+        {
+            Create = _ => ++machines == 2 ? throw full : new OrderedStore(),
+            CreateService = () => ++services == 1 ? new BrokenService(full) : new StateMachineService(),
+        };
+        var options = Options("node") with { Groups = [group] };
+        await using var node = await NodeHost.StartAsync(options, NullLoggerFactory.Instance);
+
+        await UntilAsync(() => node.Group("paused").Status is { Serving: true, Leader.Number: > 0 } && services > 1);
+
+        Assert.Equal(3, machines);
+    }
+
+    [Fact]
+    public async Task A_snapshot_stays_valid_if_the_state_machine_has_no_space_for_it()
+    {
+        var group = Group("kept", 1) with { Snapshots = new() { EveryDecrees = 1, JournalPerSnapshotMin = 0 } };
+        var options = Options("node") with { Groups = [group] };
+        await using (var node = await NodeHost.StartAsync(options, NullLoggerFactory.Instance))
+        {
+            await UntilAsync(() => node.Group("kept").Snapshots!.Newest.Slot != Slot.Zero);
+        }
+        var full = options with { Groups = [group with { Create = static _ => new StateWithoutSpace() }] };
+
+        await Assert.ThrowsAsync<StateStorageException>(() => NodeHost.StartAsync(full, NullLoggerFactory.Instance));
+
+        await using var next = await NodeHost.StartAsync(options, NullLoggerFactory.Instance);
+        Assert.NotEqual(Slot.Zero, next.Group("kept").Snapshots!.Newest.Slot);
     }
 
     [Theory]
@@ -326,9 +361,30 @@ public sealed class NodeHostTests : IDisposable
         public override void Fail(Failure failure) => Problem.SetResult(failure);
     }
 
-    private sealed class BrokenService : StateMachineService
+    private sealed class BrokenService(Exception fault) : StateMachineService
     {
-        public override Instant Turn(Instant now, bool isIdle) => throw new IOException("the disk is full");
+        public override Instant Turn(Instant now, bool isIdle) => throw fault;
+    }
+
+    private sealed class StateWithoutSpace : IStateMachine, ISnapshotBuilder
+    {
+        public Slot DurableUpTo => Slot.Zero;
+
+        public ulong EffectSum => 0;
+
+        public byte FormatVersion => 1;
+
+        public long Taken => 0;
+
+        public Outcome? Apply(Slot slot, ReadOnlySpan<byte> command, bool wantOutcome) => null;
+
+        public ISnapshotCursor OpenSnapshot() => throw new NotSupportedException();
+
+        public ISnapshotBuilder BuildFromSnapshot(byte formatVersion) => this;
+
+        public string? Take(ReadOnlyMemory<byte> slice) => throw new StateStorageException("no space", true);
+
+        public IStateMachine? Finish() => null;
     }
 
     /// <summary>A state machine that finds the effects of five slots on its disk.</summary>

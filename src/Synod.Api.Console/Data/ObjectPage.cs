@@ -16,7 +16,8 @@ internal sealed record ObjectPage(IReadOnlyList<DatabaseRow> Databases)
     public static async Task ServeAsync(HttpContext http, IReadOnlyDictionary<string, StateMachineNode> groups)
     {
         List<DatabaseRow> rows = [];
-        foreach (var (name, node) in groups.Where(static group => group.Value.State.Machine is ObjectDatabase))
+        foreach (var (name, node) in groups.Where(static group => group.Value.State.Machine is ObjectDatabase)
+            .OrderBy(static group => group.Value.State.Group))
         {
             var query = new SizeQuery(name);
             node.Submit(query);

@@ -19,7 +19,8 @@ internal sealed record NodeReport(
             [.. members.Select(member => MemberReport.Of(member, node))],
             [
                 GroupReport.Of("keys", node, members),
-                .. hosted.Groups.Select(group => GroupReport.Of(group.Key, group.Value, members)),
+                .. hosted.Groups.OrderBy(static group => group.Value.State.Group)
+                    .Select(group => GroupReport.Of(group.Key, group.Value, members)),
             ],
             [.. hosted.Alarms.Select(
                 alarm => new AlarmReport(Hex(alarm.Member), alarm.Kind.ToString().ToUpperInvariant()))],

@@ -81,6 +81,11 @@ internal sealed class SnapshotRecovery(NodeOptions options, INodeObserver observ
         {
             return e.Message;
         }
+        catch (StateStorageException)
+        {
+            installer.Discard(); // Otherwise it would keep the files of the state machine open.
+            throw;
+        }
         installer.End();
         return installer.Error ?? WrongFor(options, state, installer.Header!, slot);
     }

@@ -118,7 +118,7 @@ public sealed class StateInstaller(IStateMachine present, bool isPadded = false,
             Take(kind, ref reader, chunk[SnapshotChunk.HeaderBytes..]);
         }
 #pragma warning disable CA1031 // The state that is being built is discarded, and the error is reported.
-        catch (Exception e)
+        catch (Exception e) when (e is not StateStorageException)
 #pragma warning restore CA1031
         {
             // The checksum proves only that the sender wrote these bytes. A faulty sender may have written invalid

@@ -154,6 +154,9 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
         }
     }
 
+    /// <summary>Whether a fault is logged as the end of the node. It is not if the host opens the node again.</summary>
+    internal Func<bool> IsFaultFinal { get; init; } = static () => true;
+
     /// <summary>The active alarms of the cluster.</summary>
     public IReadOnlyList<Alarm> AlarmsRaised => Volatile.Read(ref _alarmsRaised);
 
@@ -231,7 +234,7 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
         {
             log.NodeRemoved(why);
         }
-        else
+        else if (IsFaultFinal())
         {
             log.NodeFaulted(why);
         }

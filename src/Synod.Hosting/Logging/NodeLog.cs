@@ -49,6 +49,12 @@ internal static partial class NodeLog
         LogLevel.Error, "the group {Name} stopped because of a fault; the other groups continue. Restart the process to start it again: {Why}")]
     public static partial void GroupStopped(this ILogger log, string name, string why);
 
+    [LoggerMessage(LogLevel.Error, "the group {Name} is closed, and will be opened again after a pause: {Why}")]
+    public static partial void GroupPaused(this ILogger log, string name, string why);
+
+    [LoggerMessage(LogLevel.Information, "the group {Name} runs again")]
+    public static partial void GroupRunsAgain(this ILogger log, string name);
+
     [LoggerMessage(
         LogLevel.Warning,
         "{Peer} is connected but does not run {What}, so it keeps no copy of that data. Start all members with the "

@@ -28,14 +28,14 @@ internal sealed class NodeMetrics : IDisposable
     }
 
     /// <summary>Adds the troubles of the node's other groups, which the health pages do not show.</summary>
-    internal void AddGroups(IReadOnlyList<GroupHost> groups)
+    internal void AddGroups(IReadOnlyList<GroupSupervisor> groups)
     {
         Gauge(
             "synod_groups_stopped", "Groups that a fault has stopped on this node.",
-            () => groups.Count(static group => group.HasFault));
+            () => groups.Count(static group => group.Current.Faulted.IsCompleted));
         Gauge(
             "synod_groups_disk_full", "Groups that refuse writes because their disk is full.",
-            () => groups.Count(static group => group.Node.Status.NoSpace is not null));
+            () => groups.Count(static group => group.Current.Node.Status.NoSpace is not null));
     }
 
     /// <inheritdoc/>

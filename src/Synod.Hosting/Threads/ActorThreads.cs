@@ -11,17 +11,19 @@ internal sealed class ActorThreads : IDisposable
 
     private readonly ILogger _log;
     private readonly Action<string> _faulted;
-    private readonly MonotonicClock _clock = new();
+    private readonly MonotonicClock _clock;
     private readonly PumpThread _core;
     private readonly PumpThread _journal;
     private readonly PumpThread _apply;
     private StateMachineNode? _node;
 
     /// <summary>Creates the threads, so that they can be woken; <see cref="Start"/> starts them.</summary>
+    /// <param name="clock">The time of the turns.</param>
     /// <param name="log">Where faults are logged.</param>
     /// <param name="faulted">Called with the reason when a thread fails.</param>
-    public ActorThreads(ILogger log, Action<string> faulted)
+    public ActorThreads(MonotonicClock clock, ILogger log, Action<string> faulted)
     {
+        _clock = clock;
         _log = log;
         _faulted = faulted;
         _core = new PumpThread("core", _clock, now => _node!.CoreTurn(now), Faulted);

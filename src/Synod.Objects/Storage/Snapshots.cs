@@ -93,8 +93,9 @@ internal sealed class SnapshotBuilder(IOrderedMap map, Func<IOrderedMap, IStateM
         {
             return null;
         }
+        var machine = open(map);
         _isFinished = true;
-        return open(map);
+        return machine;
     }
 
     /// <inheritdoc/>

@@ -17,16 +17,17 @@ internal sealed class SmallDisk : IAsyncDisposable
 
     private string Ballast => Path.Combine(_directory, "ballast");
 
-    /// <summary>Mounts one where the node will have its data.</summary>
-    public static async Task<SmallDisk> MountAsync(NodeUnderTest node)
+    /// <summary>Mounts one where the node will have its data, or a part of it.</summary>
+    public static async Task<SmallDisk> MountAsync(NodeUnderTest node, string part = "")
     {
+        var directory = Path.Combine(node.DataDirectory, part);
         RunningCommand.Need("mount", "mount");
         Assert.True(Environment.IsPrivilegedProcess, "mounting a file system needs root: run the tests as root");
-        Directory.CreateDirectory(node.DataDirectory);
+        Directory.CreateDirectory(directory);
         var size = string.Create(CultureInfo.InvariantCulture, $"size={Megabytes}m,mode=700");
-        var result = await RunningCommand.RunAsync("mount", "-t", "tmpfs", "-o", size, "tmpfs", node.DataDirectory);
+        var result = await RunningCommand.RunAsync("mount", "-t", "tmpfs", "-o", size, "tmpfs", directory);
         Assert.True(result.ExitCode == 0, result.Everything);
-        var disk = new SmallDisk(node.DataDirectory);
+        var disk = new SmallDisk(directory);
         var ballast = new byte[1 << 20];
         await using var file = File.Create(disk.Ballast);
         for (var i = 0; i < BallastMegabytes; i++)
@@ -34,6 +35,13 @@ internal sealed class SmallDisk : IAsyncDisposable
             await file.WriteAsync(ballast);
         }
         return disk;
+    }
+
+    /// <summary>Takes all the space that is left.</summary>
+    public async Task FillAsync()
+    {
+        var result = await RunningCommand.RunAsync("dd", "if=/dev/zero", $"of={Ballast}", "bs=1M");
+        Assert.Contains("No space left", result.Everything, StringComparison.Ordinal);
     }
 
     /// <summary>Gives the space free that something else had taken.</summary>
