@@ -27,8 +27,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses writes. See docs/alarms.md."
       - alert: SynodGroupStopped
-        expr: synod_groups_stopped > 0
-        for: 1m
+        expr: max_over_time(synod_groups_stopped[1m]) > 0
+        for: 2m
         labels: {severity: critical}
         annotations:
           summary: "A fault has stopped a database on {{ $labels.instance }}. Read its log."

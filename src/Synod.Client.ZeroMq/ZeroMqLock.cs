@@ -122,9 +122,12 @@ public sealed class ZeroMqLock : IAsyncDisposable
         }
         finally
         {
-            await _ended.CancelAsync().ConfigureAwait(false);
+            MarkLost();
         }
     }
+
+    /// <summary>Not asynchronously, because the loss would then wait for the thread pool.</summary>
+    private void MarkLost() => _ended.Cancel();
 
     /// <summary>The rest of a time; zero if it is over, for example because the process was paused.</summary>
     private static TimeSpan LeftOf(TimeSpan time, long since)

@@ -10,7 +10,7 @@ public class StateStorageException(string message, bool isTemporary) : Exception
 {
     /// <summary>
     /// Whether the cause can go away, as a full disk can. The host then disposes the state machine, and creates it again
-    /// after a pause. Otherwise the group stays stopped until the node restarts.
+    /// after a pause, until that succeeds or finds damage. Otherwise the group stays stopped until the node restarts.
     /// </summary>
     public bool IsTemporary => isTemporary;
 }

@@ -118,11 +118,23 @@ internal sealed class GroupHost : IAsyncDisposable
         var haveEnded = _threads.Stop();
         if (haveEnded)
         {
-            (Node?.State.Machine as IDisposable)?.Dispose(); // Only now, because the threads use it.
+            DisposeMachine(); // Only now, because the threads use it.
         }
         _files.Dispose();
         _threads.Dispose();
         return haveEnded;
+    }
+
+    private void DisposeMachine()
+    {
+        try
+        {
+            (Node?.State.Machine as IDisposable)?.Dispose();
+        }
+        catch (StateStorageException e)
+        {
+            _log.StateNotClosed(Name, e.Message);
+        }
     }
 
     private async Task OpenAsync(
@@ -149,6 +161,7 @@ internal sealed class GroupHost : IAsyncDisposable
             SegmentBytes = SegmentBytes,
         });
         var state = Directory.CreateDirectory(Path.Combine(_files.Path, "state")).FullName;
+        var service = _group.CreateService?.Invoke() ?? new StateMachineService();
         var machine = _group.Create(state);
         if (machine.DurableUpTo > Slot.Zero && !directory.Record.JournalBegun)
         {
@@ -161,7 +174,7 @@ internal sealed class GroupHost : IAsyncDisposable
         var name = new GroupName(Name, (peer, other) =>
             Order.Report(node.Members.FirstOrDefault(member => member.Id == peer)?.Name ?? peer.ToString(), other));
         Node = new StateMachineNode(
-            options, machine, _group.CreateService?.Invoke() ?? new StateMachineService(),
+            options, machine, service,
             new NodeEnvironment(
                 directory.Identity, journal,
                 _links.Open(_group.Number, directory.Record.Identity, _threads.WakeCore, name),

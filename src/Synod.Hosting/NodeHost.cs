@@ -58,6 +58,9 @@ public sealed class NodeHost : IAsyncDisposable
     private KeyValueNode? _node;
     private readonly List<GroupSupervisor> _groups = [];
     private readonly ConcurrentDictionary<string, StateMachineNode> _groupNodes = new();
+
+    /// <summary>Several groups can open again at the same time.</summary>
+    private readonly Lock _following = new();
     private RegisterHost? _registers;
     private BlobHost? _blobs;
     private RegisterMetrics? _registerMetrics;
@@ -199,7 +202,10 @@ public sealed class NodeHost : IAsyncDisposable
         var opened = await GroupHost.OpenAsync(
             group, _options, options with { Members = [.. voters ?? options.Members] },
             memory.ShareOf(_options.Groups.Count), _links!, clock, _loggers, cancellationToken).ConfigureAwait(false);
-        opened.Node.Membership.Follow(Store.Membership, group.Number);
+        lock (_following)
+        {
+            opened.Node.Membership.Follow(Store.Membership, group.Number);
+        }
         _groupNodes[group.Name] = opened.Node;
         return opened;
     }

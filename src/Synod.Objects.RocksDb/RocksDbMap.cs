@@ -201,9 +201,9 @@ public sealed class RocksDbMap : IOrderedMap
                 {
                     DropClosed();
                 }
-                catch (RocksDbException error) when (error.IsTemporary)
+                catch (RocksDbException)
                 {
-                    // The next write reports the error, and the next start deletes the states.
+                    // The database must close nevertheless. The next start deletes the states, or reports the error.
                 }
                 if (_open.Count == 0)
                 {

@@ -118,7 +118,7 @@ public sealed class NodeHostTests : IDisposable
         var options = Options("node") with { Groups = [group] };
         await using var node = await NodeHost.StartAsync(options, NullLoggerFactory.Instance);
 
-        await UntilAsync(() => node.Group("paused").Status is { Serving: true, Leader.Number: > 0 } && services > 1);
+        await UntilAsync(() => node.Group("paused").Status is { Serving: true, Leader.Number: > 0 } && machines > 2);
 
         Assert.Equal(3, machines);
     }

@@ -33,6 +33,23 @@ public sealed class CrashTests : IDisposable
         return copy;
     }
 
+    /// <summary>RocksDB drops a column family, and then fails to write its options, as on a full disk.</summary>
+    [Fact]
+    public void A_state_that_is_deleted_with_an_error_does_not_keep_the_directory_locked()
+    {
+        var map = RocksDbMap.Open(_directory, 1 << 20);
+        var unfinished = map.CreateEmpty();
+        var obstacles = Enumerable.Range(0, 100)
+            .Select(number => Directory.CreateDirectory(Path.Combine(_directory, $"OPTIONS-{number:d6}.dbtmp")))
+            .ToList();
+
+        unfinished.Dispose();
+        map.Dispose();
+
+        obstacles.ForEach(static obstacle => obstacle.Delete());
+        RocksDbMap.Open(_directory, 1 << 20).Dispose();
+    }
+
     [Fact]
     public void After_a_crash_the_map_has_all_changes_up_to_its_last_flush_and_none_after_it()
     {

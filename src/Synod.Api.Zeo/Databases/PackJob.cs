@@ -58,8 +58,7 @@ internal sealed class PackJob(StateMachineNode node, bool removesUnreachable)
         using var frozen = await QueryAsync(static database => database.Freeze()).ConfigureAwait(false);
         var progress = Progress.Read(frozen);
         // Not the client's time, which can be in the future.
-        var garbage = new GarbageScan(frozen, progress.PackedUpTo, CompressedRecord.Open).Find()
-            .Chunk(ObjectsPerCommand);
+        var garbage = new GarbageScan(frozen, progress.PackedUpTo, Open).Find().Chunk(ObjectsPerCommand);
         var hasGarbage = false;
         foreach (var objects in garbage)
         {
@@ -86,7 +85,7 @@ internal sealed class PackJob(StateMachineNode node, bool removesUnreachable)
         for (var round = 0; round < CheckRounds; round++)
         {
             using var frozen = await QueryAsync(static database => database.Freeze()).ConfigureAwait(false);
-            if (new GarbageMarks(frozen, CompressedRecord.Open).AreUsedSince(scan, checkedUpTo))
+            if (new GarbageMarks(frozen, Open).AreUsedSince(scan, checkedUpTo))
             {
                 return false;
             }
@@ -94,6 +93,11 @@ internal sealed class PackJob(StateMachineNode node, bool removesUnreachable)
         }
         return await SubmitAsync(ObjectCommands.Seal(scan, checkedUpTo)).ConfigureAwait(false);
     }
+
+    /// <summary>A long scan ends with its node. Otherwise it would keep the database from opening again.</summary>
+    private ReadOnlyMemory<byte> Open(ReadOnlyMemory<byte> record) => node.Fault is null
+        ? CompressedRecord.Open(record)
+        : throw new PackFailedException("the database has stopped on this node");
 
     private Task<bool> SubmitAsync(byte[] command)
     {

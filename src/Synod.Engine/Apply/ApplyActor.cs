@@ -102,6 +102,7 @@ internal sealed class ApplyActor
         // This turn may have begun long before the core posted the batch. Without this call, timers that the commands
         // start would begin too early.
         _service.Advance(batch.PostedAt);
+        _waitingReads.AddRange(batch.Reads); // Before the decrees, so that these reads end even if a command throws.
         foreach (var (session, sequence, request) in batch.Registrations)
         {
             if (session == _session)
@@ -138,7 +139,6 @@ internal sealed class ApplyActor
                 request.Fail(failure);
             }
         }
-        _waitingReads.AddRange(batch.Reads);
         RunReads();
         _sessions.AnsweredBelow = _pending.AnsweredBelow;
         _sessions.AppliedUpTo = _state.AppliedUpTo.Number;

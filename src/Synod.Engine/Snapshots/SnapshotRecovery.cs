@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Engine.Apply;
 using Synod.Paxos;
+using Synod.Storage.Disks;
 using Synod.Storage.Snapshots;
 
 namespace Synod.Engine.Snapshots;
@@ -77,13 +78,14 @@ internal sealed class SnapshotRecovery(NodeOptions options, INodeObserver observ
                 at += count;
             }
         }
-        catch (IOException e)
+        catch (IOException e) when (!DiskErrors.IsOutOfDescriptors(e))
         {
             return e.Message;
         }
-        catch (StateStorageException)
+        catch (Exception e) when (e is IOException or StateStorageException)
         {
-            installer.Discard(); // Otherwise it would keep the files of the state machine open.
+            // The snapshot is not damaged. The installer must not keep the files of the state machine open.
+            installer.Discard();
             throw;
         }
         installer.End();

@@ -52,6 +52,9 @@ internal static partial class NodeLog
     [LoggerMessage(LogLevel.Error, "the group {Name} is closed, and will be opened again after a pause: {Why}")]
     public static partial void GroupPaused(this ILogger log, string name, string why);
 
+    [LoggerMessage(LogLevel.Warning, "the state of group {Name} could not be saved when it was closed: {Why}")]
+    public static partial void StateNotClosed(this ILogger log, string name, string why);
+
     [LoggerMessage(LogLevel.Information, "the group {Name} runs again")]
     public static partial void GroupRunsAgain(this ILogger log, string name);
 

@@ -48,7 +48,12 @@ internal sealed unsafe class Database : IDisposable
     {
         nint error = 0;
         LibRocksDb.DropFamily(_handle, _families[name], ref error);
-        LibRocksDb.ThrowIfSet(error);
+        // An earlier call can have failed after it had dropped the family.
+        if (error != 0 && LibRocksDb.TakeText(error) is var text
+            && !text.Contains("already dropped", StringComparison.Ordinal))
+        {
+            throw new RocksDbException(text);
+        }
         _families[name].Dispose(); // RocksDB deletes the files only now.
         _families.Remove(name);
     }

@@ -1,7 +1,7 @@
 namespace Synod.Storage.Disks;
 
 /// <summary>Classifies the I/O errors of the operating systems.</summary>
-internal static class DiskErrors
+public static class DiskErrors
 {
     private const int UnixFileTableFull = 23;
     private const int UnixTooManyOpenFiles = 24;
@@ -11,7 +11,8 @@ internal static class DiskErrors
     private const int WindowsDiskFull = unchecked((int)0x80070070);
     private const int WindowsHandleDiskFull = unchecked((int)0x80070027);
 
-    internal static bool IsOutOfDescriptors(Exception e) =>
+    /// <summary>Whether the process or the system had no free file descriptor. The file itself is intact.</summary>
+    public static bool IsOutOfDescriptors(Exception e) =>
         !OperatingSystem.IsWindows() && e.HResult is UnixFileTableFull or UnixTooManyOpenFiles;
 
     internal static bool IsOutOfSpace(Exception e) => OperatingSystem.IsWindows()

@@ -46,6 +46,29 @@ public sealed class EndingTests
         Assert.Equal((1, 1), (after.Ended.Count, write.Ended.Count));
     }
 
+    /// <summary>For one of these delays, the read is in the same batch as the decree.</summary>
+    [Fact]
+    public void A_read_ends_also_if_a_command_of_its_batch_throws()
+    {
+        for (var turns = 0; turns < 8; turns++)
+        {
+            var world = new WholeNode();
+            world.Begin();
+            var read = new RecordedRead(linearizable: true);
+            world.Node.State.OnApplied = static _ => throw new StateStorageException("no space", isTemporary: true);
+            world.Node.Submit(WholeNode.PutOf(1));
+            for (var i = 0; i < turns; i++)
+            {
+                world.Node.CoreTurn(world.Now);
+                world.Node.JournalTurn(world.Now);
+            }
+            world.Node.Submit(read);
+            world.RunUntil("the fault is reported", () => world.Node.Fault is not null);
+            world.Turn();
+            Assert.Equal(1, read.Ended.Count);
+        }
+    }
+
     [Fact]
     public void A_request_that_throws_is_ended_alone_and_the_node_goes_on()
     {
