@@ -120,9 +120,10 @@ public sealed class SnapshotTests(ITestOutputHelper output)
                 synod, "snapshot", "save", files[^1], "--endpoints", cluster.Nodes[0].ClientUrl);
             Assert.True(saved.ExitCode == 0, saved.Everything);
         }
+        // A restored member ends if it reaches a member of the old cluster.
+        await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
         foreach (var node in cluster.Nodes)
         {
-            await node.KillAsync();
             await RestoreAsync(node, files[node == cluster.Nodes[2] ? 0 : 1]);
             node.Start();
         }
