@@ -125,8 +125,11 @@ public sealed class MembershipTests(ITestOutputHelper output) : IDisposable
         var (laggard, damaged, intact) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         await laggard.KillAsync();
         await cluster.PutEventuallyAsync("acknowledged", "x", intact);
-        await Task.WhenAll(damaged.KillAsync(), intact.KillAsync());
+        // The journal writes its mark when it is idle. Damage beyond the mark looks like a torn write.
         var files = new NodeFiles(damaged);
+        var records = await cluster.MetricAsync(damaged, "synod_journal_records_total");
+        await TestCluster.WaitAsync("the mark covers the write", () => Task.FromResult(files.ReadMark() >= records));
+        await Task.WhenAll(damaged.KillAsync(), intact.KillAsync());
         var (segment, half) = (files.Segments[^1], (int)files.EndOf(files.Segments[^1]) / 2);
         Action destroy = damage switch
         {

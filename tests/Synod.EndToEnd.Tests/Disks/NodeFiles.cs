@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 
 namespace Synod.EndToEnd.Tests.Disks;
@@ -8,6 +9,8 @@ namespace Synod.EndToEnd.Tests.Disks;
 internal sealed class NodeFiles(NodeUnderTest node)
 {
     private const int BlockBytes = 1 << 20;
+    private const int MarkCopyBytes = 4096;
+    private const int MarkedRecordAt = 16;
 
     /// <summary>The mark of what is synced.</summary>
     public const string Mark = "journal-mark";
@@ -45,6 +48,10 @@ internal sealed class NodeFiles(NodeUnderTest node)
         }
         return 0;
     }
+
+    /// <summary>The number of the last record that the mark covers. The node may run.</summary>
+    public long ReadMark() => File.ReadAllBytes(Path.Combine(node.DataDirectory, Mark)).Chunk(MarkCopyBytes)
+        .Max(copy => BinaryPrimitives.ReadInt64LittleEndian(copy.AsSpan(MarkedRecordAt)));
 
     /// <summary>Turns some bytes over.</summary>
     public void Flip(string name, long at, int count = 4)
