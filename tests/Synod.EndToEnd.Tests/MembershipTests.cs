@@ -217,6 +217,9 @@ public sealed class MembershipTests(ITestOutputHelper output) : IDisposable
         await using var cluster = await TestCluster.StartAsync(output, 3, "--election-timeout", "5000");
         await MemberSums.WaitUntilEqualAsync(cluster);
         var leader = await cluster.LeaderAsync();
+        // A new leader finds its ready voters up to a heartbeat later. It judges a change of members only after that.
+        var refused = await RunningCommand.EtcdctlAsync(leader.ClientUrl, "member", "promote", "1");
+        Assert.Contains("member not found", refused.Everything);
         var said = leader.Log.Length;
         await leader.TerminateAsync();
         Assert.Contains("higher ballot", leader.Log[said..]);
