@@ -21,6 +21,8 @@ public sealed class LeaseTests(ITestOutputHelper output)
         var lease = await GrantAsync(cluster, cluster.Nodes[1]);
         await cluster.PutEventuallyAsync("free", "x");
         await EtcdctlAsync(cluster.Nodes[2], "put", "bound", "x", "--lease", lease.Id);
+        // A linearizable read. Otherwise a key that this node has not applied yet would count as expired.
+        Assert.Equal("bound\nx\n", await EtcdctlAsync(cluster.Nodes[0], "get", "bound"));
         await EndsAsync(cluster, lease, cluster.Nodes[0]);
         Assert.Equal("x", await cluster.LocalValueAsync(cluster.Nodes[0], "free"));
     }
