@@ -60,8 +60,12 @@ public sealed class DevTests(ITestOutputHelper output) : IDisposable
         {
             await using var dev = await DevUnderTest.StartGroupAsync(output, _directory, _port);
             await dev.WaitForAsync(Ready);
+            // The supervisor waits for a suspended node, so it cannot end between the two signals.
+            var suspended = dev.ProcessIdOf("n3")!.Value;
+            Signals.Send(suspended, Signals.Stop);
             dev.SignalGroup(signal);
             dev.Signal(signal); // As "timeout" does: one to its child, one to the group.
+            Signals.Send(suspended, Signals.Continue);
             Assert.Equal(0, await dev.ExitAsync());
             Assert.All(["n1", "n2", "n3"], node => Assert.EndsWith(
                 " stopped", dev.LastLineOf(node), StringComparison.Ordinal));

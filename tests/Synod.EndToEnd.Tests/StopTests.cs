@@ -14,8 +14,10 @@ public sealed class StopTests(ITestOutputHelper output)
         await using var cluster = await TestCluster.StartAsync(output, 1);
         var node = cluster.Nodes[0];
         await node.WaitForLineAsync("leading ballot");
+        node.Pause(); // Otherwise the node could end before the signal is sent.
         node.CloseInput();
         Signals.Send(node.ProcessId, signal);
+        node.Continue();
         Assert.Equal(0, await node.ExitAsync());
         await node.WaitForLineAsync(" stopped");
     }
