@@ -22,7 +22,7 @@ public sealed class S3FaultTests(ITestOutputHelper output)
         {
             Assert.False(await S3Cluster.SucceedsAsync(S3Cluster.PutAsync(client, "key", Content[..10_000])));
         }
-        Assert.True(s3.Nodes[0].HasLine("fsync: "));
+        await s3.Nodes[0].WaitForLineAsync("fsync: ");
         Assert.Null(await S3Cluster.GetAsync(client, "key"));
     }
 
