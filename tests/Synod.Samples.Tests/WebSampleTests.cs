@@ -26,14 +26,16 @@ public sealed class WebSampleTests
             for (var instance = 1; instance <= 3; instance++)
             {
                 var url = new Uri($"http://127.0.0.1:{port + instance}/");
+                var other = new Uri($"http://127.0.0.1:{port + 1 + (instance % 3)}/");
+                // A node starts before its web server, so a healthy instance does not show that another one listens.
                 await UntilAsync(async () => (await http.GetStringAsync(new Uri(url, "health"))) == "Healthy");
+                await UntilAsync(async () => (await http.GetStringAsync(new Uri(other, "health"))) == "Healthy");
                 var victim = await http.GetFromJsonAsync<JsonElement>(url);
                 using (var process = Process.GetProcessById(victim.GetProperty("processId").GetInt32()))
                 {
                     process.Kill();
                     await process.WaitForExitAsync();
                 }
-                var other = new Uri($"http://127.0.0.1:{port + 1 + (instance % 3)}/");
                 using (var greeting = new StringContent($"greeting {instance}"))
                 {
                     (await http.PutAsync(new Uri(other, "greeting"), greeting)).EnsureSuccessStatusCode();
@@ -78,8 +80,11 @@ public sealed class WebSampleTests
         {
             await UntilAsync(async () => (await http.PutAsync(
                 new Uri($"http://127.0.0.1:{port + 1}/greeting/hello"), null)).IsSuccessStatusCode);
-            await UntilAsync(async () =>
-                await http.GetStringAsync(new Uri($"http://127.0.0.1:{port + 3}/greeting")) == "hello");
+            foreach (var reader in new[] { 2, 3 })
+            {
+                await UntilAsync(async () =>
+                    await http.GetStringAsync(new Uri($"http://127.0.0.1:{port + reader}/greeting")) == "hello");
+            }
             var shipped = await http.PostAsync(new Uri($"http://127.0.0.1:{port + 2}/orders/42/ship"), null);
             Assert.StartsWith(
                 "Only this instance ships order 42", await shipped.Content.ReadAsStringAsync(),
