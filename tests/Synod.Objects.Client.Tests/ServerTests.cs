@@ -54,7 +54,8 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
     public async Task An_object_is_loaded_again_only_after_a_change()
     {
         var (breaking, storage) = (new BreakingServer(server.Server), server.NewDatabase());
-        await using var store = ObjectStore.Open<Counter>([breaking], storage, null);
+        var channel = new RemoteChannel(new ServerList([breaking], storage, new()), new());
+        await using var store = new ObjectStore<Counter>(channel, new());
         await using var other = ObjectStore.Connect<Counter>(server.Address, storage);
         await store.WriteAsync(counter => Task.FromResult(counter.Next = new Counter { Value = 5 }));
         async Task<int> SumAsync() => await store.ReadAsync(
@@ -63,12 +64,16 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
         var loads = breaking.Loads;
         Assert.Equal(5, await SumAsync());
         Assert.Equal(loads, breaking.Loads);
+        var snapshot = await channel.GetSnapshotAsync(isNewest: false, CancellationToken.None);
         await CountAsync(other);
         var patience = Stopwatch.StartNew();
-        while (await SumAsync() != 6)
+        // The wait reads no object, because a transaction that overlaps the report would load the old record too.
+        while (await channel.GetSnapshotAsync(isNewest: false, CancellationToken.None) == snapshot)
         {
             Assert.True(patience.Elapsed < TimeSpan.FromSeconds(20), "the change of the other store was not reported");
+            await Task.Yield();
         }
+        Assert.Equal(6, await SumAsync());
         Assert.Equal(loads + 1, breaking.Loads);
     }
 
@@ -105,10 +110,14 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
     [Fact]
     public async Task If_nobody_can_say_whether_a_transaction_was_committed_the_caller_learns_it()
     {
-        var breaking = new BreakingServer(server.Server) { StaysAway = true, BreakAt = "tpc_finish" };
+        var breaking = new BreakingServer(server.Server) { BreakAt = "tpc_finish" };
         var storage = server.NewDatabase();
-        await using var store = ObjectStore.Open<Counter>([breaking], storage, Impatient);
+        // The commit needs the full timeout until the break. So the search gets its final error without a wait.
+        breaking.ConnectError = new ObjectStoreException("no server was ready");
+        await using var store = ObjectStore.Open<Counter>([breaking], storage, null);
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => CountAsync(store));
+        // A search that reaches its timeout ends with an error of that type.
+        breaking.ConnectError = new IOException("the server stays away");
         await using var other = ObjectStore.Open<Counter>([breaking], storage, Impatient);
         var failed = await Assert.ThrowsAsync<ObjectStoreException>(() => ReadAsync(other));
         Assert.Contains("stays away", failed.Message, StringComparison.Ordinal);
