@@ -11,10 +11,12 @@ public sealed class CommandLineTests(RedisUnderTest server) : IClassFixture<Redi
     [Fact]
     public async Task Redis_cli_works()
     {
+        server.Registers.StopClock();
         var output = await ClientProgram.RunAsync(
             "redis-cli",
             "set greeting hello EX 100\nget greeting\nincr n\nttl greeting\nkeys gree*\nhello 3\nget none\n",
             "-p", Port);
+        server.Registers.ResumeClock();
         Assert.StartsWith("OK\nhello\n1\n100\ngreeting\n", output, StringComparison.Ordinal);
         Assert.EndsWith("\n\n", output, StringComparison.Ordinal);
     }

@@ -79,8 +79,10 @@ public sealed class LockTests(RedisUnderTest server) : IClassFixture<RedisUnderT
         using var client = new RespClient(server.Port);
         client.Ask("SET cas a");
         Assert.Equal("0", client.Ask("CAS cas b c"));
-        Assert.Equal("1", client.Ask("CAS cas a b EX 100"));
-        Assert.Equal("100", client.Ask("TTL cas"));
+        server.Registers.StopClock();
+        var answers = (client.Ask("CAS cas a b EX 100"), client.Ask("TTL cas"));
+        server.Registers.ResumeClock();
+        Assert.Equal(("1", "100"), answers);
         Assert.Equal("-ERR syntax error", client.Ask("CAS cas b c NX"));
         Assert.Equal("0", client.Ask("CAS none a b"));
     }

@@ -9,11 +9,31 @@ internal sealed class MemoryRegisters(IChangeFunction function, TimeProvider tim
     private readonly Lock _gate = new();
     private readonly SortedDictionary<byte[], Register> _registers = new(KeyOrder.Instance);
     private ulong _lastVersion;
+    private DateTimeOffset? _stoppedAt;
 
     /// <summary>Decides whether a request fails; by default none does.</summary>
     public Func<RegisterRequest, RegisterFailure?> FailureOf { get; set; } = _ => null;
 
     public string? Fault => null;
+
+    private DateTimeOffset Now => _stoppedAt ?? time.GetUtcNow();
+
+    /// <summary>No time passes for the registers until <see cref="ResumeClock"/>.</summary>
+    public void StopClock()
+    {
+        lock (_gate)
+        {
+            _stoppedAt = Now;
+        }
+    }
+
+    public void ResumeClock()
+    {
+        lock (_gate)
+        {
+            _stoppedAt = null;
+        }
+    }
 
     public void Submit(RegisterRequest request)
     {
@@ -54,7 +74,7 @@ internal sealed class MemoryRegisters(IChangeFunction function, TimeProvider tim
                 {
                     _ when result.Payload is null => null,
                     ExpiryChange.Set when result.TimeToLive > TimeSpan.FromDays(365_000) => DateTimeOffset.MaxValue,
-                    ExpiryChange.Set => time.GetUtcNow() + result.TimeToLive,
+                    ExpiryChange.Set => Now + result.TimeToLive,
                     ExpiryChange.Keep => _registers.GetValueOrDefault(key).Expires,
                     _ => null,
                 });
@@ -74,13 +94,13 @@ internal sealed class MemoryRegisters(IChangeFunction function, TimeProvider tim
     private RegisterView View(byte[] key)
     {
         var register = _registers.GetValueOrDefault(key);
-        if (register.Expires is { } expires && expires <= time.GetUtcNow())
+        if (register.Expires is { } expires && expires <= Now)
         {
             register = new Register(null, ++_lastVersion, null);
             _registers[key] = register;
         }
         return new RegisterView(
-            register.Payload, register.Version, _lastVersion + 1, register.Expires - time.GetUtcNow());
+            register.Payload, register.Version, _lastVersion + 1, register.Expires - Now);
     }
 
     private void Scan(ScanRequest request)
