@@ -66,6 +66,10 @@ public sealed class UpdateTests(ServerUnderTest server) : IClassFixture<ServerUn
         await subscriber.SubscribeAsync("0 end/");
         var begin = await subscriber.ReceiveAsync();
         Assert.True(long.Parse(begin[1], System.Globalization.CultureInfo.InvariantCulture) >= start);
+        // A change before the first heartbeat of a subscription may not belong to it.
+        while ((await subscriber.ReceiveAsync())[0] != "0 end/")
+        {
+        }
         await client.PutAsync("end/1", "b");
         Assert.Equal("0 end/", (await subscriber.NextChangeAsync())[0]);
         await subscriber.SendAsync(new Frame((byte[])[0, .. ((Frame)"0 end/").Bytes.Span]));

@@ -37,7 +37,8 @@ public sealed class BackPressureTests
 
         world[2].Drains = true;
         world.Until("all that was taken arrives", () => world[2].Count(PeerEventKind.Frame, 1, PeerLane.Data) == taken);
-        Assert.True(world[1].Send(2, PeerLane.Data, new byte[FrameBytes]));
+        // The sender frees the room only after its write has returned, which can be after the arrival.
+        world.Until("there is room again", () => world[1].Send(2, PeerLane.Data, new byte[FrameBytes]));
         world.Until("one more arrives", () => world[2].Count(PeerEventKind.Frame, 1, PeerLane.Data) == taken + 1);
         // Both nodes count a frame only after it has passed.
         var bytes = (taken + 1L) * (FrameBytes + FrameCodec.HeaderBytes);

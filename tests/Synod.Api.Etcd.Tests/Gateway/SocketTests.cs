@@ -120,7 +120,7 @@ public sealed class SocketTests : IAsyncLifetime
         {
             await SendAsync(socket, WatchW);
             await ResultAsync(socket);
-            Assert.Equal(1, _api.Node.Hub.Watchers);
+            await Eventually.HoldsAsync(() => Task.FromResult(_api.Node.Hub.Watchers == 1));
             socket.Abort();
         }
         await Eventually.HoldsAsync(() => Task.FromResult(_api.Node.Hub.Watchers == 0));

@@ -268,7 +268,8 @@ public sealed class WatchStreamTests : IAsyncLifetime
             {
                 await CreateAsync(watch, CreateOf("a"));
             }
-            Assert.Equal(10, _api.Node.Hub.Watchers);
+            // The hub answers before it counts a watcher.
+            await Eventually.HoldsAsync(() => Task.FromResult(_api.Node.Hub.Watchers == 10));
         }
         using var deadline = new CancellationTokenSource(Deadlines.Call);
         while (_api.Node.Hub.Watchers > 0)
