@@ -29,7 +29,7 @@ internal static class DevSupervisor
         var screen = new DevScreen(output);
         List<DevNode> nodes =
             [.. options.Plans.Select(plan => new DevNode(options, plan, screen.Say, stopping.Token))];
-        using var signals = new StopSignals(
+        StopSignals.Handle(
             _ => stopping.Cancel(), beforeEndingAtOnce: () => nodes.ForEach(node => node.Kill()));
         try
         {

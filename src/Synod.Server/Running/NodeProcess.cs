@@ -45,7 +45,7 @@ internal static class NodeProcess
             log.SettingsWithoutEffect(settings);
         }
         var stop = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var signals = new StopSignals(signal => stop.TrySetResult(signal), options.StopsWithStandardInput);
+        StopSignals.Handle(signal => stop.TrySetResult(signal), options.StopsWithStandardInput);
         if (options.StopsWithStandardInput)
         {
             WatchStandardInput(stop);

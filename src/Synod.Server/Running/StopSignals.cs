@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 
@@ -8,22 +9,23 @@ namespace Synod.Server.Running;
 /// case it hangs. The first signal of each kind never does, even if the process is already stopping for another reason.
 /// SIGHUP never ends it at once.
 /// </summary>
-internal sealed class StopSignals : IDisposable
+internal static class StopSignals
 {
     /// <summary>
     /// Signals within this time count as one: <c>timeout</c> sends one to its child and one to the process group.
     /// </summary>
     private static readonly TimeSpan Together = TimeSpan.FromSeconds(1);
 
-    private readonly List<PosixSignalRegistration> _registrations = [];
+    /// <summary>They are never disposed. Otherwise a late signal would change the exit code of an orderly stop.</summary>
+    private static readonly ConcurrentBag<PosixSignalRegistration> Registrations = [];
 
-    /// <summary>Starts to handle the signals.</summary>
+    /// <summary>Handles the signals until the process ends.</summary>
     /// <param name="stop">Called with the name of the signal.</param>
     /// <param name="isSupervised">
     /// Ignores SIGINT and SIGHUP: a terminal sends them to the supervisor too, which then stops this process.
     /// </param>
     /// <param name="beforeEndingAtOnce">Called before a second signal ends this process.</param>
-    public StopSignals(Action<string> stop, bool isSupervised = false, Action? beforeEndingAtOnce = null)
+    public static void Handle(Action<string> stop, bool isSupervised = false, Action? beforeEndingAtOnce = null)
     {
         Listen(PosixSignal.SIGTERM, isIgnored: false, endsAtOnce: true);
         Listen(PosixSignal.SIGINT, isIgnored: isSupervised, endsAtOnce: true);
@@ -32,7 +34,7 @@ internal sealed class StopSignals : IDisposable
         void Listen(PosixSignal signal, bool isIgnored, bool endsAtOnce)
         {
             var first = 0L;
-            _registrations.Add(PosixSignalRegistration.Create(signal, context =>
+            Registrations.Add(PosixSignalRegistration.Create(signal, context =>
             {
                 var now = Stopwatch.GetTimestamp();
                 var before = Interlocked.CompareExchange(ref first, now, 0);
@@ -50,9 +52,6 @@ internal sealed class StopSignals : IDisposable
         }
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => _registrations.ForEach(registration => registration.Dispose());
-
     private static void RequestStop(Action<string> stop, PosixSignal signal)
     {
         try
@@ -61,7 +60,7 @@ internal sealed class StopSignals : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // A handler has its own thread, so it can run after the owner has stopped and disposed its token source.
+            // A handler can run after the owner has stopped and disposed its token source.
         }
     }
 }

@@ -87,6 +87,19 @@ public sealed class LockTests(RedisUnderTest server) : IClassFixture<RedisUnderT
         Assert.Equal("0", client.Ask("CAS none a b"));
     }
 
+    [Theory]
+    [InlineData(99_499, "99")]
+    [InlineData(99_500, "100")]
+    public void The_remaining_seconds_are_rounded_as_in_Redis(int milliseconds, string seconds)
+    {
+        using var client = new RespClient(server.Port);
+        server.Registers.StopClock();
+        client.Ask($"SET rounded a PX {milliseconds}");
+        var answer = client.Ask("TTL rounded");
+        server.Registers.ResumeClock();
+        Assert.Equal(seconds, answer);
+    }
+
     [Fact]
     public void A_version_is_never_used_twice()
     {

@@ -7,7 +7,7 @@ public sealed class DifferentialTests(RedisUnderTest synod, RealRedis redis)
     : IClassFixture<RedisUnderTest>, IClassFixture<RealRedis>
 {
     /// <summary>The two servers run a command at different moments, so their remaining times can differ.</summary>
-    private const int DelaySecondsMax = 20;
+    private const int DelaySecondsMax = 2;
 
     /// <summary>Words that the random commands are made of.</summary>
     private static readonly string[] Words =
