@@ -21,7 +21,7 @@ public sealed class ZeroMqLock : IAsyncDisposable
     private readonly TimeSpan _timeToLive;
     private readonly CancellationTokenSource _lost = new();
 
-    /// <summary>Cancelled by the release or the loss. It has no callbacks of the application, which may block.</summary>
+    /// <summary>Cancelled by the release or the loss. It has no callbacks of the application.</summary>
     private readonly CancellationTokenSource _ended = new();
     private readonly CancellationTokenRegistration _reportsLoss;
     private Task _renewing = Task.CompletedTask;

@@ -7,8 +7,8 @@ namespace Synod.Contracts;
 /// cannot catch up from the log. If the files are lost, the other members refill the node.
 /// </summary>
 /// <remarks>
-/// To report damaged files at the start, throw an <c>InvalidDataException</c>. To report a full disk or another error of
-/// intact files, throw a <see cref="StateStorageException"/>.
+/// To report damaged files at the start, throw an <c>InvalidDataException</c>. To report a full disk or another error
+/// of intact files, throw a <see cref="StateStorageException"/>.
 /// </remarks>
 public interface IStoredStateMachine : IStateMachine
 {

@@ -9,8 +9,8 @@ namespace Synod.Contracts;
 public class StateStorageException(string message, bool isTemporary) : Exception(message)
 {
     /// <summary>
-    /// Whether the cause can go away, as a full disk can. The host then disposes the state machine, and creates it again
-    /// after a pause, until that succeeds or finds damage. Otherwise the group stays stopped until the node restarts.
+    /// Whether the cause can go away, as a full disk can. The host then disposes the state machine, and creates it
+    /// again after a pause, until that succeeds or finds damage. Otherwise the group stays stopped until a restart.
     /// </summary>
     public bool IsTemporary => isTemporary;
 }

@@ -169,7 +169,8 @@ public sealed class NodeHost : IAsyncDisposable
     public ValueTask DisposeAsync() => new(StopAsync());
 
     /// <summary>The last disagreement with a peer about the number of a group; null if there was none.</summary>
-    internal string? ConflictOf(string name) => _groups.Find(group => group.Current.Name == name)?.Current.Order.Conflict;
+    internal string? ConflictOf(string name) =>
+        _groups.Find(group => group.Current.Name == name)?.Current.Order.Conflict;
 
     private async Task RepairAsync(Exception damage, CancellationToken cancellationToken)
     {

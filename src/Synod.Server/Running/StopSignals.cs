@@ -16,7 +16,7 @@ internal static class StopSignals
     /// </summary>
     private static readonly TimeSpan Together = TimeSpan.FromSeconds(1);
 
-    /// <summary>They are never disposed. Otherwise a late signal would change the exit code of an orderly stop.</summary>
+    /// <summary>Never disposed. Otherwise a late signal would change the exit code of an orderly stop.</summary>
     private static readonly ConcurrentBag<PosixSignalRegistration> Registrations = [];
 
     /// <summary>Handles the signals until the process ends.</summary>
