@@ -82,7 +82,7 @@ internal sealed class GroupHost : IAsyncDisposable
         }
         catch
         {
-            links.Close(group.Number); // Otherwise the next attempt could not open them.
+            links.Close(group.Number); // Otherwise the next attempt could not open the links.
             await opened.DisposeAsync().ConfigureAwait(false);
             throw;
         }

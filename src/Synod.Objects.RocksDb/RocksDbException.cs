@@ -2,7 +2,7 @@ using Synod.Contracts;
 
 namespace Synod.Objects.RocksDb;
 
-/// <summary>RocksDB reports an error that is no damage. A lack of disk space or descriptors is temporary.</summary>
+/// <summary>RocksDB reports an error other than damage. A lack of disk space or descriptors is temporary.</summary>
 /// <param name="message">The text of RocksDB's status.</param>
 public sealed class RocksDbException(string message) : StateStorageException(message, IsShortage(message))
 {

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using static Synod.Client.ZeroMq.Tests.ScriptedServer;
 
@@ -13,17 +12,16 @@ public sealed class LostServerTests
     [Fact]
     public async Task A_repeated_change_of_a_closed_session_is_unknown_and_the_next_one_has_a_new_session()
     {
-        var (requests, puts) = (new ConcurrentQueue<string>(), 0);
+        var (sessions, puts) = (0, 0);
         await using var server = new ScriptedServer(async (request, send) =>
         {
-            requests.Enqueue(string.Join(':', request[..3]));
             switch (request[0])
             {
                 case "open":
-                    await send(Done(request, request[2])); // The session is the sequence number.
+                    await send(Done(request, ++sessions));
                     break;
                 case "put" when request[1] == "1":
-                    if (Interlocked.Increment(ref puts) > 1)
+                    if (++puts > 1)
                     {
                         await send(Refusal(request, "unknown", "forgotten"));
                     }
@@ -38,8 +36,7 @@ public sealed class LostServerTests
         var refusal = await Assert.ThrowsAsync<RefusedException>(() => client.PutAsync("a", "b"));
         Assert.True(refusal.IsUnknown);
         Assert.Equal(7, await client.PutAsync("a", "b"));
-        // The client repeats any request whose answer is late.
-        Assert.Equal(["open::1", "put:1:2", "open::3", "put:3:4"], requests.Distinct());
+        Assert.Equal((2, 2), (sessions, puts));
     }
 
     /// <summary>

@@ -93,8 +93,8 @@ public sealed class ClientKeyTests : IAsyncLifetime
     public async Task Without_a_majority_a_change_is_not_reported_as_done()
     {
         await using var cluster = await SynodTestCluster.StartAsync(
-            configure: static options => options.RequestTimeout = TimeSpan.FromSeconds(options.Name == "n1" ? 1 : 60));
-        (await cluster.Nodes[1].Keys.PutAsync("key", "1")).EnsureDone();
+            configure: static options => options.RequestTimeout = TimeSpan.FromSeconds(1));
+        (await cluster.Client.Keys.PutAsync("key", "1")).EnsureDone();
         await cluster.StopAsync(1);
         await cluster.StopAsync(2);
         Assert.IsNotType<Done>(await cluster.Nodes[0].Keys.PutAsync("key", "2"));

@@ -95,18 +95,18 @@ public sealed class ZeroMqClientTests(ITestOutputHelper output) : IDisposable
             import sys, threading, zmq
             from synod_lock import Lock
             ended = threading.Event()
-            answers = {b"open": [b"1"], b"grant": [b"5", b"10"], b"lock": [b"7", b"key"]}
+            answers = {b"open": [b"1"], b"grant": [b"5", b"3"], b"lock": [b"7", b"key"]}
             def serve():
                 while True:
                     client, command, _, sequence, *_ = server.recv_multipart()
                     if command == b"grant":
-                        threading.Timer(10, ended.set).start()
+                        threading.Timer(3, ended.set).start()
                     if command in answers:
                         server.send_multipart([client, sequence, b"done", *answers[command]])
             server = zmq.Context.instance().socket(zmq.ROUTER)
             server.bind(sys.argv[1])
             threading.Thread(target=serve, daemon=True).start()
-            lock = Lock(sys.argv[1], "report", seconds=10).__enter__()  # It gives up a second before the end.
+            lock = Lock(sys.argv[1], "report", seconds=3).__enter__()
             ended.wait()
             print("lost" if lock.lost.is_set() else "held")
             """;

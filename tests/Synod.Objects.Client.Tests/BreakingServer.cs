@@ -19,17 +19,17 @@ internal sealed class BreakingServer(IServer server) : IServer
     /// <summary>Whether the connection stays open after the break, without a word of the server.</summary>
     public bool IsSilent { get; set; }
 
-    /// <summary>The error of every new connection after the break; null for none.</summary>
-    public Exception? ConnectError { get; set; }
+    /// <summary>Whether there is no new connection after the break.</summary>
+    public bool StaysAway { get; set; }
 
     /// <summary>The number of objects that were loaded from the server.</summary>
     public int Loads => _loads;
 
     public async Task<Link> ConnectAsync(CancellationToken cancellationToken)
     {
-        if (ConnectError is { } error && BreakAt is null)
+        if (StaysAway && BreakAt is null)
         {
-            throw error;
+            throw new IOException("the server stays away");
         }
         var link = await server.ConnectAsync(cancellationToken);
         var output = new Pipe();

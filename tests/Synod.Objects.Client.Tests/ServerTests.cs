@@ -110,14 +110,10 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
     [Fact]
     public async Task If_nobody_can_say_whether_a_transaction_was_committed_the_caller_learns_it()
     {
-        var breaking = new BreakingServer(server.Server) { BreakAt = "tpc_finish" };
+        var breaking = new BreakingServer(server.Server) { StaysAway = true, BreakAt = "tpc_finish" };
         var storage = server.NewDatabase();
-        // The commit needs the full timeout until the break. So the search gets its final error without a wait.
-        breaking.ConnectError = new ObjectStoreException("no server was ready");
-        await using var store = ObjectStore.Open<Counter>([breaking], storage, null);
+        await using var store = ObjectStore.Open<Counter>([breaking], storage, Impatient);
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => CountAsync(store));
-        // A search that reaches its timeout ends with an error of that type.
-        breaking.ConnectError = new IOException("the server stays away");
         await using var other = ObjectStore.Open<Counter>([breaking], storage, Impatient);
         var failed = await Assert.ThrowsAsync<ObjectStoreException>(() => ReadAsync(other));
         Assert.Contains("stays away", failed.Message, StringComparison.Ordinal);

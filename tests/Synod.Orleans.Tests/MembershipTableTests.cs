@@ -13,11 +13,14 @@ public sealed class MembershipTableTests : IAsyncLifetime
     private static readonly DateTime Start = new(2030, 1, 2, 3, 4, 5, DateTimeKind.Utc);
 
     private SynodTestCluster _cluster = null!;
-    private TimeSpan _requestTimeout = TimeSpan.FromMinutes(1);
     private int _silos;
 
-    public async Task InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
-        configure: options => options.RequestTimeout = _requestTimeout);
+    public async Task InitializeAsync()
+    {
+        _cluster = await SynodTestCluster.StartAsync(
+            configure: static options => options.RequestTimeout = TimeSpan.FromSeconds(2));
+        await Table(0).InitializeMembershipTableAsync(true); // The first request of a process can exceed the timeout.
+    }
 
     public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
 
@@ -163,7 +166,6 @@ public sealed class MembershipTableTests : IAsyncLifetime
     [Fact]
     public async Task A_silo_waits_for_a_majority_when_it_starts()
     {
-        await ShortenTimeoutAsync();
         await _cluster.StopAsync(1);
         await _cluster.StopAsync(2);
         var starting = Table(0).InitializeMembershipTableAsync(true);
@@ -177,9 +179,8 @@ public sealed class MembershipTableTests : IAsyncLifetime
     {
         using var stopping = new CancellationTokenSource();
         var entry = NewSilo();
-        await InsertAsync(entry);
-        await ShortenTimeoutAsync();
         var table = Table(0, self: entry.SiloAddress, stopping: stopping.Token);
+        await InsertAsync(entry);
         var data = await table.ReadAllAsync();
         await _cluster.StopAsync(1);
         await _cluster.StopAsync(2);
@@ -190,14 +191,6 @@ public sealed class MembershipTableTests : IAsyncLifetime
         Assert.True(await table.UpdateRowAsync(entry, data.Members[0].Item2, data.Version.Next()));
         await Assert.ThrowsAsync<SynodException>(
             () => table.UpdateRowAsync(NewSilo(SiloStatus.Dead), "1", data.Version.Next())); // Another silo.
-    }
-
-    /// <summary>Restarts node 0 with a timeout for requests that must fail, and waits until it answers.</summary>
-    private async Task ShortenTimeoutAsync()
-    {
-        _requestTimeout = TimeSpan.FromSeconds(2);
-        await _cluster.RestartAsync(0);
-        await Table(0).InitializeMembershipTableAsync(true);
     }
 
     private async Task InsertAsync(params MembershipEntry[] entries)

@@ -6,9 +6,6 @@ namespace Synod.Api.Redis.Tests.Servers;
 public sealed class DifferentialTests(RedisUnderTest synod, RealRedis redis)
     : IClassFixture<RedisUnderTest>, IClassFixture<RealRedis>
 {
-    /// <summary>The two servers run a command at different moments, so their remaining times can differ.</summary>
-    private const int DelaySecondsMax = 2;
-
     /// <summary>Words that the random commands are made of.</summary>
     private static readonly string[] Words =
     [
@@ -331,28 +328,13 @@ public sealed class DifferentialTests(RedisUnderTest synod, RealRedis redis)
         var lines = new List<string[]>();
         for (var i = 0; i < 3000; i++)
         {
-            lines.Add(WithLongExpiry([
+            lines.Add([
                 names[random.Next(names.Length)], $"{prefix}{seed}:{random.Next(3)}",
                 .. Enumerable.Range(0, random.Next(4)).Select(_ => words[random.Next(words.Length)]),
-            ]));
+            ]);
         }
         Compare(lines);
         Compare(lines, together: 100);
-    }
-
-    /// <summary>Otherwise a key could expire between the answers of the two servers.</summary>
-    private static string[] WithLongExpiry(string[] command)
-    {
-        for (var i = 2; i < command.Length; i++)
-        {
-            var isTime = (command[0], i, command[i - 1])
-                is ("EXPIRE", 2, _) or ("SET" or "GETEX", _, "EX" or "ex" or "PX");
-            if (isTime && command[i] is "1" or "2" or "10")
-            {
-                command[i] += "000000";
-            }
-        }
-        return command;
     }
 
     private void Compare(string script) => Compare(script.Split('\n').Select(line => line.Split(' ')));
@@ -369,9 +351,6 @@ public sealed class DifferentialTests(RedisUnderTest synod, RealRedis redis)
             var isEqual = command[0] switch
             {
                 "SMEMBERS" or "SPOP" => Sort(expected) == Sort(actual),
-                "TTL" when expected[0] != '-' && actual[0] != '-' => Math.Abs(
-                    long.Parse(expected, CultureInfo.InvariantCulture)
-                    - long.Parse(actual, CultureInfo.InvariantCulture)) <= DelaySecondsMax,
                 // Redis reads options of ZADD here, so some faulty numbers get another error.
                 "ZINCRBY" when expected[0] == '-' => actual[0] == '-',
                 // The limits have different names.
