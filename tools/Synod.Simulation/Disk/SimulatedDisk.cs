@@ -63,13 +63,7 @@ public sealed class SimulatedDisk : IDisk
     public long LengthOf(string name) => _medium.Cache(name).Length;
 
     /// <inheritdoc/>
-    public int Read(string name, long offset, Span<byte> into)
-    {
-        var bytes = _medium.Cache(name);
-        var count = (int)Math.Max(0, Math.Min(into.Length, bytes.Length - offset));
-        bytes.Slice((int)Math.Min(offset, bytes.Length), count).CopyTo(into);
-        return count;
-    }
+    public int Read(string name, long offset, Span<byte> into) => _medium.Cache(name).Read(offset, into);
 
     /// <inheritdoc/>
     public void Submit(in DiskRequest request)
@@ -159,13 +153,13 @@ public sealed class SimulatedDisk : IDisk
                 {
                     return false;
                 }
-                _medium.PutWhole(request.Name, new byte[request.Length]);
+                _medium.PutWhole(request.Name, new FileImage(request.Length));
                 return true;
             case DiskOperation.WriteAndSync:
                 _medium.Sync(request.Name);
                 return true;
             case DiskOperation.ReplaceWhole:
-                _medium.PutWhole(request.Name, request.Bytes.ToArray());
+                _medium.PutWhole(request.Name, new FileImage(request.Bytes.ToArray()));
                 return true;
             case DiskOperation.Delete:
                 _medium.Remove(request.Name);

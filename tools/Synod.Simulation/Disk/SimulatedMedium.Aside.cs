@@ -5,7 +5,14 @@ namespace Synod.Simulation.Disk;
 /// <content>Files that grow beside the others and get their name when they are finished.</content>
 public sealed partial class SimulatedMedium
 {
-    private readonly Dictionary<string, List<byte>> _unfinished = new(StringComparer.Ordinal);
+    private sealed class UnfinishedFile
+    {
+        public List<byte[]> Pieces { get; } = [];
+
+        public long Length { get; set; }
+    }
+
+    private readonly Dictionary<string, UnfinishedFile> _unfinished = new(StringComparer.Ordinal);
 
     /// <summary>
     /// A planted bug: what is finished gets its name before it is synced, and is never synced at all.
@@ -17,27 +24,33 @@ public sealed partial class SimulatedMedium
     {
         if (offset == 0)
         {
-            _unfinished[name] = [];
+            _unfinished[name] = new UnfinishedFile();
         }
         if (!HasRoomFor(bytes.Length))
         {
             return false;
         }
-        Check.That(_unfinished.ContainsKey(name) && _unfinished[name].Count == offset);
-        _unfinished[name].AddRange(bytes);
+        Check.That(_unfinished.TryGetValue(name, out var file) && file.Length == offset);
+        file.Pieces.Add(bytes.ToArray());
+        file.Length += bytes.Length;
         return true;
     }
 
     internal void FinishAside(string name)
     {
-        Check.That(_unfinished.ContainsKey(name));
-        byte[] bytes = [.. _unfinished[name]];
-        DropAside(name);
-        PutWhole(name, bytes);
+        Check.That(_unfinished.Remove(name, out var file));
+        var image = new FileImage(file.Length);
+        var offset = 0L;
+        foreach (var piece in file.Pieces)
+        {
+            image.Write(offset, piece);
+            offset += piece.Length;
+        }
+        PutWhole(name, image);
         if (RenamesBeforeSync || SyncsAreLies)
         {
-            Array.Clear(_files[name].Medium);
-            _unsynced.Add(new Range(name, 0, bytes, IsSettled: true));
+            _files[name] = new Image(image, new FileImage(image.Length));
+            _unsynced.Add(new Range(name, 0, image.ToArray(0, image.Length), IsSettled: true));
         }
     }
 

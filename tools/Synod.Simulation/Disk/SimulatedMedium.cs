@@ -1,4 +1,3 @@
-
 namespace Synod.Simulation.Disk;
 
 /// <summary>What a crash does to the sectors of a write that was under way.</summary>
@@ -37,24 +36,7 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
 
     private readonly record struct Range(string Name, long Offset, byte[] Bytes, bool IsSettled = false);
 
-    /// <summary>Both images of a file. They share their bytes until one changes, and most files never change.</summary>
-    private sealed class Image(byte[] cache, byte[]? medium = null)
-    {
-        private byte[]? _medium = medium;
-
-        internal ReadOnlySpan<byte> Shown => cache;
-
-        internal byte[] Medium => _medium ??= [.. cache];
-
-        internal byte[] Cache
-        {
-            get
-            {
-                _medium ??= [.. cache];
-                return cache;
-            }
-        }
-    }
+    private sealed record Image(FileImage Cache, FileImage Medium);
 
     private readonly SortedList<string, Image> _files = new(StringComparer.Ordinal);
     private readonly List<SimulatedDisk> _disks = [];
@@ -81,8 +63,8 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
 
     /// <summary>Bytes of all files together.</summary>
     public long UsedBytes =>
-        _files.Values.Sum(static image => (long)image.Shown.Length) + _unfinished.Values.Sum(
-            static file => (long)file.Count);
+        _files.Values.Sum(static image => image.Cache.Length)
+        + _unfinished.Values.Sum(static file => file.Length);
 
     /// <summary>A handle for one actor. Handles opened before a crash are dead after it.</summary>
     public SimulatedDisk Open()
@@ -130,28 +112,32 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
             if (range.IsSettled)
             {
                 // An earlier process left this in the cache; the death of a later one does not touch it.
-                range.Bytes.CopyTo(image.Cache.AsSpan((int)range.Offset));
+                image.Cache.Write(range.Offset, range.Bytes);
                 continue;
             }
             Tear(image.Cache, range, garbage: false);
-            var left = image.Cache.AsSpan((int)range.Offset, range.Bytes.Length).ToArray();
+            var left = image.Cache.ToArray(range.Offset, range.Bytes.Length);
             _unsynced[i] = range with { Bytes = left, IsSettled = true };
         }
     }
 
     /// <summary>The present image of a file, for tests.</summary>
-    public byte[] Snapshot(string name) => _files[name].Shown.ToArray();
+    public byte[] Snapshot(string name) => Cache(name).ToArray(0, Cache(name).Length);
 
     /// <summary>Rot: changes bits of one byte on the medium and in what reads show.</summary>
     public void Rot(string name, long offset, byte bits)
     {
-        _files[name].Cache[offset] ^= bits;
-        _files[name].Medium[offset] ^= bits;
+        foreach (var image in (FileImage[])[_files[name].Cache, _files[name].Medium])
+        {
+            var rotten = image.ToArray(offset, 1);
+            rotten[0] ^= bits;
+            image.Write(offset, rotten);
+        }
     }
 
     /// <summary>A file loses its end without anybody having asked.</summary>
-    public void Cut(string name, int length) =>
-        _files[name] = new Image(_files[name].Cache[..length], _files[name].Medium[..length]);
+    public void Cut(string name, int length) => _files[name] = new Image(
+        new FileImage(_files[name].Cache.ToArray(0, length)), new FileImage(_files[name].Medium.ToArray(0, length)));
 
     /// <summary>A file vanishes without anybody having asked.</summary>
     public void Lose(string name) => Remove(name);
@@ -168,7 +154,7 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
         };
         foreach (var (name, image) in _files)
         {
-            copy._files[name] = new Image([.. image.Cache], [.. image.Medium]);
+            copy._files[name] = new Image(image.Cache.Clone(), image.Medium.Clone());
         }
         copy._unsynced.AddRange(_unsynced);
         copy._forgotten.AddRange(_forgotten);
@@ -179,13 +165,14 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
 
     internal bool Exists(string name) => _files.ContainsKey(name);
 
-    internal ReadOnlySpan<byte> Cache(string name) =>
-        _files.TryGetValue(name, out var image) ? image.Shown : throw new FileNotFoundException($"No file {name}");
+    internal FileImage Cache(string name) =>
+        _files.TryGetValue(name, out var image) ? image.Cache : throw new FileNotFoundException($"No file {name}");
 
     internal void WriteCache(string name, long offset, ReadOnlySpan<byte> bytes)
     {
-        bytes.CopyTo(_files[name].Cache.AsSpan((int)offset));
-        _unsynced.Add(new Range(name, offset, bytes.ToArray()));
+        var range = new Range(name, offset, bytes.ToArray());
+        _files[name].Cache.Write(offset, range.Bytes);
+        _unsynced.Add(range);
     }
 
     /// <summary>All that is dirty of a file reaches the medium.</summary>
@@ -212,10 +199,10 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
         _unsynced.RemoveAll(range => range.Name == name);
     }
 
-    internal void PutWhole(string name, byte[] bytes)
+    internal void PutWhole(string name, FileImage image)
     {
         Remove(name);
-        _files[name] = new Image(bytes);
+        _files[name] = new Image(image, image.Clone());
     }
 
     internal void Remove(string name)
@@ -235,10 +222,10 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
         _unfinished.Clear(); // who opens the directory next removes them
     }
 
-    private static void Copy(byte[] from, byte[] to, in Range range) =>
-        from.AsSpan((int)range.Offset, range.Bytes.Length).CopyTo(to.AsSpan((int)range.Offset));
+    private static void Copy(FileImage from, FileImage to, in Range range) =>
+        to.CopyFrom(from, range.Offset, range.Bytes.Length);
 
-    private void Tear(byte[] image, in Range range, bool garbage)
+    private void Tear(FileImage image, in Range range, bool garbage)
     {
         var sector = 0;
         for (var at = 0; at < range.Bytes.Length; sector++)
@@ -249,12 +236,14 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
             if (fate == 2 && garbage)
             {
                 // The whole sector is being written: nothing that stands in it can be trusted.
-                var begin = (int)(place / SectorBytes * SectorBytes);
-                image.AsSpan(begin, Math.Min(SectorBytes, image.Length - begin)).Fill((byte)(draw() | 1));
+                var begin = place / SectorBytes * SectorBytes;
+                var noise = new byte[Math.Min(SectorBytes, image.Length - begin)];
+                Array.Fill(noise, (byte)(draw() | 1));
+                image.Write(begin, noise);
             }
             else if (fate > 0)
             {
-                range.Bytes.AsSpan(at, length).CopyTo(image.AsSpan((int)place));
+                image.Write(place, range.Bytes.AsMemory(at, length));
             }
             at += length;
         }

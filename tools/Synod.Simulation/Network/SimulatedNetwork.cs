@@ -19,6 +19,7 @@ internal sealed partial class SimulatedNetwork
     private readonly LinkConditions[,] _conditions;
     private readonly SimulatedPeers?[] _up;
     private readonly List<(int From, int To, Action Arrive)> _kept = [];
+    private readonly Stack<FrameInFlight> _spare = new();
 
     public SimulatedNetwork(Scheduler scheduler, Chance chance, int machines)
     {
@@ -164,9 +165,9 @@ internal sealed partial class SimulatedNetwork
         _scheduler.At(when, Arrival(link, connection, from, to, frame));
     }
 
-    // A lambda in Deliver itself would allocate its closure at every call.
+    /// <summary>The event of a frame's arrival. It must happen at most once.</summary>
     private Action Arrival(Link link, ulong connection, int from, int to, byte[] frame) =>
-        () => Deliver(link, connection, from, to, frame);
+        (_spare.TryPop(out var spare) ? spare : new FrameInFlight(this)).Carry(link, connection, from, to, frame);
 
     private void Deliver(Link link, ulong connection, int from, int to, byte[] frame)
     {
@@ -201,5 +202,24 @@ internal sealed partial class SimulatedNetwork
         // Lanes lie in the order in which the constructor made them.
         var before = low * (2 * Machines - low - 1) / 2;
         return _links[(before + high - low - 1) * 3 + (int)lane];
+    }
+
+    /// <summary>Replaces a closure for each frame. It is reused, because a quarter of all events are arrivals.</summary>
+    private sealed class FrameInFlight(SimulatedNetwork network)
+    {
+        private (Link Link, ulong Connection, int From, int To, byte[] Bytes) _frame;
+        private Action? _arrive;
+
+        public Action Carry(Link link, ulong connection, int from, int to, byte[] bytes)
+        {
+            _frame = (link, connection, from, to, bytes);
+            return _arrive ??= Arrive;
+        }
+
+        private void Arrive()
+        {
+            network.Deliver(_frame.Link, _frame.Connection, _frame.From, _frame.To, _frame.Bytes);
+            network._spare.Push(this);
+        }
     }
 }
