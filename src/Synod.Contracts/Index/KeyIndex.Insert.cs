@@ -139,6 +139,7 @@ internal sealed partial class KeyIndex
         if (inner.Count < Fanout)
         {
             InsertChild(ref inner, step.Slot + 1, separator, child, rightLive);
+            SetHeads(ref inner, step.Low, step.High);
             return;
         }
         SplitInner(level, separator, child, rightLive);
@@ -153,11 +154,9 @@ internal sealed partial class KeyIndex
         var slot = step.Slot + 1;
         var appends = slot == Fanout && step.High.IsNone;
         var keep = appends ? Fanout : Fanout / 2;
-        ((Span<ulong>)left.Heads)[keep..].CopyTo(right.Heads);
         ((Span<SlabRef>)left.Separators)[keep..].CopyTo(right.Separators);
         ((Span<uint>)left.Children)[keep..].CopyTo(right.Children);
         ((Span<uint>)left.Live)[keep..].CopyTo(right.Live);
-        right.PrefixLength = left.PrefixLength;
         right.Count = Fanout - keep;
         left.Count = keep;
 
@@ -171,9 +170,8 @@ internal sealed partial class KeyIndex
             InsertChild(ref left, slot, separator, child, childLive);
         }
         right.Separators[0] = SlabRef.None;
-        right.Heads[0] = 0;
-        SetPrefix(ref left, SharedPrefix(step.Low, promoted));
-        SetPrefix(ref right, SharedPrefix(promoted, step.High));
+        SetHeads(ref left, step.Low, promoted);
+        SetHeads(ref right, promoted, step.High);
         AddChild(level - 1, promoted, rightNumber, LiveOf(ref left), LiveOf(ref right));
     }
 
@@ -186,14 +184,15 @@ internal sealed partial class KeyIndex
         root.Live[0] = leftLive;
         root.Count = 1;
         InsertChild(ref root, 1, separator, child, rightLive);
+        SetHeads(ref root, SlabRef.None, SlabRef.None);
         _root = number;
         _depth++;
     }
 
-    private void InsertChild(ref InnerNode inner, int slot, SlabRef separator, uint child, uint live)
+    /// <summary>The caller must set the heads afterwards.</summary>
+    private static void InsertChild(ref InnerNode inner, int slot, SlabRef separator, uint child, uint live)
     {
         var count = inner.Count;
-        OpenSlot((Span<ulong>)inner.Heads, slot, count) = KeyHead.Of(_bytes[separator], inner.PrefixLength);
         OpenSlot((Span<SlabRef>)inner.Separators, slot, count) = separator;
         OpenSlot((Span<uint>)inner.Children, slot, count) = child;
         OpenSlot((Span<uint>)inner.Live, slot, count) = live;
@@ -213,16 +212,16 @@ internal sealed partial class KeyIndex
         }
     }
 
-    private void SetPrefix(ref InnerNode inner, int prefixLength)
+    /// <summary>Sets the prefix and the heads of a node whose separators or fences have changed.</summary>
+    private void SetHeads(ref InnerNode inner, SlabRef low, SlabRef high)
     {
-        if (inner.PrefixLength == prefixLength)
-        {
-            return;
-        }
-        inner.PrefixLength = prefixLength;
+        inner.IsAtEdge = low.IsNone || high.IsNone;
+        inner.PrefixLength = inner.IsAtEdge && inner.Count > 1
+            ? SharedPrefix(inner.Separators[1], inner.Separators[inner.Count - 1])
+            : SharedPrefix(low, high);
         for (var slot = 1; slot < inner.Count; slot++)
         {
-            inner.Heads[slot] = KeyHead.Of(_bytes[inner.Separators[slot]], prefixLength);
+            inner.Heads[slot] = KeyHead.Of(_bytes[inner.Separators[slot]], inner.PrefixLength);
         }
     }
 

@@ -66,11 +66,11 @@ internal sealed partial class KeyIndex
         // that place. For it, the separator after the child is removed.
         var separator = Math.Max(slot, 1);
         _bytes.Free(inner.Separators[separator]);
-        CloseSlot((Span<ulong>)inner.Heads, separator, inner.Count);
         CloseSlot((Span<SlabRef>)inner.Separators, separator, inner.Count);
         CloseSlot((Span<uint>)inner.Children, slot, inner.Count);
         CloseSlot((Span<uint>)inner.Live, slot, inner.Count);
         inner.Count--;
+        SetHeads(ref inner, step.Low, step.High);
 
         // A neighbour now covers the range of the removed child. Its fences may share a shorter prefix.
         var wider = Math.Max(slot - 1, 0);
@@ -90,7 +90,7 @@ internal sealed partial class KeyIndex
             return;
         }
         ref var inner = ref _inners[node];
-        SetPrefix(ref inner, SharedPrefix(low, high));
+        SetHeads(ref inner, low, high);
         var edge = atRight ? inner.Count - 1 : 0;
         Widen(
             inner.Children[edge],

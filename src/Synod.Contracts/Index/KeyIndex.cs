@@ -132,7 +132,15 @@ internal sealed partial class KeyIndex
     /// <summary>The last child whose separator is at most the key.</summary>
     private int ChildSlot(ref InnerNode inner, ReadOnlySpan<byte> key)
     {
-        // The key lies between the node's fences, so it starts with the prefix that these share.
+        // A key between two fences starts with the prefix that these share. At an edge, this must be checked.
+        if (inner.IsAtEdge && inner.PrefixLength > 0)
+        {
+            var prefix = _bytes[inner.Separators[1]][..inner.PrefixLength];
+            if (!key.StartsWith(prefix))
+            {
+                return key.SequenceCompareTo(prefix) < 0 ? 0 : inner.Count - 1;
+            }
+        }
         var head = KeyHead.Of(key, inner.PrefixLength);
         var (low, high) = KeyHead.FindEqual(inner.Heads[1..inner.Count], head);
         while (low < high)

@@ -52,6 +52,13 @@ internal struct InnerNode
 {
     public int Count;
     public int PrefixLength;
+
+    /// <summary>
+    /// Whether the node lacks a fence, as the root does. Its prefix is then that of its separators, and a key can lie
+    /// outside of it. With an empty prefix, keys like <c>/registry/pods/a</c> would all have the same head.
+    /// </summary>
+    public bool IsAtEdge;
+
     public Heads Heads;
     public KeyRefs Separators;
     public Numbers Children;

@@ -84,6 +84,27 @@ public class KeyIndexTests
     }
 
     [Fact]
+    public void Keys_outside_the_common_prefix_of_all_others_find_their_place()
+    {
+        for (var i = 0; i < 10_000; i++)
+        {
+            Add($"/registry/pods/{i:d8}");
+        }
+        string[] outside = ["/", "/registry/pods", "/registry/nodes/a", "/registry/pods/1", "/registry/secrets/a", "z"];
+        foreach (var key in outside)
+        {
+            Add(key);
+            Assert.Equal(_expected.ToList().IndexOf(key), _index.LiveBefore(Encoding.Latin1.GetBytes(key)));
+        }
+        Verify();
+        foreach (var key in _expected.Except(outside).ToList())
+        {
+            Remove(key);
+        }
+        Verify();
+    }
+
+    [Fact]
     public void A_nearby_search_equals_a_full_search_while_leaves_are_split_and_removed()
     {
         var random = new Random(4);
