@@ -41,6 +41,7 @@ public sealed class StateMachineNode : IServiceHost
     private readonly DataDirectory _directory;
     private readonly NodeStorage _storage;
     private readonly Func<Instant, Instant> _coreTurn;
+    private readonly Func<Instant, Instant> _lightCoreTurn;
     private readonly Func<Instant, Instant> _journalTurn;
     private readonly Func<Instant, Instant> _applyTurn;
     private LogHost? _host;
@@ -68,7 +69,8 @@ public sealed class StateMachineNode : IServiceHost
             new SplitMix64(environment.Seed), environment.Wakes);
         _queues = _node.Queues;
         _storage = new NodeStorage(_node, environment.Journal, _directory.Record!);
-        _coreTurn = TurnCore;
+        _coreTurn = now => IsEnding ? StopCore(now) : EndCoreTurn(now, _core!.Turn(now));
+        _lightCoreTurn = now => IsEnding ? now : EndCoreTurn(now, _core!.LightTurn(now));
         _journalTurn = now => Fault is null ? _storage.Turn(now, _isStopping) : Instant.Never;
         _applyTurn = TurnApply;
         _status = new NodeStatus(options.Self, NodeId.None, Ballot.None, Slot.Zero, Slot.Zero, false, null);
@@ -246,6 +248,13 @@ public sealed class StateMachineNode : IServiceHost
     /// <returns>When the next turn is due if no input comes.</returns>
     public Instant CoreTurn(Instant now) => Guarded(_coreTurn, now);
 
+    /// <summary>
+    /// One turn of the core actor for a thread that has other work, such as the one that reads the sockets. The turn
+    /// never waits for the disk. It does nothing unless the recent turns were small.
+    /// </summary>
+    /// <returns>When <see cref="CoreTurn"/> is due; <paramref name="now"/> if this turn has left work for it.</returns>
+    public Instant LightCoreTurn(Instant now) => Guarded(_lightCoreTurn, now);
+
     /// <summary>One turn of the journal actor.</summary>
     /// <returns>When the next turn is due if no input comes.</returns>
     public Instant JournalTurn(Instant now) => Guarded(_journalTurn, now);
@@ -293,14 +302,9 @@ public sealed class StateMachineNode : IServiceHost
         }
     }
 
-    private Instant TurnCore(Instant now)
+    private Instant EndCoreTurn(Instant now, Instant next)
     {
-        if (IsEnding)
-        {
-            return StopCore(now);
-        }
-        var next = _core!.Turn(now);
-        if (_core.Fault is { } fault)
+        if (_core!.Fault is { } fault)
         {
             SetFault(fault);
             return now;

@@ -74,7 +74,7 @@ public sealed class NodeHost : IAsyncDisposable
         _options = options;
         _loggers = loggers;
         _log = loggers.CreateLogger("Synod.Hosting");
-        _threads = new ActorThreads(new MonotonicClock(), _log, Fault);
+        _threads = new ActorThreads(new MonotonicClock(), _log, Fault, options.TurnsInline);
         if (options.Groups.Count > 0 || options.Registers is not null || options.Blobs is not null)
         {
             _linksThread = new PumpThread("links", new MonotonicClock(), now => _links!.Turn(now), LinksFailed);
@@ -284,7 +284,7 @@ public sealed class NodeHost : IAsyncDisposable
             _options, options, memory, _linksThread is null ? _threads.WakeCore : _linksThread.Wake, _loggers)
         {
             Tls = _tls.Peers,
-            TakeFrames = _linksThread is null ? null : _linksThread.TurnOrWake,
+            TakeFrames = _linksThread is null ? _threads.TakeInput : _linksThread.TurnOrWake,
             AnswerInquiry = _discovery.Answer,
             Incarnation = directory.Record.Incarnation,
         };

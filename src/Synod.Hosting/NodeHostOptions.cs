@@ -114,6 +114,12 @@ public sealed record NodeHostOptions
     /// <summary>A watcher that asked for progress gets the revision after this time without events.</summary>
     public TimeSpan WatchProgressInterval { get; init; } = new WatchLimits().ProgressInterval;
 
+    /// <summary>
+    /// Whether a thread that has received a packet or a request may run the core's turn while the load is light. That
+    /// can be the runtime's only thread for socket events, so the loggers must never block. See docs/decisions/0032.
+    /// </summary>
+    public bool TurnsInline { get; init; }
+
     /// <summary>Connects this node with others in the same process; null for connections over the network.</summary>
     internal MemoryNetwork? PeersInMemory { get; init; }
 

@@ -40,6 +40,10 @@ internal sealed class Outlet(PooledBuffer bytes, PipeWriter pipe, Lock gate, Act
     {
         for (var isFirst = true; TryTake(isFirst); isFirst = false)
         {
+            if (!isFirst && !Thread.CurrentThread.IsThreadPoolThread)
+            {
+                await Task.Yield(); // Other threads serve all connections, so they must not send a long response.
+            }
             try
             {
                 _isBroken = _isBroken || (await pipe.FlushAsync().ConfigureAwait(false)).IsCompleted;

@@ -2,7 +2,9 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Synod.Api.Etcd.Hosting;
 using Synod.Engine.Requests;
+using Synod.Hosting.Http;
 using Synod.Hosting.Threads;
 using Synod.Protocol.Etcd.Http2;
 
@@ -23,6 +25,15 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     /// </summary>
     private const int TurnBytesMax = 4 * SliceBytesMax;
 
+    /// <summary>A connection runs inline while the node has at most this many calls. See decision 0032.</summary>
+    private const int InlineCallsMax = 2;
+
+    /// <summary>
+    /// One read of this many continues on the thread pool. Otherwise a client that always has a few more bytes would
+    /// keep the thread for socket events.
+    /// </summary>
+    private const int InlineReadsMax = 32;
+
     /// <summary>How long direct calls and the last frames can take after Kestrel has ended.</summary>
     private static readonly TimeSpan LastFramesWithin = TimeSpan.FromSeconds(2);
 
@@ -42,10 +53,14 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     private readonly StreamSplitter _splitter;
     private readonly Outlet _toClient;
     private readonly Outlet _toKestrel;
+    private readonly ConnectionThreads _threads;
+    private readonly OpenCalls _callsOfNode;
+    private readonly Action _send;
 
     private SplitConnection(ConnectionContext connection, DirectService service)
     {
         (_connection, _client) = (connection, connection.Transport);
+        (_threads, _callsOfNode, _send) = (new ConnectionThreads(connection), service.Limits.Calls, Send);
         _splitter = new StreamSplitter(service, connection.Features.Get<Caller>() ?? Caller.Anonymous, this);
         _toClient = new Outlet(_splitter.ToClient, _client.Output, _gate, Refill);
         _toKestrel = new Outlet(_splitter.ToKestrel, _kestrelInput.Writer, _gate, static () => { });
@@ -56,7 +71,13 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
         new SplitConnection(connection, service).RunAsync(kestrel, service.Time);
 
     /// <inheritdoc/>
-    public void CallsEnded() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    public void CallsEnded()
+    {
+        if (!_threads.IsInline || !Burst.TryDelay(_send))
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
+    }
 
     /// <inheritdoc/>
     public void Run(Action action)
@@ -102,13 +123,26 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
             var preface = await input.ReadAtLeastAsync(FrameReader.Preface.Length).ConfigureAwait(false);
             input.AdvanceTo(preface.Buffer.GetPosition(Math.Min(preface.Buffer.Length, FrameReader.Preface.Length)));
             var turnBytes = 0L;
-            while (!_splitter.IsClosed)
+            for (var reads = 1L; !_splitter.IsClosed; reads++)
             {
                 var read = await input.ReadAsync().ConfigureAwait(false);
+                var isShort = read.Buffer.Length <= ConnectionThreads.InlineBytesMax && reads % InlineReadsMax != 0;
+                if (!isShort || _callsOfNode.Running > InlineCallsMax)
+                {
+                    await _threads.MoveToPoolAsync();
+                }
                 turnBytes += Math.Min(read.Buffer.Length, SliceBytesMax);
                 if (!Take(input, read, isFromClient: true))
                 {
                     break;
+                }
+                if (isShort && _splitter.HadDirectCall && _callsOfNode.Running <= InlineCallsMax)
+                {
+                    _threads.RunInline();
+                }
+                else
+                {
+                    await _threads.MoveToPoolAsync();
                 }
                 if (turnBytes >= TurnBytesMax)
                 {
@@ -125,6 +159,7 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
         }
         finally
         {
+            await _threads.MoveToPoolAsync();
             Run(_splitter.Close);
             await _toKestrel.WaitUntilBelowAsync(0).ConfigureAwait(false);
             await _kestrelInput.Writer.CompleteAsync().ConfigureAwait(false);

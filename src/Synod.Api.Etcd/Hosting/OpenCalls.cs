@@ -19,6 +19,9 @@ internal sealed class OpenCalls(int callsMax)
     /// <summary>The status of a call above the limit.</summary>
     public static GrpcStatus Refusal => EtcdErrors.TooManyOpenCalls;
 
+    /// <summary>The open calls that do not wait for other clients. It is inexact while such calls begin or end.</summary>
+    public int Running => Volatile.Read(ref _open) - Volatile.Read(ref _waiting);
+
     /// <summary>Counts a new call.</summary>
     /// <param name="waits">Whether the call may wait for other clients.</param>
     /// <returns>False if the call must be refused. Then it is not counted.</returns>

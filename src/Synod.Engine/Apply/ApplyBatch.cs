@@ -42,9 +42,8 @@ internal sealed class ApplyBatch
     /// </summary>
     public Slot Install { get; set; }
 
-    public bool IsEmpty =>
-        Install == Slot.Zero && Registrations.Count == 0 && Decrees.Count == 0 && Expiries.Count == 0
-            && Reads.Count == 0;
+    /// <summary>Whether the apply actor must be woken. Registrations can wait for their decrees or expiries.</summary>
+    public bool HasWork => Install != Slot.Zero || Decrees.Count > 0 || Expiries.Count > 0 || Reads.Count > 0;
 
     /// <summary>
     /// Adds a statement. It replaces the previous one of the same ballot, because it covers the same slots.

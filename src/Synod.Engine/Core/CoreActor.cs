@@ -22,6 +22,10 @@ internal sealed class CoreActor
 {
     private const int PeerEventsPerTurn = 512;
 
+    /// <summary>The most records, decrees and waiting requests in a turn of a node under light load.</summary>
+    private const int LightTurnItemsMax = 4;
+
+    private static readonly TimeSpan LightAgainAfter = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan ReadTick = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan HeldTick = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan BusyTick = TimeSpan.FromMilliseconds(1);
@@ -46,6 +50,7 @@ internal sealed class CoreActor
     private string? _damage;
     private long _decidedBytes;
     private long _readsHandedOn;
+    private Instant _lightFrom;
 
     public CoreActor(NodeContext node, LogHost host, MembershipExchange membership, SnapshotExchange snapshots)
     {
@@ -106,45 +111,18 @@ internal sealed class CoreActor
 
     /// <summary>One turn.</summary>
     /// <returns>When the next turn is due if no input comes.</returns>
-    public Instant Turn(Instant now)
+    public Instant Turn(Instant now) => Turn(now, mayWaitForDisk: true);
+
+    /// <inheritdoc cref="StateMachineNode.LightCoreTurn"/>
+    public Instant LightTurn(Instant now)
     {
-        _host.TakeJournalEvents(now);
-        if (Fault is not null)
+        // A node that is not active saves the steps of its bootstrap.
+        if (!IsActive || now < _lightFrom)
         {
-            return Instant.Never;
+            return now;
         }
-        _commands.IsHeld = IsApplyBehind;
-        var more = TakePeerEvents(now);
-        _membership.Turn(now);
-        _divergence.Turn();
-        _disks.Turn(now, _host.NoSpace is not null);
-        TakeRequests(now);
-        var next = Instant.Min(_membership.Own.Next, _disks.Next);
-        if (IsActive)
-        {
-            next = Instant.Min(next, TurnReplica(now));
-        }
-        else
-        {
-            _commands.ExpireUnnumbered(now, Patience);
-        }
-        _reads.Expire(now, Patience, Failure.NoLeader);
-        _leaderQueries.Expire(now);
-        _host.EndTurn(now);
-        if (Fault is null && _host.TryReconfigure())
-        {
-            UseConfiguration();
-            _membership.Reconfigured();
-        }
-        _snapshots.Offer(now);
-        _node.Leadership.Leader = _host.IsLeading ? _host.LeaderBallot : Ballot.None;
-        PostBatch(now);
-        _queues.Commands.BytesTaken = _commands.Bytes + _held.Bytes;
-        ReportAlarms();
-        next = Instant.Min(next, _commands.Next(now));
-        next = _held.Count > 0 ? Instant.Min(next, now + HeldTick) : next;
-        next = _reads.Count > 0 ? Instant.Min(next, now + ReadTick) : next;
-        return more || !_batch.IsEmpty || _queues.Reads.Count > 0 ? Instant.Min(next, now + BusyTick) : next;
+        var next = Turn(now, mayWaitForDisk: false);
+        return _membership.Own.HasUnsavedList ? now : next;
     }
 
     /// <summary>
@@ -184,6 +162,54 @@ internal sealed class CoreActor
             _host.RecordChosen(now);
             _host.EndTurn(now);
         }
+    }
+
+    private Instant Turn(Instant now, bool mayWaitForDisk)
+    {
+        _host.TakeJournalEvents(now);
+        if (Fault is not null)
+        {
+            return Instant.Never;
+        }
+        _commands.IsHeld = IsApplyBehind;
+        var more = TakePeerEvents(now);
+        _membership.Turn(now, mayWaitForDisk);
+        _divergence.Turn();
+        _disks.Turn(now, _host.NoSpace is not null);
+        TakeRequests(now);
+        var next = Instant.Min(_membership.Own.Next, _disks.Next);
+        if (IsActive)
+        {
+            next = Instant.Min(next, TurnReplica(now));
+        }
+        else
+        {
+            _commands.ExpireUnnumbered(now, Patience);
+        }
+        _reads.Expire(now, Patience, Failure.NoLeader);
+        _leaderQueries.Expire(now);
+        if (_host.Output.Records.Count + _host.Output.Decrees.Count + Waiting > LightTurnItemsMax)
+        {
+            _lightFrom = now + LightAgainAfter;
+        }
+        if (now >= _lightFrom)
+        {
+            PostBatch(now); // A client waits for it. Under more load, the packets of the next decrees are more urgent.
+        }
+        _host.EndTurn(now);
+        if (Fault is null && _host.TryReconfigure())
+        {
+            UseConfiguration();
+            _membership.Reconfigured();
+        }
+        _snapshots.Offer(now);
+        PostBatch(now);
+        _queues.Commands.BytesTaken = _commands.Bytes + _held.Bytes;
+        ReportAlarms();
+        next = Instant.Min(next, _commands.Next(now));
+        next = _held.Count > 0 ? Instant.Min(next, now + HeldTick) : next;
+        next = _reads.Count > 0 ? Instant.Min(next, now + ReadTick) : next;
+        return more || _batch.HasWork || _queues.Reads.Count > 0 ? Instant.Min(next, now + BusyTick) : next;
     }
 
     [MemberNotNull(nameof(_divergence))]
@@ -388,8 +414,9 @@ internal sealed class CoreActor
 
     private void PostBatch(Instant now)
     {
+        _node.Leadership.Leader = _host.IsLeading ? _host.LeaderBallot : Ballot.None;
         _batch.PostedAt = now;
-        if (!_batch.IsEmpty && _queues.Batches.TryPost(_batch))
+        if (_batch.HasWork && _queues.Batches.TryPost(_batch))
         {
             _batch = _queues.Spent.TryTake(out var spent) ? spent : new ApplyBatch();
         }

@@ -101,13 +101,16 @@ internal sealed class MembershipExchange
     }
 
     /// <summary>One turn. It needs no timer, because the core has a turn at every heartbeat.</summary>
-    public void Turn(Instant now)
+    public void Turn(Instant now, bool mayWaitForDisk)
     {
         while (_board.Offers.TryTake(out var offered))
         {
             Own.Adopt(offered);
         }
-        Own.Turn(now);
+        if (mayWaitForDisk)
+        {
+            Own.Turn(now);
+        }
         if (Own.IsActive)
         {
             _peers.SendList(now, _board.List!);

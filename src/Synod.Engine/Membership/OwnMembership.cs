@@ -49,6 +49,9 @@ internal sealed class OwnMembership
     /// <summary>Why the node must stop, or null.</summary>
     public string? Fault => _fault ?? _bootstrap?.Fault;
 
+    /// <summary>Whether the next turn saves a list. A real disk blocks that turn until the list is durable.</summary>
+    public bool HasUnsavedList => _unsaved is not null;
+
     /// <summary>When the next turn is due.</summary>
     public Instant Next => _bootstrap?.Next ?? Instant.Never;
 

@@ -30,6 +30,7 @@ public sealed class HttpHost : IAsyncDisposable
     private readonly Meter _meter;
     private readonly KestrelLoggers _kestrelLoggers;
     private readonly SocketConnectionContextFactory _sockets;
+    private readonly SocketConnectionContextFactory _inlineHttpSockets;
     private readonly SocketConnectionContextFactory _inlineSockets;
     private readonly KestrelServer _server;
     private readonly List<IHttpApi> _apis = [];
@@ -56,7 +57,9 @@ public sealed class HttpHost : IAsyncDisposable
         _kestrelLoggers = new KestrelLoggers(loggers);
         var kestrel = KestrelSetup.OptionsFor(options, _apis, out _addresses);
         var clients = new ClientConnections(options.ConnectionsMax, Time, _log);
-        (_sockets, _inlineSockets) = (CreateSockets(runInline: false), CreateSockets(runInline: true));
+        _sockets = CreateSockets(runInline: false, waitsForData: true);
+        _inlineHttpSockets = CreateSockets(runInline: true, waitsForData: true);
+        _inlineSockets = CreateSockets(runInline: true, waitsForData: false);
         _server = new KestrelServer(
             Options.Create(kestrel), new ClientListenerFactory(clients, SocketsOf), _kestrelLoggers);
         _process = new ProcessMetrics(MeterScope);
@@ -174,20 +177,20 @@ public sealed class HttpHost : IAsyncDisposable
     /// </summary>
     public ValueTask DisposeAsync() => new(_stopped ??= StopAsync());
 
-    private SocketConnectionContextFactory CreateSockets(bool runInline) => new(
+    private SocketConnectionContextFactory CreateSockets(bool runInline, bool waitsForData) => new(
         new SocketConnectionFactoryOptions
         {
             MaxReadBufferSize = Math.Min(KestrelSetup.UnreadBytesPerConnection(_options), ReadBufferBytesMax),
             UnsafePreferInlineScheduling = runInline,
             // Waiting saves 4 KiB for each idle connection, and costs a system call for each read.
-            WaitForDataBeforeAllocatingBuffer = !runInline,
+            WaitForDataBeforeAllocatingBuffer = waitsForData,
         },
         _kestrelLoggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
 
     private SocketConnectionContextFactory SocketsOf(EndPoint bound) =>
         _endpoints.Exists(endpoint => endpoint.Api.RunsInline && endpoint.Listening.Any(address => address.Owns(bound)))
             ? _inlineSockets
-            : _sockets;
+            : _addresses.Exists(address => !address.IsTls && address.Owns(bound)) ? _inlineHttpSockets : _sockets;
 
     private Dictionary<string, PlainPage> Pages()
     {
@@ -219,6 +222,7 @@ public sealed class HttpHost : IAsyncDisposable
         _dedicated.ForEach(static api => api.Dispose());
         _tlsWithoutAuthority?.Dispose();
         _sockets.Dispose();
+        _inlineHttpSockets.Dispose();
         _inlineSockets.Dispose();
         if (_metricsListener is not null)
         {

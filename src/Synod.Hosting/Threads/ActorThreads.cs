@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Synod.Engine;
 using Synod.Hosting.Logging;
+using Synod.Paxos;
 
 namespace Synod.Hosting.Threads;
 
@@ -21,24 +22,30 @@ internal sealed class ActorThreads : IDisposable
     /// <param name="clock">The time of the turns.</param>
     /// <param name="log">Where faults are logged.</param>
     /// <param name="faulted">Called with the reason when a thread fails.</param>
-    public ActorThreads(MonotonicClock clock, ILogger log, Action<string> faulted)
+    /// <param name="turnsInline">See <see cref="NodeHostOptions.TurnsInline"/>.</param>
+    public ActorThreads(MonotonicClock clock, ILogger log, Action<string> faulted, bool turnsInline = false)
     {
         _clock = clock;
         _log = log;
         _faulted = faulted;
         _core = new PumpThread("core", _clock, now => _node!.CoreTurn(now), Faulted);
         _journal = new PumpThread("journal", _clock, now => _node!.JournalTurn(now), Faulted);
-        _apply = new PumpThread("apply", _clock, now => _node!.ApplyTurn(now), Faulted);
+        _apply = new PumpThread("apply", _clock, ApplyTurn, Faulted);
+        Func<Instant, Instant> lightTurn = now => _node!.LightCoreTurn(now);
+        TakeInput = turnsInline ? () => _core.TurnOrWake(lightTurn) : _core.Wake;
         // Requests that arrive together wake the core once.
         Wakes = new NodeWakes(_core.Wake, _journal.Wake, _apply.Wake)
         {
-            Requests = new CoalescedWake(_core.Wake).Request,
+            Requests = new CoalescedWake(TakeInput).Request,
             JournalEvents = _core.TurnOrWake,
         };
     }
 
     /// <summary>Wakes the actors.</summary>
     public NodeWakes Wakes { get; }
+
+    /// <summary>Wakes the core, or runs its turn if the load is light. The caller must hold no lock.</summary>
+    public Action TakeInput { get; }
 
     /// <summary>Wakes the core, for example because a packet has arrived.</summary>
     public void WakeCore() => _core.Wake();
@@ -78,6 +85,14 @@ internal sealed class ActorThreads : IDisposable
         _core.Dispose();
         _journal.Dispose();
         _apply.Dispose();
+    }
+
+    private Instant ApplyTurn(Instant now)
+    {
+        using (Burst.Begin()) // At its end, this thread sends the answers of connections that run inline.
+        {
+            return _node!.ApplyTurn(now);
+        }
     }
 
     private void Faulted(PumpThread pump, Exception e)

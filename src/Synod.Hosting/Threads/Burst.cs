@@ -43,11 +43,12 @@ public readonly ref struct Burst
         {
             return;
         }
-        foreach (var wake in _delayed.Wakes)
+        // A wake can run other work on this thread, and that work can have a burst of its own.
+        while (_delayed.Wakes is [var wake, ..])
         {
+            _delayed.Wakes.RemoveAt(0);
             wake();
         }
-        _delayed.Wakes.Clear();
     }
 
     private sealed class Delayed

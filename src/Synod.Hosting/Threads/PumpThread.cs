@@ -63,7 +63,10 @@ internal sealed class PumpThread : IDisposable
     /// Runs a turn on the calling thread, which saves a thread switch. If a turn is in progress, it wakes the actor
     /// instead. Use it only for an actor whose turns are short and never block.
     /// </summary>
-    public void TurnOrWake()
+    public void TurnOrWake() => TurnOrWake(_turn);
+
+    /// <summary>Like <see cref="TurnOrWake()"/>, with another kind of turn. It returns its start time to decline.</summary>
+    public void TurnOrWake(Func<Instant, Instant> turn)
     {
         if (_turning.IsHeldByCurrentThread || !_turning.TryEnter())
         {
@@ -73,7 +76,7 @@ internal sealed class PumpThread : IDisposable
         bool needsThread;
         try
         {
-            needsThread = _due is not { } due || TryTurn() is not { } next || next < due;
+            needsThread = _due is not { } due || TryTurn(turn) is not { } next || next < due;
         }
         finally
         {
@@ -110,7 +113,7 @@ internal sealed class PumpThread : IDisposable
             Instant? due;
             lock (_turning)
             {
-                var next = TryTurn();
+                var next = TryTurn(_turn);
                 _due = due = isLast ? null : next;
             }
             if (due is null)
@@ -122,7 +125,7 @@ internal sealed class PumpThread : IDisposable
     }
 
     /// <summary>Returns the time of the next turn; null if this turn or an earlier one has failed.</summary>
-    private Instant? TryTurn()
+    private Instant? TryTurn(Func<Instant, Instant> turn)
     {
         if (_hasFailed)
         {
@@ -132,7 +135,7 @@ internal sealed class PumpThread : IDisposable
         {
             var now = _clock.Now;
             Volatile.Write(ref _lastTurn, now.Nanoseconds);
-            return _turn(now);
+            return turn(now);
         }
 #pragma warning disable CA1031 // Every exception of a turn ends the node.
         catch (Exception e)

@@ -67,6 +67,7 @@ internal sealed partial class ServeOptionsReader
         {
             Node = new NodeHostOptions
             {
+                TurnsInline = true, // The server's loggers only post to a queue.
                 Name = name,
                 DataDirectory = ReadDataDirectory(name),
                 ListenClientUrls = listenClients,

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using Synod.Engine;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
+using Synod.Hosting.Threads;
 using Synod.KeyValue;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Commands;
@@ -95,7 +96,14 @@ public sealed class SingleNode : INode, IDisposable
         await pass.Done.Task.WaitAsync(Deadlines.Call);
     }
 
-    public void Submit(WriteRequest request) => Post(request);
+    /// <summary>Whether a thread of the pool has submitted the last write.</summary>
+    public bool WasLastWriteFromPool { get; private set; }
+
+    public void Submit(WriteRequest request)
+    {
+        WasLastWriteFromPool = Thread.CurrentThread.IsThreadPoolThread;
+        Post(request);
+    }
 
     public void Submit(ReadRequest request) => Post(request);
 
@@ -136,6 +144,7 @@ public sealed class SingleNode : INode, IDisposable
             if (_requests.TryTake(out var request, Tick))
             {
                 Open.Wait();
+                using var burst = Burst.Begin(); // As in a turn of the apply actor.
                 Handle(request);
             }
             while (Hub.Turn(

@@ -36,7 +36,7 @@ internal sealed class WholeNode
         var self = new NodeId(1);
         var identity = new DataIdentity(17);
         var disk = new MemoryDisk();
-        var directory = new DataDirectory(disk);
+        var directory = Directory = new DataDirectory(disk);
         var options = new KeyValueOptions
         {
             Self = self,
@@ -79,6 +79,8 @@ internal sealed class WholeNode
 
     /// <summary>The key-value store on the node.</summary>
     public KeyValueNode KeyValue { get; }
+
+    public DataDirectory Directory { get; }
 
     public ScriptedPeers Peers { get; } = new();
 

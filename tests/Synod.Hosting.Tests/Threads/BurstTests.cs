@@ -23,4 +23,21 @@ public sealed class BurstTests
         Burst.Begin().Dispose();
         Assert.Equal(1, wakes);
     }
+
+    [Fact]
+    public void A_wake_can_have_a_burst_of_its_own()
+    {
+        var wakes = new List<string>();
+        using (Burst.Begin())
+        {
+            Burst.TryDelay(() =>
+            {
+                wakes.Add("first");
+                using var inner = Burst.Begin();
+                Burst.TryDelay(() => wakes.Add("inner"));
+            });
+            Burst.TryDelay(() => wakes.Add("second"));
+        }
+        Assert.Equal(["first", "second", "inner"], wakes);
+    }
 }

@@ -17,8 +17,8 @@ internal interface IDiskProcess
     /// <summary>A request comes to the disk.</summary>
     void Requested(in DiskRequest request);
 
-    /// <summary>A request is complete.</summary>
-    void Completed();
+    /// <summary>A request on this handle is complete.</summary>
+    void Completed(SimulatedDisk disk);
 }
 
 /// <summary>
@@ -92,6 +92,6 @@ internal sealed class DiskSchedule(Scheduler scheduler, DiskConditions condition
             disk.CompleteOne();
         }
         scheduler.Note(TraceKind.DiskDone, (ulong)machine, request);
-        process.Completed();
+        process.Completed(disk);
     }
 }

@@ -26,6 +26,9 @@ internal sealed class Life : IActorProcess, IDiskProcess
     /// <summary>The most bytes that wait for a group on one lane.</summary>
     private const long LinkBytesMax = 64 << 20;
 
+    /// <summary>One turn of the core in so many is a light one, as the server has them on its thread for sockets.</summary>
+    private const int LightTurnEvery = 8;
+
     private enum Stage
     {
         MakingDirectory,
@@ -45,7 +48,7 @@ internal sealed class Life : IActorProcess, IDiskProcess
     private readonly Actor _apply;
     private readonly Actor _links;
     private JournalOpening? _opening;
-    private Action? _diskDone;
+    private long _coreTurns;
     private Stage _stage;
 
     public Life(Machine machine, ulong number)
@@ -58,7 +61,7 @@ internal sealed class Life : IActorProcess, IDiskProcess
         _snapshotDisk = machine.OpenDisk(this);
         _directory = new DataDirectory(_directoryDisk);
         _directory.Expect(machine.World.ClusterId, machine.Id, machine.Name);
-        _core = new Actor(this, "core", now => Node!.CoreTurn(now));
+        _core = new Actor(this, "core", CoreTurn);
         _journal = new Actor(this, "journal", now => Node!.JournalTurn(now));
         _apply = new Actor(this, "apply", now => Node!.ApplyTurn(now));
         _links = new Actor(this, "links", now => Links!.Turn(now));
@@ -131,23 +134,20 @@ internal sealed class Life : IActorProcess, IDiskProcess
         Step();
     }
 
-    /// <summary>A completion has come.</summary>
-    private void DiskDone()
+    public void Requested(in DiskRequest request) => Machine.OnDiskRequest?.Invoke(request);
+
+    /// <summary>Wakes only the owner of the handle. A wake of another actor could hide that the node misses one.</summary>
+    public void Completed(SimulatedDisk disk)
     {
         if (_stage == Stage.Running)
         {
-            _core.Wake();
-            _journal.Wake();
+            (disk == _directoryDisk ? _core : _journal).Wake();
         }
         else
         {
-            Step();
+            Machine.Guard(Step);
         }
     }
-
-    public void Requested(in DiskRequest request) => Machine.OnDiskRequest?.Invoke(request);
-
-    public void Completed() => Machine.Guard(_diskDone ??= DiskDone);
 
     public TimeSpan TurnLatency() => Machine.TurnLatency();
 
@@ -194,6 +194,9 @@ internal sealed class Life : IActorProcess, IDiskProcess
             Machine.World.Observed(this);
         }
     }
+
+    private Instant CoreTurn(Instant now) =>
+        ++_coreTurns % LightTurnEvery == 0 ? Node!.LightCoreTurn(now) : Node!.CoreTurn(now);
 
     private void Step()
     {

@@ -75,7 +75,7 @@ internal sealed class RegisterProcess : IActorProcess, IDiskProcess
 
     public void Requested(in DiskRequest request) => Machine.Requested();
 
-    public void Completed() => Machine.Guard(Continue);
+    public void Completed(SimulatedDisk disk) => Machine.Guard(Continue);
 
     /// <summary>Continues the recovery, or wakes the node.</summary>
     public void Continue()

@@ -1,0 +1,104 @@
+using System.IO.Pipelines;
+using Synod.Api.Etcd.Direct;
+using Synod.Api.Etcd.Hosting;
+using static Synod.Api.Etcd.Tests.Direct.RequestFrames;
+
+namespace Synod.Api.Etcd.Tests.Direct;
+
+/// <summary>Which work may run on the thread for socket events and on the apply actor.</summary>
+public sealed class InlineCallTests : IAsyncLifetime
+{
+    private RunningApi _api = null!;
+    private StrictClient _client = null!;
+    private int _stream = -1;
+
+    public async Task InitializeAsync()
+    {
+        _api = await RunningApi.OpenAsync();
+        _client = await StrictClient.ConnectAsync(_api);
+    }
+
+    public async Task DisposeAsync()
+    {
+        _client.Dispose();
+        await _api.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Single_calls_run_inline_and_leave_the_thread_from_time_to_time()
+    {
+        await PutAsync();
+        Assert.True(_api.Node.WasLastWriteFromPool);
+        await PutUntilAsync(isFromPool: false);
+        await PutUntilAsync(isFromPool: true);
+        await PutUntilAsync(isFromPool: false);
+    }
+
+    [Fact]
+    public async Task A_long_request_is_parsed_on_the_pool()
+    {
+        await PutUntilAsync(isFromPool: false);
+        await PutAsync(valueBytes: 3_000);
+        Assert.True(_api.Node.WasLastWriteFromPool);
+    }
+
+    [Fact]
+    public async Task A_call_is_parsed_on_the_pool_while_other_connections_keep_the_node_busy()
+    {
+        await PutUntilAsync(isFromPool: false);
+        using var other = await StrictClient.ConnectAsync(_api);
+        _api.Node.Open.Reset();
+        for (var stream = 1; stream <= 5; stream += 2)
+        {
+            other.Frames.Call(stream, other.Frames.Block(RangePath), RangeOf("k"));
+        }
+        await other.PingAsync();
+        _client.Frames.Call(_stream += 2, _client.Frames.Block(PutPath), PutOf("k", []));
+        await _client.PingAsync();
+        var wasFromPool = _api.Node.WasLastWriteFromPool;
+        _api.Node.Open.Set();
+        Assert.True(wasFromPool);
+    }
+
+    [Fact]
+    public async Task A_thread_outside_the_pool_sends_only_the_first_part_of_a_long_response()
+    {
+        var (bytes, pipe) = (new PooledBuffer(), new Pipe());
+        var flushes = new List<bool>();
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var outlet = new Outlet(bytes, pipe.Writer, new Lock(), () =>
+        {
+            flushes.Add(Thread.CurrentThread.IsThreadPoolThread);
+            if (flushes.Count < 3)
+            {
+                bytes.Append([1]);
+            }
+            else
+            {
+                done.SetResult();
+            }
+        });
+        bytes.Append([1]);
+        new Thread(outlet.Send).Start();
+        await done.Task.WaitAsync(Deadlines.Call);
+        Assert.Equal([false, true, true], flushes);
+    }
+
+    private async Task PutUntilAsync(bool isFromPool)
+    {
+        // The client's deadline ends this loop. A request that arrives before the next read begins stays on the pool.
+        do
+        {
+            await PutAsync();
+        }
+        while (_api.Node.WasLastWriteFromPool != isFromPool);
+    }
+
+    private async Task PutAsync(int valueBytes = 0)
+    {
+        _client.Grant(0, 1_000);
+        _client.Frames.Call(_stream += 2, _client.Frames.Block(PutPath), PutOf("k", new byte[valueBytes]));
+        await _client.UntilAsync(() => _client[_stream].HasEnded);
+        Assert.Equal("0", _client[_stream].Fields["grpc-status"]);
+    }
+}

@@ -1,0 +1,94 @@
+using Synod.Engine.Membership;
+
+namespace Synod.Engine.Tests;
+
+/// <summary>Turns of the core on a thread that has other work.</summary>
+public sealed class LightTurnTests
+{
+    private readonly WholeNode _node = new();
+
+    [Fact]
+    public void Light_turns_alone_serve_a_single_write()
+    {
+        Begin();
+        var put = WholeNode.PutOf(1);
+        _node.Node.Submit(put);
+        Assert.True(_node.Node.LightCoreTurn(_node.Now) > _node.Now);
+        _node.Node.ApplyTurn(_node.Now);
+        Assert.Equal(0, put.Ended.Count);
+        _node.Node.JournalTurn(_node.Now);
+        _node.Node.LightCoreTurn(_node.Now);
+        _node.Node.ApplyTurn(_node.Now);
+        Assert.Equal((1, null), (put.Ended.Count, put.Ended.Failure));
+    }
+
+    [Fact]
+    public void After_a_large_turn_the_core_takes_its_input_itself_for_a_while()
+    {
+        Begin();
+        for (var i = 0; i < 20; i++)
+        {
+            _node.Node.Submit(WholeNode.PutOf(1));
+        }
+        _node.Node.LightCoreTurn(_node.Now);
+        _node.Node.Submit(WholeNode.PutOf(1));
+        Assert.Equal(_node.Now, _node.Node.LightCoreTurn(_node.Now));
+        Assert.Equal(1, _node.Node.Queues.Writes);
+
+        Settle();
+        _node.Node.Submit(WholeNode.PutOf(1));
+        _node.Node.LightCoreTurn(_node.Now);
+        Assert.Equal(0, _node.Node.Queues.Writes);
+    }
+
+    [Fact]
+    public void A_light_turn_leaves_the_save_of_a_member_list_to_the_core()
+    {
+        Begin();
+        var before = _node.Directory.Record;
+        _node.Node.Membership.Offer(_node.Node.Membership.List! with { Number = 2 });
+        Assert.Equal(_node.Now, _node.Node.LightCoreTurn(_node.Now));
+        _node.Directory.Turn();
+        Assert.Same(before, _node.Directory.Record);
+
+        _node.Node.CoreTurn(_node.Now);
+        Assert.Equal(2ul, MemberListCodec.Read(_node.Directory.Record!.MemberList)!.Number);
+        Assert.True(_node.Node.LightCoreTurn(_node.Now) > _node.Now);
+    }
+
+    [Fact]
+    public void A_light_turn_leaves_the_bootstrap_to_the_core()
+    {
+        var before = _node.Directory.Record;
+        Assert.Equal(_node.Now, _node.Node.LightCoreTurn(_node.Now));
+        _node.Directory.Turn();
+        Assert.Same(before, _node.Directory.Record);
+    }
+
+    [Fact]
+    public void A_write_wakes_the_apply_actor_only_when_it_is_chosen_and_ends_if_the_node_stops_before()
+    {
+        Begin();
+        var put = WholeNode.PutOf(1);
+        _node.Node.Submit(put);
+        _node.Node.CoreTurn(_node.Now);
+        Assert.Equal(0, _node.Node.Queues.ApplyBatches);
+        _node.Node.Stop();
+        _node.Turn();
+        Assert.Equal((1, Requests.Failure.Stopped), (put.Ended.Count, put.Ended.Failure));
+    }
+
+    private void Begin()
+    {
+        _node.Begin();
+        Settle();
+    }
+
+    private void Settle()
+    {
+        for (var round = 0; round < 3; round++)
+        {
+            _node.Turn();
+        }
+    }
+}
