@@ -10,6 +10,9 @@ namespace Synod.Transport;
 /// <summary>This node, the other members, and all limits of the peer links over TCP.</summary>
 public sealed record TcpPeersOptions : PeerLinkOptions
 {
+    /// <summary>After a read of more bytes, the owner is woken. Its work on them could delay other sockets.</summary>
+    public const int TakeFramesBytesMax = 128 << 10;
+
     /// <summary>The addresses of all members. This node's own entry is not used.</summary>
     public required IReadOnlyDictionary<NodeId, PeerAddress> Members { get; init; }
 
@@ -40,8 +43,8 @@ public sealed record TcpPeersOptions : PeerLinkOptions
     public bool ListensWithTls { get; init; }
 
     /// <summary>
-    /// Called instead of the wake when frames have arrived; null to wake. The receiving thread holds no lock, so the
-    /// owner can take its events on that thread. It must not block or throw.
+    /// Called instead of the wake when frames of at most <see cref="TakeFramesBytesMax"/> have arrived; null to wake.
+    /// The receiving thread holds no lock, so the owner can take its events on that thread. It must not block or throw.
     /// </summary>
     public Action? TakeFrames { get; init; }
 

@@ -73,6 +73,19 @@ public sealed class LimitTests
     }
 
     [Fact]
+    public async Task The_owner_takes_a_large_frame_on_its_own_thread()
+    {
+        var takes = 0;
+        await using var world = new PeerWorld();
+        var node = world.Start(2, 2, options => options with { TakeFrames = () => Interlocked.Increment(ref takes) });
+        using var peer = RawPeer.Connected(node.Port, 1, 2);
+        peer.Write(RawPeer.Framed(new byte[TcpPeersOptions.TakeFramesBytesMax + 1]));
+        peer.Write(RawPeer.Framed([], FrameKind.Goodbye)); // It is read after the receiver has passed on the frame.
+        world.Until("it is down", () => node.Count(PeerEventKind.LinkDown, 1, PeerLane.Data) == 1);
+        Assert.Equal((1, 0), (node.Count(PeerEventKind.Frame, 1, PeerLane.Data), Volatile.Read(ref takes)));
+    }
+
+    [Fact]
     public async Task Reconnections_are_counted()
     {
         await using var world = new PeerWorld();

@@ -28,6 +28,9 @@ internal sealed class DirectCall(
     /// <summary>Whether the call still needs bytes of its request.</summary>
     public bool IsReceiving { get; private set; } = true;
 
+    /// <summary>The bytes of an incomplete request. They are parsed together with its last byte.</summary>
+    public int UnparsedBytes => _request?.Length ?? 0;
+
     /// <summary>Whether the client has ended its side of the stream.</summary>
     public bool HasClientEnded { get; private set; }
 
@@ -106,7 +109,7 @@ internal sealed class DirectCall(
         {
             _answer.Return();
         }
-        service.Limits.Calls.Leave(waits: false);
+        service.Limits.Calls.LeaveDirect();
         method.CountEnd(_status.Code, Stopwatch.GetElapsedTime(_started));
         return _status;
     }

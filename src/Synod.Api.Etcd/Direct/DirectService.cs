@@ -40,7 +40,7 @@ internal sealed record DirectService(
             return null;
         }
         var token = head.Token.IsEmpty ? null : Encoding.Latin1.GetString(head.Token);
-        if (Admission.TryAdmitUser(token, ofCertificate) is not { } caller || !Limits.Calls.TryEnter(waits: false))
+        if (Admission.TryAdmitUser(token, ofCertificate) is not { } caller || !Limits.Calls.TryEnterDirect())
         {
             return null;
         }

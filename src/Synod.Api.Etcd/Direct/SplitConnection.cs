@@ -25,7 +25,7 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     /// </summary>
     private const int TurnBytesMax = 4 * SliceBytesMax;
 
-    /// <summary>A connection runs inline while the node has at most this many calls. See decision 0032.</summary>
+    /// <summary>A connection runs inline while the node has at most this many direct calls. See decision 0032.</summary>
     private const int InlineCallsMax = 2;
 
     /// <summary>
@@ -126,8 +126,8 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
             for (var reads = 1L; !_splitter.IsClosed; reads++)
             {
                 var read = await input.ReadAsync().ConfigureAwait(false);
-                var isShort = read.Buffer.Length <= ConnectionThreads.InlineBytesMax && reads % InlineReadsMax != 0;
-                if (!isShort || _callsOfNode.Running > InlineCallsMax)
+                var isShort = reads % InlineReadsMax != 0 && MayRunInline(read.Buffer.Length);
+                if (!isShort)
                 {
                     await _threads.MoveToPoolAsync();
                 }
@@ -136,7 +136,7 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
                 {
                     break;
                 }
-                if (isShort && _splitter.HadDirectCall && _callsOfNode.Running <= InlineCallsMax)
+                if (isShort && MayRunInline(0))
                 {
                     _threads.RunInline();
                 }
@@ -188,6 +188,19 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
             _begun.TrySetResult();
             await _closed.Task.ConfigureAwait(false);
             _client.Input.CancelPendingRead();
+        }
+    }
+
+    private bool MayRunInline(long receivedBytes)
+    {
+        if (_callsOfNode.Direct > InlineCallsMax)
+        {
+            return false;
+        }
+        lock (_gate)
+        {
+            return _splitter.HadDirectCall
+                && receivedBytes + _splitter.CountUnparsedBytes() <= ConnectionThreads.InlineBytesMax;
         }
     }
 

@@ -91,6 +91,9 @@ internal sealed class StreamSplitter
         return taken;
     }
 
+    /// <summary>The bytes of incomplete headers and requests. The client's next byte can complete all of them.</summary>
+    public long CountUnparsedBytes() => _block.Length + _calls.CountUnparsedBytes();
+
     /// <summary>Takes the complete frames among bytes of Kestrel, and returns their length.</summary>
     public int FromKestrel(ReadOnlySpan<byte> bytes) => Take(bytes, isFromClient: false);
 

@@ -15,12 +15,31 @@ internal sealed class OpenCalls(int callsMax)
     private readonly int _waitingMax = callsMax - (callsMax / 10);
     private int _open;
     private int _waiting;
+    private int _direct;
 
     /// <summary>The status of a call above the limit.</summary>
     public static GrpcStatus Refusal => EtcdErrors.TooManyOpenCalls;
 
-    /// <summary>The open calls that do not wait for other clients. It is inexact while such calls begin or end.</summary>
-    public int Running => Volatile.Read(ref _open) - Volatile.Read(ref _waiting);
+    /// <summary>The open direct calls. They show the load, unlike streams, which can be idle for days.</summary>
+    public int Direct => Volatile.Read(ref _direct);
+
+    /// <summary>Counts a new direct call. Returns false if it must be refused.</summary>
+    public bool TryEnterDirect()
+    {
+        if (!TryEnter(waits: false))
+        {
+            return false;
+        }
+        Interlocked.Increment(ref _direct);
+        return true;
+    }
+
+    /// <summary>Counts the end of a direct call.</summary>
+    public void LeaveDirect()
+    {
+        Interlocked.Decrement(ref _direct);
+        Leave(waits: false);
+    }
 
     /// <summary>Counts a new call.</summary>
     /// <param name="waits">Whether the call may wait for other clients.</param>

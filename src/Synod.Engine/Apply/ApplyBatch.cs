@@ -42,8 +42,13 @@ internal sealed class ApplyBatch
     /// </summary>
     public Slot Install { get; set; }
 
-    /// <summary>Whether the apply actor must be woken. Registrations can wait for their decrees or expiries.</summary>
-    public bool HasWork => Install != Slot.Zero || Decrees.Count > 0 || Expiries.Count > 0 || Reads.Count > 0;
+    /// <summary>
+    /// Whether the apply actor must be woken. Registrations of the node's present session can wait for their decrees or
+    /// expiries. Those of a replaced session get neither, so the apply actor must fail them.
+    /// </summary>
+    public bool HasWork(ulong session) =>
+        Install != Slot.Zero || Decrees.Count > 0 || Expiries.Count > 0 || Reads.Count > 0
+        || (Registrations is [var oldest, ..] && oldest.Session != session);
 
     /// <summary>
     /// Adds a statement. It replaces the previous one of the same ballot, because it covers the same slots.

@@ -22,10 +22,6 @@ internal sealed class CoreActor
 {
     private const int PeerEventsPerTurn = 512;
 
-    /// <summary>The most records, decrees and waiting requests in a turn of a node under light load.</summary>
-    private const int LightTurnItemsMax = 4;
-
-    private static readonly TimeSpan LightAgainAfter = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan ReadTick = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan HeldTick = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan BusyTick = TimeSpan.FromMilliseconds(1);
@@ -43,6 +39,7 @@ internal sealed class CoreActor
     private readonly LeaderQueryExchange _leaderQueries;
     private readonly ReadBatcher _reads;
     private readonly SnapshotExchange _snapshots;
+    private readonly LoadGauge _load = new();
     private readonly TimeSpan _formingPatience;
     private DivergenceExchange _divergence;
     private ApplyBatch _batch = new();
@@ -50,7 +47,6 @@ internal sealed class CoreActor
     private string? _damage;
     private long _decidedBytes;
     private long _readsHandedOn;
-    private Instant _lightFrom;
 
     public CoreActor(NodeContext node, LogHost host, MembershipExchange membership, SnapshotExchange snapshots)
     {
@@ -117,7 +113,7 @@ internal sealed class CoreActor
     public Instant LightTurn(Instant now)
     {
         // A node that is not active saves the steps of its bootstrap.
-        if (!IsActive || now < _lightFrom)
+        if (!IsActive || !_load.IsLight(now))
         {
             return now;
         }
@@ -188,28 +184,24 @@ internal sealed class CoreActor
         }
         _reads.Expire(now, Patience, Failure.NoLeader);
         _leaderQueries.Expire(now);
-        if (_host.Output.Records.Count + _host.Output.Decrees.Count + Waiting > LightTurnItemsMax)
-        {
-            _lightFrom = now + LightAgainAfter;
-        }
-        if (now >= _lightFrom)
-        {
-            PostBatch(now); // A client waits for it. Under more load, the packets of the next decrees are more urgent.
-        }
+        var items = _host.Output.Records.Count + _host.Output.Decrees.Count + Waiting;
         _host.EndTurn(now);
+        _load.Add(now, items, _host.SentBytes);
         if (Fault is null && _host.TryReconfigure())
         {
             UseConfiguration();
             _membership.Reconfigured();
         }
         _snapshots.Offer(now);
-        PostBatch(now);
+        _node.Leadership.Leader = _host.IsLeading ? _host.LeaderBallot : Ballot.None;
+        PostBatch(now); // Not earlier, because a linearizable read must see the member list of this turn.
         _queues.Commands.BytesTaken = _commands.Bytes + _held.Bytes;
         ReportAlarms();
         next = Instant.Min(next, _commands.Next(now));
         next = _held.Count > 0 ? Instant.Min(next, now + HeldTick) : next;
         next = _reads.Count > 0 ? Instant.Min(next, now + ReadTick) : next;
-        return more || _batch.HasWork || _queues.Reads.Count > 0 ? Instant.Min(next, now + BusyTick) : next;
+        more |= _batch.HasWork(_sessions.Session) || _queues.Reads.Count > 0;
+        return more ? Instant.Min(next, now + BusyTick) : next;
     }
 
     [MemberNotNull(nameof(_divergence))]
@@ -414,9 +406,8 @@ internal sealed class CoreActor
 
     private void PostBatch(Instant now)
     {
-        _node.Leadership.Leader = _host.IsLeading ? _host.LeaderBallot : Ballot.None;
         _batch.PostedAt = now;
-        if (_batch.HasWork && _queues.Batches.TryPost(_batch))
+        if (_batch.HasWork(_sessions.Session) && _queues.Batches.TryPost(_batch))
         {
             _batch = _queues.Spent.TryTake(out var spent) ? spent : new ApplyBatch();
         }

@@ -148,6 +148,9 @@ public sealed class LogHost
     /// <summary>Packets that wait for the disk.</summary>
     public int HeldPackets => _packets.HeldPackets;
 
+    /// <inheritdoc cref="PacketOutbox.SentBytes"/>
+    internal long SentBytes => _packets.SentBytes;
+
     /// <summary>A peer can be reached.</summary>
     public void LinkUp(Instant now, NodeId peer) => _replica.LinkUp(now, peer, Output);
 

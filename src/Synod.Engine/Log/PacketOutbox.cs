@@ -46,6 +46,9 @@ internal sealed class PacketOutbox(IPeers peers, PacketHeader header)
     /// </summary>
     public long Dropped { get; private set; }
 
+    /// <summary>The bytes of all packets that were passed to a link.</summary>
+    public long SentBytes { get; private set; }
+
     /// <summary>Takes the messages of a turn.</summary>
     public void Add(ReplicaOutput output, ulong persistedUpTo)
     {
@@ -156,6 +159,7 @@ internal sealed class PacketOutbox(IPeers peers, PacketHeader header)
 
     private void Send(NodeId to, PeerLane lane, ByteWriter packet)
     {
+        SentBytes += packet.Length;
         if (!peers.TrySend(to, lane, packet.Span))
         {
             Dropped++;

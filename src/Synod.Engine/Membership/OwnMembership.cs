@@ -50,7 +50,7 @@ internal sealed class OwnMembership
     public string? Fault => _fault ?? _bootstrap?.Fault;
 
     /// <summary>Whether the next turn saves a list. A real disk blocks that turn until the list is durable.</summary>
-    public bool HasUnsavedList => _unsaved is not null;
+    public bool HasUnsavedList => _unsaved is not null && _directory.Fault is null;
 
     /// <summary>When the next turn is due.</summary>
     public Instant Next => _bootstrap?.Next ?? Instant.Never;

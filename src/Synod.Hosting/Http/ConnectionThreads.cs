@@ -13,15 +13,24 @@ namespace Synod.Hosting.Http;
 /// thread pool first. See docs/decisions/0026 and 0032.
 /// </summary>
 /// <param name="connection">The connection.</param>
-public sealed class ConnectionThreads(ConnectionContext connection)
+/// <param name="time">The clock for pauses; the system's by default.</param>
+public sealed class ConnectionThreads(ConnectionContext connection, TimeProvider? time = null)
 {
     /// <summary>The most received bytes that are parsed inline, and the longest value that is sent inline.</summary>
     public const int InlineBytesMax = 2048;
+
+    /// <summary>The reader pauses once in so many returns to a thread that it has already left.</summary>
+    internal const int ReturnsPerPause = 64;
+
+    /// <summary>Within this time, a client that is faster than the receives fills the connection's buffer.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
 
     /// <summary>Null with TLS, because encryption would delay the other connections.</summary>
     private readonly Socket? _socket = connection.Features.Get<TlsConnection>() is null
         ? connection.Features.Get<IConnectionSocketFeature>()?.Socket
         : null;
+
+    private long _returns;
 
     /// <summary>Whether the connection may run on the thread for socket events and on an actor.</summary>
     public bool IsInline { get; private set; }
@@ -32,12 +41,19 @@ public sealed class ConnectionThreads(ConnectionContext connection)
     /// <summary>Continues on the thread pool, and stays there until <see cref="RunInline"/>.</summary>
     public ConfiguredTaskAwaitable MoveToPoolAsync()
     {
+        var isOnPool = Thread.CurrentThread.IsThreadPoolThread;
+        var wait = Task.CompletedTask;
         if (IsInline)
         {
             IsInline = false;
             InlineCompletions.Disable(_socket!);
         }
-        return Task.CompletedTask.ConfigureAwait(
-            Thread.CurrentThread.IsThreadPoolThread ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
+        else if (!isOnPool && ++_returns % ReturnsPerPause == 0)
+        {
+            // Kestrel's receive loop keeps its thread until the socket is empty or the buffer is full. With a fast
+            // client and a fast reader, neither would ever happen.
+            wait = Task.Delay(Pause, time ?? TimeProvider.System);
+        }
+        return wait.ConfigureAwait(isOnPool ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
     }
 }

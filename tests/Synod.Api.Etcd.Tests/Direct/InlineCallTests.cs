@@ -1,6 +1,8 @@
 using System.IO.Pipelines;
 using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Hosting;
+using Synod.Protocol.Etcd;
+using Synod.Protocol.Etcd.Http2;
 using static Synod.Api.Etcd.Tests.Direct.RequestFrames;
 
 namespace Synod.Api.Etcd.Tests.Direct;
@@ -30,8 +32,42 @@ public sealed class InlineCallTests : IAsyncLifetime
         await PutAsync();
         Assert.True(_api.Node.WasLastWriteFromPool);
         await PutUntilAsync(isFromPool: false);
-        await PutUntilAsync(isFromPool: true);
+        for (var puts = 0; puts < 32 && !_api.Node.WasLastWriteFromPool; puts++)
+        {
+            await PutAsync();
+        }
+        Assert.True(_api.Node.WasLastWriteFromPool);
         await PutUntilAsync(isFromPool: false);
+    }
+
+    [Fact]
+    public async Task Idle_streams_are_no_load()
+    {
+        using var other = await StrictClient.ConnectAsync(_api);
+        var path = "/etcdserverpb.Lease/LeaseKeepAlive";
+        for (var stream = 1; stream <= 7; stream += 2)
+        {
+            other.Frames.Bytes.Headers(stream, other.Frames.Block(path), endsStream: false);
+            other.Frames.Bytes.Frame(FrameType.Data, 0, stream, Message(new LeaseKeepAliveRequest { ID = 1 }));
+            await other.UntilAsync(() => other[stream].Body.Count > 0);
+        }
+        await PutUntilAsync(isFromPool: false);
+    }
+
+    [Fact]
+    public async Task A_long_request_is_parsed_on_the_pool_even_if_its_last_byte_comes_alone()
+    {
+        await PutUntilAsync(isFromPool: false);
+        var message = PutOf("k", new byte[10_000]);
+        _client.Frames.Bytes.Headers(_stream += 2, _client.Frames.Block(PutPath), endsStream: false);
+        _client.Frames.Bytes.Frame(FrameType.Data, 0, _stream, message.AsSpan(..^1));
+        for (var pings = 0; pings < 3; pings++)
+        {
+            await _client.PingAsync();
+        }
+        _client.Frames.Bytes.Frame(FrameType.Data, FrameFlags.EndStream, _stream, message.AsSpan(^1));
+        await _client.UntilAsync(() => _client[_stream].HasEnded);
+        Assert.True(_api.Node.WasLastWriteFromPool);
     }
 
     [Fact]

@@ -1,4 +1,7 @@
+using Synod.Engine.Apply;
+using Synod.Engine.Core;
 using Synod.Engine.Membership;
+using Synod.Engine.Requests;
 
 namespace Synod.Engine.Tests;
 
@@ -75,7 +78,43 @@ public sealed class LightTurnTests
         Assert.Equal(0, _node.Node.Queues.ApplyBatches);
         _node.Node.Stop();
         _node.Turn();
-        Assert.Equal((1, Requests.Failure.Stopped), (put.Ended.Count, put.Ended.Failure));
+        Assert.Equal((1, Failure.Stopped), (put.Ended.Count, put.Ended.Failure));
+    }
+
+    [Fact]
+    public void A_request_of_a_replaced_session_wakes_the_apply_actor()
+    {
+        var batch = new ApplyBatch();
+        batch.Registrations.Add(new Registration(Session: 5, Sequence: 1, WholeNode.PutOf(1)));
+        Assert.False(batch.HasWork(session: 5));
+        Assert.True(batch.HasWork(session: 0));
+    }
+
+    [Fact]
+    public void The_apply_actor_gets_a_change_of_members_only_after_the_new_list_is_shown()
+    {
+        Begin();
+        var wasListBehind = false;
+        _node.OnApplyWoken = () =>
+        {
+            _node.Node.ApplyTurn(_node.Now); // As a thread that is faster than the rest of the core's turn.
+            wasListBehind |= _node.Node.Membership.List!.Number < _node.Node.State.Configuration!.Number;
+        };
+        _node.Node.Submit(new AddLearner());
+        _node.RunUntil("the change is applied", () => _node.Node.State.Configuration!.Number == 2 || _node.Node.Fault is not null);
+        Assert.Empty(_node.Observer.Faults);
+        Assert.False(wasListBehind);
+    }
+
+    [Fact]
+    public void The_load_is_not_light_between_the_parts_of_a_catch_up()
+    {
+        var (load, now) = (new LoadGauge(), _node.Now);
+        load.Add(now, items: 0, sentBytes: 1 << 20);
+        load.Add(now, items: 100, sentBytes: 1 << 20);
+        Assert.False(load.IsLight(now + TimeSpan.FromMilliseconds(500)));
+        load.Add(now + TimeSpan.FromSeconds(1), items: 1, sentBytes: (1 << 20) + 100);
+        Assert.True(load.IsLight(now + TimeSpan.FromSeconds(1)));
     }
 
     private void Begin()
@@ -90,5 +129,14 @@ public sealed class LightTurnTests
         {
             _node.Turn();
         }
+    }
+
+    private sealed class AddLearner() : MemberChangeRequest(new AddMember("http://there:2380", StaysLearner: true))
+    {
+        public override void Done(MemberList list) => Assert.Equal(2, list.Members.Count);
+
+        public override void Refused(MemberRefusal refusal) => Assert.Fail($"{refusal}");
+
+        public override void Fail(Failure failure) => Assert.Fail($"{failure}");
     }
 }

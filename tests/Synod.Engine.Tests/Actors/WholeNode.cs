@@ -66,7 +66,7 @@ internal sealed class WholeNode
             options,
             new NodeEnvironment(
                 directory, journal, Peers, Observer, _seed, new NodeWakes(
-                    static () => { }, static () => { }, static () => { })));
+                    static () => { }, static () => { }, () => OnApplyWoken?.Invoke())));
         var opening = Node.OpenJournal(_journalDisk, _snapshotDisk);
         while (!opening.Step())
         {
@@ -79,6 +79,9 @@ internal sealed class WholeNode
 
     /// <summary>The key-value store on the node.</summary>
     public KeyValueNode KeyValue { get; }
+
+    /// <summary>Called within the turn that wakes the apply actor.</summary>
+    public Action? OnApplyWoken { get; set; }
 
     public DataDirectory Directory { get; }
 
