@@ -115,8 +115,8 @@ public sealed record NodeHostOptions
     public TimeSpan WatchProgressInterval { get; init; } = new WatchLimits().ProgressInterval;
 
     /// <summary>
-    /// Whether a thread that has received a packet or a request may run the core's turn while the load is light. That
-    /// can be the runtime's only thread for socket events, so the loggers must never block. See docs/decisions/0032.
+    /// Whether a thread that has received a packet or a request may run the core's turn while the load is light. Packets
+    /// arrive on the runtime's thread for socket events, so the loggers must never block. See docs/decisions/0032.
     /// </summary>
     public bool TurnsInline { get; init; }
 

@@ -4,9 +4,9 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Synod.Api.Etcd.Hosting;
 using Synod.Engine.Requests;
-using Synod.Hosting.Http;
 using Synod.Hosting.Threads;
 using Synod.Protocol.Etcd.Http2;
+using Synod.Transport.Tls;
 
 namespace Synod.Api.Etcd.Direct;
 
@@ -25,14 +25,8 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     /// </summary>
     private const int TurnBytesMax = 4 * SliceBytesMax;
 
-    /// <summary>A connection runs inline while the node has at most this many direct calls. See decision 0032.</summary>
+    /// <summary>The apply actor sends answers itself while the node has at most this many direct calls.</summary>
     private const int InlineCallsMax = 2;
-
-    /// <summary>
-    /// One read of this many continues on the thread pool. Otherwise a client that always has a few more bytes would
-    /// keep the thread for socket events.
-    /// </summary>
-    private const int InlineReadsMax = 32;
 
     /// <summary>How long direct calls and the last frames can take after Kestrel has ended.</summary>
     private static readonly TimeSpan LastFramesWithin = TimeSpan.FromSeconds(2);
@@ -53,14 +47,16 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     private readonly StreamSplitter _splitter;
     private readonly Outlet _toClient;
     private readonly Outlet _toKestrel;
-    private readonly ConnectionThreads _threads;
     private readonly OpenCalls _callsOfNode;
-    private readonly Action _send;
+
+    /// <summary>Null with TLS, because the apply actor would have to encrypt.</summary>
+    private readonly Action? _sendInline;
 
     private SplitConnection(ConnectionContext connection, DirectService service)
     {
         (_connection, _client) = (connection, connection.Transport);
-        (_threads, _callsOfNode, _send) = (new ConnectionThreads(connection), service.Limits.Calls, Send);
+        _callsOfNode = service.Limits.Calls;
+        _sendInline = connection.Features.Get<TlsConnection>() is null ? Send : null;
         _splitter = new StreamSplitter(service, connection.Features.Get<Caller>() ?? Caller.Anonymous, this);
         _toClient = new Outlet(_splitter.ToClient, _client.Output, _gate, Refill);
         _toKestrel = new Outlet(_splitter.ToKestrel, _kestrelInput.Writer, _gate, static () => { });
@@ -73,7 +69,8 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     /// <inheritdoc/>
     public void CallsEnded()
     {
-        if (!_threads.IsInline || !Burst.TryDelay(_send))
+        // Under light load, the thread that has ended the call sends the answer after its burst (decision 0032).
+        if (_sendInline is null || _callsOfNode.Direct > InlineCallsMax || !Burst.TryDelay(_sendInline))
         {
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }
@@ -123,26 +120,13 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
             var preface = await input.ReadAtLeastAsync(FrameReader.Preface.Length).ConfigureAwait(false);
             input.AdvanceTo(preface.Buffer.GetPosition(Math.Min(preface.Buffer.Length, FrameReader.Preface.Length)));
             var turnBytes = 0L;
-            for (var reads = 1L; !_splitter.IsClosed; reads++)
+            while (!_splitter.IsClosed)
             {
                 var read = await input.ReadAsync().ConfigureAwait(false);
-                var isShort = reads % InlineReadsMax != 0 && MayRunInline(read.Buffer.Length);
-                if (!isShort)
-                {
-                    await _threads.MoveToPoolAsync();
-                }
                 turnBytes += Math.Min(read.Buffer.Length, SliceBytesMax);
                 if (!Take(input, read, isFromClient: true))
                 {
                     break;
-                }
-                if (isShort && MayRunInline(0))
-                {
-                    _threads.RunInline();
-                }
-                else
-                {
-                    await _threads.MoveToPoolAsync();
                 }
                 if (turnBytes >= TurnBytesMax)
                 {
@@ -159,7 +143,6 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
         }
         finally
         {
-            await _threads.MoveToPoolAsync();
             Run(_splitter.Close);
             await _toKestrel.WaitUntilBelowAsync(0).ConfigureAwait(false);
             await _kestrelInput.Writer.CompleteAsync().ConfigureAwait(false);
@@ -188,19 +171,6 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
             _begun.TrySetResult();
             await _closed.Task.ConfigureAwait(false);
             _client.Input.CancelPendingRead();
-        }
-    }
-
-    private bool MayRunInline(long receivedBytes)
-    {
-        if (_callsOfNode.Direct > InlineCallsMax)
-        {
-            return false;
-        }
-        lock (_gate)
-        {
-            return _splitter.HadDirectCall
-                && receivedBytes + _splitter.CountUnparsedBytes() <= ConnectionThreads.InlineBytesMax;
         }
     }
 

@@ -1,6 +1,5 @@
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
-using Synod.Hosting.Http;
 using Synod.Registers;
 using Synod.Registers.Requests;
 

@@ -6,7 +6,6 @@ using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;
 using Synod.Api.Redis.Transactions;
-using Synod.Hosting.Http;
 
 namespace Synod.Api.Redis.Connections;
 

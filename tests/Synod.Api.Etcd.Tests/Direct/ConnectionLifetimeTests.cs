@@ -109,6 +109,44 @@ public sealed class ConnectionLifetimeTests
         Assert.Fail("The reader never left the thread.");
     }
 
+    [Fact]
+    public async Task The_apply_actor_sends_answers_itself_only_under_light_load()
+    {
+        const int PutsMax = 2_000;
+        await using var pipes = await PipedConnection.OpenAsync(Timeout.InfiniteTimeSpan);
+        var stream = 1;
+        for (; stream <= 5; stream += 2)
+        {
+            pipes.Frames.Bytes.Headers(stream, pipes.Frames.Block(PutPath), endsStream: false);
+        }
+        for (var puts = 0; puts < 100; puts++)
+        {
+            await PutAsync();
+        }
+        Assert.False(pipes.HasApplyActorSent);
+
+        for (var unfinished = 1; unfinished <= 5; unfinished += 2)
+        {
+            pipes.Frames.Bytes.Reset(unfinished, Http2Error.Cancel);
+        }
+        // The reader sends an answer too, if the call ends before the reader has finished its packet.
+        while (!pipes.HasApplyActorSent)
+        {
+            Assert.True(stream < 2 * PutsMax);
+            await PutAsync();
+        }
+
+        async Task PutAsync()
+        {
+            pipes.Frames.Bytes.WindowUpdate(0, 1_000);
+            pipes.Frames.Call(stream, pipes.Frames.Block(PutPath), PutOf("k", []));
+            await pipes.SendAsync();
+            await pipes.ReadUntilAsync(
+                frames => frames is [.., var last] && last.StreamId == stream && last.Has(FrameFlags.EndStream));
+            stream += 2;
+        }
+    }
+
     /// <summary>Gives every timer the same time.</summary>
     private sealed class FixedTimers(TimeSpan due) : TimeProvider
     {
@@ -116,6 +154,26 @@ public sealed class ConnectionLifetimeTests
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
             base.CreateTimer(callback, state, due, period);
+    }
+
+    /// <summary>Notes whether the thread of the node flushes.</summary>
+    private sealed class WatchedWriter(PipeWriter inner, PipedConnection connection) : PipeWriter
+    {
+        public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
+        {
+            connection.HasApplyActorSent |= Thread.CurrentThread.Name == "apply";
+            return inner.FlushAsync(cancellationToken);
+        }
+
+        public override void Advance(int bytes) => inner.Advance(bytes);
+
+        public override Memory<byte> GetMemory(int sizeHint = 0) => inner.GetMemory(sizeHint);
+
+        public override Span<byte> GetSpan(int sizeHint = 0) => inner.GetSpan(sizeHint);
+
+        public override void CancelPendingFlush() => inner.CancelPendingFlush();
+
+        public override void Complete(Exception? exception = null) => inner.Complete(exception);
     }
 
     /// <summary>A split connection on pipes. The test is both the client and Kestrel.</summary>
@@ -149,13 +207,15 @@ public sealed class ConnectionLifetimeTests
 
         public Task Serving { get; }
 
+        public bool HasApplyActorSent { get; set; }
+
         public bool IsAborted { get; private set; }
 
         public long OpenCalls => _services.Direct.Methods.Sum(method => method.Method.Running);
 
         PipeReader IDuplexPipe.Input => Input.Reader;
 
-        PipeWriter IDuplexPipe.Output => Output.Writer;
+        PipeWriter IDuplexPipe.Output => new WatchedWriter(Output.Writer, this);
 
         public static async Task<PipedConnection> OpenAsync(TimeSpan timers)
         {

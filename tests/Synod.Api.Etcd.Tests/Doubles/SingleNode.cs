@@ -96,14 +96,7 @@ public sealed class SingleNode : INode, IDisposable
         await pass.Done.Task.WaitAsync(Deadlines.Call);
     }
 
-    /// <summary>Whether a thread of the pool has submitted the last write.</summary>
-    public bool WasLastWriteFromPool { get; private set; }
-
-    public void Submit(WriteRequest request)
-    {
-        WasLastWriteFromPool = Thread.CurrentThread.IsThreadPoolThread;
-        Post(request);
-    }
+    public void Submit(WriteRequest request) => Post(request);
 
     public void Submit(ReadRequest request) => Post(request);
 

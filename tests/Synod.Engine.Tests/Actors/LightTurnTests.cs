@@ -82,7 +82,7 @@ public sealed class LightTurnTests
     }
 
     [Fact]
-    public void A_request_of_a_replaced_session_wakes_the_apply_actor()
+    public void A_registration_of_a_replaced_session_is_work_for_the_apply_actor()
     {
         var batch = new ApplyBatch();
         batch.Registrations.Add(new Registration(Session: 5, Sequence: 1, WholeNode.PutOf(1)));
