@@ -25,6 +25,12 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     /// </summary>
     private const int TurnBytesMax = 4 * SliceBytesMax;
 
+    /// <summary>
+    /// Kestrel runs the reader after each 4 KiB that it receives. After a read of this length the reader yields, so that
+    /// its next read has the rest. Otherwise each frame of a large request would get a packet with a window update.
+    /// </summary>
+    private const int LongReadBytes = FrameReader.FrameBytesMax;
+
     /// <summary>The apply actor sends answers itself while the node has at most this many direct calls.</summary>
     private const int InlineCallsMax = 2;
 
@@ -123,12 +129,13 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
             while (!_splitter.IsClosed)
             {
                 var read = await input.ReadAsync().ConfigureAwait(false);
+                var isLong = read.Buffer.Length >= LongReadBytes;
                 turnBytes += Math.Min(read.Buffer.Length, SliceBytesMax);
                 if (!Take(input, read, isFromClient: true))
                 {
                     break;
                 }
-                if (turnBytes >= TurnBytesMax)
+                if (isLong || turnBytes >= TurnBytesMax)
                 {
                     turnBytes = 0;
                     await Task.Yield();
