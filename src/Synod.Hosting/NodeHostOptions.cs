@@ -115,7 +115,7 @@ public sealed record NodeHostOptions
     public TimeSpan WatchProgressInterval { get; init; } = new WatchLimits().ProgressInterval;
 
     /// <summary>
-    /// Whether a thread that has received a packet or a request may run the core's turn while the load is light. Packets
+    /// Whether a thread that has received a packet or a request may run the core's turn under light load. Packets
     /// arrive on the runtime's thread for socket events, so the loggers must never block. See docs/decisions/0032.
     /// </summary>
     public bool TurnsInline { get; init; }

@@ -26,8 +26,8 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     private const int TurnBytesMax = 4 * SliceBytesMax;
 
     /// <summary>
-    /// Kestrel runs the reader after each 4 KiB that it receives. After a read of this length the reader yields, so that
-    /// its next read has the rest. Otherwise each frame of a large request would get a packet with a window update.
+    /// Kestrel runs the reader after each 4 KiB that it receives. After a read of this length the reader yields, so
+    /// that its next read has the rest. Otherwise each frame of a large request would get its own packet in return.
     /// </summary>
     private const int LongReadBytes = FrameReader.FrameBytesMax;
 

@@ -65,7 +65,7 @@ internal sealed class PumpThread : IDisposable
     /// </summary>
     public void TurnOrWake() => TurnOrWake(_turn);
 
-    /// <summary>Like <see cref="TurnOrWake()"/>, with another kind of turn. It returns its start time to decline.</summary>
+    /// <summary>Like <see cref="TurnOrWake()"/>, with another turn. That turn declines by returning its time.</summary>
     public void TurnOrWake(Func<Instant, Instant> turn)
     {
         if (_turning.IsHeldByCurrentThread || !_turning.TryEnter())

@@ -120,7 +120,8 @@ internal sealed class Connection : IDisposable
             _lane.ReceiveWindow.Add(frames, frameBytes);
             _lane.Meter.CountIn(frames, bytesRead);
         }
-        if (frames > 0 && frameBytes <= TcpPeersOptions.TakeFramesBytesMax && _environment.Options.TakeFrames is { } takeFrames)
+        if (frames > 0 && frameBytes <= TcpPeersOptions.TakeFramesBytesMax
+            && _environment.Options.TakeFrames is { } takeFrames)
         {
             takeFrames();
         }

@@ -101,7 +101,7 @@ public sealed class LightTurnTests
             wasListBehind |= _node.Node.Membership.List!.Number < _node.Node.State.Configuration!.Number;
         };
         _node.Node.Submit(new AddLearner());
-        _node.RunUntil("the change is applied", () => _node.Node.State.Configuration!.Number == 2 || _node.Node.Fault is not null);
+        _node.RunUntil("the change is applied", () => _node.Node.State.Configuration!.Number == 2);
         Assert.Empty(_node.Observer.Faults);
         Assert.False(wasListBehind);
     }

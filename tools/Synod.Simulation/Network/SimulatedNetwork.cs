@@ -204,7 +204,7 @@ internal sealed partial class SimulatedNetwork
         return _links[(before + high - low - 1) * 3 + (int)lane];
     }
 
-    /// <summary>Replaces a closure for each frame. It is reused, because a quarter of all events are arrivals.</summary>
+    /// <summary>Replaces a closure for each frame. It is reused, because a quarter of events are arrivals.</summary>
     private sealed class FrameInFlight(SimulatedNetwork network)
     {
         private (Link Link, ulong Connection, int From, int To, byte[] Bytes) _frame;

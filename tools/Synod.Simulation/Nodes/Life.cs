@@ -26,7 +26,7 @@ internal sealed class Life : IActorProcess, IDiskProcess
     /// <summary>The most bytes that wait for a group on one lane.</summary>
     private const long LinkBytesMax = 64 << 20;
 
-    /// <summary>One turn of the core in so many is a light one, as the server has them on its thread for sockets.</summary>
+    /// <summary>One turn of the core in so many is a light one, as the server runs them on other threads.</summary>
     private const int LightTurnEvery = 8;
 
     private enum Stage
@@ -136,7 +136,7 @@ internal sealed class Life : IActorProcess, IDiskProcess
 
     public void Requested(in DiskRequest request) => Machine.OnDiskRequest?.Invoke(request);
 
-    /// <summary>Wakes only the owner of the handle. A wake of another actor could hide that the node misses one.</summary>
+    /// <summary>Wakes only the owner of the handle. Waking another actor could hide a missing wake in the node.</summary>
     public void Completed(SimulatedDisk disk)
     {
         if (_stage == Stage.Running)
