@@ -16,7 +16,8 @@ internal sealed partial class Connectivity
         foreach (ref readonly var peer in _peers.AsSpan())
         {
             writer.WriteByte((byte)(
-                (peer.IsKnown ? 1 : 0) | (peer.HasEchoed ? 2 : 0) | (peer.IsReportIgnored ? 4 : 0)));
+                (peer.IsKnown ? 1 : 0) | (peer.HasEchoed ? 2 : 0) | (peer.IsReportIgnored ? 4 : 0)
+                | (peer.WasFarBehind ? 8 : 0)));
             if (peer.IsKnown)
             {
                 writer.WriteSince(peer.Heard, context.Now, RelativeFields.Uncapped);
@@ -44,12 +45,13 @@ internal sealed partial class Connectivity
         foreach (ref var peer in _peers.AsSpan())
         {
             var flags = reader.ReadByte();
-            Check.That(flags < 8);
+            Check.That(flags < 16);
             peer = new PeerView
             {
                 IsKnown = (flags & 1) != 0,
                 HasEchoed = (flags & 2) != 0,
                 IsReportIgnored = (flags & 4) != 0,
+                WasFarBehind = (flags & 8) != 0,
             };
             if (peer.IsKnown)
             {

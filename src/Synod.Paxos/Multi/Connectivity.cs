@@ -27,6 +27,9 @@ internal struct PeerView
     /// The peer did not deliver the slots that it reports as chosen. Its report is ignored until it delivers one.
     /// </summary>
     public bool IsReportIgnored;
+
+    /// <summary>Whether the peer was too far behind this replica when its last heartbeat arrived.</summary>
+    public bool WasFarBehind;
 }
 
 /// <summary>
@@ -75,15 +78,16 @@ internal sealed partial class Connectivity(ReplicaContext context)
     public bool KeepsUp(int place, Slot chosenUpTo) =>
         place == context.Place ? _isElectable : IsConnected(place)
             && (context.Votes(place) ? _peers[place].Last.Electable : _peers[place].Last.QuorumConnected)
-            && chosenUpTo.Number <= _peers[place].Last.ChosenUpTo.Number + (ulong)context.Options.CampaignLagSlotsMax;
+            && !Lags(in _peers[place], chosenUpTo);
 
-    public void Step(int place, in Heartbeat heartbeat)
+    public void Step(int place, in Heartbeat heartbeat, Slot chosenUpTo)
     {
         ref var peer = ref _peers[place];
         var first = !peer.IsKnown;
         peer.IsKnown = true;
         peer.Heard = context.Now;
         peer.Last = heartbeat;
+        peer.WasFarBehind = IsFarBelow(heartbeat.ChosenUpTo, chosenUpTo);
         var echoed = new Instant(heartbeat.Echo);
         if (heartbeat.Echo > 0 && echoed <= context.Now && (echoed > peer.Echoed || !peer.HasEchoed))
         {
@@ -204,7 +208,7 @@ internal sealed partial class Connectivity(ReplicaContext context)
             }
             ref var last = ref _peers[place].Last;
             if (last.QuorumConnected && last.Electable && !_peers[place].IsReportIgnored &&
-                last.ChosenUpTo.Number > chosenUpTo.Number + (ulong)context.Options.CampaignLagSlotsMax)
+                IsFarBelow(chosenUpTo, last.ChosenUpTo))
             {
                 return true;
             }
@@ -312,4 +316,16 @@ internal sealed partial class Connectivity(ReplicaContext context)
             context.Output.Send(context.Members[place], _lastSent);
         }
     }
+
+    /// <summary>
+    /// Until the next heartbeat is due, the lag at the arrival of the last one counts. Otherwise the decrees since then
+    /// would count as lag, and under load no member could be promoted or take over the leadership.
+    /// </summary>
+    private bool Lags(in PeerView peer, Slot chosenUpTo) =>
+        context.Now - peer.Heard <= context.Options.HeartbeatInterval
+            ? peer.WasFarBehind
+            : IsFarBelow(peer.Last.ChosenUpTo, chosenUpTo);
+
+    private bool IsFarBelow(Slot slot, Slot other) =>
+        other.Number > slot.Number + (ulong)context.Options.CampaignLagSlotsMax;
 }

@@ -89,7 +89,7 @@ internal sealed class Election(
             // The peer's Prepare waits until its own promise is durable. A second candidate would outbid it.
             _rivalHasUntil = context.Now + context.Options.ElectionTimeout;
         }
-        connectivity.Step(place, heartbeat);
+        connectivity.Step(place, heartbeat, learner.ChosenUpTo);
         _observed = Ballot.Max(_observed, heartbeat.Promised);
         GiveWayTo(heartbeat.Promised); // If its promise is higher, the peer refuses everything that this node proposes.
         if (heartbeat.Leader.Node == context.Members[place])

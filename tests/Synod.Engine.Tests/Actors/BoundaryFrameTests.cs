@@ -150,7 +150,7 @@ public sealed class BoundaryFrameTests
     private static (string Name, byte[] Frame) Message(MessageKind kind, Action<ReplicaOutput> add) =>
         ($"{kind}", Packet(kind, add));
 
-    private static byte[] Packet(MessageKind kind, Action<ReplicaOutput> add) => Written(writer =>
+    internal static byte[] Packet(MessageKind kind, Action<ReplicaOutput> add) => Written(writer =>
     {
         var output = new ReplicaOutput();
         add(output);

@@ -1,7 +1,9 @@
+using Synod.Contracts;
 using Synod.Engine.Apply;
-using Synod.Engine.Core;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
+using Synod.Paxos;
+using Synod.Paxos.Multi;
 
 namespace Synod.Engine.Tests;
 
@@ -109,12 +111,25 @@ public sealed class LightTurnTests
     [Fact]
     public void The_load_is_not_light_between_the_parts_of_a_catch_up()
     {
-        var (load, now) = (new LoadGauge(), _node.Now);
-        load.Add(now, items: 0, sentBytes: 1 << 20);
-        load.Add(now, items: 100, sentBytes: 1 << 20);
-        Assert.False(load.IsLight(now + TimeSpan.FromMilliseconds(500)));
-        load.Add(now + TimeSpan.FromSeconds(1), items: 1, sentBytes: (1 << 20) + 100);
-        Assert.True(load.IsLight(now + TimeSpan.FromSeconds(1)));
+        var (peer, first) = (new NodeId(2), new Slot(1));
+        var node = new WholeNode(
+            options => options with { Members = [.. options.Members, new InitialMember(peer, "n2", [])] });
+        var (ballot, decree) = (new Ballot(3, peer, 1), new Decree(DecreeKind.Command, new Value(new byte[100_000])));
+        Receive(MessageKind.Accept, output => output.Accepts.Add(new Accept(ballot, first, decree, default)));
+        Receive(MessageKind.Chosen, output => output.Chosens.Add(new Chosen(ballot, first)));
+        Assert.True(IsLightAfter(TimeSpan.FromMilliseconds(20)));
+        Receive(MessageKind.CatchUp, output => output.CatchUps.Add(new CatchUp(first, first)));
+        Assert.False(IsLightAfter(TimeSpan.FromMilliseconds(500)));
+        Assert.True(IsLightAfter(TimeSpan.FromMilliseconds(500)));
+
+        void Receive(MessageKind kind, Action<ReplicaOutput> add)
+        {
+            var packet = BoundaryFrameTests.Packet(kind, add);
+            node.Peers.Events.Add(new PeerEvent(PeerEventKind.Frame, peer, PeerLane.Data, packet, default, null));
+            node.Turn();
+        }
+
+        bool IsLightAfter(TimeSpan wait) => node.Node.LightCoreTurn(node.Now += wait) > node.Now;
     }
 
     private void Begin()

@@ -42,6 +42,25 @@ public sealed class ReadTests
 
     [Checklist("34")]
     [Fact]
+    public void Members_that_have_promised_a_higher_ballot_do_not_confirm_the_old_leader()
+    {
+        var cluster = Led(out var leader);
+        var (rival, other) = ((leader + 1) % 3, (leader + 2) % 3);
+        var ballot = cluster[leader].Promised;
+        // The old leader can learn of its successor only from the answers to its question.
+        cluster.Drops = (from, to, kind) => from == leader ? kind != MessageKind.Confirm
+            : to == leader && kind is not (MessageKind.Confirmed or MessageKind.Nack);
+        cluster.Inject(rival, (replica, output) => replica.Step(
+            cluster.Now, cluster[leader].Sender, new TransferLeadership(ballot), output));
+        cluster.RunUntil(() => cluster[other].Promised > ballot, Deadline);
+        Assert.True(cluster[leader].IsLeading);
+        cluster.Read(leader, 7);
+        cluster.Run(TimeSpan.FromMilliseconds(500));
+        Assert.Empty(cluster.Reads[leader]);
+    }
+
+    [Checklist("34")]
+    [Fact]
     public void A_new_leader_serves_no_read_before_its_own_no_op_is_chosen()
     {
         var cluster = Led(out var leader);

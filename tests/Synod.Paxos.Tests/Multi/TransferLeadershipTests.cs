@@ -95,9 +95,57 @@ public sealed class TransferLeadershipTests
         Assert.True(cluster[leader].IsLeading);
     }
 
-    private static ReplicaCluster Led(int count, out int leader)
+    [Checklist("37")]
+    [Fact]
+    public void Decrees_since_a_members_last_heartbeat_do_not_count_as_its_lag()
     {
-        var cluster = new ReplicaCluster(count);
+        var cluster = Led(3, out var leader, new ReplicaOptions { CampaignLagSlotsMax = 4 });
+        var member = (leader + 1) % 3;
+        RunUntilHeartbeat(cluster, member, leader);
+        Choose(cluster, leader, 10);
+        Assert.True(cluster[leader].KeepsUp(cluster.Configuration.Voters[member]));
+        Assert.True(cluster.TransferLeadership(leader, member));
+    }
+
+    [Checklist("37")]
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_member_that_falls_behind_does_not_keep_up_one_heartbeat_later(bool sendsHeartbeats)
+    {
+        var cluster = Led(3, out var leader, new ReplicaOptions { CampaignLagSlotsMax = 4 });
+        var member = (leader + 1) % 3;
+        RunUntilHeartbeat(cluster, member, leader);
+        cluster.Drops = (from, to, kind) =>
+            kind == MessageKind.Heartbeat ? from == member && !sendsHeartbeats : to == member;
+        Choose(cluster, leader, 10);
+        cluster.Run(cluster.Options.HeartbeatInterval * 1.5);
+        Choose(cluster, leader, 1);
+        Assert.False(cluster[leader].KeepsUp(cluster.Configuration.Voters[member]));
+        Assert.False(cluster.TransferLeadership(leader, member));
+    }
+
+    private static void RunUntilHeartbeat(ReplicaCluster cluster, int from, int to)
+    {
+        cluster.Run(cluster.Options.ElectionTimeout);
+        var id = cluster.Configuration.Voters[from];
+        var before = cluster[to].LastHeartbeatOf(id);
+        cluster.RunUntil(() => cluster[to].LastHeartbeatOf(id) != before, Deadline);
+    }
+
+    private static void Choose(ReplicaCluster cluster, int leader, int decrees)
+    {
+        var last = cluster[leader].ChosenUpTo.Number + (ulong)decrees;
+        for (var i = 0; i < decrees; i++)
+        {
+            cluster.Propose(leader, "w");
+        }
+        cluster.RunUntil(() => cluster[leader].ChosenUpTo.Number == last, cluster.Options.HeartbeatInterval / 2);
+    }
+
+    private static ReplicaCluster Led(int count, out int leader, ReplicaOptions? options = null)
+    {
+        var cluster = new ReplicaCluster(count, options);
         cluster.RunUntil(() => cluster.Leaders.Count() == 1, Deadline);
         var first = leader = cluster.Leaders.Single();
         cluster.RunUntil(

@@ -34,6 +34,10 @@ public sealed class MembershipWorldTests
     public void A_second_group_ends_with_a_process_that_refuses_to_start(ulong seed) =>
         Assert.Empty(MembershipWorld.Run(seed).Violations);
 
+    [Fact]
+    public void A_member_is_promoted_although_many_decrees_are_chosen_between_its_heartbeats() =>
+        Assert.Empty(MembershipWorld.Run(704).Violations);
+
     private static World Run(ulong seed, bool mayTrace)
     {
         if (!mayTrace || Environment.GetEnvironmentVariable("SYNOD_TRACE") is not { } path)

@@ -136,7 +136,7 @@ internal sealed class Life : IActorProcess, IDiskProcess
 
     public void Requested(in DiskRequest request) => Machine.OnDiskRequest?.Invoke(request);
 
-    /// <summary>Wakes only the owner of the handle. Waking another actor could hide a missing wake in the node.</summary>
+    /// <summary>Wakes only the owner of the handle. Other wakes could hide one that the node forgets.</summary>
     public void Completed(SimulatedDisk disk)
     {
         if (_stage == Stage.Running)
