@@ -44,7 +44,25 @@ internal sealed class LeaderFaults(World world, FaultInjector faults, Chance cha
         if (world.Leader() is { } leader)
         {
             leader.Life!.Node!.TransferLeadership(chance.Pick(world.Machines).Id);
+            if (chance.OneIn(4))
+            {
+                HideSuccessorFrom(leader);
+            }
         }
+    }
+
+    /// <summary>
+    /// The leader hears only votes for a while, so it does not learn of its successor. Otherwise the next heartbeat
+    /// would end its leadership before a wrong vote could do harm.
+    /// </summary>
+    private void HideSuccessorFrom(Machine leader)
+    {
+        world.Scheduler.Say($"{leader.Name} hears only votes");
+        var links = world.Network.All().Where(link => link.To == leader.Index).ToList();
+        links.ForEach(link => link.Conditions.PassesOnlyVotes = true);
+        world.Scheduler.After(
+            chance.Between(TimeSpan.Zero, world.Options.Replica.ElectionTimeout),
+            () => links.ForEach(link => link.Conditions.PassesOnlyVotes = false));
     }
 
     private void SleepLater() =>

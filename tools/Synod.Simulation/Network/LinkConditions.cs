@@ -48,6 +48,9 @@ internal sealed class LinkConditions
     /// <summary>Frames of this lane are lost although its connection stays, as when a queue is full.</summary>
     public PeerLane? LostLane { get; set; }
 
+    /// <summary>A packet of the log is lost if it has any message other than Accepted and Confirmed.</summary>
+    public bool PassesOnlyVotes { get; set; }
+
     /// <summary>Whether frames of a lane are stopped.</summary>
     public bool Stops(PeerLane lane) => IsCut && (OnlyLane is null || OnlyLane == lane);
 
@@ -59,6 +62,7 @@ internal sealed class LinkConditions
         Keeps = false;
         DeliversSent = false;
         LostLane = null;
+        PassesOnlyVotes = false;
     }
 
     /// <summary>A network that is whole and quick.</summary>

@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Paxos.Multi;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 
@@ -113,7 +114,8 @@ internal sealed partial class SimulatedNetwork
         }
         var forged = Forge is null ? bytes : Forge(from.Machine, to, lane, bytes);
         var conditions = _conditions[from.Machine, to];
-        if (forged is null || lane == conditions.LostLane || _chance.Happens(conditions.Loss))
+        if (forged is null || lane == conditions.LostLane || _chance.Happens(conditions.Loss)
+            || (conditions.PassesOnlyVotes && !HasOnlyVotes(forged)))
         {
             return true;
         }
@@ -136,6 +138,13 @@ internal sealed partial class SimulatedNetwork
     internal void Conjure(int from, int to, PeerLane lane, byte[] frame) =>
         Between(from, to, lane).EndAt(to)?.Post(new PeerEvent(
             PeerEventKind.Frame, new NodeId((uint)from + 1), lane, frame, DataIdentity.None, null));
+
+    private static bool HasOnlyVotes(byte[] frame)
+    {
+        var hasOther = false;
+        PacketText.ForEach(frame, (kind, _) => hasOther |= kind is not (MessageKind.Accepted or MessageKind.Confirmed));
+        return !hasOther;
+    }
 
     private void Travel(Link link, ulong connection, int from, int to, byte[] frame, bool inOrder)
     {
