@@ -103,6 +103,15 @@ internal sealed partial class Connectivity(ReplicaContext context)
         }
     }
 
+    /// <summary>This replica has installed a snapshot. A peer that was level with it can be far behind now.</summary>
+    public void Jump(Slot chosenUpTo)
+    {
+        foreach (ref var peer in _peers.AsSpan())
+        {
+            peer.WasFarBehind = peer.IsKnown && IsFarBelow(peer.Last.ChosenUpTo, chosenUpTo);
+        }
+    }
+
     /// <summary>Whether a heartbeat shows that its sender has started a campaign since the last one.</summary>
     public bool StartsCampaign(int place, in Heartbeat heartbeat)
     {

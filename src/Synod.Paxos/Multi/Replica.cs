@@ -456,6 +456,7 @@ public sealed partial class Replica
     {
         _context.Next = configuration?.Number > Configuration.Number ? configuration : _context.Next;
         _learner.Jump(slot);
+        _connectivity.Jump(slot);
         _catchUp.ContinueAfterSnapshot();
         SnapshotFloor = slot;
     }

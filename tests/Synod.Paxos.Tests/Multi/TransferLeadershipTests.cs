@@ -125,6 +125,19 @@ public sealed class TransferLeadershipTests
         Assert.False(cluster.TransferLeadership(leader, member));
     }
 
+    [Checklist("37")]
+    [Fact]
+    public void A_member_does_not_keep_up_with_a_replica_that_has_installed_a_much_later_snapshot()
+    {
+        var cluster = Led(3, out var leader, new ReplicaOptions { CampaignLagSlotsMax = 4 });
+        var (observer, member) = ((leader + 1) % 3, (leader + 2) % 3);
+        RunUntilHeartbeat(cluster, member, observer);
+        var replica = cluster[observer];
+        Assert.True(replica.KeepsUp(cluster.Configuration.Voters[member]));
+        Assert.True(replica.InstallSnapshot(cluster.Now, replica.ChosenUpTo + 5, new ReplicaOutput()));
+        Assert.False(replica.KeepsUp(cluster.Configuration.Voters[member]));
+    }
+
     private static void RunUntilHeartbeat(ReplicaCluster cluster, int from, int to)
     {
         cluster.Run(cluster.Options.ElectionTimeout);
