@@ -28,6 +28,9 @@ internal sealed class DirectCall(
     /// <summary>Whether the call still needs bytes of its request.</summary>
     public bool IsReceiving { get; private set; } = true;
 
+    /// <summary>The bytes of an incomplete request. They are parsed together with its last byte.</summary>
+    public int UnparsedBytes => _request?.Length ?? 0;
+
     /// <summary>Whether the client has ended its side of the stream.</summary>
     public bool HasClientEnded { get; private set; }
 

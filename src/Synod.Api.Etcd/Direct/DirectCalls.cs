@@ -29,6 +29,17 @@ internal sealed class DirectCalls
     /// <summary>Whether a call still runs, or its response is incomplete.</summary>
     public bool HasOpen => _open.Count > 0;
 
+    /// <summary>The bytes of all incomplete requests. It visits each open call.</summary>
+    public long CountUnparsedBytes()
+    {
+        var bytes = 0L;
+        foreach (var call in _open.Values)
+        {
+            bytes += call.UnparsedBytes;
+        }
+        return bytes;
+    }
+
     /// <summary>Returns the call of a stream, or null.</summary>
     public DirectCall? Find(int stream) => _open.GetValueOrDefault(stream);
 

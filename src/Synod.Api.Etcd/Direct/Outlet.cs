@@ -42,7 +42,7 @@ internal sealed class Outlet(PooledBuffer bytes, PipeWriter pipe, Lock gate, Act
         {
             if (!isFirst && !Thread.CurrentThread.IsThreadPoolThread)
             {
-                await Task.Yield(); // The apply actor serves all connections, so it must not send a long response.
+                await Task.Yield(); // Other threads serve all connections, so they must not send a long response.
             }
             try
             {

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Synod.Api.Etcd.Hosting;
 using Synod.Engine.Requests;
+using Synod.Hosting.Http;
 using Synod.Hosting.Threads;
 using Synod.Protocol.Etcd.Http2;
 using Synod.Transport.Tls;
@@ -25,16 +26,16 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     /// </summary>
     private const int TurnBytesMax = 4 * SliceBytesMax;
 
-    /// <summary>
-    /// Kestrel runs the reader after each 4 KiB that it receives. After a read of this length the reader yields, so
-    /// that its next read has the rest. Otherwise each frame of a large request would get its own packet in return.
-    /// </summary>
-    private const int LongReadBytes = FrameReader.FrameBytesMax;
-
-    /// <summary>The apply actor sends answers itself while the node has at most this many direct calls.</summary>
+    /// <summary>A connection runs inline while the node has at most this many direct calls (decision 0033).</summary>
     private const int InlineCallsMax = 2;
 
-    /// <summary>How long direct calls and the last frames can take after Kestrel has ended.</summary>
+    /// <summary>
+    /// One read of this many continues on the thread pool. Otherwise a client that always has a few more bytes would
+    /// keep the thread for socket events.
+    /// </summary>
+    private const int InlineReadsMax = 32;
+
+    /// <summary>How long direct calls and the last frames can take after the client or Kestrel has ended.</summary>
     private static readonly TimeSpan LastFramesWithin = TimeSpan.FromSeconds(2);
 
     // Kestrel's reader only copies the bytes, so it needs no thread of its own.
@@ -53,6 +54,7 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     private readonly StreamSplitter _splitter;
     private readonly Outlet _toClient;
     private readonly Outlet _toKestrel;
+    private readonly ConnectionThreads _threads;
     private readonly OpenCalls _callsOfNode;
 
     /// <summary>Null with TLS, because the apply actor would have to encrypt.</summary>
@@ -61,7 +63,7 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     private SplitConnection(ConnectionContext connection, DirectService service)
     {
         (_connection, _client) = (connection, connection.Transport);
-        _callsOfNode = service.Limits.Calls;
+        (_threads, _callsOfNode) = (new ConnectionThreads(connection), service.Limits.Calls);
         _sendInline = connection.Features.Get<TlsConnection>() is null ? Send : null;
         _splitter = new StreamSplitter(service, connection.Features.Get<Caller>() ?? Caller.Anonymous, this);
         _toClient = new Outlet(_splitter.ToClient, _client.Output, _gate, Refill);
@@ -101,6 +103,17 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
         Send();
         var reading = ReadClientAsync();
         var relaying = ReadKestrelAsync();
+        var serving = RunKestrelAsync(kestrel);
+        // Kestrel ends only after its last flush, so a client that does not read could delay it forever.
+        await Task.WhenAny(serving, _closed.Task).ConfigureAwait(false);
+        using var timeout = new CancellationTokenSource(LastFramesWithin, time);
+        await using var abort = timeout.Token.Register(_connection.Abort).ConfigureAwait(false);
+        await Task.WhenAll(serving, relaying, reading).ConfigureAwait(false);
+        await _toClient.WaitUntilBelowAsync(0).ConfigureAwait(false);
+    }
+
+    private async Task RunKestrelAsync(ConnectionDelegate kestrel)
+    {
         try
         {
             await kestrel(_connection).ConfigureAwait(false);
@@ -110,10 +123,6 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
             _connection.Transport = _client;
             await _kestrelInput.Reader.CompleteAsync().ConfigureAwait(false);
             await _kestrelOutput.Writer.CompleteAsync().ConfigureAwait(false);
-            using var timeout = new CancellationTokenSource(LastFramesWithin, time);
-            await using var abort = timeout.Token.Register(_connection.Abort).ConfigureAwait(false);
-            await Task.WhenAll(relaying, reading).ConfigureAwait(false);
-            await _toClient.WaitUntilBelowAsync(0).ConfigureAwait(false);
         }
     }
 
@@ -126,16 +135,29 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
             var preface = await input.ReadAtLeastAsync(FrameReader.Preface.Length).ConfigureAwait(false);
             input.AdvanceTo(preface.Buffer.GetPosition(Math.Min(preface.Buffer.Length, FrameReader.Preface.Length)));
             var turnBytes = 0L;
-            while (!_splitter.IsClosed)
+            for (var reads = 1L; !_splitter.IsClosed; reads++)
             {
                 var read = await input.ReadAsync().ConfigureAwait(false);
-                var isLong = read.Buffer.Length >= LongReadBytes;
+                var isShort = reads % InlineReadsMax != 0 && ConnectionThreads.HasThreadTime
+                    && MayRunInline(read.Buffer.Length);
+                if (!isShort)
+                {
+                    await _threads.MoveToPoolAsync();
+                }
                 turnBytes += Math.Min(read.Buffer.Length, SliceBytesMax);
                 if (!Take(input, read, isFromClient: true))
                 {
                     break;
                 }
-                if (isLong || turnBytes >= TurnBytesMax)
+                if (isShort && MayRunInline(0))
+                {
+                    _threads.RunInline();
+                }
+                else
+                {
+                    await _threads.MoveToPoolAsync();
+                }
+                if (turnBytes >= TurnBytesMax)
                 {
                     turnBytes = 0;
                     await Task.Yield();
@@ -150,6 +172,7 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
         }
         finally
         {
+            await _threads.MoveToPoolAsync();
             Run(_splitter.Close);
             await _toKestrel.WaitUntilBelowAsync(0).ConfigureAwait(false);
             await _kestrelInput.Writer.CompleteAsync().ConfigureAwait(false);
@@ -181,10 +204,24 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
         }
     }
 
+    private bool MayRunInline(long receivedBytes)
+    {
+        if (_callsOfNode.Direct > InlineCallsMax)
+        {
+            return false;
+        }
+        lock (_gate)
+        {
+            return _splitter.HadDirectCall
+                && receivedBytes + _splitter.CountUnparsedBytes() <= ConnectionThreads.InlineBytesMax;
+        }
+    }
+
     /// <summary>Passes received bytes to the splitter, and sends what follows from them.</summary>
     /// <returns>False at the end of the input.</returns>
     private bool Take(PipeReader input, ReadResult read, bool isFromClient)
     {
+        using var parsing = ConnectionThreads.BeginParsing();
         var slice = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, SliceBytesMax));
         var isAll = slice.Length == read.Buffer.Length;
         var copy = slice.IsSingleSegment ? null : ArrayPool<byte>.Shared.Rent((int)slice.Length);

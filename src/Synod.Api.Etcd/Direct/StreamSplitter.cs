@@ -70,6 +70,9 @@ internal sealed class StreamSplitter
     /// <summary>Whether Kestrel has sent its settings. Before that, <see cref="FromClient"/> must not be called.</summary>
     public bool HasBegun => _kestrel.HasBegun;
 
+    /// <summary>Whether a direct call was admitted. If the cluster has users, the client is one of them.</summary>
+    public bool HadDirectCall => _kestrel.LastDirectStream != 0;
+
     /// <summary>Whether the connection has ended. <see cref="ToClient"/> can still have its last frames.</summary>
     public bool IsClosed { get; private set; }
 
@@ -87,6 +90,9 @@ internal sealed class StreamSplitter
         _head.Release();
         return taken;
     }
+
+    /// <summary>The bytes of incomplete headers and requests. The client's next byte can complete all of them.</summary>
+    public long CountUnparsedBytes() => _block.Length + _calls.CountUnparsedBytes();
 
     /// <summary>Takes the complete frames among bytes of Kestrel, and returns their length.</summary>
     public int FromKestrel(ReadOnlySpan<byte> bytes) => Take(bytes, isFromClient: false);

@@ -27,6 +27,9 @@ internal interface IPendingReply
 /// <param name="answers">The memory for answers on all connections together.</param>
 internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers)
 {
+    /// <summary>The most answers that are sent inline together.</summary>
+    private const int InlineAnswersMax = 16;
+
     /// <summary>The maximum number of commands in a batch.</summary>
     public const int CommandsMax = 1024;
 
@@ -80,7 +83,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers)
         _ended.Reset();
         _running = 1;
         var count = CountNext();
-        IsShort = _waiting.Count <= ConnectionThreads.InlineAnswersMax;
+        IsShort = _waiting.Count <= InlineAnswersMax;
         if (HasRepeatedKeys(count))
         {
             CombineByKey(count);

@@ -1,5 +1,6 @@
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
+using Synod.Hosting.Http;
 using Synod.Registers;
 using Synod.Registers.Requests;
 

@@ -6,6 +6,7 @@ using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;
 using Synod.Api.Redis.Transactions;
+using Synod.Hosting.Http;
 
 namespace Synod.Api.Redis.Connections;
 
@@ -56,7 +57,8 @@ internal sealed class RedisConnection(
             while (!session.IsClosing && !_isStopping)
             {
                 var read = await transport.Input.ReadAsync().ConfigureAwait(false);
-                var isShort = _received.Span.Length + read.Buffer.Length <= ConnectionThreads.InlineBytesMax;
+                var isShort = _received.Span.Length + read.Buffer.Length <= ConnectionThreads.InlineBytesMax
+                    && ConnectionThreads.HasThreadTime;
                 if (!isShort)
                 {
                     await threads.MoveToPoolAsync();
@@ -66,7 +68,7 @@ internal sealed class RedisConnection(
                 transport.Input.AdvanceTo(read.Buffer.End);
                 if (fits)
                 {
-                    await ExecuteReceivedAsync().ConfigureAwait(false);
+                    await BeginExecutionAsync().ConfigureAwait(false);
                 }
                 else
                 {
@@ -101,6 +103,13 @@ internal sealed class RedisConnection(
     {
         _isStopping = true;
         transport.Input.CancelPendingRead();
+    }
+
+    /// <summary>Only the work before the first wait counts as time of this thread.</summary>
+    private ValueTask BeginExecutionAsync()
+    {
+        using var parsing = ConnectionThreads.BeginParsing();
+        return ExecuteReceivedAsync();
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
+using Synod.Api.Redis.Connections;
 using Synod.Engine.Requests;
 using Synod.Hosting.Security;
 using Synod.KeyValue.Access;
@@ -39,9 +40,11 @@ internal sealed class SessionLogin(Authenticator? authenticator, ConnectionConte
     /// <summary>Returns null, or the error for the client. After an error the user stays the same.</summary>
     public async Task<string?> LogInAsync(string name, ReadOnlyMemory<byte> password)
     {
-        var (caller, failure) = authenticator is null ? new Login(Caller.Anonymous) : await authenticator.LogInAsync(
-            name, Encoding.UTF8.GetString(password.Span), (connection.RemoteEndPoint as IPEndPoint)?.Address,
-            connection.ConnectionClosed).ConfigureAwait(false);
+        var text = Encoding.UTF8.GetString(password.Span);
+        var address = (connection.RemoteEndPoint as IPEndPoint)?.Address;
+        var (caller, failure) = authenticator is null ? new Login(Caller.Anonymous) : await DisconnectWatch
+            .RunAsync(connection.Transport.Input, gone => authenticator.LogInAsync(name, text, address, gone))
+            .ConfigureAwait(false);
         if (failure is not null)
         {
             return failure == Failure.BadCredentials ? WrongPassword : Unchecked;

@@ -6,8 +6,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 namespace Synod.Hosting.Http;
 
 /// <summary>Opens the ports and socket files for clients.</summary>
-internal sealed class ClientListenerFactory(
-    ClientConnections clients, Func<EndPoint, SocketConnectionContextFactory> connectionsOf)
+internal sealed class ClientListenerFactory(ClientConnections clients, SocketConnectionContextFactory connections)
     : IConnectionListenerFactory
 {
     /// <summary>The most connections that the operating system holds until they are accepted.</summary>
@@ -30,7 +29,7 @@ internal sealed class ClientListenerFactory(
             throw new AddressInUseException(e.Message, e);
         }
         socket.Listen(Backlog);
-        return new(new ClientListener(socket, clients, connectionsOf(endpoint)));
+        return new(new ClientListener(socket, clients, connections));
     }
 
     /// <summary>
@@ -122,7 +121,7 @@ internal sealed class ClientListener(
         return default;
     }
 
-    private CountedConnection? Begin(Socket accepted)
+    private ClientConnection? Begin(Socket accepted)
     {
         try
         {
@@ -130,7 +129,7 @@ internal sealed class ClientListener(
             {
                 accepted.NoDelay = true;
             }
-            return new CountedConnection(connections.Create(accepted), clients);
+            return new ClientConnection(accepted, connections, clients);
         }
         catch (SocketException)
         {

@@ -15,7 +15,8 @@ public sealed class ConnectionEndpoint
         {
             // The API never calls the next delegate, which would be the HTTP server.
             _listening.Add(KestrelSetup.Listen(
-                kestrel, url, api.Scheme, tls, listen => listen.Use(_ => connection => api.ServeAsync(connection))));
+                kestrel, url, api.Scheme, tls, listen => listen.Use(_ => connection => api.ServeAsync(connection)),
+                isOnDemand: api.RunsInline));
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -30,8 +29,6 @@ public sealed class HttpHost : IAsyncDisposable
     private readonly Meter _meter;
     private readonly KestrelLoggers _kestrelLoggers;
     private readonly SocketConnectionContextFactory _sockets;
-    private readonly SocketConnectionContextFactory _inlineHttpSockets;
-    private readonly SocketConnectionContextFactory _inlineSockets;
     private readonly KestrelServer _server;
     private readonly List<IHttpApi> _apis = [];
     private readonly List<ConnectionEndpoint> _endpoints = [];
@@ -57,11 +54,14 @@ public sealed class HttpHost : IAsyncDisposable
         _kestrelLoggers = new KestrelLoggers(loggers);
         var kestrel = KestrelSetup.OptionsFor(options, _apis, out _addresses);
         var clients = new ClientConnections(options.ConnectionsMax, Time, _log);
-        _sockets = CreateSockets(runInline: false, waitsForData: true);
-        _inlineHttpSockets = CreateSockets(runInline: true, waitsForData: true);
-        _inlineSockets = CreateSockets(runInline: true, waitsForData: false);
+        _sockets = new SocketConnectionContextFactory(
+            new SocketConnectionFactoryOptions
+            {
+                MaxReadBufferSize = Math.Min(KestrelSetup.UnreadBytesPerConnection(options), ReadBufferBytesMax),
+            },
+            _kestrelLoggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
         _server = new KestrelServer(
-            Options.Create(kestrel), new ClientListenerFactory(clients, SocketsOf), _kestrelLoggers);
+            Options.Create(kestrel), new ClientListenerFactory(clients, _sockets), _kestrelLoggers);
         _process = new ProcessMetrics(MeterScope);
         _meter = clients.CreateMeter(MeterScope);
     }
@@ -177,21 +177,6 @@ public sealed class HttpHost : IAsyncDisposable
     /// </summary>
     public ValueTask DisposeAsync() => new(_stopped ??= StopAsync());
 
-    private SocketConnectionContextFactory CreateSockets(bool runInline, bool waitsForData) => new(
-        new SocketConnectionFactoryOptions
-        {
-            MaxReadBufferSize = Math.Min(KestrelSetup.UnreadBytesPerConnection(_options), ReadBufferBytesMax),
-            UnsafePreferInlineScheduling = runInline,
-            // Waiting saves 4 KiB for each idle connection, and costs a system call for each read.
-            WaitForDataBeforeAllocatingBuffer = waitsForData,
-        },
-        _kestrelLoggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
-
-    private SocketConnectionContextFactory SocketsOf(EndPoint bound) =>
-        _endpoints.Exists(endpoint => endpoint.Api.RunsInline && endpoint.Listening.Any(address => address.Owns(bound)))
-            ? _inlineSockets
-            : _addresses.Exists(address => !address.IsTls && address.Owns(bound)) ? _inlineHttpSockets : _sockets;
-
     private Dictionary<string, PlainPage> Pages()
     {
         var pages = new Dictionary<string, PlainPage>(StringComparer.Ordinal)
@@ -222,8 +207,6 @@ public sealed class HttpHost : IAsyncDisposable
         _dedicated.ForEach(static api => api.Dispose());
         _tlsWithoutAuthority?.Dispose();
         _sockets.Dispose();
-        _inlineHttpSockets.Dispose();
-        _inlineSockets.Dispose();
         if (_metricsListener is not null)
         {
             await _metricsListener.StopAsync(grace.Token).ConfigureAwait(false);

@@ -15,8 +15,9 @@ public interface IConnectionApi : IAsyncDisposable
     IReadOnlyList<string> ListenUrls { get; }
 
     /// <summary>
-    /// Whether the API runs on the thread that has read from the socket, and sends on the thread that flushes. This
-    /// saves two thread switches per request. The API must never block. A flush sends on the calling thread.
+    /// Whether the API's own reads and flushes use the socket, on the calling thread. This saves two thread switches
+    /// per request. The API must flush all that it writes. Both operations throw an <see cref="IOException"/> if the
+    /// connection is broken. Only they show a disconnect. See also <see cref="ConnectionThreads"/>.
     /// </summary>
     bool RunsInline => false;
 

@@ -24,7 +24,8 @@ public interface IHttpApi : IAsyncDisposable
 
     /// <summary>
     /// Lets the API serve streams of HTTP/2 connections before Kestrel sees them. Kestrel adds nothing to the client's
-    /// header table, so the API can write responses between Kestrel's frames.
+    /// header table, so the API can write responses between Kestrel's frames. The connection's transport can behave as
+    /// <see cref="IConnectionApi.RunsInline"/> describes, so the API must give Kestrel pipes of its own.
     /// </summary>
     /// <param name="kestrel">Serves a connection that begins with the HTTP/2 preface.</param>
     /// <returns>The replacement of <paramref name="kestrel"/>.</returns>

@@ -67,8 +67,11 @@ internal static class KestrelSetup
             addresses.Add(Listen(kestrel, url, Uri.UriSchemeHttp, options.Tls, listen =>
             {
                 listen.Protocols = HttpProtocols.Http1AndHttp2;
-                listen.Use(next => PrefaceDetection.Middleware(
-                    next, apis.Aggregate(next, static (http2, api) => api.InterceptHttp2(http2))));
+                listen.Use(next =>
+                {
+                    var intercepted = apis.Aggregate(next, static (http2, api) => api.InterceptHttp2(http2));
+                    return PrefaceDetection.Middleware(next, intercepted, isHttp2OnDemand: intercepted != next);
+                });
             }));
         }
         return kestrel;
@@ -84,9 +87,11 @@ internal static class KestrelSetup
     /// <param name="scheme">The scheme that the address must have, unless it is a socket file.</param>
     /// <param name="tls">The certificates, which are used if the scheme has an additional <c>s</c>.</param>
     /// <param name="configure">Sets what is served there.</param>
+    /// <param name="isOnDemand">Whether all connections get an <see cref="OnDemandTransport"/>.</param>
     /// <exception cref="NodeStartException">The address is malformed.</exception>
     public static ListenAddress Listen(
-        KestrelServerOptions kestrel, string url, string scheme, TlsEndpoint? tls, Action<ListenOptions> configure)
+        KestrelServerOptions kestrel, string url, string scheme, TlsEndpoint? tls, Action<ListenOptions> configure,
+        bool isOnDemand = false)
     {
         ListenAddress? result = null;
         var isTls = url.StartsWith(scheme + "s:", StringComparison.Ordinal);
@@ -130,6 +135,14 @@ internal static class KestrelSetup
         void Configure(ListenOptions listen)
         {
             result = new ListenAddress(listen, scheme, isTls);
+            if (isOnDemand)
+            {
+                listen.Use(next => connection =>
+                {
+                    ((ClientConnection)connection).UseOnDemandTransport();
+                    return next(connection);
+                });
+            }
             if (isTls)
             {
                 listen.Use(next => new TlsMiddleware(tls!, scheme == Uri.UriSchemeHttp, next).ServeAsync);

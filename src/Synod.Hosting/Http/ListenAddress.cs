@@ -1,4 +1,3 @@
-using System.Net;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Synod.Hosting.Http;
@@ -10,9 +9,4 @@ internal sealed record ListenAddress(ListenOptions Listen, string Scheme, bool I
     public string Url => Listen.SocketPath is { } path
         ? "unix://" + path
         : $"{Scheme}{(IsTls ? "s" : "")}://{Listen.ToString()!.Split("://", 2)[^1]}";
-
-    /// <summary>Whether Kestrel binds this endpoint for the address. For localhost it creates two new ones.</summary>
-    public bool Owns(EndPoint endpoint) => ReferenceEquals(endpoint, Listen.EndPoint)
-        || (endpoint is IPEndPoint { Port: > 0 } bound && IPAddress.IsLoopback(bound.Address)
-            && Url.EndsWith($"//localhost:{bound.Port}", StringComparison.Ordinal));
 }

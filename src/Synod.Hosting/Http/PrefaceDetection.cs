@@ -25,34 +25,20 @@ internal static class PrefaceDetection
     /// <summary>The connection middleware.</summary>
     /// <param name="http1">Serves a connection without the preface.</param>
     /// <param name="http2">Serves a connection with the preface, which is still unread.</param>
-    public static ConnectionDelegate Middleware(ConnectionDelegate http1, ConnectionDelegate http2) => async connection =>
+    /// <param name="isHttp2OnDemand">Whether such a connection can have an <see cref="OnDemandTransport"/>.</param>
+    public static ConnectionDelegate Middleware(
+        ConnectionDelegate http1, ConnectionDelegate http2, bool isHttp2OnDemand = false) => async connection =>
     {
-        var input = connection.Transport.Input;
-        bool? isHttp2 = null;
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
-        timeout.CancelAfter(PrefaceWithin);
-        while (isHttp2 is null)
+        if (await IsHttp2Async(connection, isHttp2OnDemand).ConfigureAwait(false) is not { } isHttp2)
         {
-            ReadResult read;
-            try
-            {
-                read = await input.ReadAsync(timeout.Token).ConfigureAwait(false);
-            }
-            catch (Exception e) when (e is OperationCanceledException or ConnectionResetException)
-            {
-                return; // The client disconnected, or was silent for too long.
-            }
-            isHttp2 = Judge(read.Buffer, read.IsCompleted);
-            // Undecided: wait for more bytes. Decided: leave all bytes unread for the protocol that follows.
-            input.AdvanceTo(read.Buffer.Start, isHttp2 is null ? read.Buffer.End : read.Buffer.Start);
+            return; // The client disconnected, or was silent for too long.
         }
-        timeout.CancelAfter(Timeout.InfiniteTimeSpan);
-        if (isHttp2.Value)
+        if (isHttp2)
         {
             connection.Features.Set<ITlsApplicationProtocolFeature>(NegotiatedHttp2.Instance);
             connection.Features.Set<ITlsConnectionFeature>(NegotiatedHttp2.Instance);
         }
-        await (isHttp2.Value ? http2 : http1)(connection).ConfigureAwait(false);
+        await (isHttp2 ? http2 : http1)(connection).ConfigureAwait(false);
     };
 
     /// <summary>True for the preface, false for anything else, null while only its beginning has arrived.</summary>
@@ -70,6 +56,44 @@ internal static class PrefaceDetection
             return true;
         }
         return isCompleted ? false : null;
+    }
+
+    private static async Task<bool?> IsHttp2Async(ConnectionContext connection, bool isHttp2OnDemand)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
+        timeout.CancelAfter(PrefaceWithin);
+        if (isHttp2OnDemand && connection is ClientConnection { HasTransport: false } client)
+        {
+            var first = new byte[Preface.Length];
+            if (await client.PeekAsync(first, timeout.Token).ConfigureAwait(false) == 0)
+            {
+                return null;
+            }
+            // A peek cannot wait for more bytes, so a preface in several packets gets Kestrel's transport.
+            if (Preface.SequenceEqual(first))
+            {
+                client.UseOnDemandTransport();
+                return true;
+            }
+        }
+        var input = connection.Transport.Input;
+        bool? isHttp2 = null;
+        while (isHttp2 is null)
+        {
+            ReadResult read;
+            try
+            {
+                read = await input.ReadAsync(timeout.Token).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is OperationCanceledException or IOException)
+            {
+                return null;
+            }
+            isHttp2 = Judge(read.Buffer, read.IsCompleted);
+            // Undecided: wait for more bytes. Decided: leave all bytes unread for the protocol that follows.
+            input.AdvanceTo(read.Buffer.Start, isHttp2 is null ? read.Buffer.End : read.Buffer.Start);
+        }
+        return isHttp2;
     }
 
     private sealed class NegotiatedHttp2 : ITlsApplicationProtocolFeature, ITlsConnectionFeature

@@ -26,6 +26,7 @@ internal sealed class TlsMiddleware(TlsEndpoint tls, bool isHttp, ConnectionDele
         using var secured = await HandshakeAsync(connection).ConfigureAwait(false);
         if (secured is null)
         {
+            await SendAlertAsync(connection.Transport.Output).ConfigureAwait(false);
             return;
         }
         connection.Features.Set(secured);
@@ -50,6 +51,20 @@ internal sealed class TlsMiddleware(TlsEndpoint tls, bool isHttp, ConnectionDele
         finally
         {
             connection.Transport = encrypted;
+        }
+    }
+
+    /// <summary>Flushes the alert of a failed handshake, which tells the client the reason.</summary>
+    private static async Task SendAlertAsync(PipeWriter output)
+    {
+        using var timeout = new CancellationTokenSource(HandshakeTimeout);
+        try
+        {
+            await output.FlushAsync(timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            // The client has disconnected, or does not read.
         }
     }
 

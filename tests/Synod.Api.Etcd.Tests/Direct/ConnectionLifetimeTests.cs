@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
@@ -67,6 +68,15 @@ public sealed class ConnectionLifetimeTests
         Assert.Equal(0, pipes.OpenCalls);
     }
 
+    [Fact]
+    public async Task A_connection_whose_client_has_ended_is_aborted_if_Kestrel_does_not_end()
+    {
+        await using var pipes = await PipedConnection.OpenAsync(TimeSpan.Zero);
+        await pipes.Input.Writer.CompleteAsync();
+        await pipes.Serving.WaitAsync(Deadlines.Call);
+        Assert.True(pipes.IsAborted);
+    }
+
     /// <summary>Kestrel's sockets pass this error on as it is, in both directions.</summary>
     [Fact]
     public async Task A_connection_ends_after_its_socket_has_timed_out()
@@ -107,6 +117,51 @@ public sealed class ConnectionLifetimeTests
             await flush.WaitAsync(Deadlines.Call);
         }
         Assert.Fail("The reader never left the thread.");
+    }
+
+    [Fact]
+    public async Task A_shared_thread_whose_time_is_spent_parses_no_call()
+    {
+        await using var pipes = await PipedConnection.OpenAsync(Timeout.InfiniteTimeSpan);
+        using var deadline = new CancellationTokenSource(Deadlines.Call);
+        var stream = -1;
+        await Task.Factory.StartNew(
+            RunSharedThread, deadline.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        void RunSharedThread()
+        {
+            // The budget returns after 20 ms. So a round counts only if its last put comes well before that.
+            for (var rounds = 0; rounds < 3; deadline.Token.ThrowIfCancellationRequested())
+            {
+                if (!ParsesPut())
+                {
+                    continue;
+                }
+                var spent = 0L;
+                while (ConnectionThreads.HasThreadTime && !deadline.IsCancellationRequested)
+                {
+                    spent = Stopwatch.GetTimestamp();
+                    using var parsing = ConnectionThreads.BeginParsing();
+                    Thread.SpinWait(1000);
+                }
+                var hasParsed = ParsesPut();
+                if (Stopwatch.GetElapsedTime(spent) < TimeSpan.FromMilliseconds(10))
+                {
+                    Assert.False(hasParsed);
+                    rounds++;
+                }
+            }
+        }
+
+        bool ParsesPut()
+        {
+            pipes.Frames.Bytes.WindowUpdate(0, 1_000);
+            pipes.Frames.Call(stream += 2, pipes.Frames.Block(PutPath), PutOf("k", []));
+            pipes.SendAsync().Wait(deadline.Token);
+            pipes.ReadUntilAsync(frames => frames is [.., var last] && last.StreamId == stream
+                && last.Has(FrameFlags.EndStream)).Wait(deadline.Token);
+            return !pipes.WasLastWriteFromPool;
+        }
     }
 
     [Fact]
@@ -211,6 +266,8 @@ public sealed class ConnectionLifetimeTests
 
         public bool IsAborted { get; private set; }
 
+        public bool WasLastWriteFromPool => _node.WasLastWriteFromPool;
+
         public long OpenCalls => _services.Direct.Methods.Sum(method => method.Method.Running);
 
         PipeReader IDuplexPipe.Input => Input.Reader;
@@ -264,6 +321,7 @@ public sealed class ConnectionLifetimeTests
         {
             IsAborted = true;
             Input.Writer.Complete(abortReason);
+            _kestrelEnded.TrySetResult();
         }
 
         public override async ValueTask DisposeAsync()

@@ -96,7 +96,14 @@ public sealed class SingleNode : INode, IDisposable
         await pass.Done.Task.WaitAsync(Deadlines.Call);
     }
 
-    public void Submit(WriteRequest request) => Post(request);
+    /// <summary>Whether a thread of the pool has submitted the last write.</summary>
+    public bool WasLastWriteFromPool { get; private set; }
+
+    public void Submit(WriteRequest request)
+    {
+        WasLastWriteFromPool = Thread.CurrentThread.IsThreadPoolThread;
+        Post(request);
+    }
 
     public void Submit(ReadRequest request) => Post(request);
 
