@@ -48,6 +48,7 @@ public sealed class NodeHost : IAsyncDisposable
     private readonly TaskCompletionSource<string> _faulted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ActorThreads _threads;
     private readonly NodeTls _tls = new();
+    private readonly Lazy<Task> _stopped;
     private IDataFiles? _files;
     private HttpHost? _http;
     private PeerLinks? _peers;
@@ -67,12 +68,12 @@ public sealed class NodeHost : IAsyncDisposable
     private SharedLinks? _links;
     private readonly PumpThread? _linksThread;
     private bool _isRunning;
-    private Task? _stopped;
 
     private NodeHost(NodeHostOptions options, ILoggerFactory loggers)
     {
         _options = options;
         _loggers = loggers;
+        _stopped = new Lazy<Task>(CloseAsync);
         _log = loggers.CreateLogger("Synod.Hosting");
         _threads = new ActorThreads(new MonotonicClock(), _log, Fault, options.TurnsInline);
         if (options.Groups.Count > 0 || options.Registers is not null || options.Blobs is not null)
@@ -162,8 +163,9 @@ public sealed class NodeHost : IAsyncDisposable
 
     /// <summary>
     /// Ends client calls with a status, writes what is in memory to the journal, and closes disk and ports.
+    /// Any thread may call it, and all calls return the same task.
     /// </summary>
-    public Task StopAsync() => _stopped ??= CloseAsync();
+    public Task StopAsync() => _stopped.Value;
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => new(StopAsync());

@@ -44,6 +44,23 @@ public sealed class NodeHostTests : IDisposable
     }
 
     [Fact]
+    public async Task Threads_that_stop_a_node_at_the_same_time_share_one_stop()
+    {
+        const int Threads = 8;
+        var node = await NodeHost.StartAsync(Options("node"), NullLoggerFactory.Instance);
+        using var start = new Barrier(Threads);
+        var stops = await Task.WhenAll(Enumerable.Range(0, Threads).Select(_ => Task.Factory.StartNew(
+            Stop, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
+        await Assert.Single(stops.Distinct()).WaitAsync(Deadline);
+
+        Task Stop()
+        {
+            start.SignalAndWait();
+            return node.StopAsync();
+        }
+    }
+
+    [Fact]
     public async Task A_port_in_use_is_one_line_and_leaves_the_directory_free()
     {
         var options = Options("node");
