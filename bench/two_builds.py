@@ -1,67 +1,147 @@
 #!/usr/bin/env python3
-"""Compares the processor time per request of two builds. Each has three nodes, and both get their load at once.
+"""Compares two builds. Each has three nodes, and they get the same load by turns, in many short rounds.
 
-A change in the machine's speed then affects both. The rates mean nothing, because the clusters share the processors.
-Linux only. See bench/README.md.
+The speed of a machine changes within seconds, so each round gives a ratio of its own. The table has the geometric mean
+of these ratios, and two standard errors around it. Linux only. See bench/README.md.
 """
 
-import concurrent.futures
+import argparse
+import collections
+import csv
 import functools
 import json
+import math
 import os
 import statistics
 import subprocess
 
 import faults
 import harness
+import registers
 from warm_up import until_compiled
 
-KEYS = 20_000
-ROUND_SECONDS = 2
-PORTS_OF_A_CLUSTER = 30
-SHAPES = ("put", 64), ("put", 256), ("get", 64), ("get", 256)
+KEYS = 50_000
+PORTS_OF_A_CLUSTER = 50
+ROUNDS_MIN = 6
+
+Result = collections.namedtuple("Result", "rate p50 p99 processor_time")
 
 
 def processes(cluster):
     return [node.process.pid for node in cluster.nodes]
 
 
-def microseconds(generator, mode, clients, cluster):
-    """The processor time of a cluster for one request."""
-    output = subprocess.run(
-        [generator, "bench", mode, "--clients", str(clients), "--seconds", str(ROUND_SECONDS), "--keys", str(KEYS),
-         "--json", "--server-pids", ",".join(map(str, processes(cluster))),
-         "--endpoints", ",".join(f"127.0.0.1:{node.client}" for node in cluster.nodes)],
-        check=True, capture_output=True, text=True, env={**os.environ, "DOTNET_TieredCompilation": "0"}).stdout
-    return json.loads(output)["serverCpuMicroseconds"]
+def processor_seconds(cluster):
+    ticks = 0
+    for process in processes(cluster):
+        with open(f"/proc/{process}/stat", encoding="utf-8") as stat:
+            user, system = stat.read().rpartition(")")[2].split()[11:13]
+        ticks += int(user) + int(system)
+    return ticks / os.sysconf("SC_CLK_TCK")
 
 
-def measure(clusters, generator, rounds):
+def output_of(*command):
+    return subprocess.run(list(map(str, command)), check=True, capture_output=True, text=True,
+                          env={**os.environ, "DOTNET_TieredCompilation": "0"}).stdout
+
+
+def etcd_load(arguments, requests, generator, cluster, first):
+    nodes = cluster.nodes[first:] + cluster.nodes[:first]
+    report = json.loads(output_of(
+        generator, "bench", *arguments.split(), "--requests", requests, "--keys", KEYS, "--json",
+        "--server-pids", ",".join(map(str, processes(cluster))),
+        "--endpoints", ",".join(f"127.0.0.1:{node.client}" for node in nodes)))
+    return Result(
+        report["throughput"], report["p50Microseconds"], report["p99Microseconds"], report["serverCpuMicroseconds"])
+
+
+def redis_load(command, requests, _generator, cluster, first):
+    before = processor_seconds(cluster)
+    row, = csv.DictReader(output_of(
+        "redis-benchmark", "-p", cluster.nodes[first].redis, "-t", command, "-n", requests, "-c", registers.CLIENTS,
+        "-r", registers.KEYS, "-d", registers.VALUE_BYTES, "--csv").splitlines()[-2:])
+    return Result(float(row["rps"]), float(row["p50_latency_ms"]) * 1e3, float(row["p99_latency_ms"]) * 1e3,
+                  (processor_seconds(cluster) - before) / requests * 1e6)
+
+
+# A round has a fixed number of requests, so that both stores grow alike and write the same snapshots.
+STORE_SHAPES = {
+    "put-64": functools.partial(etcd_load, "put --clients 64", 10_000),
+    "put-256": functools.partial(etcd_load, "put --clients 256", 15_000),
+    "get-64": functools.partial(etcd_load, "get --clients 64", 30_000),
+    "get-256": functools.partial(etcd_load, "get --clients 256", 50_000),
+    "put-1": functools.partial(etcd_load, "put --clients 1", 400),
+}
+REGISTER_SHAPES = {
+    "redis-set": functools.partial(redis_load, "set", 8_000),
+    "redis-get": functools.partial(redis_load, "get", 15_000),
+}
+SHAPES = STORE_SHAPES | REGISTER_SHAPES
+
+
+def describe_ratio(before, after):
+    logarithms = [math.log(second / first) for first, second in zip(before, after)]
+    mean = statistics.mean(logarithms)
+    margin = 2 * statistics.stdev(logarithms) / math.sqrt(len(logarithms))
+    return f"{math.exp(mean):.2f} ({math.exp(mean - margin):.2f} to {math.exp(mean + margin):.2f})"
+
+
+def warm_up(load, cluster):
+    until_compiled(processes(cluster), lambda: [load(cluster, first) for first in range(faults.NODES)])
+
+
+def compare(shape, clusters, generator, rounds):
+    load = functools.partial(SHAPES[shape], generator)
+    results = {cluster: [] for cluster in clusters}
     for cluster in clusters:
-        cluster.start()
-        until_compiled(processes(cluster), lambda: [microseconds(generator, *shape, cluster) for shape in SHAPES[::2]])
-    print("| load | before, µs | after, µs | after / before | range of the rounds |\n|---|---:|---:|---:|---:|")
-    with concurrent.futures.ThreadPoolExecutor(len(clusters)) as threads:
-        for mode, clients in SHAPES:
-            load = functools.partial(microseconds, generator, mode, clients)
-            pairs = [tuple(threads.map(load, clusters)) for _ in range(rounds)]
-            before, after = map(statistics.median, zip(*pairs))
-            ratios = [second / first for first, second in pairs]
-            print(f"| {mode}-{clients} | {before:.1f} | {after:.1f} | {statistics.median(ratios):.2f} "
-                  f"| {min(ratios):.2f} to {max(ratios):.2f} |", flush=True)
+        warm_up(load, cluster)
+    leaders = {cluster: cluster.nodes.index(cluster.leader()) for cluster in clusters}
+    for number in range(rounds):
+        for cluster in clusters if number % 2 else reversed(clusters):
+            # Both loads of a round begin at a node with the same role.
+            results[cluster].append(load(cluster, (leaders[cluster] + number) % faults.NODES))
+    before, after = (Result(*zip(*results[cluster])) for cluster in clusters)
+    print(f"| {shape} | {statistics.median(before.rate):,.0f} | {statistics.median(after.rate):,.0f} |",
+          " | ".join(map(describe_ratio, before, after)), "|", flush=True)
+
+
+def shape_list(text):
+    for shape in text.split(","):
+        if shape not in SHAPES:
+            raise argparse.ArgumentTypeError(f"no shape is called '{shape}'; see --help")
+    return text.split(",")
 
 
 def main():
     parser = harness.parser(__doc__, port_base=25600, ports=2 * PORTS_OF_A_CLUSTER)
     parser.add_argument("--before", required=True, type=harness.executable, metavar="PATH", help="the earlier build")
-    parser.add_argument("--rounds", type=harness.positive, default=7, help="of each load (default: %(default)s)")
+    parser.add_argument("--rounds", type=harness.positive, default=30, metavar="N",
+                        help="of each shape (default: %(default)s)")
+    parser.add_argument("--shapes", type=shape_list, default=",".join(STORE_SHAPES), metavar="A,B,...",
+                        help=f"of: {' '.join(SHAPES)} (default: %(default)s)")
     arguments = parser.parse_args()
+    if arguments.rounds < ROUNDS_MIN:
+        parser.error(f"--rounds must be at least {ROUNDS_MIN}, so that each node and each order has its turn")
+    has_registers = any(shape in REGISTER_SHAPES for shape in arguments.shapes)
+    if has_registers:
+        harness.need("redis-benchmark", "redis-tools")
+
+    def cluster_of(program, port_base, data):
+        if has_registers:
+            return registers.SynodCluster(port_base, data, program)
+        return faults.Cluster("synod", port_base, data, [program, "serve"])
+
     with harness.data_folder(arguments.data) as before, harness.data_folder(arguments.data) as after:
-        clusters = [
-            faults.Cluster("synod", arguments.port_base, before, [arguments.before, "serve"]),
-            faults.Cluster("synod", arguments.port_base + PORTS_OF_A_CLUSTER, after, [arguments.synod, "serve"])]
+        clusters = [cluster_of(arguments.before, arguments.port_base, before),
+                    cluster_of(arguments.synod, arguments.port_base + PORTS_OF_A_CLUSTER, after)]
         try:
-            measure(clusters, arguments.synod, arguments.rounds)
+            for cluster in clusters:
+                cluster.start()
+                etcd_load("get --clients 64 --fill", 1_000, arguments.synod, cluster, 0)
+            print("| shape | before, requests/s | after | after / before: rate | p50 | p99 | server CPU |")
+            print("|---|---:|---:|---:|---:|---:|---:|", flush=True)
+            for shape in arguments.shapes:
+                compare(shape, clusters, arguments.synod, arguments.rounds)
         finally:
             for cluster in clusters:
                 cluster.end()
