@@ -1,13 +1,12 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
 
 namespace Synod.Hosting.Http;
 
 /// <summary>Both directions of a connection as one asynchronous stream. Disposal leaves the connection open.</summary>
 internal sealed class TransportStream(IDuplexPipe transport) : Stream
 {
-    private readonly Stream _input = transport.Input.AsStream(leaveOpen: true);
-
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
@@ -22,8 +21,22 @@ internal sealed class TransportStream(IDuplexPipe transport) : Stream
         set => throw new NotSupportedException();
     }
 
-    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _input.ReadAsync(buffer, cancellationToken);
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        var read = await transport.Input.ReadAsync(cancellationToken).ConfigureAwait(false);
+        // An OnDemandTransport passes a late cancellation on to the next read. That must not end the connection.
+        while (read.IsCanceled)
+        {
+            transport.Input.AdvanceTo(read.Buffer.Start);
+            read = await transport.Input.ReadAsync(cancellationToken).ConfigureAwait(false);
+        }
+        var count = (int)Math.Min(read.Buffer.Length, buffer.Length);
+        var taken = read.Buffer.Slice(0, count);
+        taken.CopyTo(buffer.Span);
+        transport.Input.AdvanceTo(taken.End);
+        return count;
+    }
 
     public override async ValueTask WriteAsync(
         ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
