@@ -146,6 +146,10 @@ internal sealed class RedisConnection(
             }
             await EndBatchAsync().ConfigureAwait(false);
             await ExecuteAloneAsync(command).ConfigureAwait(false);
+            if (transport.Output.UnflushedBytes > UnsentBytesMax)
+            {
+                await TrySendAsync().ConfigureAwait(false);
+            }
         }
         await EndBatchAsync().ConfigureAwait(false);
     }

@@ -175,6 +175,23 @@ public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<Redis
         }
     }
 
+    [Fact]
+    public void A_pipeline_of_scripts_pauses_while_the_client_does_not_read()
+    {
+        const int Scripts = 200; // Their answers do not fit in the buffers of the sockets.
+        using var client = new RespClient(server.Port);
+        using var other = new RespClient(server.Port);
+        var scripts = Enumerable.Repeat(RespClient.Encode("EVAL", "return string.rep('v', 500000)", "0"), Scripts);
+        client.Send([.. scripts.SelectMany(bytes => bytes), .. RespClient.Encode("SET", "after:scripts", "1")]);
+        var answer = client.Read();
+        Assert.Equal("nil", other.Ask("GET after:scripts"));
+        for (var i = 1; i < Scripts; i++)
+        {
+            Assert.Equal(answer, client.Read());
+        }
+        Assert.Equal("+OK", client.Read());
+    }
+
     /// <summary>Otherwise a web page could send commands as the body of a request to this port.</summary>
     [Theory]
     [InlineData("POST / HTTP/1.1\r\n")]
