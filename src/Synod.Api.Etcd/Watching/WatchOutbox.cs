@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.IO.Pipelines;
 using System.Threading.Channels;
 using Synod.Api.Etcd.Hosting;
@@ -94,18 +93,18 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
         {
             while (await _messages.Reader.WaitToReadAsync(aborted).ConfigureAwait(false))
             {
-                var written = WriteQueued(output, sent, out var flushed, out var large);
+                List<Message> flushed = [];
                 bool isCompleted;
                 try
                 {
-                    var flushing = FlushAsync(output, large, aborted);
+                    var flushing = FlushAsync(output, WriteQueued(output, sent, flushed), aborted);
                     isCompleted = flushing.IsCompletedSuccessfully
                         ? flushing.Result
                         : await budget.WaitForClientAsync(flushing.AsTask(), slowAfter, abort).ConfigureAwait(false);
                 }
                 finally
                 {
-                    Release(written, flushed); // Also after a disconnect, because other streams wait for this room.
+                    Release(flushed); // Also after a disconnect, because other streams wait for this room.
                 }
                 if (isCompleted)
                 {
@@ -138,7 +137,7 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
             }
             var piece = large[..Math.Min(large.Length, BytesPerFlush)];
             large = large[piece.Length..];
-            output.Write(piece.Span);
+            output.Append(piece.Span);
         }
     }
 
@@ -154,17 +153,17 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
         frame.Return();
     }
 
-    private int WriteQueued(
-        PipeWriter output, MessageMeter sent, out List<Message> flushed, out ReadOnlyMemory<byte> large)
+    /// <returns>A large frame that is not written yet, or nothing.</returns>
+    private ReadOnlyMemory<byte> WriteQueued(PipeWriter output, MessageMeter sent, List<Message> flushed)
     {
-        flushed = [];
-        large = default;
+        ReadOnlyMemory<byte> large = default;
         var written = 0;
         while (written < BytesPerFlush && _messages.Reader.TryRead(out var message))
         {
+            flushed.Add(message); // Before the write, which throws if the client has cancelled the call.
             if (message.Frame.Length <= BytesPerFlush)
             {
-                output.Write(message.Frame.Written);
+                output.Append(message.Frame.Written);
             }
             else
             {
@@ -172,15 +171,16 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
             }
             sent.Count(message.Frame.Length - GrpcFrame.PrefixBytes);
             written += message.Frame.Length + MessageOverheadBytes;
-            flushed.Add(message);
         }
-        return written;
+        return large;
     }
 
-    private void Release(int written, List<Message> flushed)
+    private void Release(List<Message> flushed)
     {
+        var written = 0;
         foreach (var message in flushed)
         {
+            written += message.Frame.Length + MessageOverheadBytes;
             message.Of?.Count(-(message.Frame.Length + MessageOverheadBytes));
             GiveBack(message.Frame);
         }

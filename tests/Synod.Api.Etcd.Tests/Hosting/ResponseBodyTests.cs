@@ -26,7 +26,7 @@ public sealed class ResponseBodyTests
     }
 
     /// <summary>Behaves like Kestrel's response body after the client has reset the stream.</summary>
-    private sealed class CancelledBody : PipeWriter
+    internal sealed class CancelledBody : PipeWriter
     {
         public override void Advance(int bytes) => Assert.Equal(0, bytes);
 
