@@ -121,6 +121,23 @@ internal sealed class ClientListener(
         return default;
     }
 
+    /// <summary>Otherwise a client whose machine has failed would keep its connection forever.</summary>
+    private static void EnableKeepAlive(Socket accepted)
+    {
+        const int IdleSeconds = 60;
+        const int IntervalSeconds = 15;
+        try
+        {
+            accepted.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            accepted.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, IdleSeconds);
+            accepted.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, IntervalSeconds);
+        }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.ProtocolOption)
+        {
+            // This system has no times for single sockets, so its own times apply.
+        }
+    }
+
     private ClientConnection? Begin(Socket accepted)
     {
         try
@@ -128,6 +145,7 @@ internal sealed class ClientListener(
             if (accepted.ProtocolType == ProtocolType.Tcp)
             {
                 accepted.NoDelay = true;
+                EnableKeepAlive(accepted);
             }
             return new ClientConnection(accepted, connections, clients);
         }

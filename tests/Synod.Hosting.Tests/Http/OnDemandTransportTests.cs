@@ -35,6 +35,14 @@ public sealed class OnDemandTransportTests : IAsyncLifetime, IDisposable
     public void Dispose() => _client.Dispose();
 
     [Fact]
+    public async Task The_system_probes_a_client_that_is_silent_for_a_minute()
+    {
+        var socket = (await ConnectAsync()).Socket;
+        Assert.NotEqual(0, socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
+        Assert.Equal(60, socket.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime));
+    }
+
+    [Fact]
     public async Task One_read_makes_one_receive_and_the_rest_stays_in_the_socket()
     {
         const int SentBytes = OnDemandTransport.BufferBytes + 1000;
