@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
+using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Synod.Api.Redis.Connections;
@@ -97,7 +98,7 @@ public sealed class RedisApi : IConnectionApi
         };
         var served = new RedisConnection(
             connection.Transport, session, _commands, new CommandBatch(_node, _answers),
-            new ConnectionThreads(connection), _requests, _answers, connection.Abort, _time);
+            new ConnectionThreads(connection), _requests, _answers, Evict, _time);
         _sessions[session.Id] = session;
         _connections[session.Id] = served;
         try
@@ -120,6 +121,12 @@ public sealed class RedisApi : IConnectionApi
         {
             _connections.TryRemove(session.Id, out _);
             _sessions.TryRemove(session.Id, out _);
+        }
+
+        void Evict()
+        {
+            _log.ClientEvicted(connection.RemoteEndPoint);
+            connection.Abort();
         }
     }
 
@@ -151,4 +158,10 @@ internal static partial class RedisLog
     [LoggerMessage(
         LogLevel.Error, "Connection {Id} of a Redis client is closed because of a bug in Synod. Please report this.")]
     public static partial void ConnectionFailed(this ILogger log, long id, Exception exception);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The Redis client at {Address} is disconnected, because it has stalled while memory is short. "
+        + "Use shorter pipelines, or give the node more memory.")]
+    public static partial void ClientEvicted(this ILogger log, EndPoint? address);
 }

@@ -10,6 +10,9 @@ internal sealed class DirectCalls
     /// <summary>The most direct calls of a connection, unread responses included. Kestrel serves further ones.</summary>
     public const int OpenMax = 1024;
 
+    /// <summary>The memory of a call and its response, without the answer.</summary>
+    private const int CallBytes = 512;
+
     private readonly Dictionary<int, DirectCall> _open = [];
     private readonly DirectService _service;
     private readonly Caller _ofCertificate;
@@ -28,6 +31,9 @@ internal sealed class DirectCalls
 
     /// <summary>Whether a call still runs, or its response is incomplete.</summary>
     public bool HasOpen => _open.Count > 0;
+
+    /// <summary>The memory of the responses that wait for the client. Large answers have a budget of their own.</summary>
+    public long UnsentBytes { get; private set; }
 
     /// <summary>The bytes of all incomplete requests. It visits each open call.</summary>
     public long CountUnparsedBytes()
@@ -79,7 +85,8 @@ internal sealed class DirectCalls
         while (first is { } call)
         {
             (first, call.Next) = (call.Next, null);
-            var response = new DirectResponse(call, call.Respond(out var answer), answer, _open);
+            var response = new DirectResponse(call, call.Respond(out var answer), answer, this);
+            UnsentBytes += BytesOf(answer);
             if (answer is { IsCounted: true })
             {
                 LimitReadingTime(call, response);
@@ -87,6 +94,16 @@ internal sealed class DirectCalls
             _output.Enqueue(response);
         }
     }
+
+    /// <summary>Frees a call whose response is sent or discarded.</summary>
+    public void Release(DirectCall call, PooledBuffer? answer)
+    {
+        _open.Remove(call.Stream);
+        UnsentBytes -= BytesOf(answer);
+        answer?.Return();
+    }
+
+    private static int BytesOf(PooledBuffer? answer) => CallBytes + (answer?.UncountedBytes ?? 0);
 
     /// <summary>A client that never reads a large answer would keep memory that other clients need.</summary>
     private void LimitReadingTime(DirectCall call, DirectResponse response) =>

@@ -10,7 +10,7 @@ namespace Synod.Api.Etcd.Direct;
 /// <param name="answer">The frame of the answer; null after an error.</param>
 /// <param name="open">The open calls of the connection. The call is removed when its response is complete.</param>
 internal sealed class DirectResponse(
-    DirectCall call, GrpcStatus status, PooledBuffer? answer, Dictionary<int, DirectCall> open) : IFrameSource
+    DirectCall call, GrpcStatus status, PooledBuffer? answer, DirectCalls open) : IFrameSource
 {
     // A table size of 0, then ":status: 200" and "content-type: application/grpc" with names of the static table.
     private static readonly byte[] s_head = [0x20, 0x88, 0x0f, 0x10, 16, .. "application/grpc"u8];
@@ -90,8 +90,7 @@ internal sealed class DirectResponse(
 
     private void Release()
     {
-        open.Remove(call.Stream);
-        answer?.Return();
+        open.Release(call, answer);
         _done?.SetResult(true);
     }
 }

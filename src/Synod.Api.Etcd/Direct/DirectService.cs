@@ -26,6 +26,10 @@ internal sealed record DirectService(
     DirectMethod[] Methods, INode Node, CallAdmission Admission, RequestLimits Limits, EtcdApiOptions Options,
     TimeProvider Time, ILogger Logger)
 {
+    /// <summary>It has room for the streams of all open calls, and for as many bytes as large answers may have.</summary>
+    public StreamMemory Streams { get; } =
+        new(((long)Options.OpenCallsMax * StreamMemory.KestrelStreamBytes) + Options.AnswersBytesMax);
+
     /// <summary>
     /// Admits a request if its headers are usual and give no reason to refuse it. All other requests go to Kestrel, so
     /// the rules for refusals exist only there.

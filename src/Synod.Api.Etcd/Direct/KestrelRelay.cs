@@ -37,6 +37,11 @@ internal sealed class KestrelRelay(ClientOutput output, PooledBuffer toKestrel) 
     /// <summary>Kestrel's streams on which the client may still send data.</summary>
     public HashSet<int> Receiving { get; } = [];
 
+    public OpenResponses Responses { get; } = new();
+
+    /// <summary>The memory of Kestrel's streams, and of their frames that wait here.</summary>
+    public long HeldBytes => Responses.Bytes + _held.Length;
+
     /// <summary>The last stream that became a direct call.</summary>
     public int LastDirectStream { get; set; }
 
@@ -82,6 +87,11 @@ internal sealed class KestrelRelay(ClientOutput output, PooledBuffer toKestrel) 
         {
             // The reset can wait here for long. Kestrel closes the connection if data arrives seconds after a reset.
             Receiving.Remove(header.StreamId);
+            Responses.End(header.StreamId);
+        }
+        else if (header.Type is FrameType.Headers or FrameType.Data && header.Has(FrameFlags.EndStream))
+        {
+            Responses.End(header.StreamId);
         }
         if (_next > _held.Length / 2)
         {

@@ -12,7 +12,7 @@ using Synod.Transport.Tls;
 namespace Synod.Api.Etcd.Direct;
 
 /// <summary>Connects a <see cref="StreamSplitter"/> to a client's connection and to Kestrel.</summary>
-internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
+internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThreadPoolWorkItem
 {
     /// <summary>The most bytes that are parsed at once. It is more than the longest frame.</summary>
     private const int SliceBytesMax = 64 * 1024;
@@ -56,13 +56,19 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     private readonly Outlet _toKestrel;
     private readonly ConnectionThreads _threads;
     private readonly OpenCalls _callsOfNode;
+    private readonly DirectService _service;
 
     /// <summary>Null with TLS, because the apply actor would have to encrypt.</summary>
     private readonly Action? _sendInline;
 
+    private long _reportedBytes;
+    private bool _hasKestrelEnded;
+    private volatile bool _isEvicted;
+
     private SplitConnection(ConnectionContext connection, DirectService service)
     {
-        (_connection, _client) = (connection, connection.Transport);
+        (_connection, _client, _service) = (connection, connection.Transport, service);
+        connection.Features.Set<IStreamHolder>(this);
         (_threads, _callsOfNode) = (new ConnectionThreads(connection), service.Limits.Calls);
         _sendInline = connection.Features.Get<TlsConnection>() is null ? Send : null;
         _splitter = new StreamSplitter(service, connection.Features.Get<Caller>() ?? Caller.Anonymous, this);
@@ -72,7 +78,7 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
 
     /// <summary>Serves a connection whose unread bytes begin with the HTTP/2 preface.</summary>
     public static Task ServeAsync(ConnectionContext connection, ConnectionDelegate kestrel, DirectService service) =>
-        new SplitConnection(connection, service).RunAsync(kestrel, service.Time);
+        new SplitConnection(connection, service).RunAsync(kestrel);
 
     /// <inheritdoc/>
     public void CallsEnded()
@@ -95,9 +101,30 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
     }
 
     /// <inheritdoc/>
+    public void CountAnswer(int stream, int bytes)
+    {
+        lock (_gate)
+        {
+            _splitter.CountAnswer(stream, bytes);
+            ReportMemory();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Evict()
+    {
+        _isEvicted = true;
+        ThreadPool.QueueUserWorkItem(_ =>
+        {
+            _connection.Abort();
+            ApiLog.ClientEvicted(_service.Logger, _connection.RemoteEndPoint);
+        });
+    }
+
+    /// <inheritdoc/>
     void IThreadPoolWorkItem.Execute() => Send();
 
-    private async Task RunAsync(ConnectionDelegate kestrel, TimeProvider time)
+    private async Task RunAsync(ConnectionDelegate kestrel)
     {
         _connection.Transport = new Pipes(_kestrelInput.Reader, _kestrelOutput.Writer);
         Send();
@@ -106,7 +133,7 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
         var serving = RunKestrelAsync(kestrel);
         // Kestrel ends only after its last flush, so a client that does not read could delay it forever.
         await Task.WhenAny(serving, _closed.Task).ConfigureAwait(false);
-        using var timeout = new CancellationTokenSource(LastFramesWithin, time);
+        using var timeout = new CancellationTokenSource(LastFramesWithin, _service.Time);
         await using var abort = timeout.Token.Register(_connection.Abort).ConfigureAwait(false);
         await Task.WhenAll(serving, relaying, reading).ConfigureAwait(false);
         await _toClient.WaitUntilBelowAsync(0).ConfigureAwait(false);
@@ -121,6 +148,11 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
         finally
         {
             _connection.Transport = _client;
+            lock (_gate)
+            {
+                _hasKestrelEnded = true;
+                ReportMemory();
+            }
             await _kestrelInput.Reader.CompleteAsync().ConfigureAwait(false);
             await _kestrelOutput.Writer.CompleteAsync().ConfigureAwait(false);
         }
@@ -261,6 +293,7 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
         lock (_gate)
         {
             _splitter.Fill();
+            ReportMemory();
             hasForKestrel = _splitter.ToKestrel.Length > 0;
             if (_splitter.IsClosed)
             {
@@ -270,6 +303,17 @@ internal sealed class SplitConnection : IConnectionOwner, IThreadPoolWorkItem
         if (hasForKestrel)
         {
             _toKestrel.Send();
+        }
+    }
+
+    /// <summary>The caller must hold the lock.</summary>
+    private void ReportMemory()
+    {
+        var bytes = _hasKestrelEnded || _isEvicted ? 0 : _splitter.HeldBytes;
+        bytes -= bytes % StreamMemory.StepBytes;
+        if (bytes != _reportedBytes)
+        {
+            _service.Streams.Report(this, _reportedBytes = bytes);
         }
     }
 

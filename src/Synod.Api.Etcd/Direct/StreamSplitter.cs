@@ -79,6 +79,12 @@ internal sealed class StreamSplitter
     /// <summary>Whether <see cref="FromClient"/> takes no more frames until <see cref="ToKestrel"/> is sent.</summary>
     public bool IsKestrelFull => ToKestrel.Length >= KestrelFullBytes;
 
+    /// <summary>The bytes that count in <see cref="StreamMemory"/>.</summary>
+    public long HeldBytes => _kestrel.HeldBytes + _calls.UnsentBytes;
+
+    /// <inheritdoc cref="IStreamHolder.CountAnswer"/>
+    public void CountAnswer(int stream, int bytes) => _kestrel.Responses.Add(stream, bytes);
+
     /// <summary>
     /// Takes the complete frames among bytes of the client until <see cref="IsKestrelFull"/>, and returns their length.
     /// The caller removes the preface first.
@@ -239,6 +245,7 @@ internal sealed class StreamSplitter
             return;
         }
         (_lastKestrelStream, _lastKestrelCall, _isKestrelIdle) = (stream, _time.GetTimestamp(), false);
+        _kestrel.Responses.Open(stream);
         ToKestrel.Headers(stream, _head.Block, isLast);
         if (!isLast)
         {
@@ -305,6 +312,7 @@ internal sealed class StreamSplitter
         else if (header.StreamId <= _lastKestrelStream)
         {
             _kestrel.Receiving.Remove(header.StreamId);
+            _kestrel.Responses.End(header.StreamId);
             ToKestrel.Frame(header, payload);
         }
     }

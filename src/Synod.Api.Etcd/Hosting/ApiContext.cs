@@ -11,7 +11,7 @@ namespace Synod.Api.Etcd.Hosting;
 internal sealed class ApiContext(AnswerBudget answers, AnswerBudget requests)
 {
     /// <summary>A larger buffer is not kept for the next call.</summary>
-    private const int KeptAnswerBytesMax = 64 * 1024;
+    private const int KeptAnswerBytesMax = 4 * 1024;
 
     /// <summary>The caller of the current call.</summary>
     public Caller Caller { get; set; } = Caller.Anonymous;

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Synod.Api.Etcd.Hosting;
@@ -12,4 +13,10 @@ internal static partial class ApiLog
 
     [LoggerMessage(LogLevel.Warning, "A watcher on stream {Stream} was cancelled: {Reason}.")]
     public static partial void WatcherCancelled(ILogger logger, long stream, string reason);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The client at {Address} is disconnected, because its streams and unread answers take too much memory. "
+        + "Send fewer calls at a time, or give the node more memory.")]
+    public static partial void ClientEvicted(ILogger logger, EndPoint? address);
 }

@@ -21,6 +21,9 @@ internal sealed class PooledBuffer(AnswerBudget? budget = null) : IBufferWriter<
     /// <summary>Whether the buffer is large enough to count in the budget.</summary>
     public bool IsCounted => _share is not null;
 
+    /// <summary>The memory of the buffer, if it does not count in the budget.</summary>
+    public int UncountedBytes => IsCounted ? 0 : _bytes.Length;
+
     /// <summary>The longest allowed content, in addition to the limits of the budget.</summary>
     public long BytesMax { get; set; } = long.MaxValue;
 

@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Synod.Api.Etcd.Coordination;
+using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Protocol;
 using Synod.KeyValue;
 
@@ -93,6 +95,10 @@ internal sealed class UnaryMethod(
             Sent.Count(context.Answer.Length - GrpcFrame.PrefixBytes);
             if (context.Answer.Length <= AnswerBudget.SmallBytes)
             {
+                if (http.Features.Get<IHttp2StreamIdFeature>() is { } stream)
+                {
+                    http.Features.Get<IStreamHolder>()?.CountAnswer(stream.StreamId, context.Answer.Length);
+                }
                 http.Response.BodyWriter.Append(context.Answer.Written);
             }
             else

@@ -5,6 +5,7 @@ namespace Synod.Api.Redis.Connections;
 /// <summary>The received bytes of one connection that are not parsed yet, in contiguous memory.</summary>
 internal sealed class ReceiveBuffer(ByteBudget budget)
 {
+    /// <summary>A buffer of this size is never refused, so that long commands cannot lock out short ones.</summary>
     private const int BytesMin = 4096;
 
     private byte[] _bytes = [];
@@ -13,6 +14,9 @@ internal sealed class ReceiveBuffer(ByteBudget budget)
 
     /// <summary>The bytes.</summary>
     public ReadOnlySpan<byte> Span => _bytes.AsSpan(_start, _end - _start);
+
+    /// <summary>Whether the buffer has more than its smallest size.</summary>
+    public bool IsLarge => _bytes.Length > BytesMin;
 
     /// <summary>Adds received bytes.</summary>
     /// <returns>False if there is no memory for them.</returns>
@@ -56,7 +60,11 @@ internal sealed class ReceiveBuffer(ByteBudget budget)
         var needed = Math.Max(used.Length + length, BytesMin);
         // Doubling limits how often a long command is copied while it arrives in small parts.
         var larger = ArrayPool<byte>.Shared.Rent(needed > _bytes.Length ? Math.Max(needed, 2 * _bytes.Length) : needed);
-        if (!budget.TryTake(larger.Length))
+        if (needed == BytesMin)
+        {
+            budget.Take(larger.Length);
+        }
+        else if (!budget.TryTake(larger.Length))
         {
             ArrayPool<byte>.Shared.Return(larger);
             return false;

@@ -28,7 +28,7 @@ internal sealed class RedisConnection(
     /// <summary>The longest unfinished command before a login, so that strangers take little memory.</summary>
     private const int StrangerBytesMax = 16 * 1024;
 
-    /// <summary>When memory for answers is short, a client must take its answer within this time.</summary>
+    /// <summary>When memory is short, a client must take its answer or continue its command within this time.</summary>
     private static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(10);
 
     /// <summary>
@@ -42,12 +42,14 @@ internal sealed class RedisConnection(
         new[] { "exec", "discard", "multi", "watch", "quit", "reset" }.ToFrozenSet(StringComparer.Ordinal);
 
     private readonly RespParser _parser = new();
-    private readonly ReceiveBuffer _received = new(requests);
+    private readonly ClientInput _input = new(transport.Input, requests, SlowAfter, abort);
     private readonly ReplyWriter _reply = new(transport.Output);
     private volatile bool _isStopping;
 
     /// <summary>Whether the last input was short, and has waited for the registers only.</summary>
     private bool _wasShort;
+
+    private ReadOnlySpan<byte> Received => _input.Received.Span;
 
     /// <summary>Serves the connection until the client or the node closes it.</summary>
     public async Task RunAsync()
@@ -56,17 +58,15 @@ internal sealed class RedisConnection(
         {
             while (!session.IsClosing && !_isStopping)
             {
-                var read = await transport.Input.ReadAsync().ConfigureAwait(false);
-                var isShort = _received.Span.Length + read.Buffer.Length <= ConnectionThreads.InlineBytesMax
+                var read = await _input.ReadAsync().ConfigureAwait(false);
+                var isShort = Received.Length + read.Buffer.Length <= ConnectionThreads.InlineBytesMax
                     && ConnectionThreads.HasThreadTime;
                 if (!isShort)
                 {
                     await threads.MoveToPoolAsync();
                 }
                 _wasShort = false;
-                var fits = _received.TryAppend(read.Buffer);
-                transport.Input.AdvanceTo(read.Buffer.End);
-                if (fits)
+                if (_input.TryTake(read))
                 {
                     await BeginExecutionAsync().ConfigureAwait(false);
                 }
@@ -75,7 +75,7 @@ internal sealed class RedisConnection(
                     _reply.Error("TRYAGAIN clients send too many large commands; the command was not executed");
                     session.IsClosing = true;
                 }
-                if (!await TrySendAsync().ConfigureAwait(false) || read.IsCompleted)
+                if (!await TrySendAsync().ConfigureAwait(false) || _input.HasEnded)
                 {
                     return;
                 }
@@ -93,7 +93,7 @@ internal sealed class RedisConnection(
         finally
         {
             await threads.MoveToPoolAsync();
-            _received.Release();
+            _input.Release();
             batch.ReleaseAll();
         }
     }
@@ -117,10 +117,10 @@ internal sealed class RedisConnection(
     {
         while (!session.IsClosing)
         {
-            var status = _parser.Read(_received.Span);
+            var status = _parser.Read(Received);
             if (status == ParseStatus.Incomplete)
             {
-                session.IsClosing = _received.Span.Length > StrangerBytesMax && !session.Login.Rights.IsUser;
+                session.IsClosing = Received.Length > StrangerBytesMax && !session.Login.Rights.IsUser;
                 break;
             }
             if (status == ParseStatus.Faulty)
@@ -131,9 +131,9 @@ internal sealed class RedisConnection(
                 break;
             }
             var command = _parser.Count > 0
-                ? Command.From(_parser, _received.Span, session.Protocol, time.GetUtcNow().ToUnixTimeMilliseconds())
+                ? Command.From(_parser, Received, session.Protocol, time.GetUtcNow().ToUnixTimeMilliseconds())
                 : default;
-            _received.Consume(_parser.Consumed);
+            _input.Received.Consume(_parser.Consumed);
             if (_parser.Count > 0 && IsHttp(command.Arguments[0]))
             {
                 session.IsClosing = true;
@@ -289,8 +289,13 @@ internal sealed class RedisConnection(
             await threads.MoveToPoolAsync();
             while (!sent.IsCompleted)
             {
-                await ((Task)sent).WaitAsync(SlowAfter).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (!sent.IsCompleted && answers.IsShort)
+                Task waiting = sent.WaitAsync(SlowAfter);
+                if (session.Login.Rights.IsUser)
+                {
+                    await _input.ReadAheadAsync(waiting).ConfigureAwait(false);
+                }
+                await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!sent.IsCompleted && (answers.IsShort || _input.HoldsScarceMemory))
                 {
                     abort();
                 }

@@ -23,12 +23,14 @@ internal sealed class RespParser
 {
     private const int NoCommand = -1;
 
-    private readonly InlineCommand _inline = new();
+    /// <summary>Room for more arguments is freed after their command. Otherwise idle connections would keep it.</summary>
+    private const int KeptArgumentsMax = 256;
+
+    private InlineCommand? _inline;
     private (int Start, int Length)[] _arguments = new (int, int)[8];
     private int _announced = NoCommand;
     private int _bulkLength = NoCommand;
     private int _position;
-    private bool _isInline;
 
     /// <summary>The number of arguments of the command, including its name.</summary>
     public int Count { get; private set; }
@@ -48,7 +50,11 @@ internal sealed class RespParser
         {
             Count = 0;
             _position = 0;
-            _isInline = false;
+            _inline = null;
+            if (_arguments.Length > KeptArgumentsMax)
+            {
+                _arguments = new (int, int)[KeptArgumentsMax];
+            }
             if (input.IsEmpty)
             {
                 return ParseStatus.Incomplete;
@@ -81,7 +87,7 @@ internal sealed class RespParser
     /// <param name="input">The input of the last call.</param>
     /// <param name="index">0 for the name.</param>
     public ReadOnlySpan<byte> Argument(ReadOnlySpan<byte> input, int index) =>
-        _isInline ? _inline[index] : input.Slice(_arguments[index].Start, _arguments[index].Length);
+        _inline is not null ? _inline[index] : input.Slice(_arguments[index].Start, _arguments[index].Length);
 
     private ParseStatus ReadArgument(ReadOnlySpan<byte> input)
     {
@@ -150,11 +156,11 @@ internal sealed class RespParser
                 : Fault("too big inline request");
         }
         var line = input[..end];
+        _inline = new InlineCommand();
         if (!_inline.TrySplit(line.EndsWith("\r"u8) ? line[..^1] : line))
         {
             return Fault("unbalanced quotes in request");
         }
-        _isInline = true;
         _position = end + 1;
         Count = _inline.Count;
         return ParseStatus.Complete;

@@ -176,6 +176,25 @@ public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<Redis
     }
 
     [Fact]
+    public void A_client_can_send_a_long_pipeline_before_it_reads()
+    {
+        const int Pairs = 600; // Neither commands nor answers fit in the buffers of the sockets.
+        using var client = new RespClient(server.Port);
+        var value = new string('v', 100_000);
+        for (var i = 0; i < Pairs; i++)
+        {
+            client.Send("SET", "ahead", value + i);
+            client.Send("GET", "ahead");
+        }
+        for (var i = 0; i < Pairs; i++)
+        {
+            Assert.Equal("+OK", client.Read());
+            Assert.Equal($"\"{value}{i}\"", client.Read());
+        }
+        Assert.Equal("+PONG", client.Ask("PING"));
+    }
+
+    [Fact]
     public void A_pipeline_of_scripts_pauses_while_the_client_does_not_read()
     {
         const int Scripts = 200; // Their answers do not fit in the buffers of the sockets.

@@ -7,6 +7,20 @@ namespace Synod.Api.Redis.Tests.Protocol;
 public sealed class RespParserTests
 {
     [Fact]
+    public void The_room_for_many_arguments_is_not_kept_for_the_next_command()
+    {
+        const int Arguments = 60_000;
+        var command = Servers.RespClient.Encode([.. Enumerable.Repeat("a", Arguments)]);
+        var parser = new RespParser();
+        parser.Read(command);
+        parser.Read([]);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        parser.Read(command);
+        Assert.True(GC.GetAllocatedBytesForCurrentThread() - before > Arguments);
+        Assert.Equal(Arguments, parser.Count);
+    }
+
+    [Fact]
     public void A_command_is_found_wherever_the_network_splits_it()
     {
         var bytes = (byte[])[.. RespClient.Encode("SET", "key", "a\r\nb"), .. "PING x\r\n"u8, .. RespClient.Encode("")];

@@ -15,6 +15,7 @@ internal sealed class RespClient : IDisposable
     public RespClient(int port)
     {
         _client = new TcpClient("127.0.0.1", port) { ReceiveTimeout = (int)AnswerTimeout.TotalMilliseconds };
+        _client.SendTimeout = _client.ReceiveTimeout;
         _stream = new BufferedStream(_client.GetStream());
     }
 

@@ -1,0 +1,55 @@
+namespace Synod.Api.Etcd.Direct;
+
+/// <summary>A connection whose streams count in <see cref="StreamMemory"/>. Any thread may call it.</summary>
+internal interface IStreamHolder
+{
+    /// <summary>Counts an answer that Kestrel keeps until the client has read it.</summary>
+    void CountAnswer(int stream, int bytes);
+
+    /// <summary>Disconnects the client soon. It must not block.</summary>
+    void Evict();
+}
+
+/// <summary>
+/// Limits the memory of the HTTP/2 streams of all connections. A stream outlasts its call until the client has read
+/// the answer, so the limit of open calls does not cover it. See docs/decisions/0034.
+/// </summary>
+/// <param name="bytesMax">Above this, the connection with the most bytes is evicted.</param>
+internal sealed class StreamMemory(long bytesMax)
+{
+    /// <summary>The memory of one stream of Kestrel, without its answer.</summary>
+    public const int KestrelStreamBytes = 16 * 1024;
+
+    /// <summary>Connections report whole steps, so that most calls need no lock.</summary>
+    public const int StepBytes = 2 * KestrelStreamBytes;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<IStreamHolder, long> _held = [];
+    private long _bytes;
+
+    /// <summary>Replaces the bytes of a connection. A connection that ends must report 0.</summary>
+    public void Report(IStreamHolder holder, long bytes)
+    {
+        lock (_gate)
+        {
+            Forget(holder);
+            if (bytes > 0)
+            {
+                _held.Add(holder, bytes);
+                _bytes += bytes;
+            }
+            if (_bytes > bytesMax)
+            {
+                var largest = _held.MaxBy(static entry => entry.Value).Key;
+                Forget(largest);
+                largest.Evict();
+            }
+        }
+    }
+
+    private void Forget(IStreamHolder holder)
+    {
+        _held.Remove(holder, out var bytes);
+        _bytes -= bytes;
+    }
+}

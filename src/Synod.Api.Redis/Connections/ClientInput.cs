@@ -1,0 +1,92 @@
+using System.IO.Pipelines;
+
+namespace Synod.Api.Redis.Connections;
+
+/// <summary>Reads the bytes of one client, within the memory for requests. See docs/decisions/0034.</summary>
+/// <param name="input">The connection's input. It keeps the bytes that were read ahead.</param>
+/// <param name="budget">The memory for the requests of all clients.</param>
+/// <param name="slowAfter">When memory is short, a long command must continue within this time.</param>
+/// <param name="abort">Disconnects the client.</param>
+internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan slowAfter, Action abort)
+{
+    /// <summary>The most bytes of one <see cref="TryTake"/>. Otherwise a long pipeline would be in memory twice.</summary>
+    private const int SliceBytesMax = 64 * 1024;
+
+    private long _aheadBytes;
+
+    public ReceiveBuffer Received { get; } = new(budget);
+
+    /// <summary>Whether the client has ended its input, and all of it was taken.</summary>
+    public bool HasEnded { get; private set; }
+
+    /// <summary>Whether this client keeps memory that others need.</summary>
+    public bool HoldsScarceMemory => (_aheadBytes > 0 || Received.IsLarge) && budget.IsShort;
+
+    /// <summary>Waits for bytes. The caller must pass the result to <see cref="TryTake"/>.</summary>
+    public ValueTask<ReadResult> ReadAsync()
+    {
+        var reading = input.ReadAsync();
+        return reading.IsCompleted || !Received.IsLarge ? reading : WaitForRestAsync(reading.AsTask());
+    }
+
+    /// <summary>Moves bytes to <see cref="Received"/>. Returns false if there is no memory for them.</summary>
+    public bool TryTake(in ReadResult read)
+    {
+        var slice = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, SliceBytesMax));
+        CountAhead(read.Buffer.Length - slice.Length);
+        HasEnded = read.IsCompleted && _aheadBytes == 0;
+        var fits = Received.TryAppend(slice);
+        input.AdvanceTo(slice.End);
+        return fits;
+    }
+
+    /// <summary>
+    /// Reads until a task has ended, unless memory is short. Many clients send a whole pipeline before they read its
+    /// first answer. Without this, such a client and the node would wait for each other.
+    /// </summary>
+    public async Task ReadAheadAsync(Task until)
+    {
+        for (var hasEnded = false; !hasEnded && !until.IsCompleted && !HoldsScarceMemory;)
+        {
+            var reading = input.ReadAsync().AsTask();
+            if (await Task.WhenAny(reading, until).ConfigureAwait(false) != reading)
+            {
+                input.CancelPendingRead();
+            }
+            var read = await reading.ConfigureAwait(false);
+            hasEnded = read.IsCompleted;
+            CountAhead(read.Buffer.Length);
+            input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+        }
+        input.CancelPendingRead(); // All bytes count as examined, so the next read would wait for more.
+    }
+
+    /// <summary>Returns all memory to the budget.</summary>
+    public void Release()
+    {
+        CountAhead(0);
+        Received.Release();
+    }
+
+    private async ValueTask<ReadResult> WaitForRestAsync(Task<ReadResult> reading)
+    {
+        while (!reading.IsCompleted)
+        {
+            await ((Task)reading).WaitAsync(slowAfter).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!reading.IsCompleted && HoldsScarceMemory)
+            {
+                abort();
+            }
+        }
+        return await reading.ConfigureAwait(false);
+    }
+
+    private void CountAhead(long bytes)
+    {
+        if (bytes != _aheadBytes)
+        {
+            budget.Take(bytes - _aheadBytes);
+            _aheadBytes = bytes;
+        }
+    }
+}

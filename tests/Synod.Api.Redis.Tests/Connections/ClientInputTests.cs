@@ -1,0 +1,66 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using Synod.Api.Redis.Connections;
+
+namespace Synod.Api.Redis.Tests.Connections;
+
+public sealed class ClientInputTests
+{
+    private const int BudgetBytes = 1 << 20;
+
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
+
+    private readonly ByteBudget _budget = new(BudgetBytes);
+    private readonly TaskCompletionSource _aborted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    [Theory]
+    [InlineData(BudgetBytes / 2)]
+    [InlineData(BudgetBytes * 4)]
+    public async Task Reading_ahead_stays_within_the_budget_and_loses_no_byte(int length)
+    {
+        var sent = new byte[length];
+        new Random(1).NextBytes(sent);
+        using var socket = new MemoryStream(sent);
+        var input = InputOf(PipeReader.Create(socket));
+        await input.ReadAheadAsync(new TaskCompletionSource().Task).WaitAsync(Deadline);
+        Assert.InRange(socket.Position, BudgetBytes / 2, BudgetBytes);
+        Assert.Equal(length > BudgetBytes, input.HoldsScarceMemory);
+
+        var taken = new ArrayBufferWriter<byte>();
+        while (!input.HasEnded)
+        {
+            Assert.True(input.TryTake(await input.ReadAsync()));
+            taken.Write(input.Received.Span);
+            input.Received.Consume(input.Received.Span.Length);
+        }
+        Assert.True(taken.WrittenSpan.SequenceEqual(sent));
+        Assert.True(_budget.TryTake(BudgetBytes));
+    }
+
+    [Fact]
+    public async Task A_stalled_long_command_is_disconnected_when_memory_is_short()
+    {
+        var pipe = new Pipe();
+        var input = InputOf(pipe.Reader);
+        await pipe.Writer.WriteAsync(new byte[10_000]);
+        Assert.True(input.TryTake(await input.ReadAsync()));
+        var reading = input.ReadAsync();
+        Assert.False(input.HoldsScarceMemory);
+        _budget.Take(BudgetBytes);
+        await _aborted.Task.WaitAsync(Deadline);
+        await pipe.Writer.CompleteAsync();
+        await reading;
+    }
+
+    [Fact]
+    public async Task A_short_command_needs_no_free_memory()
+    {
+        _budget.Take(BudgetBytes);
+        var input = InputOf(PipeReader.Create(new ReadOnlySequence<byte>("PING\r\n"u8.ToArray())));
+        Assert.True(input.TryTake(await input.ReadAsync()));
+        Assert.False(input.HoldsScarceMemory);
+    }
+
+    private ClientInput InputOf(PipeReader reader) =>
+        new(reader, _budget, TimeSpan.FromMilliseconds(1), () => _aborted.TrySetResult());
+}
