@@ -162,6 +162,6 @@ internal static partial class RedisLog
     [LoggerMessage(
         LogLevel.Warning,
         "The Redis client at {Address} is disconnected, because it has stalled while memory is short. "
-        + "Use shorter pipelines, or give the node more memory.")]
+        + "Check its network, use shorter pipelines, or give the node more memory.")]
     public static partial void ClientEvicted(this ILogger log, EndPoint? address);
 }

@@ -32,7 +32,7 @@ internal sealed class DirectCalls
     /// <summary>Whether a call still runs, or its response is incomplete.</summary>
     public bool HasOpen => _open.Count > 0;
 
-    /// <summary>The memory of the responses that wait for the client. Large answers have a budget of their own.</summary>
+    /// <summary>The memory of the responses that wait for the client. Large answers have their own budget.</summary>
     public long UnsentBytes { get; private set; }
 
     /// <summary>The bytes of all incomplete requests. It visits each open call.</summary>

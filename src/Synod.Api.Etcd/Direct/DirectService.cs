@@ -26,7 +26,7 @@ internal sealed record DirectService(
     DirectMethod[] Methods, INode Node, CallAdmission Admission, RequestLimits Limits, EtcdApiOptions Options,
     TimeProvider Time, ILogger Logger)
 {
-    /// <summary>It has room for the streams of all open calls, and for as many bytes as large answers may have.</summary>
+    /// <summary>It has room for the streams of all open calls, and as much again as large answers have.</summary>
     public StreamMemory Streams { get; } =
         new(((long)Options.OpenCallsMax * StreamMemory.KestrelStreamBytes) + Options.AnswersBytesMax);
 

@@ -39,8 +39,8 @@ internal sealed class KestrelRelay(ClientOutput output, PooledBuffer toKestrel) 
 
     public OpenResponses Responses { get; } = new();
 
-    /// <summary>The memory of Kestrel's streams, and of their frames that wait here.</summary>
-    public long HeldBytes => Responses.Bytes + _held.Length;
+    /// <summary>The bytes of the frames that wait here.</summary>
+    public long HeldBytes => _held.Length;
 
     /// <summary>The last stream that became a direct call.</summary>
     public int LastDirectStream { get; set; }

@@ -3,29 +3,28 @@ namespace Synod.Api.Etcd.Direct;
 /// <summary>The streams of one connection whose responses Kestrel has not ended, and their memory.</summary>
 internal sealed class OpenResponses
 {
-    private readonly Dictionary<int, int> _bytesOfStream = [];
+    private readonly HashSet<int> _running = [];
+    private readonly Dictionary<int, int> _unread = [];
 
-    public long Bytes { get; private set; }
+    public long RunningBytes => (long)_running.Count * StreamMemory.KestrelStreamBytes;
 
-    public void Open(int stream)
+    public long UnreadBytes { get; private set; }
+
+    public void Open(int stream) => _running.Add(stream);
+
+    /// <summary>Counts the answer of a stream, unless the client has reset it meanwhile.</summary>
+    public void CountAnswer(int stream, int bytes)
     {
-        _bytesOfStream.Add(stream, 0);
-        Add(stream, StreamMemory.KestrelStreamBytes);
-    }
-
-    /// <summary>Adds bytes to a stream, unless the client has reset it meanwhile.</summary>
-    public void Add(int stream, int bytes)
-    {
-        if (_bytesOfStream.TryGetValue(stream, out var before))
+        if (_running.Remove(stream))
         {
-            _bytesOfStream[stream] = before + bytes;
-            Bytes += bytes;
+            UnreadBytes += _unread[stream] = StreamMemory.KestrelStreamBytes + bytes;
         }
     }
 
     public void End(int stream)
     {
-        _bytesOfStream.Remove(stream, out var bytes);
-        Bytes -= bytes;
+        _running.Remove(stream);
+        _unread.Remove(stream, out var bytes);
+        UnreadBytes -= bytes;
     }
 }

@@ -61,7 +61,7 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
     /// <summary>Null with TLS, because the apply actor would have to encrypt.</summary>
     private readonly Action? _sendInline;
 
-    private long _reportedBytes;
+    private StreamBytes _reportedBytes;
     private bool _hasKestrelEnded;
     private volatile bool _isEvicted;
 
@@ -309,8 +309,7 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
     /// <summary>The caller must hold the lock.</summary>
     private void ReportMemory()
     {
-        var bytes = _hasKestrelEnded || _isEvicted ? 0 : _splitter.HeldBytes;
-        bytes -= bytes % StreamMemory.StepBytes;
+        var bytes = _hasKestrelEnded || _isEvicted ? default : _splitter.CountStreamBytes().RoundDown();
         if (bytes != _reportedBytes)
         {
             _service.Streams.Report(this, _reportedBytes = bytes);

@@ -80,10 +80,14 @@ internal sealed class StreamSplitter
     public bool IsKestrelFull => ToKestrel.Length >= KestrelFullBytes;
 
     /// <summary>The bytes that count in <see cref="StreamMemory"/>.</summary>
-    public long HeldBytes => _kestrel.HeldBytes + _calls.UnsentBytes;
+    public StreamBytes CountStreamBytes()
+    {
+        var unread = _calls.UnsentBytes + _kestrel.Responses.UnreadBytes;
+        return new StreamBytes(unread + _kestrel.Responses.RunningBytes + _kestrel.HeldBytes, unread);
+    }
 
     /// <inheritdoc cref="IStreamHolder.CountAnswer"/>
-    public void CountAnswer(int stream, int bytes) => _kestrel.Responses.Add(stream, bytes);
+    public void CountAnswer(int stream, int bytes) => _kestrel.Responses.CountAnswer(stream, bytes);
 
     /// <summary>
     /// Takes the complete frames among bytes of the client until <see cref="IsKestrelFull"/>, and returns their length.

@@ -9,10 +9,16 @@ namespace Synod.Api.Redis.Connections;
 /// <param name="abort">Disconnects the client.</param>
 internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan slowAfter, Action abort)
 {
-    /// <summary>The most bytes of one <see cref="TryTake"/>. Otherwise a long pipeline would be in memory twice.</summary>
+    /// <summary>The most bytes of one <see cref="TryTake"/>. Otherwise a pipeline would be in memory twice.</summary>
     private const int SliceBytesMax = 64 * 1024;
 
+    /// <summary>How often a connection that waits for memory checks the budget.</summary>
+    private static readonly TimeSpan BudgetCheckInterval = TimeSpan.FromMilliseconds(100);
+
     private long _aheadBytes;
+
+    /// <summary>A failed read ahead. It throws later, because the connection must not end during its flush.</summary>
+    private Task<ReadResult>? _failed;
 
     public ReceiveBuffer Received { get; } = new(budget);
 
@@ -20,12 +26,12 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
     public bool HasEnded { get; private set; }
 
     /// <summary>Whether this client keeps memory that others need.</summary>
-    public bool HoldsScarceMemory => (_aheadBytes > 0 || Received.IsLarge) && budget.IsShort;
+    public bool HoldsScarceMemory => (_aheadBytes > ReceiveBuffer.BytesMin || Received.IsLarge) && budget.IsShort;
 
     /// <summary>Waits for bytes. The caller must pass the result to <see cref="TryTake"/>.</summary>
     public ValueTask<ReadResult> ReadAsync()
     {
-        var reading = input.ReadAsync();
+        var reading = _failed is null ? input.ReadAsync() : new ValueTask<ReadResult>(_failed);
         return reading.IsCompleted || !Received.IsLarge ? reading : WaitForRestAsync(reading.AsTask());
     }
 
@@ -46,12 +52,23 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
     /// </summary>
     public async Task ReadAheadAsync(Task until)
     {
-        for (var hasEnded = false; !hasEnded && !until.IsCompleted && !HoldsScarceMemory;)
+        for (var hasEnded = _failed is not null; !hasEnded && !until.IsCompleted;)
         {
+            if (HoldsScarceMemory)
+            {
+                await until.WaitAsync(BudgetCheckInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                continue;
+            }
             var reading = input.ReadAsync().AsTask();
             if (await Task.WhenAny(reading, until).ConfigureAwait(false) != reading)
             {
                 input.CancelPendingRead();
+            }
+            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!reading.IsCompletedSuccessfully)
+            {
+                _failed = reading;
+                return;
             }
             var read = await reading.ConfigureAwait(false);
             hasEnded = read.IsCompleted;

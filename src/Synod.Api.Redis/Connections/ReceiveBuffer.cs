@@ -6,7 +6,7 @@ namespace Synod.Api.Redis.Connections;
 internal sealed class ReceiveBuffer(ByteBudget budget)
 {
     /// <summary>A buffer of this size is never refused, so that long commands cannot lock out short ones.</summary>
-    private const int BytesMin = 4096;
+    public const int BytesMin = 4096;
 
     private byte[] _bytes = [];
     private int _start;

@@ -158,7 +158,15 @@ internal sealed class RedisConnection(
                 continue;
             }
             await EndBatchAsync().ConfigureAwait(false);
-            await ExecuteAloneAsync(command).ConfigureAwait(false);
+            try
+            {
+                await ExecuteAloneAsync(command).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException)
+            {
+                // The client has ended its input during a login. It can still read the answers of earlier commands.
+                session.IsClosing = true;
+            }
             if (transport.Output.UnflushedBytes > UnsentBytesMax)
             {
                 await TrySendAsync().ConfigureAwait(false);

@@ -23,7 +23,7 @@ internal sealed class RespParser
 {
     private const int NoCommand = -1;
 
-    /// <summary>Room for more arguments is freed after their command. Otherwise idle connections would keep it.</summary>
+    /// <summary>Room for more arguments is freed after their command, or idle connections would keep it.</summary>
     private const int KeptArgumentsMax = 256;
 
     private InlineCommand? _inline;

@@ -55,6 +55,18 @@ public sealed class StreamMemoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Stalled_clients_do_not_displace_one_with_many_watches()
+    {
+        var memory = new StreamMemory(1000);
+        var watching = new Holder();
+        memory.Report(watching, new StreamBytes(300, 0));
+        var stalled = Enumerable.Range(0, 10).Select(_ => new Holder()).ToList();
+        stalled.ForEach(holder => memory.Report(holder, new StreamBytes(100, 100)));
+        Assert.False(watching.IsEvicted);
+        Assert.Equal(3, stalled.Count(holder => holder.IsEvicted));
+    }
+
+    [Fact]
     public async Task Answers_of_closed_connections_no_longer_count()
     {
         for (var round = 0; round < 10; round++)
@@ -93,5 +105,14 @@ public sealed class StreamMemoryTests : IAsyncLifetime
         client.Frames.Call(_stream += 2, client.Frames.Block(RangePath, type), RangeOf(key));
         await client.UntilAsync(() => client[_stream].Fields.Count > 0);
         return _stream;
+    }
+
+    private sealed class Holder : IStreamHolder
+    {
+        public bool IsEvicted { get; private set; }
+
+        public void CountAnswer(int stream, int bytes) => throw new NotSupportedException();
+
+        public void Evict() => IsEvicted = true;
     }
 }

@@ -22,7 +22,10 @@ public sealed class ClientInputTests
         new Random(1).NextBytes(sent);
         using var socket = new MemoryStream(sent);
         var input = InputOf(PipeReader.Create(socket));
-        await input.ReadAheadAsync(new TaskCompletionSource().Task).WaitAsync(Deadline);
+        var flush = new TaskCompletionSource();
+        var reading = input.ReadAheadAsync(flush.Task);
+        flush.SetResult();
+        await reading.WaitAsync(Deadline);
         Assert.InRange(socket.Position, BudgetBytes / 2, BudgetBytes);
         Assert.Equal(length > BudgetBytes, input.HoldsScarceMemory);
 
@@ -35,6 +38,29 @@ public sealed class ClientInputTests
         }
         Assert.True(taken.WrittenSpan.SequenceEqual(sent));
         Assert.True(_budget.TryTake(BudgetBytes));
+    }
+
+    [Fact]
+    public async Task Reading_ahead_continues_when_memory_is_free_again()
+    {
+        using var socket = new MemoryStream(new byte[BudgetBytes / 2]);
+        _budget.Take(BudgetBytes);
+        var reading = InputOf(PipeReader.Create(socket)).ReadAheadAsync(new TaskCompletionSource().Task);
+        Assert.True(socket.Position < socket.Length);
+        _budget.Return(BudgetBytes);
+        await reading.WaitAsync(Deadline);
+        Assert.Equal(socket.Length, socket.Position);
+    }
+
+    [Fact]
+    public async Task A_failure_while_reading_ahead_is_thrown_by_the_next_read()
+    {
+        var pipe = new Pipe();
+        var input = InputOf(pipe.Reader);
+        var reading = input.ReadAheadAsync(new TaskCompletionSource().Task);
+        await pipe.Writer.CompleteAsync(new IOException("a damaged record"));
+        await reading.WaitAsync(Deadline);
+        await Assert.ThrowsAsync<IOException>(() => input.ReadAsync().AsTask());
     }
 
     [Fact]

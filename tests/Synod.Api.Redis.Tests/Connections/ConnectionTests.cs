@@ -195,16 +195,20 @@ public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<Redis
     }
 
     [Fact]
-    public void A_pipeline_of_scripts_pauses_while_the_client_does_not_read()
+    public void A_pipeline_of_commands_that_run_alone_pauses_while_the_client_does_not_read()
     {
-        const int Scripts = 200; // Their answers do not fit in the buffers of the sockets.
+        const int Scans = 200; // Their answers do not fit in the buffers of the sockets.
         using var client = new RespClient(server.Port);
         using var other = new RespClient(server.Port);
-        var scripts = Enumerable.Repeat(RespClient.Encode("EVAL", "return string.rep('v', 500000)", "0"), Scripts);
-        client.Send([.. scripts.SelectMany(bytes => bytes), .. RespClient.Encode("SET", "after:scripts", "1")]);
+        for (var i = 0; i < 32; i++)
+        {
+            Assert.Equal("+OK", client.Ask("SET", $"wide:{i}:{new string('k', 16_000)}", "1"));
+        }
+        var scans = Enumerable.Repeat(RespClient.Encode("KEYS", "wide:*"), Scans);
+        client.Send([.. scans.SelectMany(bytes => bytes), .. RespClient.Encode("SET", "after:scans", "1")]);
         var answer = client.Read();
-        Assert.Equal("nil", other.Ask("GET after:scripts"));
-        for (var i = 1; i < Scripts; i++)
+        Assert.Equal("nil", other.Ask("GET after:scans"));
+        for (var i = 1; i < Scans; i++)
         {
             Assert.Equal(answer, client.Read());
         }

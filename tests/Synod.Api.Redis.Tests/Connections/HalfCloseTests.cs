@@ -1,0 +1,34 @@
+using System.Buffers;
+using System.Collections.Frozen;
+using System.IO.Pipelines;
+using Microsoft.AspNetCore.Connections;
+using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Connections;
+using Synod.Api.Redis.Sessions;
+using Synod.Api.Redis.Tests.Registers;
+using Synod.Hosting.Http;
+
+namespace Synod.Api.Redis.Tests.Connections;
+
+public sealed class HalfCloseTests
+{
+    [Fact]
+    public async Task Commands_before_a_cancelled_login_are_answered_and_later_ones_do_not_run()
+    {
+        using var answers = new MemoryStream();
+        await using var context = new DefaultConnectionContext();
+        var commands = new ReadOnlySequence<byte>("INCR n\r\nAUTH secret\r\nINCR n\r\n"u8.ToArray());
+        SessionCommand[] login = [new("auth", 2, (_, _, _) => ValueTask.FromCanceled(new CancellationToken(true)))];
+        var budget = new ByteBudget(1 << 30);
+        var connection = new RedisConnection(
+            new Pipes(PipeReader.Create(commands), PipeWriter.Create(answers)),
+            new ClientSession(1, null, null, 0) { Login = new SessionLogin(null, context) },
+            login.ToFrozenDictionary(command => command.Name),
+            new CommandBatch(new MemoryRegisters(new RedisChanges(), TimeProvider.System), budget),
+            new ConnectionThreads(context), budget, budget, context.Abort, TimeProvider.System);
+        await connection.RunAsync();
+        Assert.Equal(":1\r\n"u8.ToArray(), answers.ToArray());
+    }
+
+    private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+}
