@@ -12,6 +12,12 @@ internal sealed class ByteBudget(long bytesMax)
     /// <summary>Whether the limit is reached.</summary>
     public bool IsSpent => Bytes >= bytesMax;
 
+    /// <summary>Whether half of the limit is reached.</summary>
+    public bool IsHalfSpent => Bytes >= bytesMax / 2;
+
+    /// <summary>Ignores the caller's own bytes, so that one message can be longer than the limit.</summary>
+    public bool IsSpentByOthers(long ownBytes) => Bytes - ownBytes >= bytesMax;
+
     /// <summary>Adds bytes, or subtracts them.</summary>
     public void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
 }

@@ -36,6 +36,9 @@ internal sealed class MessageParser(int bytesMax, int framesMax, ByteBudget budg
     /// <summary>Whether the connection sent something that is not a frame. Nothing more can be read from it.</summary>
     public bool IsFaulty { get; private set; }
 
+    /// <summary>Whether a long incomplete message holds memory while other messages are refused.</summary>
+    public bool IsBlockingOthers => _bytes.Count > SmallBytes && budget.IsSpent;
+
     /// <summary>Reads up to the end of the next message.</summary>
     /// <param name="input">The received bytes; the read part is removed.</param>
     /// <param name="message">The message.</param>
@@ -94,12 +97,27 @@ internal sealed class MessageParser(int bytesMax, int framesMax, ByteBudget budg
         }
         else if (budget.IsSpent && _left + _bytes.Count > SmallBytes && _problem is null)
         {
-            (_problem, _isProblemTemporary) = ("too many large requests arrive at the same time", true);
+            RefuseForNow();
         }
+    }
+
+    /// <summary>Frees the incomplete frame at once, so that other messages can complete.</summary>
+    private void RefuseForNow()
+    {
+        (_problem, _isProblemTemporary) = ("too many large requests arrive at the same time", true);
+        var complete = _ends.Count == 0 ? 0 : _ends[^1];
+        budget.Add(complete - _bytes.Count);
+        CollectionsMarshal.SetCount(_bytes, complete);
+        _bytes.TrimExcess();
     }
 
     private void Keep(ReadOnlySpan<byte> part)
     {
+        // The check at the header is not enough, because many headers can arrive before their bodies.
+        if (_problem is null && _left + _bytes.Count > SmallBytes && budget.IsSpentByOthers(_bytes.Count))
+        {
+            RefuseForNow();
+        }
         if (_problem is null)
         {
             _bytes.AddRange(part);

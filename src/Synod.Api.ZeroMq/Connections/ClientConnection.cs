@@ -17,6 +17,10 @@ internal sealed class ClientConnection(PipeReader input, MessageParser parser, O
     /// </summary>
     private static readonly TimeSpan MessageTimeout = TimeSpan.FromMinutes(2);
 
+    private long _messageSince;
+    private long _progressSince;
+    private long _progressBytes;
+
     /// <summary>Runs until one side closes the connection. No message is taken after that.</summary>
     /// <param name="take">Takes a message. The next one is read when it has ended.</param>
     /// <param name="closed">Cancelled when the connection is closed.</param>
@@ -35,26 +39,25 @@ internal sealed class ClientConnection(PipeReader input, MessageParser parser, O
 
     private async Task ReadAsync(Func<Message, CancellationToken, ValueTask> take, CancellationToken ends)
     {
-        var since = time.GetTimestamp();
         while (!parser.IsFaulty)
         {
-            var left = MessageTimeout - time.GetElapsedTime(since);
-            if (parser.IsInMessage && left <= TimeSpan.Zero)
+            ReadResult read;
+            if (parser.IsInMessage)
             {
-                throw new TimeoutException("The end of a message has not arrived in time.");
+                read = await ReadMoreAsync(ends).ConfigureAwait(false);
             }
-            var reading = input.ReadAsync(ends);
-            var read = reading.IsCompleted || !parser.IsInMessage
-                ? await reading.ConfigureAwait(false)
-                : await reading.AsTask().WaitAsync(left, time, ends).ConfigureAwait(false);
-            since = parser.IsInMessage ? since : time.GetTimestamp();
+            else
+            {
+                read = await input.ReadAsync(ends).ConfigureAwait(false);
+                _messageSince = _progressSince = time.GetTimestamp();
+            }
             foreach (var segment in read.Buffer)
             {
                 var rest = segment;
                 while (parser.TryRead(ref rest, out var message))
                 {
                     await take(message, ends).ConfigureAwait(false);
-                    since = time.GetTimestamp();
+                    _messageSince = _progressSince = time.GetTimestamp();
                 }
             }
             input.AdvanceTo(read.Buffer.End);
@@ -63,5 +66,27 @@ internal sealed class ClientConnection(PipeReader input, MessageParser parser, O
                 return;
             }
         }
+    }
+
+    /// <summary>Reads more of an incomplete message, unless a deadline passes.</summary>
+    private async ValueTask<ReadResult> ReadMoreAsync(CancellationToken ends)
+    {
+        var reading = input.ReadAsync(ends).AsTask();
+        do
+        {
+            var isStalled = !reading.IsCompleted && time.GetElapsedTime(_progressSince) >= Stall.BlockingMax;
+            if ((isStalled && parser.IsBlockingOthers) || time.GetElapsedTime(_messageSince) >= MessageTimeout)
+            {
+                throw new TimeoutException("The end of a message has not arrived in time.");
+            }
+        }
+        while (!await Stall.CompletesAsync(reading, time).ConfigureAwait(false));
+        var read = await reading.ConfigureAwait(false);
+        _progressBytes += read.Buffer.Length;
+        if (_progressBytes >= Stall.ProgressBytesMin)
+        {
+            (_progressSince, _progressBytes) = (time.GetTimestamp(), 0);
+        }
+        return read;
     }
 }

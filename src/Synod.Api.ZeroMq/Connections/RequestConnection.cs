@@ -34,6 +34,7 @@ internal sealed class RequestConnection
         _outbox = new Outbox(output, options.UnsentBytesPerConnectionMax, unsent, options.StallMax)
         {
             RoomAgain = _room.Set,
+            Time = time,
         };
     }
 
@@ -41,7 +42,7 @@ internal sealed class RequestConnection
     public required Caller Caller { get; init; }
 
     /// <summary>Whether there is room for another answer.</summary>
-    public bool HasRoom => _outbox.HasRoom();
+    public bool HasRoom(int bytes) => _outbox.HasRoom(bytes);
 
     /// <summary>Serves requests until the client or the node closes the connection.</summary>
     public Task RunAsync(PipeReader input, MessageParser parser, CancellationToken closed) =>
@@ -68,9 +69,13 @@ internal sealed class RequestConnection
             await WaitForRoomAsync(ends).ConfigureAwait(false);
             return;
         }
+        var request = new Request(message, EnvelopeOf(message), this);
+        if (request.RepeatedBytes() is > Outbox.SmallBytes and var repeated && !HasRoom(repeated))
+        {
+            throw new IOException("Even a refusal of the request would exceed the budget for answers.");
+        }
         _received.Add(message.Length);
         Interlocked.Increment(ref _running);
-        var request = new Request(message, EnvelopeOf(message), this);
         if (message.Problem is { } problem)
         {
             request.NotDone(message.IsProblemTemporary ? Reasons.Retry : Reasons.Limit, problem);

@@ -15,6 +15,9 @@ namespace Synod.Api.ZeroMq.Messages;
 /// <param name="stallMax">A client that reads nothing for this time is given up.</param>
 internal sealed class Outbox(PipeWriter output, int bytesMax, ByteBudget budget, TimeSpan stallMax)
 {
+    /// <summary>Each client may hold this much although the budget is spent.</summary>
+    public const int SmallBytes = 16 * 1024;
+
     private const int KeptBytesMax = 64 * 1024;
 
     /// <summary>Messages are passed on in pieces, so that each piece that a slow client reads counts.</summary>
@@ -25,12 +28,15 @@ internal sealed class Outbox(PipeWriter output, int bytesMax, ByteBudget budget,
     private ByteWriter _held = new(0);
     private int _heldTaken;
     private long _waiting;
+    private long _reserved;
     private int _isStarving;
     private bool _isFlushing;
     private bool _isEnded;
 
     /// <summary>The number of bytes that wait for the client to read.</summary>
     public long WaitingBytes => Interlocked.Read(ref _waiting);
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Called after bytes were sent, if <see cref="HasRoom"/> was false before.</summary>
     public required Action RoomAgain { get; init; }
@@ -42,15 +48,24 @@ internal sealed class Outbox(PipeWriter output, int bytesMax, ByteBudget budget,
     public Task Sent => _sent.Task;
 
     /// <summary>Whether there is room for another message.</summary>
-    public bool HasRoom()
+    /// <param name="bytes">The length of the message; 0 if it is short or not known yet.</param>
+    /// <param name="reserved">The part of it that is already reserved.</param>
+    public bool HasRoom(long bytes = 0, long reserved = 0)
     {
-        if (HasRoomNow())
+        if (HasRoomNow(bytes, reserved))
         {
             return true;
         }
         // The second check notices bytes that were sent before the flag was set.
         Interlocked.Exchange(ref _isStarving, 1);
-        return HasRoomNow();
+        return HasRoomNow(bytes, reserved);
+    }
+
+    /// <summary>Counts bytes of a message that is still being written, or releases them.</summary>
+    public void Reserve(long bytes)
+    {
+        Interlocked.Add(ref _reserved, bytes);
+        budget.Add(bytes);
     }
 
     /// <summary>Sends a message. It never blocks.</summary>
@@ -91,10 +106,13 @@ internal sealed class Outbox(PipeWriter output, int bytesMax, ByteBudget budget,
         }
     }
 
-    private bool HasRoomNow()
+    private bool HasRoomNow(long bytes, long reserved)
     {
-        var waiting = WaitingBytes;
-        return waiting == 0 || (waiting < bytesMax && !budget.IsSpent);
+        var ahead = WaitingBytes + (bytes == 0 ? 0 : Interlocked.Read(ref _reserved) - reserved);
+        // Half of the budget is left for clients that have read everything, so that backlogs do not delay them.
+        return ahead == 0
+            ? bytes <= SmallBytes || !budget.IsSpentByOthers(reserved)
+            : ahead < bytesMax && !budget.IsHalfSpent;
     }
 
     /// <summary>Passes bytes to the connection. Returns false if it has taken them but accepts no more now.</summary>
@@ -123,7 +141,12 @@ internal sealed class Outbox(PipeWriter output, int bytesMax, ByteBudget budget,
         {
             while (true)
             {
-                var isClosed = (await flush.WaitAsync(stallMax).ConfigureAwait(false)).IsCompleted;
+                var isClosed = (await WaitForClientAsync(flush).ConfigureAwait(false)).IsCompleted;
+                if (budget.IsSpent)
+                {
+                    // Subscriptions of other clients can wait for the bytes that are released now.
+                    Interlocked.Exchange(ref _isStarving, 1);
+                }
                 lock (_gate)
                 {
                     _isEnded |= isClosed;
@@ -162,6 +185,20 @@ internal sealed class Outbox(PipeWriter output, int bytesMax, ByteBudget budget,
             }
         }
         TellRoom();
+    }
+
+    private async ValueTask<FlushResult> WaitForClientAsync(Task<FlushResult> flush)
+    {
+        var since = Time.GetTimestamp();
+        while (!await Stall.CompletesAsync(flush, Time).ConfigureAwait(false))
+        {
+            var stalled = Time.GetElapsedTime(since);
+            if (stalled >= stallMax || (stalled >= Stall.BlockingMax && budget.IsSpent && WaitingBytes > SmallBytes))
+            {
+                throw new TimeoutException("The client reads nothing.");
+            }
+        }
+        return await flush.ConfigureAwait(false);
     }
 
     private void TellRoom()

@@ -49,7 +49,7 @@ internal sealed class KeyCommands(StoreCalls calls, ZeroMqApiOptions options)
         answer.Frame(default);
         var page = new Page(answer, 1, int.MaxValue);
         store.Range(new RangeQuery { Key = request[0].Span }, ref page);
-        request.End(answer);
+        request.EndRead(answer);
     });
 
     private void List(Request request)
@@ -91,7 +91,7 @@ internal sealed class KeyCommands(StoreCalls calls, ZeroMqApiOptions options)
         answer.Number(revision == 0 ? result.Revision : revision);
         answer.Frame(page.Next);
         answer.Append(keys);
-        request.End(answer);
+        request.EndRead(answer);
     }
 
     private void Put(Request request)

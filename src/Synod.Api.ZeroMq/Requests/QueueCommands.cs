@@ -185,7 +185,7 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
                     answer.Number(owner.CreateRevision);
                     answer.Frame(owner.Key.Span);
                 }
-                request.End(answer);
+                request.EndRead(answer);
                 return;
             }
             await ChangeWait.RunAsync(

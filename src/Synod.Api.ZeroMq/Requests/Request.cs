@@ -82,6 +82,26 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
     /// <summary>Sends an answer.</summary>
     public void End(MessageWriter answer) => connection.Answer(answer.End(), message.Length);
 
+    /// <summary>Sends the answer to a read, or refuses the read if there is no room. Never for a change.</summary>
+    public void EndRead(MessageWriter answer)
+    {
+        if (HasRoomForRead(answer.Length))
+        {
+            End(answer);
+        }
+    }
+
+    /// <summary>The length of the envelope and the sequence number, which every answer repeats.</summary>
+    public int RepeatedBytes()
+    {
+        var bytes = Frame(2).Length;
+        for (var index = 0; index < envelopeFrames; index++)
+        {
+            bytes += message[index].Length;
+        }
+        return bytes;
+    }
+
     /// <summary>Answers that the command changed nothing.</summary>
     public void NotDone(string reason, string text) => Answer("not-done"u8, reason, text);
 
@@ -89,9 +109,9 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
     public void Unknown(string reason, string text) => Answer("unknown"u8, reason, text);
 
     /// <summary>Whether the client has room for the answer to a read. If not, the request is answered.</summary>
-    public bool HasRoomForRead()
+    public bool HasRoomForRead(int bytes = 0)
     {
-        if (connection.HasRoom)
+        if (connection.HasRoom(bytes))
         {
             return true;
         }

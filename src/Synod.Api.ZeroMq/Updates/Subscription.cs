@@ -16,8 +16,13 @@ internal sealed class Subscription : Watcher
 {
     private readonly UpdateConnection _connection;
     private readonly ReadOnlyMemory<byte> _topic;
-    private readonly MessageWriter _message = new();
     private long _last;
+
+    /// <summary>The message that is being written. Its bytes are reserved in the outbox.</summary>
+    private MessageWriter? _message;
+
+    /// <summary>The length of a message that had no room; 0 if the last event was taken.</summary>
+    private long _wantedBytes;
 
     /// <summary>The revision of the message that is being written; 0 if there is none.</summary>
     private long _revision;
@@ -41,10 +46,13 @@ internal sealed class Subscription : Watcher
     public bool IsRemoved { get; set; }
 
     /// <inheritdoc/>
-    public override bool HasRoom => _connection.Outbox.HasRoom();
+    public override bool HasRoom => _connection.Outbox.HasRoom(_wantedBytes);
 
     /// <inheritdoc/>
-    public override bool IsWaitingForOthers => _connection.Outbox.WaitingBytes == 0;
+    public override bool HasDroppedRevision => _wantedBytes > 0;
+
+    /// <inheritdoc/>
+    public override bool IsWaitingForOthers => HasDroppedRevision || _connection.Outbox.WaitingBytes == 0;
 
     /// <inheritdoc/>
     public override void Created(long revision)
@@ -59,12 +67,26 @@ internal sealed class Subscription : Watcher
         if (e.KeyValue.ModRevision != _revision)
         {
             EndMessage();
+        }
+        // The hub gives an event to all subscriptions before any of them sends it, so each copy must count at once.
+        var reserved = _message?.Length ?? 0;
+        var bytes = (long)(_message?.Length ?? _topic.Length) + e.KeyValue.Key.Length + e.KeyValue.Value.Length;
+        _wantedBytes = _connection.Outbox.HasRoom(bytes, reserved) ? 0 : bytes;
+        if (HasDroppedRevision)
+        {
+            ReleaseMessage(); // The hub repeats the whole revision from the history.
+            return;
+        }
+        if (_message is null)
+        {
             _revision = e.KeyValue.ModRevision;
-            Begin(_last, _revision);
+            _message = Begin(_connection.SpareWriter ?? new MessageWriter(), _last, _revision);
+            _connection.SpareWriter = null;
         }
         _message.Frame(e.IsDelete ? "delete"u8 : "put"u8);
         _message.Frame(e.KeyValue.Key);
         _message.Frame(e.IsDelete ? default : e.KeyValue.Value);
+        _connection.Outbox.Reserve(_message.Length - reserved);
     }
 
     /// <inheritdoc/>
@@ -84,9 +106,9 @@ internal sealed class Subscription : Watcher
         {
             return; // The next one that the client can take has the same content.
         }
-        Begin(_last, Math.Max(_last, revision));
+        var message = Begin(MessageWriter.Scratch(), _last, Math.Max(_last, revision));
         _last = Math.Max(_last, revision);
-        _connection.Outbox.Post(_message.End());
+        _connection.Outbox.Post(message.End());
     }
 
     /// <inheritdoc/>
@@ -121,28 +143,38 @@ internal sealed class Subscription : Watcher
     {
         // A previous revision that the client cannot have: it takes a new snapshot.
         var lost = Math.Max(_last + 1, compactedRevision);
-        Begin(lost, lost);
-        _message.Frame("lost"u8);
-        _message.Frame(default);
-        _message.Frame(why);
-        _connection.Outbox.Post(_message.End());
+        var message = Begin(MessageWriter.Scratch(), lost, lost);
+        message.Frame("lost"u8);
+        message.Frame(default);
+        message.Frame(why);
+        _connection.Outbox.Post(message.End());
     }
 
-    private void Begin(long previous, long revision)
+    private MessageWriter Begin(MessageWriter message, long previous, long revision)
     {
-        _message.Clear();
-        _message.Frame(_topic.Span);
-        _message.Number(previous);
-        _message.Number(revision);
+        message.Frame(_topic.Span);
+        message.Number(previous);
+        message.Number(revision);
+        return message;
     }
 
     private void EndMessage()
     {
-        if (_revision != 0)
+        if (_message is not null)
         {
             _connection.Outbox.Post(_message.End());
             _last = _revision;
-            _revision = 0;
+            ReleaseMessage();
+        }
+    }
+
+    private void ReleaseMessage()
+    {
+        if (_message is not null)
+        {
+            _connection.Outbox.Reserve(-_message.Length);
+            _message.Clear();
+            (_connection.SpareWriter, _message, _revision) = (_message, null, 0);
         }
     }
 }

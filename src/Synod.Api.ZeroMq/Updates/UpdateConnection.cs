@@ -42,6 +42,7 @@ internal sealed class UpdateConnection : WatchStream
         {
             // The hub looks for room in each turn. Without this call the next turn could be late.
             RoomAgain = () => node.Submit(new HubCall(static (_, _) => { })),
+            Time = time,
         };
     }
 
@@ -50,6 +51,9 @@ internal sealed class UpdateConnection : WatchStream
 
     /// <summary>The messages for the client.</summary>
     public Outbox Outbox { get; }
+
+    /// <summary>An empty writer that the subscriptions share. Only the apply actor uses it.</summary>
+    public MessageWriter? SpareWriter { get; set; }
 
     /// <summary>Serves subscriptions until the client or the node closes the connection.</summary>
     public async Task RunAsync(PipeReader input, MessageParser parser, CancellationToken closed)

@@ -1,0 +1,195 @@
+using System.IO.Pipelines;
+using Synod.Api.ZeroMq.Connections;
+using Synod.Api.ZeroMq.Messages;
+using Synod.Api.ZeroMq.Requests;
+using Synod.Api.ZeroMq.Updates;
+using Synod.Client.ZeroMq;
+using Synod.Engine.Requests;
+using Synod.Protocol.ZeroMq;
+
+namespace Synod.Api.ZeroMq.Tests;
+
+/// <summary>All connections together stay within the budgets.</summary>
+public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<ServerUnderTest>
+{
+    private const int BudgetBytes = 200_000;
+    private const int ValueBytes = 90_000;
+
+    private readonly ByteBudget _budget = new(BudgetBytes);
+
+    /// <summary>The long value is the second change of its revision, so a begun message must be repeated.</summary>
+    [Theory]
+    [InlineData(20, 1)]
+    [InlineData(1, 20)]
+    [Checklist("30")]
+    public async Task Many_subscriptions_get_a_long_event_within_the_budget(int connections, int topics)
+    {
+        await using var client = server.Client();
+        var wires = Enumerable.Range(0, connections).Select(_ => new Wire()).ToList();
+        var serving = wires.ConvertAll(wire =>
+            new UpdateConnection(server.Node, new(), _budget, wire.Output.Writer, TimeProvider.System)
+                .RunAsync(wire.Input.Reader, NewParser(), CancellationToken.None));
+        var key = new string('k', topics);
+        foreach (var wire in wires)
+        {
+            for (var length = 1; length <= topics; length++)
+            {
+                await wire.Input.Writer.WriteAsync(Encode($"\u00010 {key[..length]}"));
+                await wire.ReceiveAsync();
+            }
+        }
+        await client.CallAsync("txn", ["put", key + "a", "a", "", "put", key + "b", new byte[ValueBytes], ""]);
+        await client.PutAsync(key, "last");
+        using (server.HoldApplied())
+        {
+            Assert.InRange(_budget.Bytes, ValueBytes, BudgetBytes + ValueBytes);
+        }
+        await Task.WhenAll(wires.Select(async wire =>
+        {
+            List<Message> messages = [];
+            while (messages.Count < 2 * topics)
+            {
+                messages.Add(await wire.ReceiveAsync());
+            }
+            Assert.All(messages.GroupBy(message => Text(message, 0)), topic =>
+            {
+                Assert.Equal([(9, ValueBytes), (6, 4)], topic.Select(m => (m.Count, m[m.Count - 1].Length)));
+                Assert.Equal(Text(topic.First(), 2), Text(topic.Last(), 1));
+            });
+            await wire.Input.Writer.CompleteAsync();
+        }));
+        await Task.WhenAll(serving).WaitAsync(RawClient.Patience);
+        using (server.HoldApplied())
+        {
+            Assert.Equal(0, _budget.Bytes);
+        }
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public void Bodies_that_follow_many_headers_stay_within_the_budget()
+    {
+        var request = Encode("put", new byte[ValueBytes]);
+        var parsers = Enumerable.Range(0, 20).Select(_ => NewParser(_budget)).ToList();
+        Assert.All(parsers, parser => Assert.Null(Parse(parser, request[..100])));
+        Assert.All(parsers, parser => Assert.Null(Parse(parser, request[100..^1])));
+        Assert.InRange(_budget.Bytes, ValueBytes, BudgetBytes + ValueBytes);
+        var messages = parsers.ConvertAll(parser => Parse(parser, request[^1..])!);
+        Assert.Equal(ValueBytes, messages[0][1].Length);
+        Assert.Equal((true, "put", 0), (messages[^1].IsProblemTemporary, Text(messages[^1], 0), _budget.Bytes));
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task A_spent_budget_refuses_long_answers_but_no_writes_or_short_reads()
+    {
+        var (wire, options) = (new Wire(), new ZeroMqApiOptions());
+        var keys = new KeyCommands(new StoreCalls(server.Node, options.RequestBytesMax), options);
+        var connection = new RequestConnection(
+            new(keys.All, server.Node), options, new(long.MaxValue), _budget, wire.Output.Writer, TimeProvider.System)
+        {
+            Caller = Caller.Anonymous,
+        };
+        var serving = connection.RunAsync(wire.Input.Reader, NewParser(), CancellationToken.None);
+        _budget.Add(BudgetBytes);
+        Assert.Equal("done", Text(await wire.AskAsync("put", "", 1, "long", new byte[ValueBytes]), 1));
+        Assert.Equal("done", Text(await wire.AskAsync("get", "", 2, "ready"), 1));
+        Assert.Equal("retry", Text(await wire.AskAsync("get", "", 3, "long"), 2));
+        Assert.Equal("retry", Text(await wire.AskAsync("list", "", 4, "long"), 2));
+        await wire.Input.Writer.WriteAsync(Encode("get", "", new byte[Outbox.SmallBytes + 1], "ready"));
+        await Assert.ThrowsAsync<IOException>(() => serving.WaitAsync(RawClient.Patience));
+    }
+
+    [Theory]
+    [InlineData(BudgetBytes, 10)]
+    [InlineData(0, 120)]
+    [Checklist("30")]
+    public async Task A_stalled_request_ends_early_only_if_it_blocks_others(int bytesOfOthers, int seconds)
+    {
+        var (wire, time) = (new Wire(), new SkippingTime());
+        using var parser = NewParser(_budget);
+        Parse(parser, Encode(new byte[ValueBytes])[..^1]);
+        _budget.Add(bytesOfOthers);
+        var connection = new ClientConnection(wire.Input.Reader, parser, NewOutbox(wire, time), time);
+        await Assert.ThrowsAsync<TimeoutException>(() => connection.RunAsync((_, _) => default, default));
+        Assert.Equal(seconds, time.GetTimestamp());
+    }
+
+    [Theory]
+    [InlineData(BudgetBytes, 10)]
+    [InlineData(0, 30)]
+    [Checklist("30")]
+    public async Task An_unread_answer_ends_early_only_if_it_blocks_others(int bytesOfOthers, int seconds)
+    {
+        var time = new SkippingTime();
+        var outbox = NewOutbox(new Wire(), time);
+        _budget.Add(bytesOfOthers);
+        outbox.Post(new byte[ValueBytes]);
+        await Assert.ThrowsAsync<TimeoutException>(() => outbox.Sent);
+        Assert.Equal(seconds, time.GetTimestamp());
+    }
+
+    private Outbox NewOutbox(Wire wire, TimeProvider time) =>
+        new(wire.Output.Writer, BudgetBytes, _budget, TimeSpan.FromSeconds(30)) { RoomAgain = () => { }, Time = time };
+
+    private static MessageParser NewParser(ByteBudget? budget = null) =>
+        new(int.MaxValue, int.MaxValue, budget ?? new(long.MaxValue));
+
+    private static Message? Parse(MessageParser parser, ReadOnlyMemory<byte> bytes) =>
+        parser.TryRead(ref bytes, out var message) ? message : null;
+
+    private static string Text(Message message, int index) => new Frame(message[index]).ToString();
+
+    private static ReadOnlyMemory<byte> Encode(params Frame[] frames)
+    {
+        var writer = new MessageWriter();
+        Array.ForEach(frames, frame => writer.Frame(frame.Bytes.Span));
+        return writer.End().ToArray();
+    }
+
+    /// <summary>A connection without the buffers of the operating system.</summary>
+    private sealed class Wire
+    {
+        public Pipe Input { get; } = new();
+
+        public Pipe Output { get; } = new();
+
+        public async Task<Message> AskAsync(params Frame[] frames)
+        {
+            await Input.Writer.WriteAsync(Encode(frames));
+            return await ReceiveAsync();
+        }
+
+        public async Task<Message> ReceiveAsync()
+        {
+            using var parser = NewParser();
+            while (true)
+            {
+                var buffer = (await Output.Reader.ReadAsync().AsTask().WaitAsync(RawClient.Patience)).Buffer;
+                var rest = buffer.First;
+                var isComplete = parser.TryRead(ref rest, out var message);
+                Output.Reader.AdvanceTo(buffer.GetPosition(buffer.First.Length - rest.Length));
+                if (isComplete)
+                {
+                    return message;
+                }
+            }
+        }
+    }
+
+    /// <summary>A clock in seconds that skips each wait.</summary>
+    private sealed class SkippingTime : TimeProvider
+    {
+        private long _seconds;
+
+        public override long TimestampFrequency => 1;
+
+        public override long GetTimestamp() => Interlocked.Read(ref _seconds);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Interlocked.Add(ref _seconds, (long)dueTime.TotalSeconds);
+            return base.CreateTimer(callback, state, TimeSpan.Zero, period);
+        }
+    }
+}
