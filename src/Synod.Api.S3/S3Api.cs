@@ -32,6 +32,7 @@ public sealed class S3Api : IDedicatedHttpApi
     private readonly RequestAuthenticator _authenticator;
     private readonly ConcurrencyLimiter _transfers;
     private readonly ConcurrencyLimiter _batches;
+    private readonly AnswerBudget _answers;
 
     /// <summary>Creates the API for a node that has an object store.</summary>
     public S3Api(HostedNode node, IReadOnlyList<string> listenUrls, bool waivesCertificates = false)
@@ -39,6 +40,7 @@ public sealed class S3Api : IDedicatedHttpApi
         _store = node.Blobs ?? throw new ArgumentException("The node has no object store.", nameof(node));
         (_time, ListenUrls, WaivesCertificates) = (node.Http.Time, listenUrls, waivesCertificates);
         _authenticator = new RequestAuthenticator(node.Authenticator, needsUsers: waivesCertificates);
+        _answers = new AnswerBudget(node.Memory.RequestsBytesMax);
         _transfers = new ConcurrencyLimiter(new ConcurrencyLimiterOptions
         {
             PermitLimit = (int)Math.Clamp(node.Memory.RequestsBytesMax / TransferBytes, TransfersMin, TransfersMax),
@@ -67,7 +69,7 @@ public sealed class S3Api : IDedicatedHttpApi
         }
         try
         {
-            using var call = new S3Call(http, _store, _transfers, _batches, _time);
+            using var call = new S3Call(http, _store, _transfers, _batches, _answers, _time);
             if (call is { Method: "POST", Target: { Bucket: "", Subresource: "access-key" } })
             {
                 await _authenticator.SendAccessKeyAsync(call);
@@ -112,8 +114,10 @@ public sealed class S3Api : IDedicatedHttpApi
         }
         http.Response.StatusCode = error.Status;
         http.Response.Headers.ContentRange = error.ContentRange;
-        await Xml.SendAsync(http, new(
+        var body = Xml.ToBytes(new(
             "Error", Xml.Of("Code", error.Code), Xml.Of("Message", error.Message), error.Details,
             Xml.Of("RequestId", http.TraceIdentifier)));
+        (http.Response.ContentType, http.Response.ContentLength) = (Xml.ContentType, body.Length);
+        await http.Response.Body.WriteAsync(body);
     }
 }

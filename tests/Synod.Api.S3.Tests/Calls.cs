@@ -11,10 +11,12 @@ internal static class Calls
     private static readonly ConcurrencyLimiter Unlimited = new(new() { PermitLimit = int.MaxValue });
 
     public static S3Call Of(
-        string method, string target, ManualTime? time = null, BlobNode? store = null, RateLimiter? batches = null)
+        string method, string target, TimeProvider? time = null, BlobNode? store = null, RateLimiter? batches = null,
+        RateLimiter? transfers = null, AnswerBudget? answers = null)
     {
         var http = new DefaultHttpContext { Request = { Method = method } };
         http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget = target;
-        return new S3Call(http, store!, null!, batches ?? Unlimited, time ?? new ManualTime());
+        return new S3Call(
+            http, store!, transfers!, batches ?? Unlimited, answers ?? new(long.MaxValue), time ?? new ManualTime());
     }
 }

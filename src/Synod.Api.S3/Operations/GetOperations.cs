@@ -40,7 +40,7 @@ internal static class GetOperations
         }
         for (; !piece.IsEmpty; piece = await content.NextAsync(WriteBytesMax))
         {
-            await response.Body.WriteAsync(piece, call.RestartIdleTimeout());
+            await call.WriteBodyAsync(piece, call.RestartIdleTimeout());
         }
     }
 

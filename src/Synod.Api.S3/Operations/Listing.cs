@@ -94,10 +94,16 @@ internal sealed class Listing(S3Call call, Bucket bucket)
         }
     }
 
-    private Task SendAsync(string root, params object?[] fields) => call.SendAsync(
-        root, fields, Name("Prefix", _prefix), Name("Delimiter", _delimiter.Length > 0 ? _delimiter : null),
-        Xml.Of("EncodingType", call.Target["encoding-type"]), Xml.Of("IsTruncated", _next is not null),
-        _entries.Select(static entry => entry.Element).OrderBy(static element => element.Name == "CommonPrefixes"));
+    private Task SendAsync(string root, params object?[] fields)
+    {
+        // The entries are released, because only the encoded bytes count in the budget while the client reads.
+        var entries = _entries.Select(static entry => entry.Element)
+            .OrderBy(static element => element.Name == "CommonPrefixes").ToList();
+        _entries.Clear();
+        return call.SendAsync(
+            root, fields, Name("Prefix", _prefix), Name("Delimiter", _delimiter.Length > 0 ? _delimiter : null),
+            Xml.Of("EncodingType", call.Target["encoding-type"]), Xml.Of("IsTruncated", _next is not null), entries);
+    }
 
     private XElement? Name(string element, string? name) =>
         Xml.Of(

@@ -13,7 +13,8 @@ namespace Synod.Api.S3.Protocol;
 
 /// <summary>One request with its caller and its answer.</summary>
 internal sealed class S3Call(
-    HttpContext http, BlobNode store, RateLimiter transfers, RateLimiter batches, TimeProvider time) : IDisposable
+    HttpContext http, BlobNode store, RateLimiter transfers, RateLimiter batches, AnswerBudget answers,
+    TimeProvider time) : IDisposable
 {
     /// <summary>Roles grant access to the object <c>b/k</c> as if it were the key <c>s3/b/k</c>.</summary>
     private const string RightsPrefix = "s3/";
@@ -26,6 +27,11 @@ internal sealed class S3Call(
 
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
 
+    /// <summary>The longest wait for a permit. The AWS clients give up after a minute without an answer.</summary>
+    private static readonly TimeSpan QueueTimeout = TimeSpan.FromSeconds(50);
+
+    private StallMonitor? _stall;
+    private int _answerBytes;
     private RateLimitLease? _permit;
     private CancellationTokenSource? _idle;
     private CancellationTokenRegistration _abort;
@@ -85,10 +91,25 @@ internal sealed class S3Call(
     /// <summary>Waits until the node has memory for a transfer.</summary>
     public async Task ReserveAsync(long bytes)
     {
-        if (bytes > SmallBytesMax && !(_permit ??= await transfers.AcquireAsync(1, http.RequestAborted)).IsAcquired)
+        if (bytes <= SmallBytesMax || _permit is { IsAcquired: true })
+        {
+            return;
+        }
+        using var deadline = new CancellationTokenSource(QueueTimeout, time);
+        using var abort = http.RequestAborted.Register(deadline.Cancel);
+        try
+        {
+            _permit = await transfers.AcquireAsync(1, deadline.Token);
+        }
+        catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
+        {
+            // The answer is the same as for a full queue.
+        }
+        if (_permit is not { IsAcquired: true })
         {
             throw new S3Exception(503, "SlowDown", "Too many uploads and downloads wait on this node.");
         }
+        _stall ??= new StallMonitor(http, IsBlockingOthers, time);
     }
 
     /// <summary>
@@ -118,8 +139,10 @@ internal sealed class S3Call(
     /// <summary>Reads from the body of the request, unless the client sends too slowly.</summary>
     public async ValueTask<int> ReadBodyAsync(Memory<byte> buffer)
     {
+        _stall?.BeginWait();
         var count = await http.Request.Body.ReadAsync(buffer, _idle?.Token ?? RestartIdleTimeout());
         _bytesSinceRestart += count;
+        _stall?.EndWait(hasProgressed: _bytesSinceRestart >= ProgressBytesMin);
         if (_bytesSinceRestart >= ProgressBytesMin)
         {
             RestartIdleTimeout();
@@ -127,13 +150,62 @@ internal sealed class S3Call(
         return count;
     }
 
-    public Task SendAsync(string root, params object?[] content) =>
-        Xml.SendAsync(http, Xml.InNamespace(new XElement(root, content)));
+    public async ValueTask WriteBodyAsync(ReadOnlyMemory<byte> piece, CancellationToken cancelled)
+    {
+        _stall?.BeginWait();
+        await http.Response.Body.WriteAsync(piece, cancelled);
+        _stall?.EndWait(hasProgressed: true);
+    }
+
+    public Task SendAsync(string root, params object?[] content)
+    {
+        var document = Xml.InNamespace(new XElement(root, content));
+        var bytes = Xml.ToBytes(document);
+        document.RemoveAll(); // Otherwise one element that the caller holds would keep all others in memory.
+        return SendXmlAsync(bytes);
+    }
 
     public void Dispose()
     {
+        _stall?.Dispose();
+        answers.Add(-Interlocked.Exchange(ref _answerBytes, 0));
         _permit?.Dispose();
         _abort.Dispose();
         _idle?.Dispose();
+    }
+
+    private async Task SendXmlAsync(byte[] bytes)
+    {
+        if (bytes.Length > SmallBytesMax)
+        {
+            // Only a read is refused, because SlowDown tells the client that nothing has changed.
+            if (Method == "GET" && answers.IsSpent)
+            {
+                throw new S3Exception(503, "SlowDown", "Too many answers wait for clients to read them.");
+            }
+            _answerBytes = bytes.Length;
+            answers.Add(bytes.Length);
+            _stall ??= new StallMonitor(http, IsBlockingOthers, time);
+        }
+        (http.Response.ContentType, http.Response.ContentLength) = (Xml.ContentType, bytes.Length);
+        // The server copies each write into its own buffers, so the pieces are short.
+        for (var at = 0; at < bytes.Length; at += ProgressBytesMin)
+        {
+            var piece = bytes.AsMemory(at, Math.Min(ProgressBytesMin, bytes.Length - at));
+            await WriteBodyAsync(piece, CancellationToken.None);
+        }
+    }
+
+    private bool IsBlockingOthers()
+    {
+        try
+        {
+            return (_answerBytes > 0 && answers.IsSpent)
+                || (_permit is not null && transfers.GetStatistics() is { CurrentQueuedCount: > 0 });
+        }
+        catch (ObjectDisposedException)
+        {
+            return false; // The node stops. An exception in a timer would end the process.
+        }
     }
 }

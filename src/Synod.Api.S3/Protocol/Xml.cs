@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Unicode;
 using System.Xml;
 using System.Xml.Linq;
-using Microsoft.AspNetCore.Http;
 using Synod.Api.S3.Bodies;
 
 namespace Synod.Api.S3.Protocol;
@@ -11,6 +10,8 @@ namespace Synod.Api.S3.Protocol;
 /// <summary>The XML of requests and answers.</summary>
 internal static class Xml
 {
+    public const string ContentType = "application/xml";
+
     private const int BytesMax = 3 << 20;
     private const int DepthMax = 8;
     private const int NodesMax = 200_000;
@@ -81,15 +82,14 @@ internal static class Xml
         return XElement.Load(reader);
     }
 
-    public static async Task SendAsync(HttpContext http, XElement root)
+    public static byte[] ToBytes(XElement root)
     {
         using var bytes = new MemoryStream();
         using (var writer = XmlWriter.Create(bytes, Writing))
         {
             root.Save(writer);
         }
-        (http.Response.ContentType, http.Response.ContentLength) = ("application/xml", bytes.Length);
-        await http.Response.Body.WriteAsync(bytes.GetBuffer().AsMemory(0, (int)bytes.Length));
+        return bytes.ToArray();
     }
 
     /// <summary>The encoding is always UTF-8, because another one could hide the length of a tag.</summary>
