@@ -41,12 +41,10 @@ public sealed class ZeoApi : IConnectionApi
         _log = loggers.CreateLogger("Synod.Api.Zeo");
     }
 
-    /// <summary>
-    /// The answers that clients have not taken. If they use this part of the memory, clients with many are disconnected.
-    /// </summary>
-    private const int UnsentMemoryParts = 16;
+    internal ClientMemory Memory { get; init; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
-    internal ByteWindow Unsent { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / UnsentMemoryParts);
+    /// <summary>The source of the timers that look for stalled clients.</summary>
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>The users of the cluster; null for connections inside this process.</summary>
     internal Authenticator? Authenticator { get; }

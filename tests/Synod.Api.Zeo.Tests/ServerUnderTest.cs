@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Synod.Api.Zeo.Connections;
 using Synod.Api.Zeo.Databases;
 using Synod.Hosting;
 using Synod.Hosting.Cluster;
@@ -16,9 +17,15 @@ public sealed class ServerUnderTest : IAsyncLifetime
 
     internal string SocketPath => Path.Combine(_directory, "zeo");
 
+    internal int Databases { get; init; } = Names.Length;
+
+    internal ClientMemory Memory { get; init; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
+
     public async Task InitializeAsync()
     {
-        var databases = Names
+        var databases = Names.Take(Databases)
             .Select(static name => new ZeoDatabase(name) { RemovesUnreachable = name != KeepingDatabase }).ToArray();
         var (client, peer) = (FreeUrl(), FreeUrl());
         _host = await NodeHost.StartAsync(
@@ -31,7 +38,14 @@ public sealed class ServerUnderTest : IAsyncLifetime
                 ListenPeerUrl = peer,
                 InitialCluster = [new ClusterMember("n1", peer)],
                 Groups = [.. databases.Select(static (database, place) => database.GroupOf((uint)place + 1))],
-                ConnectionApis = [hosted => new ZeoApi(hosted, databases, [$"unix://{SocketPath}"], NullLoggerFactory.Instance)],
+                ConnectionApis =
+                [
+                    hosted => new ZeoApi(hosted, databases, [$"unix://{SocketPath}"], NullLoggerFactory.Instance)
+                    {
+                        Memory = Memory,
+                        Time = Time,
+                    },
+                ],
             },
             NullLoggerFactory.Instance);
     }

@@ -25,7 +25,7 @@ internal sealed class TestClient : IDisposable
 
     public TestClient(string socketPath, string? database)
     {
-        _socket.ReceiveTimeout = (int)Patience.TotalMilliseconds;
+        _socket.SendTimeout = _socket.ReceiveTimeout = (int)Patience.TotalMilliseconds;
         _socket.Connect(new UnixDomainSocketEndPoint(socketPath));
         Assert.Equal("M5"u8, ReadMessage());
         if (database is not null)
@@ -104,6 +104,14 @@ internal sealed class TestClient : IDisposable
         var bytes = new byte[4 + message.Length];
         BinaryPrimitives.WriteInt32BigEndian(bytes, message.Length);
         message.CopyTo(bytes.AsSpan(4));
+        _socket.Send(bytes);
+    }
+
+    /// <summary>Sends a message without its last byte.</summary>
+    public void WriteIncomplete(int length)
+    {
+        var bytes = new byte[4 + length - 1];
+        BinaryPrimitives.WriteInt32BigEndian(bytes, length);
         _socket.Send(bytes);
     }
 

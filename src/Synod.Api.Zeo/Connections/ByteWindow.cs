@@ -9,16 +9,7 @@ internal sealed class ByteWindow(long bytesMax)
     private TaskCompletionSource? _room;
 
     /// <summary>Whether the producer should wait.</summary>
-    public bool IsFull
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _bytes > bytesMax;
-            }
-        }
-    }
+    public bool IsFull => Volatile.Read(ref _bytes) > bytesMax;
 
     /// <summary>Counts bytes that begin their way, and returns all that are on it.</summary>
     public long Add(int bytes)

@@ -28,7 +28,7 @@ internal sealed class ClientTransaction(ulong number, TransactionKey key, Transa
     public ulong DemandedTid => demandedTid;
 
     /// <summary>The operations that were not sent to the cluster yet.</summary>
-    public OperationWriter Operations { get; } = new();
+    public OperationWriter Operations { get; set; } = new();
 
     /// <summary>The number of pieces that were sent.</summary>
     public uint Pieces { get; set; }

@@ -6,24 +6,46 @@ namespace Synod.Api.Zeo.Connections;
 
 /// <summary>Writes the messages for one client in one order.</summary>
 /// <param name="connection">The connection.</param>
-/// <param name="all">The unsent bytes of all connections.</param>
+/// <param name="memory">The budgets of all connections.</param>
 /// <param name="close">Closes the connection.</param>
 #pragma warning disable CA1001 // The semaphore needs no disposal, because nothing uses its wait handle.
-internal sealed class ConnectionOutbox(ConnectionContext connection, ByteWindow all, Action<string> close)
+internal sealed class ConnectionOutbox(ConnectionContext connection, ClientMemory memory, Action<string> close)
 #pragma warning restore CA1001
 {
     /// <summary>A client that has not taken this many bytes of answers is disconnected.</summary>
     private const long UnsentBytesMax = 256L * 1024 * 1024;
 
+    /// <summary>Above this, the client's requests wait even if the node has memory. Invalidations go on.</summary>
+    private const long UnsentBytesForRequests = UnsentBytesMax / 2;
+
+    /// <summary>A client with no more unsent bytes than this counts as having read its answers.</summary>
+    private const long UnsentBytesWithoutBacklog = 16 * 1024;
+
     /// <summary>A blob is sent while there are fewer bytes than this in front of it.</summary>
     private const long UnsentBytesForBlobs = 4L * 1024 * 1024;
 
-    /// <summary>The sender flushes after this many bytes.</summary>
-    private const int FlushBytes = 1024 * 1024;
+    /// <summary>The sender flushes after this many bytes, also within a message, so that progress shows.</summary>
+    private const int FlushBytes = 256 * 1024;
 
     private readonly Channel<byte[]> _queue = Channel.CreateUnbounded<byte[]>();
-    private readonly ByteWindow _unsent = new(UnsentBytesForBlobs);
+    private readonly ByteWindow _blobs = new(UnsentBytesForBlobs);
+    private readonly ByteWindow _requests = new(UnsentBytesForRequests);
+    private readonly ByteWindow _backlog = new(UnsentBytesWithoutBacklog);
     private readonly SemaphoreSlim _writing = new(1);
+    private long _sentBytes;
+
+    public long SentBytes => Volatile.Read(ref _sentBytes);
+
+    public bool HasBacklog => _backlog.IsFull;
+
+    /// <summary>
+    /// Whether the client must read before it is served again. While there is memory it need not, because some clients
+    /// write all requests before they read.
+    /// </summary>
+    public bool MustDrain => _requests.IsFull || (HasBacklog && memory.UnsentSoftLimit.IsFull);
+
+    /// <summary>Whether an answer of unknown length may be created.</summary>
+    public bool HasRoom => !MustDrain && !memory.UnsentHardLimit.IsFull;
 
     /// <summary>Sends a message after all earlier ones. Any thread may call it.</summary>
     public void Send(byte[] message)
@@ -31,7 +53,7 @@ internal sealed class ConnectionOutbox(ConnectionContext connection, ByteWindow 
         Count(message);
         if (!_queue.Writer.TryWrite(message))
         {
-            all.Remove(message.Length);
+            Release(message.Length);
         }
     }
 
@@ -42,7 +64,7 @@ internal sealed class ConnectionOutbox(ConnectionContext connection, ByteWindow 
     /// <returns>False if there is no answer, or if other messages must be sent first.</returns>
     public bool TrySendNow(Func<byte[]?> answer)
     {
-        if (!_writing.Wait(0))
+        if (!HasRoom || !_writing.Wait(0))
         {
             return false;
         }
@@ -67,7 +89,22 @@ internal sealed class ConnectionOutbox(ConnectionContext connection, ByteWindow 
     }
 
     /// <summary>Waits until the client has taken most of what was sent.</summary>
-    public Task HasRoomAsync() => _unsent.WaitAsync(connection.ConnectionClosed);
+    public Task WaitForBlobRoomAsync() => _blobs.WaitAsync(connection.ConnectionClosed);
+
+    /// <summary>Waits for the end of <see cref="MustDrain"/>.</summary>
+    public async Task DrainAsync()
+    {
+        await _requests.WaitAsync(connection.ConnectionClosed).ConfigureAwait(false);
+        await Task.WhenAny(_backlog.WaitAsync(default), memory.UnsentSoftLimit.WaitAsync(default))
+            .WaitAsync(connection.ConnectionClosed).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits for <see cref="HasRoom"/>. The caller checks it again, because others can be faster.</summary>
+    public async Task WaitForRoomAsync()
+    {
+        await DrainAsync().ConfigureAwait(false);
+        await memory.UnsentHardLimit.WaitAsync(connection.ConnectionClosed).ConfigureAwait(false);
+    }
 
     /// <summary>No more messages are accepted.</summary>
     public void Complete() => _queue.Writer.TryComplete();
@@ -85,11 +122,23 @@ internal sealed class ConnectionOutbox(ConnectionContext connection, ByteWindow 
 
     private void Count(byte[] message)
     {
-        all.Add(message.Length);
-        if (_unsent.Add(message.Length) > UnsentBytesMax || (all.IsFull && _unsent.IsFull))
+        memory.UnsentSoftLimit.Add(message.Length);
+        memory.UnsentHardLimit.Add(message.Length);
+        _backlog.Add(message.Length);
+        _blobs.Add(message.Length);
+        if (_requests.Add(message.Length) > UnsentBytesMax)
         {
             close("the client does not read its answers");
         }
+    }
+
+    private void Release(int bytes)
+    {
+        memory.UnsentSoftLimit.Remove(bytes);
+        memory.UnsentHardLimit.Remove(bytes);
+        _backlog.Remove(bytes);
+        _blobs.Remove(bytes);
+        _requests.Remove(bytes);
     }
 
     /// <summary>Writes a message and some waiting ones, and then lets the next writer continue.</summary>
@@ -98,16 +147,16 @@ internal sealed class ConnectionOutbox(ConnectionContext connection, ByteWindow 
         var (output, bytes) = (connection.Transport.Output, first.Length);
         try
         {
-            if (first.Length > 0)
-            {
-                output.Write(first);
-            }
+            var rest = WritePart(first);
             while (bytes < FlushBytes && _queue.Reader.TryRead(out var message))
             {
                 bytes += message.Length;
-                output.Write(message);
+                rest = WritePart(message);
             }
-            await output.FlushAsync().ConfigureAwait(false);
+            while (await output.FlushAsync().ConfigureAwait(false) is { IsCompleted: false } && !rest.IsEmpty)
+            {
+                rest = WritePart(rest);
+            }
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or InvalidOperationException)
         {
@@ -115,9 +164,20 @@ internal sealed class ConnectionOutbox(ConnectionContext connection, ByteWindow 
         }
         finally
         {
-            _unsent.Remove(bytes);
-            all.Remove(bytes);
+            Release(bytes);
             _writing.Release();
         }
+    }
+
+    /// <summary>Copies at most <see cref="FlushBytes"/> to the transport, and returns the rest.</summary>
+    private ReadOnlyMemory<byte> WritePart(ReadOnlyMemory<byte> bytes)
+    {
+        var length = Math.Min(bytes.Length, FlushBytes);
+        if (length > 0)
+        {
+            connection.Transport.Output.Write(bytes.Span[..length]);
+            Interlocked.Add(ref _sentBytes, length);
+        }
+        return bytes[length..];
     }
 }

@@ -151,14 +151,10 @@ internal sealed class HistoryCalls(ZeoConnection connection)
     /// client has taken most of the earlier ones.
     /// </summary>
     private void SendChunk(ZeoRequest request, ulong oid, ulong tid, uint? chunk) =>
-        connection.Node.Submit(new Databases.ObjectQuery(
+        connection.Queries.Submit(
             linearizable: false,
             database =>
             {
-                if (connection.IsClosed)
-                {
-                    return; // Otherwise the rest of the blob would be read for nothing.
-                }
                 if (database.Tables.BlobChunks(oid, tid) is not { } chunks)
                 {
                     connection.Send(ZeoErrors.Missing(request.Id, oid));
@@ -179,14 +175,13 @@ internal sealed class HistoryCalls(ZeoConnection connection)
                 connection.Send(Push("receiveBlobStop", oid, tid, null));
                 connection.Send(ZeoMessage.Answer(request.Id, static (ref MessagePackWriter writer) => writer.WriteNil()));
                 connection.RequestEnded();
-            },
-            failure => connection.Close($"a blob cannot be read: {failure}")));
+            });
 
     private async Task ContinueAsync(ZeoRequest request, ulong oid, ulong tid, uint chunk)
     {
         try
         {
-            await connection.HasRoomAsync().ConfigureAwait(false);
+            await connection.WaitForBlobRoomAsync().ConfigureAwait(false);
             SendChunk(request, oid, tid, chunk);
         }
         catch (OperationCanceledException)

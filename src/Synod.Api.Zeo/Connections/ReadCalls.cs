@@ -11,6 +11,9 @@ internal sealed class ReadCalls(ZeoConnection connection)
 {
     private const uint NewOidsMax = 100;
 
+    /// <summary>The headers and ids around a loaded record.</summary>
+    private const int LoadOverheadBytesMax = 32;
+
     /// <summary>Stands for "the newest revision", which must be the newest in the whole cluster.</summary>
     private const ulong NewestTid = long.MaxValue;
 
@@ -90,6 +93,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
         revision.Data is not { } data || tables.IsRemoved(oid) ? ZeoErrors.Missing(request.Id, oid)
         : ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
         {
+            writer.GetSpan(data.Length + LoadOverheadBytesMax); // Otherwise the ids would double the buffer.
             writer.WriteArrayHeader(3);
             writer.Write(data.Span);
             ZeoMessage.WriteId(ref writer, revision.Tid);
@@ -121,7 +125,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
     {
         var reader = request.Read();
         var tid = reader.ReadId();
-        connection.Query(request, linearizable: false, database =>
+        connection.Query(request, linearizable: false, isScan: true, answer: database =>
         {
             if (database.Tables.WrittenSince(tid, InvalidationsMax) is not { } oids)
             {

@@ -16,6 +16,9 @@ internal sealed class TransactionCalls(ZeoConnection connection)
     /// <summary>Operations above this size are sent to the cluster before the vote.</summary>
     private const int PieceBytes = 512 * 1024;
 
+    /// <summary>A longer buffer is not reused. Otherwise each client would keep its largest record in memory.</summary>
+    private const int KeptBufferBytesMax = 2 * PieceBytes;
+
     private static ulong s_lastNumber;
 
     /// <summary>The connection's thread and the one that applies commands use the transaction.</summary>
@@ -217,7 +220,12 @@ internal sealed class TransactionCalls(ZeoConnection connection)
         operation(ref reader, open);
         if (open.TryCount(open.Operations.Length - before) && open.Operations.Length > PieceBytes)
         {
-            foreach (var piece in open.Operations.TakePieces(PieceBytes))
+            var operations = open.Operations;
+            if (operations.Length > KeptBufferBytesMax)
+            {
+                open.Operations = new OperationWriter();
+            }
+            foreach (var piece in operations.TakePieces(PieceBytes))
             {
                 _pieces.Enqueue((open, ObjectCommands.Add(open.Key, open.Pieces++, piece.Span)));
             }

@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Buffers.Binary;
 using MessagePack;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
@@ -46,9 +44,11 @@ internal sealed class ZeoConnection
     private readonly ByteWindow _unapplied = new(UnappliedBytesMax);
     private readonly Dictionary<string, ZeoCall> _calls;
     private readonly TransactionCalls _transactions;
-    private long _lastHeard = Environment.TickCount64;
+    private readonly ConnectionInput _input;
+    private readonly StallDetector _stalls;
     private IMapReader? _reader;
-    private long _skip;
+    private Task _lastSearch = Task.CompletedTask;
+    private volatile bool _waitsForMemory;
     private bool _isGreeted;
     private volatile bool _isClosed;
     private volatile bool _hasEnded;
@@ -57,7 +57,10 @@ internal sealed class ZeoConnection
     {
         (_connection, _api, _log) = (connection, api, log);
         Access = new DatabaseAccess(api.Authenticator, connection.Features.Get<Caller>());
-        _outbox = new ConnectionOutbox(connection, api.Unsent, Close);
+        _outbox = new ConnectionOutbox(connection, api.Memory, Close);
+        _input = new ConnectionInput(connection.Transport.Input);
+        _stalls = new StallDetector(_input, _outbox, api.Memory);
+        Queries = new QueryQueue(this, _outbox);
         _transactions = new TransactionCalls(this);
         _calls = new[]
             {
@@ -70,11 +73,13 @@ internal sealed class ZeoConnection
 
     public DatabaseAccess Access { get; }
 
+    public QueryQueue Queries { get; }
+
     /// <summary>Whether the connection has ended.</summary>
     public bool IsClosed => _isClosed;
 
     /// <summary>How long the client has sent nothing.</summary>
-    public TimeSpan Silence => TimeSpan.FromMilliseconds(Environment.TickCount64 - Interlocked.Read(ref _lastHeard));
+    public TimeSpan Silence => _input.Silence;
 
     /// <summary>The database of the client; null before it has registered.</summary>
     public ZeoDatabase? Database { get; private set; }
@@ -92,6 +97,10 @@ internal sealed class ZeoConnection
         var sending = _outbox.RunAsync();
         try
         {
+            var interval = StallDetector.CheckInterval;
+            // The disposal waits for a running check. Otherwise that check could abort a disposed connection.
+            await using var checks = _api.Time.CreateTimer(_ => CheckProgress(), null, interval, interval)
+                .ConfigureAwait(false);
             await ReadAllAsync().ConfigureAwait(false);
         }
         finally
@@ -120,7 +129,8 @@ internal sealed class ZeoConnection
     /// <returns>False if it needs a <see cref="Query"/>.</returns>
     public bool TryAnswerNow(Func<ObjectTables, byte[]?> answer)
     {
-        if (Volatile.Read(ref _reader) is not { } reader || !_outbox.TrySendNow(() => answer(new ObjectTables(reader))))
+        if (Queries.IsPaused || Volatile.Read(ref _reader) is not { } reader
+            || !_outbox.TrySendNow(() => answer(new ObjectTables(reader))))
         {
             return false;
         }
@@ -131,7 +141,7 @@ internal sealed class ZeoConnection
     public void PackFailed(string reason) => _log.PackFailed(Database!.Name, reason);
 
     /// <summary>Waits until the client has taken most of what was sent.</summary>
-    public Task HasRoomAsync() => _outbox.HasRoomAsync();
+    public Task WaitForBlobRoomAsync() => _outbox.WaitForBlobRoomAsync();
 
     /// <summary>Closes the connection. The client connects again, to this node or another one.</summary>
     public void Close(string reason)
@@ -148,18 +158,15 @@ internal sealed class ZeoConnection
     /// <param name="request">The request.</param>
     /// <param name="linearizable">Whether the answer must include everything that was committed anywhere before.</param>
     /// <param name="answer">Creates the answer. It runs on the thread that also reports commits, so the order is right.</param>
-    public void Query(in ZeoRequest request, bool linearizable, Func<ObjectDatabase, byte[]> answer)
+    /// <param name="isScan">Whether the answer can take long, so that other clients must be served after it.</param>
+    public void Query(
+        in ZeoRequest request, bool linearizable, Func<ObjectDatabase, byte[]> answer, bool isScan = false)
     {
         var id = request.Id;
-        Node.Submit(new ObjectQuery(
+        Queries.Submit(
             linearizable,
             database =>
             {
-                if (_isClosed)
-                {
-                    RequestEnded();
-                    return; // Nobody needs the answer, and other clients wait.
-                }
                 try
                 {
                     Send(answer(database));
@@ -170,11 +177,7 @@ internal sealed class ZeoConnection
                 }
                 RequestEnded();
             },
-            failure =>
-            {
-                RequestEnded();
-                Close($"a read is not possible: {failure}");
-            }));
+            isScan);
     }
 
     /// <summary>
@@ -186,7 +189,7 @@ internal sealed class ZeoConnection
         var id = request.Id;
         Node.Submit(new ObjectQuery(
             linearizable: false,
-            database => _ = SearchAsync(id, database.Freeze(), database.Progress, answer),
+            database => _lastSearch = SearchAsync(id, database.Freeze(), database.Progress, answer),
             failure =>
             {
                 RequestEnded();
@@ -199,7 +202,11 @@ internal sealed class ZeoConnection
     {
         using (frozen)
         {
-            await _api.Searches.WaitAsync().ConfigureAwait(false);
+            await _lastSearch.ConfigureAwait(false);
+            if (!await TryBeginSearchAsync().ConfigureAwait(false))
+            {
+                return;
+            }
             try
             {
                 Send(_isClosed ? [] : await Task.Run(() => answer(new ObjectTables(frozen), progress)).ConfigureAwait(false));
@@ -220,6 +227,22 @@ internal sealed class ZeoConnection
                 RequestEnded();
             }
         }
+    }
+
+    /// <summary>Waits for room outside the semaphore, because otherwise a stalled client blocks all searches.</summary>
+    private async Task<bool> TryBeginSearchAsync()
+    {
+        while (!_isClosed && !_connection.ConnectionClosed.IsCancellationRequested)
+        {
+            await _api.Searches.WaitAsync().ConfigureAwait(false);
+            if (_outbox.HasRoom)
+            {
+                return true;
+            }
+            _api.Searches.Release();
+            await _outbox.WaitForRoomAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        return false;
     }
 
     /// <summary>Sends a command to the log. If its outcome is not known, the connection is closed.</summary>
@@ -264,71 +287,69 @@ internal sealed class ZeoConnection
         return !_isClosed;
     }
 
-    private async Task ReadAllAsync()
+    private void CheckProgress()
     {
-        var input = _connection.Transport.Input;
-        while (!_isClosed)
+        if (_waitsForMemory || (Queries.IsPaused && _room.CurrentCount == 0))
         {
-            var read = await input.ReadAsync().ConfigureAwait(false);
-            Interlocked.Exchange(ref _lastHeard, Environment.TickCount64);
-            var rest = read.Buffer;
-            while (TryTakeMessage(ref rest, out var message))
-            {
-                await _room.WaitAsync(_connection.ConnectionClosed).ConfigureAwait(false);
-                await _unapplied.WaitAsync(_connection.ConnectionClosed).ConfigureAwait(false);
-                if (!await TryHandleAsync(message).ConfigureAwait(false))
-                {
-                    return;
-                }
-                while (_transactions.TrySendPiece())
-                {
-                    await _unapplied.WaitAsync(_connection.ConnectionClosed).ConfigureAwait(false);
-                }
-            }
-            input.AdvanceTo(rest.Start, rest.End);
-            if (read.IsCompleted)
-            {
-                return;
-            }
+            _input.ResetSilence(); // The node does not read, so it cannot hear the client.
+        }
+        if (_stalls.Check(isRegistered: Database is not null) is { } reason)
+        {
+            Close(reason);
         }
     }
 
-    private bool TryTakeMessage(ref ReadOnlySequence<byte> buffer, out byte[] message)
+    private async Task ReadAllAsync()
     {
-        message = [];
-        var skipped = Math.Min(_skip, buffer.Length);
-        buffer = buffer.Slice(skipped);
-        _skip -= skipped;
-        Span<byte> header = stackalloc byte[ZeoMessage.LengthBytes];
-        if (buffer.Length < header.Length)
+        var isOpen = true;
+        while (isOpen && !_isClosed && await _input.ReadLengthAsync().ConfigureAwait(false) is { } length)
         {
-            return false;
-        }
-        buffer.Slice(0, header.Length).CopyTo(header);
-        var length = BinaryPrimitives.ReadUInt32BigEndian(header);
-        if (Database is null && length > UnregisteredBytesMax)
-        {
-            Close("the client sends a long message before its registration");
-            return false;
-        }
-        if (length > MessageBytesMax)
-        {
-            var problem = $"a record of {length} bytes exceeds the limit of {MessageBytesMax}; store large data as blobs";
-            if (!_transactions.TryRefuse(problem))
+            if (Database is null && length > UnregisteredBytesMax)
             {
-                Close(problem);
-                return false;
+                Close("the client sends a long message before its registration");
+                return;
             }
-            _skip = length;
-            buffer = buffer.Slice(header.Length);
-            return TryTakeMessage(ref buffer, out message);
+            isOpen = length > MessageBytesMax
+                ? TryRefuse(length) && await _input.TrySkipAsync(length).ConfigureAwait(false)
+                : await TryReceiveAsync((int)length).ConfigureAwait(false);
         }
-        if (buffer.Length < header.Length + length)
+    }
+
+    private bool TryRefuse(uint length)
+    {
+        var problem = $"a record of {length} bytes exceeds the limit of {MessageBytesMax}; store large data as blobs";
+        if (!_transactions.TryRefuse(problem))
+        {
+            Close(problem);
+        }
+        return !_isClosed;
+    }
+
+    /// <summary>Waits for memory, and then reads and handles a message.</summary>
+    /// <returns>False if the connection must be closed.</returns>
+    private async ValueTask<bool> TryReceiveAsync(int length)
+    {
+        var closed = _connection.ConnectionClosed;
+        await _room.WaitAsync(closed).ConfigureAwait(false);
+        await _unapplied.WaitAsync(closed).ConfigureAwait(false);
+        _waitsForMemory = true;
+        if (_outbox.MustDrain)
+        {
+            await _outbox.DrainAsync().ConfigureAwait(false);
+        }
+        // The reservation comes last, so that its holder never waits for a commit lock or for unread answers.
+        var budget = _api.Memory.BudgetFor(length);
+        using var reservation = budget is null ? null : await budget.ReserveAsync(length, closed).ConfigureAwait(false);
+        _waitsForMemory = false;
+        if (await _input.ReadMessageAsync(length, budget).ConfigureAwait(false) is not { } message
+            || !await TryHandleAsync(message).ConfigureAwait(false))
         {
             return false;
         }
-        message = buffer.Slice(header.Length, length).ToArray();
-        buffer = buffer.Slice(header.Length + length);
+        while (_transactions.TrySendPiece())
+        {
+            await _unapplied.WaitAsync(closed).ConfigureAwait(false);
+        }
         return true;
     }
 

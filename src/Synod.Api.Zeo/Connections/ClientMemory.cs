@@ -1,0 +1,29 @@
+namespace Synod.Api.Zeo.Connections;
+
+/// <summary>The budgets that all connections of a node share.</summary>
+/// <param name="memoryBytes">The memory of the process.</param>
+internal sealed class ClientMemory(long memoryBytes)
+{
+    /// <summary>A message up to this length needs no reservation, so loads and votes never wait for one.</summary>
+    private const int ShortMessageBytesMax = 64 * 1024;
+
+    /// <summary>Messages up to this length have their own budget, so they do not wait behind huge records.</summary>
+    private const int MediumMessageBytesMax = 2 * 1024 * 1024;
+
+    private const int MessagesMemoryParts = 32;
+    private const int SoftLimitMemoryParts = 16;
+    private const int HardLimitMemoryParts = 6;
+
+    private readonly MessageBudget _mediumMessages = new(memoryBytes / MessagesMemoryParts);
+    private readonly MessageBudget _longMessages = new(memoryBytes / MessagesMemoryParts);
+
+    /// <summary>While it is full, only clients that have read their answers get new ones.</summary>
+    public ByteWindow UnsentSoftLimit { get; } = new(memoryBytes / SoftLimitMemoryParts);
+
+    /// <summary>While it is full, all reads of the database wait.</summary>
+    public ByteWindow UnsentHardLimit { get; } = new(memoryBytes / HardLimitMemoryParts);
+
+    /// <summary>The budget for an incoming message; null if it needs none.</summary>
+    public MessageBudget? BudgetFor(int length) =>
+        length <= ShortMessageBytesMax ? null : length <= MediumMessageBytesMax ? _mediumMessages : _longMessages;
+}

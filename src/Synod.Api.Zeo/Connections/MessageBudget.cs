@@ -1,0 +1,31 @@
+using System.Threading.RateLimiting;
+
+namespace Synod.Api.Zeo.Connections;
+
+/// <summary>
+/// Admits incoming messages in the order of their arrival. A message is reserved as a whole, because otherwise
+/// incomplete messages could wait for each other. A message that exceeds the budget is admitted alone.
+/// </summary>
+#pragma warning disable CA1001 // The limiter needs no disposal, because each wait ends with its connection.
+internal sealed class MessageBudget
+#pragma warning restore CA1001
+{
+    private const int PermitBytes = 64 * 1024;
+
+    private readonly int _permits;
+    private readonly ConcurrencyLimiter _limiter;
+
+    public MessageBudget(long bytesMax)
+    {
+        _permits = PermitsFor(bytesMax);
+        // Each connection waits with at most one message, so the limit of connections limits the queue.
+        _limiter = new(new ConcurrencyLimiterOptions { PermitLimit = _permits, QueueLimit = int.MaxValue });
+    }
+
+    public bool HasWaiters => _limiter.GetStatistics()!.CurrentQueuedCount > 0;
+
+    public ValueTask<RateLimitLease> ReserveAsync(int bytes, CancellationToken cancelled) =>
+        _limiter.AcquireAsync(Math.Min(PermitsFor(bytes), _permits), cancelled);
+
+    private static int PermitsFor(long bytes) => (int)((bytes + PermitBytes - 1) / PermitBytes);
+}

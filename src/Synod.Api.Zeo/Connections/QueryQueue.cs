@@ -1,0 +1,64 @@
+using Synod.Api.Zeo.Databases;
+using Synod.Engine.Requests;
+using Synod.Objects;
+
+namespace Synod.Api.Zeo.Connections;
+
+/// <summary>
+/// Runs the queries of one client in order, while there is room for their answers. A delayed query reads the state at
+/// the time of its answer, so answers and invalidations keep their order.
+/// </summary>
+internal sealed class QueryQueue(ZeoConnection connection, ConnectionOutbox outbox)
+{
+    /// <summary>Only the thread that answers queries uses it. The limit of open requests limits its length.</summary>
+    private readonly Queue<(Action<ObjectDatabase> Run, bool IsScan)> _waiting = new();
+
+    private volatile bool _isPaused;
+
+    public bool IsPaused => _isPaused;
+
+    /// <summary>Adds a query. After a scan, the waiting requests of other clients run first.</summary>
+    public void Submit(bool linearizable, Action<ObjectDatabase> run, bool isScan = false) =>
+        connection.Node.Submit(new ObjectQuery(
+            linearizable,
+            database =>
+            {
+                _waiting.Enqueue((run, isScan));
+                if (!_isPaused)
+                {
+                    RunWaiting(database);
+                }
+            },
+            Fail));
+
+    private void RunWaiting(ObjectDatabase database)
+    {
+        var hasScanned = false;
+        while (!hasScanned && !connection.IsClosed && outbox.HasRoom && _waiting.TryDequeue(out var query))
+        {
+            query.Run(database);
+            hasScanned = query.IsScan;
+        }
+        _isPaused = hasScanned || _waiting.Count > 0;
+        if (_isPaused && !connection.IsClosed)
+        {
+            _ = ResumeAsync();
+        }
+    }
+
+    private async Task ResumeAsync()
+    {
+        try
+        {
+            await outbox.WaitForRoomAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            // The waiting queries have passed their read barriers already.
+            connection.Node.Submit(new ObjectQuery(linearizable: false, RunWaiting, Fail));
+        }
+        catch (OperationCanceledException)
+        {
+            // The connection has ended.
+        }
+    }
+
+    private void Fail(Failure failure) => connection.Close($"a read is not possible: {failure}");
+}

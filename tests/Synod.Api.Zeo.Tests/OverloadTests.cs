@@ -1,0 +1,152 @@
+using Synod.Api.Zeo.Connections;
+
+namespace Synod.Api.Zeo.Tests;
+
+/// <summary>When memory is short, healthy clients wait and stalled clients are disconnected.</summary>
+public sealed class OverloadTests : IAsyncLifetime
+{
+    private const int MiB = 1024 * 1024;
+    private const ulong Late = 1UL << 62;
+    private const int ManyChecks = 100;
+
+    /// <summary>The soft limit is 3 MiB, the hard limit 8 MiB, and each budget for messages 1.5 MiB.</summary>
+    private readonly ClientMemory _memory = new(48 * MiB);
+    private readonly ManualTimers _timers = new();
+    private readonly ServerUnderTest _server;
+
+    public OverloadTests() => _server = new() { Databases = 1, Memory = _memory, Time = _timers };
+
+    private long UnsentBytes => _memory.UnsentSoftLimit.Add(0);
+
+    public Task InitializeAsync() => _server.InitializeAsync();
+
+    public Task DisposeAsync() => _server.DisposeAsync();
+
+    [Fact]
+    [Checklist("30")]
+    public void A_record_above_all_budgets_is_stored_and_loaded()
+    {
+        using var client = Connect();
+        var data = string.Join(' ', Enumerable.Range(0, 1_500_000));
+        var tid = client.Commit(1, (1, 0, data));
+        Assert.Equal($"['{data}', #{tid}, nil]", client.Ask("loadBefore", 1UL, Late));
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task Pipelined_loads_wait_for_their_reader_and_keep_their_order()
+    {
+        using TestClient client = Connect(), other = Connect();
+        var records = Enumerable.Range(1, 40).Select(i => (Oid: (ulong)i, 0UL, Data: i + Data(MiB / 2))).ToArray();
+        var tid = client.Commit(1, records);
+        Array.ForEach(records, record => client.Call("loadSerial", record.Oid, tid));
+        await UntilAsync(() => _memory.UnsentSoftLimit.IsFull);
+        other.Commit(1, (100, 0, "x"));
+        Assert.InRange(UnsentBytes, 0, 4 * MiB);
+        Array.ForEach(records, record => Assert.Equal($"'{record.Data}'", client.Answer()));
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task A_stalled_reader_is_disconnected_instead_of_a_healthy_one()
+    {
+        using TestClient healthy = Connect(), stalled = Connect();
+        healthy.Commit(1, (1, 0, Data(7 * MiB / 2)), (2, 0, Data(5 * MiB)));
+        stalled.Call("loadBefore", 1UL, Late);
+        await UntilAsync(() => _memory.UnsentSoftLimit.IsFull);
+        Assert.True(healthy.Ask("loadBefore", 2UL, Late).Length > 5 * MiB);
+        await UntilAsync(() => UnsentBytes < 4 * MiB);
+        _timers.Fire(ManyChecks);
+        stalled.ReadToEnd();
+        Assert.Equal("nil", healthy.Ask("ping"));
+        await UntilAsync(() => UnsentBytes == 0);
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task At_the_hard_limit_reads_wait_and_commits_go_on()
+    {
+        using TestClient writer = Connect(), stalled = Connect(), reader = Connect();
+        writer.Commit(1, (1, 0, Data(9 * MiB)));
+        stalled.Call("loadBefore", 1UL, Late);
+        await UntilAsync(() => _memory.UnsentHardLimit.IsFull);
+        writer.Call("history", 1UL, 1);
+        reader.Call("loadBefore", 1UL, Late);
+        reader.Commit(1, (2, 0, "x"));
+        Assert.InRange(UnsentBytes, 0, 10 * MiB);
+        _timers.Fire(ManyChecks);
+        Assert.True(reader.Answer().Length > 9 * MiB);
+        Assert.StartsWith("[{", writer.Answer(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task A_client_may_write_before_it_reads_while_there_is_memory()
+    {
+        using var client = Connect();
+        client.Commit(1, (1, 0, Data(2 * MiB)));
+        client.Call("loadBefore", 1UL, Late);
+        await UntilAsync(() => UnsentBytes > MiB);
+        _timers.Fire(ManyChecks);
+        client.Store(2, (2, 0, Data(5 * MiB)));
+        Assert.True(client.Answer().Length > 2 * MiB);
+        Assert.Equal("[]", client.Ask("vote", 2));
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task An_incomplete_message_loses_its_memory_when_another_one_waits()
+    {
+        using TestClient stalled = Connect(), waiting = Connect(), other = Connect();
+        stalled.WriteIncomplete(5 * MiB);
+        _timers.Fire(ManyChecks);
+        var commit = Task.Run(() => waiting.Commit(1, (1, 0, Data(5 * MiB))));
+        await UntilAsync(() => _memory.BudgetFor(5 * MiB)!.HasWaiters);
+        other.Commit(1, (2, 0, Data(MiB)));
+        _timers.Fire(ManyChecks);
+        stalled.ReadToEnd();
+        await commit;
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task A_client_that_does_not_register_is_disconnected()
+    {
+        using TestClient registered = Connect(), stranger = new(_server);
+        await UntilAsync(() => _timers.Count == 2);
+        _timers.Fire(ManyChecks);
+        stranger.ReadToEnd();
+        Assert.Equal("nil", registered.Ask("ping"));
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public void A_command_does_not_wait_for_all_pipelined_scans()
+    {
+        const int Scans = 500;
+        using var client = Connect();
+        var tid = client.Commit(1, (1, 0, "x"));
+        // With so many objects, each scan takes long and its answer is nil.
+        client.Commit(2, [.. Enumerable.Range(2, 49_000).Select(static oid => ((ulong)oid, 0UL, "x"))]);
+        client.Commit(3, [.. Enumerable.Range(50_000, 2_000).Select(static oid => ((ulong)oid, 0UL, "x"))]);
+        for (var i = 0; i < Scans; i++)
+        {
+            client.Call("getInvalidations", tid);
+        }
+        client.Call("new_oids");
+        Assert.Contains(Enumerable.Range(0, Scans), _ => client.Answer() != "nil");
+    }
+
+    private static string Data(int bytes) => new('x', bytes);
+
+    private static async Task UntilAsync(Func<bool> condition)
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        while (!condition())
+        {
+            await Task.Delay(1, patience.Token);
+        }
+    }
+
+    private TestClient Connect() => new(_server, "t1");
+}
