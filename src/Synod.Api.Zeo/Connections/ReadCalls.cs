@@ -14,6 +14,9 @@ internal sealed class ReadCalls(ZeoConnection connection)
     /// <summary>The headers and ids around a loaded record.</summary>
     private const int LoadOverheadBytesMax = 32;
 
+    /// <summary>Longer records need a query. Otherwise many threads copy them before any budget counts them.</summary>
+    private const int DirectLoadBytesMax = 4 * 1024 * 1024;
+
     /// <summary>Stands for "the newest revision", which must be the newest in the whole cluster.</summary>
     private const ulong NewestTid = long.MaxValue;
 
@@ -87,7 +90,9 @@ internal sealed class ReadCalls(ZeoConnection connection)
     /// <summary>Answers the usual load while commands change the tables. Null for all other cases.</summary>
     private byte[]? LoadNewest(in ZeoRequest request, ObjectTables tables, ulong oid, ulong before) =>
         tables.NewestOf(oid, out _) is var tid && tid < before && tid <= connection.Database!.Hub.ReportedTid
-        && tables.TryGet(oid, tid, out var revision) ? Loaded(request, tables, oid, revision, 0) : null;
+        && tables.TryGet(oid, tid, out var revision) && revision.Data is not { Length: > DirectLoadBytesMax }
+            ? Loaded(request, tables, oid, revision, 0)
+            : null;
 
     private static byte[] Loaded(in ZeoRequest request, ObjectTables tables, ulong oid, Revision revision, ulong end) =>
         revision.Data is not { } data || tables.IsRemoved(oid) ? ZeoErrors.Missing(request.Id, oid)
