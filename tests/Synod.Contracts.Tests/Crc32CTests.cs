@@ -23,7 +23,7 @@ public sealed class Crc32CTests
     [Fact]
     public void A_sum_can_be_taken_in_pieces_of_any_size()
     {
-        var bytes = new byte[100];
+        var bytes = new byte[4000];
         new Random(1).NextBytes(bytes);
         var whole = BitByBit(bytes);
         for (var cut = 0; cut <= bytes.Length; cut++)

@@ -11,6 +11,7 @@ namespace Synod.Api.Etcd.Hosting;
 internal sealed class PooledBuffer(AnswerBudget? budget = null) : IBufferWriter<byte>
 {
     private const int FirstBytes = 512;
+    private const int FewBytes = 56;
 
     /// <summary>Larger arrays do not come from the pool, which would keep them after a single large answer.</summary>
     private const int PooledBytesMax = 1024 * 1024;
@@ -48,6 +49,12 @@ internal sealed class PooledBuffer(AnswerBudget? budget = null) : IBufferWriter<
 
     /// <summary>Allocates memory for the next <paramref name="count"/> bytes.</summary>
     public void Reserve(int count) => Ensure(count);
+
+    /// <summary>
+    /// Gives a buffer without memory a small array of its own. The pool keeps few arrays and takes a lock, so it is
+    /// slower for many short answers that one thread writes and another thread returns.
+    /// </summary>
+    public void ExpectFewBytes() => _bytes = _bytes.Length == 0 ? new byte[FewBytes] : _bytes;
 
     /// <summary>Appends bytes.</summary>
     public void Append(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Append(bytes.Length));
@@ -149,7 +156,7 @@ internal sealed class PooledBuffer(AnswerBudget? budget = null) : IBufferWriter<
 
     private static void ReturnArray(byte[] bytes)
     {
-        if (bytes.Length is > 0 and <= PooledBytesMax)
+        if (bytes.Length is >= FirstBytes and <= PooledBytesMax)
         {
             ArrayPool<byte>.Shared.Return(bytes);
         }

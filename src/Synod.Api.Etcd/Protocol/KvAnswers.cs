@@ -16,6 +16,7 @@ internal static class KvAnswers
                 return StoreErrors.StatusOf(error.Error);
             case PutOutcome { Previous: null }:
                 // By far the most frequent response. It contains only a header.
+                answer.ExpectFewBytes();
                 var frame = AnswerWriter.BeginFrame(answer);
                 AnswerWriter.Header(answer, headerFields, outcome.Revision);
                 AnswerWriter.EndFrame(answer, frame);
