@@ -55,11 +55,16 @@ def etcd_load(arguments, requests, generator, cluster, first):
         report["throughput"], report["p50Microseconds"], report["p99Microseconds"], report["serverCpuMicroseconds"])
 
 
+def redis_benchmark(port, command, requests):
+    row, = csv.DictReader(output_of(
+        "redis-benchmark", "-p", port, "-t", command, "-n", requests, "-c", registers.CLIENTS,
+        "-r", registers.KEYS, "-d", registers.VALUE_BYTES, "--csv").splitlines()[-2:])
+    return row
+
+
 def redis_load(command, requests, _generator, cluster, first):
     before = processor_seconds(cluster)
-    row, = csv.DictReader(output_of(
-        "redis-benchmark", "-p", cluster.nodes[first].redis, "-t", command, "-n", requests, "-c", registers.CLIENTS,
-        "-r", registers.KEYS, "-d", registers.VALUE_BYTES, "--csv").splitlines()[-2:])
+    row = redis_benchmark(cluster.nodes[first].redis, command, requests)
     return Result(float(row["rps"]), float(row["p50_latency_ms"]) * 1e3, float(row["p99_latency_ms"]) * 1e3,
                   (processor_seconds(cluster) - before) / requests * 1e6)
 
