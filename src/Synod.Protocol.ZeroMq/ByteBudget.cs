@@ -12,8 +12,8 @@ internal sealed class ByteBudget(long bytesMax)
     /// <summary>Whether the limit is reached.</summary>
     public bool IsSpent => Bytes >= bytesMax;
 
-    /// <summary>Whether half of the limit is reached.</summary>
-    public bool IsHalfSpent => Bytes >= bytesMax / 2;
+    /// <summary>Whether half of the limit is reached without the caller's own bytes.</summary>
+    public bool IsHalfSpentByOthers(long ownBytes) => Bytes - ownBytes >= bytesMax / 2;
 
     /// <summary>Ignores the caller's own bytes, so that one message can be longer than the limit.</summary>
     public bool IsSpentByOthers(long ownBytes) => Bytes - ownBytes >= bytesMax;

@@ -26,9 +26,7 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
     {
         await using var client = server.Client();
         var wires = Enumerable.Range(0, connections).Select(_ => new Wire()).ToList();
-        var serving = wires.ConvertAll(wire =>
-            new UpdateConnection(server.Node, new(), _budget, wire.Output.Writer, TimeProvider.System)
-                .RunAsync(wire.Input.Reader, NewParser(), CancellationToken.None));
+        var serving = wires.ConvertAll(ServeUpdatesAsync);
         var key = new string('k', topics);
         foreach (var wire in wires)
         {
@@ -63,6 +61,25 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         {
             Assert.Equal(0, _budget.Bytes);
         }
+    }
+
+    [Fact]
+    public async Task A_revision_behind_a_backlog_is_not_copied_again_in_each_turn()
+    {
+        await using var client = server.Client();
+        var wire = new Wire();
+        var serving = ServeUpdatesAsync(wire);
+        await wire.AskAsync("\u00010 turn");
+        await client.CallAsync("put", ["turn", new byte[ValueBytes]]);
+        await client.CallAsync("txn", ["put", "turn1", new byte[ValueBytes], "", "put", "turn2", "", ""]);
+        await client.PutAsync("other", "");
+        var given = await EventsGivenAsync();
+        await client.PutAsync("other", "");
+        await client.PutAsync("other", "");
+        Assert.Equal(given, await EventsGivenAsync());
+        Assert.Equal((6, 9), ((await wire.ReceiveAsync()).Count, (await wire.ReceiveAsync()).Count));
+        await wire.Input.Writer.CompleteAsync();
+        await serving;
     }
 
     [Fact]
@@ -127,6 +144,17 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         outbox.Post(new byte[ValueBytes]);
         await Assert.ThrowsAsync<TimeoutException>(() => outbox.Sent);
         Assert.Equal(seconds, time.GetTimestamp());
+    }
+
+    private Task ServeUpdatesAsync(Wire wire) =>
+        new UpdateConnection(server.Node, new(), _budget, wire.Output.Writer, TimeProvider.System)
+            .RunAsync(wire.Input.Reader, NewParser(), CancellationToken.None).WaitAsync(RawClient.Patience);
+
+    private Task<long> EventsGivenAsync()
+    {
+        var given = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        server.Node.Submit(new HubCall((hub, _) => given.SetResult(hub.EventsGiven)));
+        return given.Task;
     }
 
     private Outbox NewOutbox(Wire wire, TimeProvider time) =>

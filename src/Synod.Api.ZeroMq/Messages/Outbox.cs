@@ -110,9 +110,10 @@ internal sealed class Outbox(PipeWriter output, int bytesMax, ByteBudget budget,
     {
         var ahead = WaitingBytes + (bytes == 0 ? 0 : Interlocked.Read(ref _reserved) - reserved);
         // Half of the budget is left for clients that have read everything, so that backlogs do not delay them.
+        // A message never counts against itself. Otherwise each turn of the hub would begin it and drop it again.
         return ahead == 0
             ? bytes <= SmallBytes || !budget.IsSpentByOthers(reserved)
-            : ahead < bytesMax && !budget.IsHalfSpent;
+            : ahead < bytesMax && !budget.IsHalfSpentByOthers(reserved);
     }
 
     /// <summary>Passes bytes to the connection. Returns false if it has taken them but accepts no more now.</summary>
