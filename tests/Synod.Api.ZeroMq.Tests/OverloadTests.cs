@@ -14,6 +14,7 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
 {
     private const int BudgetBytes = 200_000;
     private const int ValueBytes = 90_000;
+    private const int TopicBytes = 4000;
 
     private readonly ByteBudget _budget = new(BudgetBytes);
 
@@ -80,6 +81,19 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         Assert.Equal((6, 9), ((await wire.ReceiveAsync()).Count, (await wire.ReceiveAsync()).Count));
         await wire.Input.Writer.CompleteAsync();
         await serving;
+    }
+
+    [Fact]
+    public void Unread_ends_of_subscriptions_stay_within_the_budget()
+    {
+        var wire = new Wire();
+        var connection = new UpdateConnection(server.Node, new(), _budget, wire.Output.Writer, TimeProvider.System);
+        for (var i = 0; i < 1000; i++)
+        {
+            new Subscription(connection, new byte[TopicBytes], default, afterRevision: 1).EndUnknown();
+        }
+        Assert.InRange(_budget.Bytes, BudgetBytes, BudgetBytes + (2 * TopicBytes));
+        wire.Output.Reader.Complete();
     }
 
     [Fact]

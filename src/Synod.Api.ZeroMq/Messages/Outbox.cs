@@ -36,6 +36,9 @@ internal sealed class Outbox(PipeWriter output, int bytesMax, ByteBudget budget,
     /// <summary>The number of bytes that wait for the client to read.</summary>
     public long WaitingBytes => Interlocked.Read(ref _waiting);
 
+    /// <summary>Whether the client holds more than its small share while the budget is spent.</summary>
+    public bool IsBlockingOthers => budget.IsSpent && WaitingBytes > SmallBytes;
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Called after bytes were sent, if <see cref="HasRoom"/> was false before.</summary>
@@ -194,7 +197,7 @@ internal sealed class Outbox(PipeWriter output, int bytesMax, ByteBudget budget,
         while (!await Stall.CompletesAsync(flush, Time).ConfigureAwait(false))
         {
             var stalled = Time.GetElapsedTime(since);
-            if (stalled >= stallMax || (stalled >= Stall.BlockingMax && budget.IsSpent && WaitingBytes > SmallBytes))
+            if (stalled >= stallMax || (stalled >= Stall.BlockingMax && IsBlockingOthers))
             {
                 throw new TimeoutException("The client reads nothing.");
             }

@@ -141,6 +141,11 @@ internal sealed class Subscription : Watcher
 
     private void EndLost(long compactedRevision, ReadOnlySpan<byte> why)
     {
+        if (_connection.Outbox.IsBlockingOthers)
+        {
+            _connection.Close(); // Otherwise a client could cause these messages without a limit and never read them.
+            return;
+        }
         // A previous revision that the client cannot have: it takes a new snapshot.
         var lost = Math.Max(_last + 1, compactedRevision);
         var message = Begin(MessageWriter.Scratch(), lost, lost);
