@@ -28,6 +28,9 @@ public sealed class ZeroMqApi : IConnectionApi
     /// <summary>The longest subscription, in bytes.</summary>
     private const int SubscriptionBytesMax = 4 * 1024;
 
+    /// <summary>Clients without a login have their own budget. Otherwise they could keep users out.</summary>
+    private const int StrangersSubscribedBytesMax = 4 * 1024 * 1024;
+
     private readonly KeyValueNode _node;
     private readonly ZeroMqApiOptions _options;
     private readonly TimeProvider _time;
@@ -35,6 +38,8 @@ public sealed class ZeroMqApi : IConnectionApi
     private readonly CommandTable _commands;
     private readonly ByteBudget _received;
     private readonly ByteBudget _unsent;
+    private readonly ByteBudget _subscribed;
+    private readonly ByteBudget _subscribedByStrangers = new(StrangersSubscribedBytesMax);
     private readonly ConcurrentDictionary<UpdateConnection, bool> _updates = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly ITimer _heartbeats;
@@ -58,6 +63,7 @@ public sealed class ZeroMqApi : IConnectionApi
         Authenticator = new Authenticator(node, new AuthenticationOptions(), _time, _log);
         _received = new ByteBudget(options.ReceivedBytesMax);
         _unsent = new ByteBudget(options.UnsentBytesMax);
+        _subscribed = new ByteBudget(options.SubscribedBytesMax);
         var calls = new StoreCalls(node, options.RequestBytesMax);
         _commands = new CommandTable(
         [
@@ -93,6 +99,7 @@ public sealed class ZeroMqApi : IConnectionApi
             RequestBytesMax = node.Options.RequestBytesMax,
             ReceivedBytesMax = node.Memory.RequestsBytesMax,
             UnsentBytesMax = node.Memory.WatchBacklogsBytesMax,
+            SubscribedBytesMax = node.Memory.WatchBacklogsBytesMax,
         };
         return new ZeroMqApi(node.Node, options, loggers, node.Http.MeterScope) { Authenticator = node.Authenticator };
     }
@@ -169,7 +176,11 @@ public sealed class ZeroMqApi : IConnectionApi
         }
         else
         {
-            var updates = new UpdateConnection(_node, _options, _unsent, transport.Output, _time) { Caller = caller };
+            var subscribed = _node.Access.RightsOf(caller).IsUser ? _subscribed : _subscribedByStrangers;
+            var updates = new UpdateConnection(_node, _options, _unsent, subscribed, transport.Output, _time)
+            {
+                Caller = caller,
+            };
             _updates[updates] = true;
             try
             {

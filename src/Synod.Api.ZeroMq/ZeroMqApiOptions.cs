@@ -42,6 +42,9 @@ public sealed record ZeroMqApiOptions
     /// <summary>The most subscriptions of one connection.</summary>
     public int SubscriptionsPerConnectionMax { get; init; } = 1000;
 
+    /// <summary>The most memory for the subscriptions of all clients together, in bytes.</summary>
+    public long SubscribedBytesMax { get; init; } = 64L * 1024 * 1024;
+
     /// <summary>The time between the heartbeats of a subscription.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(250);
 

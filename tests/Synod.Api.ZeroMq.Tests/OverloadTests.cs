@@ -17,6 +17,7 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
     private const int TopicBytes = 4000;
 
     private readonly ByteBudget _budget = new(BudgetBytes);
+    private readonly ByteBudget _subscribed = new(4 * TopicBytes);
 
     /// <summary>The long value is the second change of its revision, so a begun message must be repeated.</summary>
     [Theory]
@@ -87,13 +88,30 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
     public void Unread_ends_of_subscriptions_stay_within_the_budget()
     {
         var wire = new Wire();
-        var connection = new UpdateConnection(server.Node, new(), _budget, wire.Output.Writer, TimeProvider.System);
+        var connection = NewUpdates(wire);
         for (var i = 0; i < 1000; i++)
         {
             new Subscription(connection, new byte[TopicBytes], default, afterRevision: 1).EndUnknown();
         }
         Assert.InRange(_budget.Bytes, BudgetBytes, BudgetBytes + (2 * TopicBytes));
         wire.Output.Reader.Complete();
+    }
+
+    [Fact]
+    public async Task Topics_of_all_connections_count_until_the_client_unsubscribes_or_leaves()
+    {
+        var (first, second, topic) = (new Wire(), new Wire(), "0 " + new string('t', TopicBytes));
+        var serving = Task.WhenAll(ServeUpdatesAsync(first), ServeUpdatesAsync(second));
+        Assert.Equal(3, (await first.AskAsync("\u0001" + topic)).Count);
+        var refusal = await second.AskAsync("\u0001" + topic);
+        Assert.Equal("the server has too many subscriptions", Text(refusal, refusal.Count - 1));
+        await first.Input.Writer.WriteAsync(Encode("\0" + topic));
+        Assert.True(SpinWait.SpinUntil(() => _subscribed.Bytes == 0, RawClient.Patience));
+        Assert.Equal(3, (await second.AskAsync("\u0001" + topic)).Count);
+        await first.Input.Writer.CompleteAsync();
+        await second.Input.Writer.CompleteAsync();
+        await serving;
+        Assert.Equal(0, _subscribed.Bytes);
     }
 
     [Fact]
@@ -160,9 +178,11 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         Assert.Equal(seconds, time.GetTimestamp());
     }
 
-    private Task ServeUpdatesAsync(Wire wire) =>
-        new UpdateConnection(server.Node, new(), _budget, wire.Output.Writer, TimeProvider.System)
-            .RunAsync(wire.Input.Reader, NewParser(), CancellationToken.None).WaitAsync(RawClient.Patience);
+    private UpdateConnection NewUpdates(Wire wire) =>
+        new(server.Node, new(), _budget, _subscribed, wire.Output.Writer, TimeProvider.System);
+
+    private Task ServeUpdatesAsync(Wire wire) => NewUpdates(wire)
+        .RunAsync(wire.Input.Reader, NewParser(), CancellationToken.None).WaitAsync(RawClient.Patience);
 
     private Task<long> EventsGivenAsync()
     {

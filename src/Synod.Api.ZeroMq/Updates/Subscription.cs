@@ -54,6 +54,8 @@ internal sealed class Subscription : Watcher
     /// <inheritdoc/>
     public override bool IsWaitingForOthers => HasDroppedRevision || _connection.Outbox.WaitingBytes == 0;
 
+    private static ReadOnlySpan<byte> TooMany => "the server has too many subscriptions"u8;
+
     /// <inheritdoc/>
     public override void Created(long revision)
     {
@@ -125,7 +127,7 @@ internal sealed class Subscription : Watcher
         {
             WatchEnding.Compacted => "the history since the client's revision is not kept any more"u8,
             WatchEnding.TooSlow => "the client was too slow"u8,
-            _ => "the server has too many subscriptions"u8,
+            _ => TooMany,
         });
     }
 
@@ -138,6 +140,9 @@ internal sealed class Subscription : Watcher
 
     /// <summary>Ends the subscription, because the cluster has never reached the client's revision.</summary>
     public void EndUnknown() => EndLost(0, "the cluster does not know the client's revision; it may have lost its data"u8);
+
+    /// <summary>Ends the subscription before it starts, because the server has no memory for it.</summary>
+    public void EndTooMany() => EndLost(0, TooMany);
 
     private void EndLost(long compactedRevision, ReadOnlySpan<byte> why)
     {

@@ -19,7 +19,14 @@ namespace Synod.Api.ZeroMq.Updates;
 /// </summary>
 internal sealed class UpdateConnection : WatchStream
 {
+    /// <summary>The memory of a subscription without its topic.</summary>
+    private const int SubscriptionOverheadBytes = 512;
+
+    /// <summary>A topic is kept as bytes, as the end of its range, and as a string of twice the size.</summary>
+    private const int TopicCopies = 4;
+
     private readonly KeyValueNode _node;
+    private readonly ByteBudget _subscribed;
     private readonly ZeroMqApiOptions _options;
     private readonly TimeProvider _time;
 
@@ -33,9 +40,11 @@ internal sealed class UpdateConnection : WatchStream
     private volatile bool _isClosed;
 
     public UpdateConnection(
-        KeyValueNode node, ZeroMqApiOptions options, ByteBudget unsent, PipeWriter output, TimeProvider time)
+        KeyValueNode node, ZeroMqApiOptions options, ByteBudget unsent, ByteBudget subscribed, PipeWriter output,
+        TimeProvider time)
     {
         _node = node;
+        _subscribed = subscribed;
         _options = options;
         _time = time;
         Outbox = new Outbox(output, options.UnsentBytesPerConnectionMax, unsent, options.StallMax)
@@ -66,6 +75,7 @@ internal sealed class UpdateConnection : WatchStream
         {
             _isClosed = true;
             ChangeWait.Remove(_node, this, _time);
+            _subscribed.Add(-_byTopic.Keys.Sum(static topic => MemoryOf(topic.Length)));
         }
     }
 
@@ -83,6 +93,8 @@ internal sealed class UpdateConnection : WatchStream
 
     /// <summary>Called by the apply actor when a subscription has ended.</summary>
     public void Ended(Subscription subscription) => _inHub.Remove(subscription);
+
+    private static long MemoryOf(int topicBytes) => SubscriptionOverheadBytes + (TopicCopies * topicBytes);
 
     private ValueTask TakeAsync(Message message, CancellationToken ends)
     {
@@ -124,6 +136,12 @@ internal sealed class UpdateConnection : WatchStream
             return;
         }
         var subscription = new Subscription(this, topic, topic[(space + 1)..], from);
+        if (_subscribed.IsSpent)
+        {
+            subscription.EndTooMany(); // The hub's limit ignores long topics and subscriptions that have ended.
+            return;
+        }
+        _subscribed.Add(MemoryOf(topic.Length));
         _byTopic.Add(key, subscription);
         Start(subscription, from, isConfirmed: false);
     }
@@ -183,7 +201,11 @@ internal sealed class UpdateConnection : WatchStream
                 subscription.IsRemoved = true;
                 hub.Remove(subscription);
                 _inHub.Remove(subscription);
-            }));
+                _subscribed.Add(-MemoryOf(topic.Length));
+            })
+            {
+                OnFailure = _ => _subscribed.Add(-MemoryOf(topic.Length)),
+            });
         }
     }
 
