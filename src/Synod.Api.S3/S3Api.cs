@@ -1,5 +1,6 @@
 using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 using Synod.Api.S3.Operations;
 using Synod.Api.S3.Protocol;
 using Synod.Api.S3.Signatures;
@@ -29,17 +30,20 @@ public sealed class S3Api : IDedicatedHttpApi
 
     private readonly BlobNode _store;
     private readonly TimeProvider _time;
+    private readonly ILogger _log;
     private readonly RequestAuthenticator _authenticator;
     private readonly ConcurrencyLimiter _transfers;
     private readonly ConcurrencyLimiter _batches;
     private readonly AnswerBudget _answers;
 
     /// <summary>Creates the API for a node that has an object store.</summary>
-    public S3Api(HostedNode node, IReadOnlyList<string> listenUrls, bool waivesCertificates = false)
+    public S3Api(
+        HostedNode node, IReadOnlyList<string> listenUrls, ILoggerFactory loggers, bool waivesCertificates = false)
     {
         _store = node.Blobs ?? throw new ArgumentException("The node has no object store.", nameof(node));
         (_time, ListenUrls, WaivesCertificates) = (node.Http.Time, listenUrls, waivesCertificates);
         _authenticator = new RequestAuthenticator(node.Authenticator, needsUsers: waivesCertificates);
+        _log = loggers.CreateLogger("Synod.Api.S3");
         _answers = new AnswerBudget(node.Memory.RequestsBytesMax);
         _transfers = new ConcurrencyLimiter(new ConcurrencyLimiterOptions
         {
@@ -69,7 +73,7 @@ public sealed class S3Api : IDedicatedHttpApi
         }
         try
         {
-            using var call = new S3Call(http, _store, _transfers, _batches, _answers, _time);
+            using var call = new S3Call(http, _store, _transfers, _batches, _answers, _time, _log);
             if (call is { Method: "POST", Target: { Bucket: "", Subresource: "access-key" } })
             {
                 await _authenticator.SendAccessKeyAsync(call);

@@ -125,9 +125,9 @@ public sealed class ZeroMqApi : IConnectionApi
         {
             // The client or the node has closed the connection.
         }
-        catch (TimeoutException)
+        catch (TimeoutException e)
         {
-            _log.TooSlow(connection.ConnectionId);
+            _log.TooSlow(connection.ConnectionId, connection.RemoteEndPoint, e.Message);
             connection.Abort();
         }
         catch (Exception e)
@@ -218,8 +218,10 @@ internal static partial class ZeroMqLog
     [LoggerMessage(LogLevel.Information, "Connection {Id} of a ZeroMQ client is refused: {Problem}")]
     public static partial void Refused(this ILogger log, string id, string problem);
 
-    [LoggerMessage(LogLevel.Information, "Connection {Id} of a ZeroMQ client is closed, because the client is too slow")]
-    public static partial void TooSlow(this ILogger log, string id);
+    [LoggerMessage(
+        LogLevel.Information,
+        "Connection {Id} of a ZeroMQ client is closed, because the client at {Address} is too slow. {Reason}")]
+    public static partial void TooSlow(this ILogger log, string id, EndPoint? address, string reason);
 
     [LoggerMessage(
         LogLevel.Error, "Connection {Id} of a ZeroMQ client is closed because of a bug in Synod. Please report this.")]

@@ -1,6 +1,8 @@
 using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.S3.Protocol;
 using Synod.Blobs;
 
@@ -12,11 +14,12 @@ internal static class Calls
 
     public static S3Call Of(
         string method, string target, TimeProvider? time = null, BlobNode? store = null, RateLimiter? batches = null,
-        RateLimiter? transfers = null, AnswerBudget? answers = null)
+        RateLimiter? transfers = null, AnswerBudget? answers = null, ILogger? log = null)
     {
         var http = new DefaultHttpContext { Request = { Method = method } };
         http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget = target;
         return new S3Call(
-            http, store!, transfers!, batches ?? Unlimited, answers ?? new(long.MaxValue), time ?? new ManualTime());
+            http, store!, transfers!, batches ?? Unlimited, answers ?? new(long.MaxValue), time ?? new ManualTime(),
+            log ?? NullLogger.Instance);
     }
 }

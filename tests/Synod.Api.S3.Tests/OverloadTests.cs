@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Logging;
 using Synod.Api.S3.Protocol;
 
 namespace Synod.Api.S3.Tests;
@@ -17,6 +18,7 @@ public sealed class OverloadTests : IDisposable
     private readonly AnswerBudget _answers = new(LongBytes);
     private readonly Lifetime _connection = new();
     private readonly PeriodicTime _time = new();
+    private readonly LogLines _log = [];
 
     [Fact]
     [Checklist("30")]
@@ -49,6 +51,8 @@ public sealed class OverloadTests : IDisposable
         Assert.False(IsAbortedAfter(2 * StallMonitor.BlockingSecondsMax));
         _ = _transfers.AcquireAsync().AsTask();
         Assert.True(IsAbortedAfter(1));
+        _time.Tick();
+        Assert.Contains("has stalled for 21 seconds", Assert.Single(_log), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -89,7 +93,7 @@ public sealed class OverloadTests : IDisposable
 
     private S3Call StalledCall()
     {
-        var call = Calls.Of("GET", "/b", _time, transfers: _transfers, answers: _answers);
+        var call = Calls.Of("GET", "/b", _time, transfers: _transfers, answers: _answers, log: _log);
         call.Http.Features.Set<IHttpRequestLifetimeFeature>(_connection);
         call.Http.Request.Body = new Pipe().Reader.AsStream();
         call.Http.Response.Body = new Pipe().Writer.AsStream();
@@ -103,6 +107,18 @@ public sealed class OverloadTests : IDisposable
             _time.Tick();
         }
         return _connection.IsAborted;
+    }
+
+    private sealed class LogLines : List<string>, ILogger
+    {
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+            Func<TState, Exception?, string> formatter) => Add(formatter(state, exception));
     }
 
     private sealed class Lifetime : IHttpRequestLifetimeFeature

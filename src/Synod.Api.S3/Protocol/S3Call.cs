@@ -4,6 +4,7 @@ using System.Threading.RateLimiting;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Logging;
 using Synod.Api.S3.Signatures;
 using Synod.Blobs;
 using Synod.Blobs.Metadata;
@@ -14,7 +15,7 @@ namespace Synod.Api.S3.Protocol;
 /// <summary>One request with its caller and its answer.</summary>
 internal sealed class S3Call(
     HttpContext http, BlobNode store, RateLimiter transfers, RateLimiter batches, AnswerBudget answers,
-    TimeProvider time) : IDisposable
+    TimeProvider time, ILogger log) : IDisposable
 {
     /// <summary>Roles grant access to the object <c>b/k</c> as if it were the key <c>s3/b/k</c>.</summary>
     private const string RightsPrefix = "s3/";
@@ -109,7 +110,7 @@ internal sealed class S3Call(
         {
             throw new S3Exception(503, "SlowDown", "Too many uploads and downloads wait on this node.");
         }
-        _stall ??= new StallMonitor(http, IsBlockingOthers, time);
+        _stall ??= new StallMonitor(http, IsBlockingOthers, time, log);
     }
 
     /// <summary>
@@ -185,7 +186,7 @@ internal sealed class S3Call(
             }
             _answerBytes = bytes.Length;
             answers.Add(bytes.Length);
-            _stall ??= new StallMonitor(http, IsBlockingOthers, time);
+            _stall ??= new StallMonitor(http, IsBlockingOthers, time, log);
         }
         (http.Response.ContentType, http.Response.ContentLength) = (Xml.ContentType, bytes.Length);
         // The server copies each write into its own buffers, so the pieces are short.

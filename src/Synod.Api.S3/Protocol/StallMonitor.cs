@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 
 namespace Synod.Api.S3.Protocol;
 
@@ -19,13 +20,14 @@ internal sealed class StallMonitor : IDisposable
     private readonly Lock _gate = new();
     private readonly Func<bool> _isBlockingOthers;
     private readonly ITimer _timer;
+    private readonly ILogger _log;
     private HttpContext? _http;
     private volatile bool _isWaiting;
     private int _stalledSeconds;
 
-    public StallMonitor(HttpContext http, Func<bool> isBlockingOthers, TimeProvider time)
+    public StallMonitor(HttpContext http, Func<bool> isBlockingOthers, TimeProvider time, ILogger log)
     {
-        (_http, _isBlockingOthers) = (http, isBlockingOthers);
+        (_http, _isBlockingOthers, _log) = (http, isBlockingOthers, log);
         _timer = time.CreateTimer(_ => Check(), null, Second, Second);
     }
 
@@ -53,10 +55,16 @@ internal sealed class StallMonitor : IDisposable
     {
         lock (_gate)
         {
+            if (_http is not { } http)
+            {
+                return;
+            }
             var seconds = _isWaiting ? Interlocked.Increment(ref _stalledSeconds) : 0;
             if (seconds >= StalledSecondsMax || (seconds >= BlockingSecondsMax && _isBlockingOthers()))
             {
-                _http?.Abort();
+                _http = null;
+                _log.ClientEvicted(http.Connection.RemoteIpAddress, seconds);
+                http.Abort();
             }
         }
     }

@@ -169,7 +169,7 @@ internal static class NodeProcess
             ConnectionApis = connectionApis,
             DedicatedHttpApis = options.ListenS3Urls is []
                 ? []
-                : [hosted => new S3Api(hosted, options.ListenS3Urls, options.S3KeysOnly)],
+                : [hosted => new S3Api(hosted, options.ListenS3Urls, loggers, options.S3KeysOnly)],
             Blobs = options.ListenS3Urls is [] ? null : new BlobOptions { CollectInterval = options.S3CollectInterval },
             Registers = options.ListenRedisUrls.Count == 0
                 ? null
