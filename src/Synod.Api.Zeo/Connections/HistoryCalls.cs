@@ -32,7 +32,7 @@ internal sealed class HistoryCalls(ZeoConnection connection)
         var reader = request.Read();
         var oid = reader.ReadId();
         var most = request.Count > 1 ? reader.ReadInt32() : 1;
-        connection.Search(request, (tables, progress) =>
+        connection.Searches.Submit(request, (tables, progress) =>
         {
             var found = new List<(int Size, CommittedTransaction Transaction)>();
             for (var before = ulong.MaxValue; found.Count < most
@@ -61,7 +61,7 @@ internal sealed class HistoryCalls(ZeoConnection connection)
         var (first, last) = (reader.ReadInt32(), reader.ReadInt32());
         var filter = hasFilter && !reader.TryReadNil() ? ReadFilter(ref reader) : [];
         var count = last < 0 ? -last : last - first;
-        connection.Search(request, (tables, progress) =>
+        connection.Searches.Submit(request, (tables, progress) =>
         {
             var found = new List<CommittedTransaction>();
             var skipped = 0;

@@ -47,7 +47,6 @@ internal sealed class ZeoConnection
     private readonly ConnectionInput _input;
     private readonly StallDetector _stalls;
     private IMapReader? _reader;
-    private Task _lastSearch = Task.CompletedTask;
     private volatile bool _waitsForMemory;
     private bool _isGreeted;
     private volatile bool _isClosed;
@@ -61,6 +60,7 @@ internal sealed class ZeoConnection
         _input = new ConnectionInput(connection.Transport.Input);
         _stalls = new StallDetector(_input, _outbox, api.Memory);
         Queries = new QueryQueue(this, _outbox);
+        Searches = new SearchQueue(this, _outbox, api.Searches, connection.ConnectionClosed);
         _transactions = new TransactionCalls(this);
         _calls = new[]
             {
@@ -74,6 +74,8 @@ internal sealed class ZeoConnection
     public DatabaseAccess Access { get; }
 
     public QueryQueue Queries { get; }
+
+    public SearchQueue Searches { get; }
 
     /// <summary>Whether the connection has ended.</summary>
     public bool IsClosed => _isClosed;
@@ -178,71 +180,6 @@ internal sealed class ZeoConnection
                 RequestEnded();
             },
             isScan);
-    }
-
-    /// <summary>
-    /// Answers a request that may read very much. It reads a frozen state on another thread, so that others do not wait,
-    /// and there is one such request at a time.
-    /// </summary>
-    public void Search(in ZeoRequest request, Func<ObjectTables, Progress, byte[]> answer)
-    {
-        var id = request.Id;
-        Node.Submit(new ObjectQuery(
-            linearizable: false,
-            database => _lastSearch = SearchAsync(id, database.Freeze(), database.Progress, answer),
-            failure =>
-            {
-                RequestEnded();
-                Close($"a read is not possible: {failure}");
-            }));
-    }
-
-    private async Task SearchAsync(
-        ReadOnlyMemory<byte> id, IMapReader frozen, Progress progress, Func<ObjectTables, Progress, byte[]> answer)
-    {
-        using (frozen)
-        {
-            await _lastSearch.ConfigureAwait(false);
-            if (!await TryBeginSearchAsync().ConfigureAwait(false))
-            {
-                return;
-            }
-            try
-            {
-                Send(_isClosed ? [] : await Task.Run(() => answer(new ObjectTables(frozen), progress)).ConfigureAwait(false));
-            }
-            catch (Exception e) when (IsMalformed(e))
-            {
-                Send(ZeoErrors.WithText(id, "builtins.TypeError", e.Message));
-            }
-#pragma warning disable CA1031 // Without an answer, the client would wait without end.
-            catch (Exception e)
-#pragma warning restore CA1031
-            {
-                Close($"a search has failed: {e}");
-            }
-            finally
-            {
-                _api.Searches.Release();
-                RequestEnded();
-            }
-        }
-    }
-
-    /// <summary>Waits for room outside the semaphore, because otherwise a stalled client blocks all searches.</summary>
-    private async Task<bool> TryBeginSearchAsync()
-    {
-        while (!_isClosed && !_connection.ConnectionClosed.IsCancellationRequested)
-        {
-            await _api.Searches.WaitAsync().ConfigureAwait(false);
-            if (_outbox.HasRoom)
-            {
-                return true;
-            }
-            _api.Searches.Release();
-            await _outbox.WaitForRoomAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-        return false;
     }
 
     /// <summary>Sends a command to the log. If its outcome is not known, the connection is closed.</summary>
@@ -425,7 +362,7 @@ internal sealed class ZeoConnection
     }
 
     /// <summary>Whether the client has caused an exception with arguments of wrong types.</summary>
-    private static bool IsMalformed(Exception e) =>
+    public static bool IsMalformed(Exception e) =>
         e is MessagePackSerializationException or EndOfStreamException or OverflowException;
 
     private void Register(ZeoRequest request)
