@@ -80,6 +80,23 @@ public sealed class OverloadTests : IAsyncLifetime
     }
 
     [Fact]
+    public void The_removal_of_an_iterator_does_not_overtake_a_waiting_read()
+    {
+        using var client = Connect();
+        var tid = client.Commit(1, (1, 0, "x"));
+        Assert.Equal("0", client.Ask("iterator_start", tid, null));
+        int[] iterators = [0];
+        _memory.UnsentHardLimit.Add(9 * MiB);
+        client.Call("iterator_next", 0);
+        client.Tell("iterator_gc", iterators);
+        client.Call("iterator_record_next", 0);
+        client.Commit(2, (2, 0, "x"));
+        _memory.UnsentHardLimit.Remove(9 * MiB);
+        Assert.StartsWith($"[#{tid}", client.Answer(), StringComparison.Ordinal);
+        Assert.Contains("the iterator has ended", client.Answer(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Checklist("30")]
     public async Task A_client_may_write_before_it_reads_while_there_is_memory()
     {

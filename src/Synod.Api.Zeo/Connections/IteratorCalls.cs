@@ -14,6 +14,7 @@ internal sealed class IteratorCalls(ZeoConnection connection)
     {
         public ulong Next;
         public ulong Stop;
+        public bool IsForgotten;
         public CommittedTransaction? Transaction;
 
         /// <summary>The place of the next object of <see cref="Transaction"/>; -1 for an iterator of transactions.</summary>
@@ -98,7 +99,17 @@ internal sealed class IteratorCalls(ZeoConnection connection)
             ids.Add(reader.ReadInt32());
         }
         connection.Node.Submit(new Databases.ObjectQuery(
-            linearizable: false, _ => ids.ForEach(id => _iterators.Remove(id)), static _ => { }));
+            linearizable: false, database => ids.ForEach(id => Forget(database, id)), static _ => { }));
+    }
+
+    /// <summary>The removal waits for earlier queries. It is queued once, because it is no open request.</summary>
+    private void Forget(ObjectDatabase database, int id)
+    {
+        if (_iterators.TryGetValue(id, out var iterator) && !iterator.IsForgotten)
+        {
+            iterator.IsForgotten = true;
+            connection.Queries.Add(database, _ => _iterators.Remove(id));
+        }
     }
 
     private byte[] Add(in ZeoRequest request, Iterator iterator)

@@ -10,7 +10,7 @@ namespace Synod.Api.Zeo.Connections;
 /// </summary>
 internal sealed class QueryQueue(ZeoConnection connection, ConnectionOutbox outbox)
 {
-    /// <summary>Only the thread that answers queries uses it. The limit of open requests limits its length.</summary>
+    /// <summary>Only the thread that answers queries uses it. Open requests and iterators limit its length.</summary>
     private readonly Queue<(Action<ObjectDatabase> Run, bool IsScan)> _waiting = new();
 
     private volatile bool _isPaused;
@@ -19,17 +19,17 @@ internal sealed class QueryQueue(ZeoConnection connection, ConnectionOutbox outb
 
     /// <summary>Adds a query. After a scan, the waiting requests of other clients run first.</summary>
     public void Submit(bool linearizable, Action<ObjectDatabase> run, bool isScan = false) =>
-        connection.Node.Submit(new ObjectQuery(
-            linearizable,
-            database =>
-            {
-                _waiting.Enqueue((run, isScan));
-                if (!_isPaused)
-                {
-                    RunWaiting(database);
-                }
-            },
-            Fail));
+        connection.Node.Submit(new ObjectQuery(linearizable, database => Add(database, run, isScan), Fail));
+
+    /// <summary>Adds a query on the thread that answers queries.</summary>
+    public void Add(ObjectDatabase database, Action<ObjectDatabase> run, bool isScan = false)
+    {
+        _waiting.Enqueue((run, isScan));
+        if (!_isPaused)
+        {
+            RunWaiting(database);
+        }
+    }
 
     private void RunWaiting(ObjectDatabase database)
     {
