@@ -97,6 +97,27 @@ public sealed class OverloadTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_long_record_is_loaded_only_by_the_thread_that_answers_queries()
+    {
+        using var client = Connect();
+        client.Commit(1, (1, 0, Data(5 * MiB)));
+        client.Ask("ping");
+        await UntilAsync(() => UnsentBytes == 0);
+        var hold = new TaskCompletionSource();
+        _server.HoldQueries(hold.Task);
+        try
+        {
+            client.Call("loadBefore", 1UL, Late);
+            Assert.Equal("nil", client.Ask("tpc_abort", 2)); // The connection's thread answers this call.
+        }
+        finally
+        {
+            hold.SetResult();
+        }
+        Assert.True(client.Answer().Length > 5 * MiB);
+    }
+
+    [Fact]
     [Checklist("30")]
     public async Task A_client_may_write_before_it_reads_while_there_is_memory()
     {

@@ -65,5 +65,9 @@ public sealed class ServerUnderTest : IAsyncLifetime
     /// <summary>The name of a database that no test has used.</summary>
     internal string NewDatabase() => Names[Interlocked.Increment(ref _used) - 1];
 
+    /// <summary>Until the task ends, the first database applies no commands and runs no queries.</summary>
+    internal void HoldQueries(Task until) => _host!.Group(new ZeoDatabase(Names[0]).GroupName)
+        .Submit(new ObjectQuery(linearizable: false, _ => until.Wait(), static _ => { }));
+
     internal static NodeUrl FreeUrl() => new("127.0.0.1", TestPorts.Take());
 }
