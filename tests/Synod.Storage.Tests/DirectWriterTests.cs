@@ -101,7 +101,7 @@ public sealed class DirectWriterTests
     private static (SafeFileHandle Handle, byte[] Expected) Create(LinuxDisk disk, string name)
     {
         var handle = disk.OpenFile(disk.PathOf(name), create: true);
-        disk.WriteZeros(handle, AlignedMemory.Allocate(FileBytes).Span, 0);
+        disk.WriteAligned(handle, AlignedMemory.Allocate(FileBytes).Span, 0);
         return (handle, new byte[FileBytes]);
     }
 }

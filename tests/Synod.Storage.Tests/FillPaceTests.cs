@@ -75,7 +75,7 @@ public sealed class FillPaceTests
         {
         }
 
-        internal override void WriteZeros(SafeFileHandle handle, ReadOnlySpan<byte> zeros, long offset)
+        internal override void WriteAligned(SafeFileHandle handle, ReadOnlySpan<byte> zeros, long offset)
         {
             _hasGapOrUnsyncedStep |= offset != Steps.Sum() || _unsynced is not null;
             _unsynced = handle;

@@ -71,6 +71,26 @@ public sealed class RealDiskTests : IDisposable
     }
 
     [Theory]
+    [InlineData((1 << 19) - 1, 65_537)]
+    [InlineData(1 << 20, 4096)]
+    [InlineData((1 << 20) + 1, 65_537)]
+    [InlineData(3_000_000, 1_700_000)]
+    public void A_temporary_file_has_exactly_its_own_bytes(int length, int pieceBytes)
+    {
+        using var directory = new LockedDirectory(_path, false);
+        var disk = directory.OpenDisk();
+        var bytes = new byte[length];
+        new Random(length).NextBytes(bytes);
+        Assert.Null(Do(disk, DiskOperation.AppendAside, "unfinished", 0, [1, 2, 3], 0).Error);
+        foreach (var (number, piece) in bytes.Chunk(pieceBytes).Index())
+        {
+            Assert.Null(Do(disk, DiskOperation.AppendAside, "s", number * pieceBytes, piece, 0).Error);
+        }
+        Assert.Null(Do(disk, DiskOperation.FinishAside, "s", 0, [], 0).Error);
+        Assert.Equal(bytes, File.ReadAllBytes(Path.Combine(_path, "s")));
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void A_temporary_file_gets_its_name_only_when_it_is_complete(bool portable)

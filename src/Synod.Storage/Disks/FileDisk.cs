@@ -116,9 +116,9 @@ public abstract class FileDisk : IDisk, IDisposable
     internal virtual void Write(SafeFileHandle handle, ReadOnlySpan<byte> bytes, long offset, long unusedAfter) =>
         RandomAccess.Write(handle, bytes, offset);
 
-    /// <summary>Writes zeros from <see cref="AlignedMemory"/> into a new file, on any thread.</summary>
-    internal virtual void WriteZeros(SafeFileHandle handle, ReadOnlySpan<byte> zeros, long offset) =>
-        RandomAccess.Write(handle, zeros, offset);
+    /// <summary>Writes <see cref="AlignedMemory"/> at the start of a block of a new file, on any thread.</summary>
+    internal virtual void WriteAligned(SafeFileHandle handle, ReadOnlySpan<byte> bytes, long offset) =>
+        RandomAccess.Write(handle, bytes, offset);
 
     /// <summary>Makes all written bytes of the file durable, or throws.</summary>
     internal abstract void SyncData(SafeFileHandle handle);
@@ -207,7 +207,7 @@ public abstract class FileDisk : IDisk, IDisposable
                 throw new IOException("cancelled: the disk is being closed");
             }
             var count = (int)Math.Min(WaitForStep(at, writtenBefore), length - at);
-            WriteZeros(file, s_zeros.Span[..count], at);
+            WriteAligned(file, s_zeros.Span[..count], at);
             SyncData(file); // In small steps, so that a sync of the journal never waits behind many megabytes.
             at += count;
         }

@@ -23,11 +23,11 @@ internal sealed class LinuxDisk(string directory) : FileDisk(directory)
         }
     }
 
-    internal override void WriteZeros(SafeFileHandle handle, ReadOnlySpan<byte> zeros, long offset)
+    internal override void WriteAligned(SafeFileHandle handle, ReadOnlySpan<byte> bytes, long offset)
     {
-        if (!_direct.TryWriteBlocks(handle, zeros, offset))
+        if (!_direct.TryWriteBlocks(handle, bytes, offset))
         {
-            RandomAccess.Write(handle, zeros, offset);
+            RandomAccess.Write(handle, bytes, offset);
         }
     }
 

@@ -13,10 +13,15 @@ internal sealed class TemporaryFile(FileDisk disk) : IDisposable
     /// <summary>The bytes between two syncs. A sync of the journal must never wait behind many megabytes.</summary>
     private const int SyncEveryBytes = 1 << 20;
 
+    /// <summary>Appends are gathered into whole blocks, which can bypass the page cache (decision 0027).</summary>
+    private const int BufferBytes = SyncEveryBytes / 2;
+
+    private Memory<byte> _buffer;
     private SafeFileHandle? _handle;
     private string? _name;
     private long _length;
-    private long _unsyncedBytes;
+
+    private int BufferedBytes => (int)(_length % BufferBytes);
 
     internal void CarryOut(in DiskRequest request)
     {
@@ -54,19 +59,26 @@ internal sealed class TemporaryFile(FileDisk disk) : IDisposable
             _handle = disk.OpenFile(PathOf(request.Name), create: true);
             _name = request.Name;
             _length = 0;
-            _unsyncedBytes = 0;
+            _buffer = _buffer.IsEmpty ? AlignedMemory.Allocate(BufferBytes) : _buffer;
         }
         if (_handle is null || _name != request.Name || _length != request.Offset)
         {
             throw new IOException("there is no temporary file of that name and length");
         }
-        RandomAccess.Write(_handle, request.Bytes.Span, request.Offset);
-        _length += request.Bytes.Length;
-        _unsyncedBytes += request.Bytes.Length;
-        if (_unsyncedBytes >= SyncEveryBytes)
+        for (var rest = request.Bytes.Span; !rest.IsEmpty;)
         {
-            disk.SyncData(_handle);
-            _unsyncedBytes = 0;
+            var count = Math.Min(rest.Length, BufferBytes - BufferedBytes);
+            rest[..count].CopyTo(_buffer.Span[BufferedBytes..]);
+            rest = rest[count..];
+            _length += count;
+            if (BufferedBytes == 0)
+            {
+                disk.WriteAligned(_handle, _buffer.Span, _length - BufferBytes);
+            }
+            if (_length % SyncEveryBytes == 0)
+            {
+                disk.SyncData(_handle);
+            }
         }
     }
 
@@ -76,6 +88,7 @@ internal sealed class TemporaryFile(FileDisk disk) : IDisposable
         {
             throw new IOException("there is no temporary file of that name");
         }
+        RandomAccess.Write(_handle, _buffer.Span[..BufferedBytes], _length - BufferedBytes);
         disk.SyncData(_handle);
         Close();
         disk.Publish(name);
