@@ -4,7 +4,7 @@ namespace Synod.Paxos.Multi;
 internal sealed class PeerMessages(
     ReplicaContext context, LogAcceptor acceptor, LogLearner learner, LogProposer proposer, Connectivity connectivity,
     CatchUpRequests catchUp, ReadRounds reads, ReadQuestion question, Leadership leadership, Election election,
-    PeersAhead ahead)
+    PeersAhead ahead, LeaderVote leaderVote)
 {
     private readonly MessageChecks _checks = new(context, learner, election);
     private readonly ChosenDispute _dispute = new(context);
@@ -69,9 +69,18 @@ internal sealed class PeerMessages(
 
     public void Step(in Sender from, in Accepted message)
     {
-        if (_checks.AdmitVote(from, message.Ballot, Slot.Max(message.First, message.Last)))
+        var highest = Slot.Max(message.First, message.Last);
+        if (!_checks.AdmitVote(from, message.Ballot, highest))
+        {
+            return;
+        }
+        if (message.Ballot.Node != from.Node)
         {
             proposer.Step(context.PlaceOf(from), message);
+        }
+        else if (_checks.AdmitFromOwner(from, message.Ballot, highest))
+        {
+            leaderVote.Step(from, message);
         }
     }
 
@@ -195,7 +204,7 @@ internal sealed class PeerMessages(
         }
         if (confirms && proposer.MayServeReads && reads.SufficesWith(context.PlaceOf(from)))
         {
-            reads.Answer(from.Node, message.Asker, message.Request, learner.ChosenUpTo);
+            reads.Answer(from.Node, message.Asker, message.Request, leaderVote.ReadIndex);
         }
         else
         {
@@ -221,9 +230,18 @@ internal sealed class PeerMessages(
 
     public void Step(in Sender from, in Forward message)
     {
+        if (!_checks.Admit(from, Ballot.None, Slot.Zero))
+        {
+            return;
+        }
         // A command that is refused for another reason is dropped. Its sender repeats it, or reports an unknown
         // outcome.
-        if (_checks.Admit(from, Ballot.None, Slot.Zero) && leadership.Propose(message.Command) == Proposal.NotLeading &&
+        var proposal = leadership.Propose(message.Command);
+        if (proposal == Proposal.Taken)
+        {
+            leaderVote.TakeForwarded(from);
+        }
+        else if (proposal == Proposal.NotLeading &&
             election.LeaderBallot.Node is var leader && leader != NodeId.None && leader != from.Node)
         {
             context.Output.Send(leader, message);

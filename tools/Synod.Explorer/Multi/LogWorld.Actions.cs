@@ -74,7 +74,8 @@ public sealed partial class LogWorld
                 node.EndTurn(_pool);
                 break;
             case Propose:
-                node.Propose(LogCodes.Command(action.Process, node.Commands));
+                node.Propose(
+                    LogCodes.Command(action.Process, node.Commands), _nodes[_options.Forwarder ?? action.Process]);
                 node.EndTurn(_pool);
                 break;
             case Deliver:
