@@ -25,6 +25,8 @@ internal sealed class DirectCall(
 
     public int Stream => stream;
 
+    public bool IsWrite => _call is WriteCall;
+
     /// <summary>Whether the call still needs bytes of its request.</summary>
     public bool IsReceiving { get; private set; } = true;
 

@@ -120,7 +120,7 @@ internal sealed class DirectCalls
         while (Interlocked.CompareExchange(ref _ended, call, before) != before);
         if (before is null)
         {
-            _owner.CallsEnded();
+            _owner.CallsEnded(call.IsWrite);
         }
     }
 }

@@ -26,8 +26,11 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
     /// </summary>
     private const int TurnBytesMax = 4 * SliceBytesMax;
 
-    /// <summary>A connection runs inline while the node has at most this many direct calls (decision 0033).</summary>
+    /// <summary>Reads run inline only while the node has at most this many direct calls (decision 0033).</summary>
     private const int InlineCallsMax = 2;
+
+    /// <summary>After a turn, the apply actor sends to this many connections. The pool sends to the others.</summary>
+    private const int InlineSendsMax = 16;
 
     /// <summary>
     /// One read of this many continues on the thread pool. Otherwise a client that always has a few more bytes would
@@ -64,6 +67,7 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
     private StreamBytes _reportedBytes;
     private bool _hasKestrelEnded;
     private volatile bool _isEvicted;
+    private volatile bool _isWriting;
 
     private SplitConnection(ConnectionContext connection, DirectService service)
     {
@@ -76,15 +80,19 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
         _toKestrel = new Outlet(_splitter.ToKestrel, _kestrelInput.Writer, _gate, static () => { });
     }
 
+    /// <summary>Writes mostly wait for the disk, so unlike many reads they gain nothing from more threads.</summary>
+    private bool PrefersInline => _isWriting || _callsOfNode.Direct <= InlineCallsMax;
+
     /// <summary>Serves a connection whose unread bytes begin with the HTTP/2 preface.</summary>
     public static Task ServeAsync(ConnectionContext connection, ConnectionDelegate kestrel, DirectService service) =>
         new SplitConnection(connection, service).RunAsync(kestrel);
 
     /// <inheritdoc/>
-    public void CallsEnded()
+    public void CallsEnded(bool isWrite)
     {
-        // Under light load, the thread that has ended the call sends the answer after its burst (decision 0032).
-        if (_sendInline is null || _callsOfNode.Direct > InlineCallsMax || !Burst.TryDelay(_sendInline))
+        _isWriting = isWrite;
+        // The thread that has ended the call can send the answer after its burst (decision 0032).
+        if (_sendInline is null || !PrefersInline || !Burst.TryDelay(_sendInline, InlineSendsMax))
         {
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }
@@ -238,7 +246,7 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
 
     private bool MayRunInline(long receivedBytes)
     {
-        if (_callsOfNode.Direct > InlineCallsMax)
+        if (!PrefersInline)
         {
             return false;
         }

@@ -9,7 +9,8 @@ namespace Synod.Api.Etcd.Direct;
 internal interface IConnectionOwner
 {
     /// <summary>Asks for a call of <see cref="StreamSplitter.Fill"/> soon. It must not block.</summary>
-    void CallsEnded();
+    /// <param name="isWrite">Whether the first of these calls is a write.</param>
+    void CallsEnded(bool isWrite);
 
     /// <summary>Runs an action while no other thread uses the splitter, and then sends its output.</summary>
     void Run(Action action);

@@ -89,7 +89,7 @@ internal sealed class ActorThreads : IDisposable
 
     private Instant ApplyTurn(Instant now)
     {
-        using (Burst.Begin()) // Under light load, this thread sends the answers at the end of the burst.
+        using (Burst.Begin()) // This thread can send answers at the end of the burst.
         {
             return _node!.ApplyTurn(now);
         }

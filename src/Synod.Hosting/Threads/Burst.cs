@@ -22,10 +22,12 @@ public readonly ref struct Burst
     }
 
     /// <summary>Calls <paramref name="wake"/> at the end of this thread's burst.</summary>
-    /// <returns>False if there is no burst; the caller must then wake at once.</returns>
-    public static bool TryDelay(Action wake)
+    /// <param name="wake">The call.</param>
+    /// <param name="delayedMax">The burst counts as full if it has this many calls.</param>
+    /// <returns>False if there is no burst or it is full; the caller must then wake at once.</returns>
+    public static bool TryDelay(Action wake, int delayedMax = int.MaxValue)
     {
-        if (_ofThread is not { Depth: > 0, Wakes: var wakes })
+        if (_ofThread is not { Depth: > 0, Wakes: var wakes } || wakes.Count >= delayedMax)
         {
             return false;
         }

@@ -164,37 +164,40 @@ public sealed class ConnectionLifetimeTests
         }
     }
 
-    [Fact]
-    public async Task The_apply_actor_sends_answers_itself_only_under_light_load()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_apply_actor_sends_answers_itself_only_for_writes_or_under_light_load(bool writes)
     {
-        const int PutsMax = 2_000;
+        const int CallsMax = 2_000;
         await using var pipes = await PipedConnection.OpenAsync(Timeout.InfiniteTimeSpan);
         var stream = 1;
         for (; stream <= 5; stream += 2)
         {
             pipes.Frames.Bytes.Headers(stream, pipes.Frames.Block(PutPath), endsStream: false);
         }
-        for (var puts = 0; puts < 100; puts++)
+        for (var calls = 0; calls < 100; calls++)
         {
-            await PutAsync();
+            await CallAsync(isPut: false);
         }
         Assert.False(pipes.HasApplyActorSent);
 
-        for (var unfinished = 1; unfinished <= 5; unfinished += 2)
+        for (var unfinished = 1; !writes && unfinished <= 5; unfinished += 2)
         {
             pipes.Frames.Bytes.Reset(unfinished, Http2Error.Cancel);
         }
         // The reader sends an answer too, if the call ends before the reader has finished its packet.
         while (!pipes.HasApplyActorSent)
         {
-            Assert.True(stream < 2 * PutsMax);
-            await PutAsync();
+            Assert.True(stream < 2 * CallsMax);
+            await CallAsync(writes);
         }
 
-        async Task PutAsync()
+        async Task CallAsync(bool isPut)
         {
             pipes.Frames.Bytes.WindowUpdate(0, 1_000);
-            pipes.Frames.Call(stream, pipes.Frames.Block(PutPath), PutOf("k", []));
+            pipes.Frames.Call(
+                stream, pipes.Frames.Block(isPut ? PutPath : RangePath), isPut ? PutOf("k", []) : RangeOf("k"));
             await pipes.SendAsync();
             await pipes.ReadUntilAsync(
                 frames => frames is [.., var last] && last.StreamId == stream && last.Has(FrameFlags.EndStream));

@@ -77,9 +77,23 @@ public sealed class InlineCallTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_call_is_parsed_on_the_pool_while_other_connections_keep_the_node_busy()
+    public async Task A_connection_that_writes_stays_inline_while_the_node_has_many_calls()
+    {
+        using var other = await StrictClient.ConnectAsync(_api);
+        for (var stream = 1; stream <= 5; stream += 2)
+        {
+            other.Frames.Bytes.Headers(stream, other.Frames.Block(RangePath), endsStream: false);
+        }
+        await other.PingAsync();
+        await PutUntilAsync(isFromPool: false);
+    }
+
+    [Fact]
+    public async Task After_a_read_a_call_is_parsed_on_the_pool_while_other_connections_keep_the_node_busy()
     {
         await PutUntilAsync(isFromPool: false);
+        _client.Frames.Call(_stream += 2, _client.Frames.Block(RangePath), RangeOf("k"));
+        await _client.UntilAsync(() => _client[_stream].HasEnded);
         using var other = await StrictClient.ConnectAsync(_api);
         _api.Node.Open.Reset();
         for (var stream = 1; stream <= 5; stream += 2)

@@ -280,7 +280,7 @@ public sealed class StreamSplitterTests : IAsyncLifetime, IDisposable, IConnecti
         _ended.Dispose();
     }
 
-    void IConnectionOwner.CallsEnded() => _ended.Set();
+    void IConnectionOwner.CallsEnded(bool isWrite) => _ended.Set();
 
     void IConnectionOwner.Run(Action action) => throw new NotSupportedException("No answer is large.");
 

@@ -5,6 +5,18 @@ namespace Synod.Hosting.Tests.Threads;
 public sealed class BurstTests
 {
     [Fact]
+    public void A_full_burst_leaves_further_calls_to_their_caller()
+    {
+        var calls = "";
+        using (Burst.Begin())
+        {
+            Assert.True(Burst.TryDelay(() => calls += "a", delayedMax: 1));
+            Assert.False(Burst.TryDelay(() => calls += "b", delayedMax: 1));
+        }
+        Assert.Equal("a", calls);
+    }
+
+    [Fact]
     public void Wakes_wait_for_the_end_of_the_outermost_burst_and_happen_once()
     {
         var wakes = 0;
