@@ -1,3 +1,5 @@
+using System.IO.Pipelines;
+using Microsoft.AspNetCore.Connections;
 using Synod.Api.Zeo.Connections;
 
 namespace Synod.Api.Zeo.Tests;
@@ -144,6 +146,25 @@ public sealed class OverloadTests : IAsyncLifetime
         _timers.Fire(ManyChecks);
         stalled.ReadToEnd();
         await commit;
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task A_slow_message_delays_another_one_for_two_minutes_at_most()
+    {
+        var pipe = new Pipe(new PipeOptions(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
+        await using var connection = new DefaultConnectionContext();
+        var (input, budget) = (new ConnectionInput(pipe.Reader), _memory.BudgetFor(20 * MiB)!);
+        var stalls = new StallDetector(input, new ConnectionOutbox(connection, _memory, Assert.Fail), _memory);
+        using var reservation = await budget.ReserveAsync(20 * MiB, default);
+        _ = budget.ReserveAsync(20 * MiB, default).AsTask();
+        _ = input.ReadMessageAsync(20 * MiB, budget).AsTask();
+        for (var second = 0; second < 120; second++)
+        {
+            await pipe.Writer.WriteAsync(new byte[MiB / 8]);
+            Assert.Null(stalls.Check(isRegistered: true));
+        }
+        Assert.NotNull(stalls.Check(isRegistered: true));
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Globalization;
 using Synod.Api.S3.Bodies;
 using Synod.Api.S3.Protocol;
 using Synod.Blobs.Metadata;
+using Synod.Hosting.Http;
 
 namespace Synod.Api.S3.Operations;
 
@@ -27,7 +28,7 @@ internal static class GetOperations
         await call.ReserveAsync(isHead ? 0 : size); // A short range needs a whole chunk too.
         if (!isHead && range.Length > WriteBytesMax)
         {
-            SendQueue.Limit(call.Http, WriteBytesMax);
+            SendQueue.Limit(call.Http.Features, WriteBytesMax);
         }
         using var content = new StoredContent(call.Store, key, version, isHead ? default : range);
         var piece = await content.NextAsync(WriteBytesMax); // Until here a failure gets a proper error.

@@ -13,6 +13,7 @@ internal sealed class ConnectionInput(PipeReader pipe)
     private bool _mustAdvance;
     private bool _hasEnded;
     private long _receivedBytes;
+    private long _completedMessages;
     private long _lastHeard = Environment.TickCount64;
     private volatile MessageBudget? _heldBudget;
 
@@ -20,6 +21,8 @@ internal sealed class ConnectionInput(PipeReader pipe)
 
     /// <summary>Whether other clients wait for the memory of this client's incomplete message.</summary>
     public bool DelaysOthers => _heldBudget is { HasWaiters: true };
+
+    public long CompletedMessages => Volatile.Read(ref _completedMessages);
 
     public TimeSpan Silence => TimeSpan.FromMilliseconds(Environment.TickCount64 - Volatile.Read(ref _lastHeard));
 
@@ -37,6 +40,7 @@ internal sealed class ConnectionInput(PipeReader pipe)
         _heldBudget = budget;
         var isComplete = await TryReadAsync(length, message).ConfigureAwait(false);
         _heldBudget = null;
+        Interlocked.Increment(ref _completedMessages);
         return isComplete ? message : null;
     }
 

@@ -25,7 +25,7 @@ internal sealed class ConnectionOutbox(ConnectionContext connection, ClientMemor
     private const long UnsentBytesForBlobs = 4L * 1024 * 1024;
 
     /// <summary>The sender flushes after this many bytes, also within a message, so that progress shows.</summary>
-    private const int FlushBytes = 256 * 1024;
+    public const int FlushBytes = 256 * 1024;
 
     private readonly Channel<byte[]> _queue = Channel.CreateUnbounded<byte[]>();
     private readonly ByteWindow _blobs = new(UnsentBytesForBlobs);

@@ -15,12 +15,16 @@ internal sealed class StallDetector(ConnectionInput input, ConnectionOutbox outb
     /// <summary>Without this limit, slow readers at the hard limit could delay all reads without end.</summary>
     private const int BacklogChecksAtHardLimitMax = 30;
 
+    /// <summary>Without this limit, one slow message could delay all long messages for hours.</summary>
+    private const int DelayingChecksMax = 120;
+
     /// <summary>Less input is no progress. Otherwise single bytes would keep a reservation.</summary>
     private const int ProgressBytesMin = 64 * 1024;
 
     private long _checks;
     private (long Check, long Bytes) _inputProgress;
     private (long Check, long Bytes) _outputProgress;
+    private (long Check, long Messages) _delayingSince;
     private int _backlogChecks;
 
     /// <summary>Returns the reason to close the connection, or null.</summary>
@@ -36,7 +40,11 @@ internal sealed class StallDetector(ConnectionInput input, ConnectionOutbox outb
         {
             _inputProgress = (_checks, input.ReceivedBytes);
         }
-        return _checks - _inputProgress.Check >= StalledChecksMax;
+        if (!input.DelaysOthers || input.CompletedMessages != _delayingSince.Messages)
+        {
+            _delayingSince = (_checks, input.CompletedMessages);
+        }
+        return _checks - _inputProgress.Check >= StalledChecksMax || _checks - _delayingSince.Check > DelayingChecksMax;
     }
 
     private bool IsOutputStalled()

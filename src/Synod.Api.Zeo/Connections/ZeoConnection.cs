@@ -6,6 +6,7 @@ using Synod.Api.Zeo.Protocol;
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Requests;
+using Synod.Hosting.Http;
 using Synod.Objects;
 using Synod.Objects.Storage;
 using Synod.Objects.Transactions;
@@ -99,6 +100,7 @@ internal sealed class ZeoConnection
         var sending = _outbox.RunAsync();
         try
         {
+            SendQueue.Limit(_connection.Features, ConnectionOutbox.FlushBytes);
             var interval = StallDetector.CheckInterval;
             // The disposal waits for a running check. Otherwise that check could abort a disposed connection.
             await using var checks = _api.Time.CreateTimer(_ => CheckProgress(), null, interval, interval)

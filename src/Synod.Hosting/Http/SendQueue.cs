@@ -1,23 +1,24 @@
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections.Features;
-using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
-namespace Synod.Api.S3.Protocol;
+namespace Synod.Hosting.Http;
 
 /// <summary>
 /// Linux queues megabytes for a socket, and accepts more only after a third of them has left. A slow client would look
-/// silent for that long, and the idle timeout would end its download.
+/// silent for that long, and would be disconnected as stalled.
 /// </summary>
-internal static class SendQueue
+public static class SendQueue
 {
     private const int LinuxTcpLevel = 6;
     private const int LinuxTcpNotSentLowWater = 25;
 
     /// <summary>Limits the unsent bytes. Bytes in flight do not count, so a distant client keeps its speed.</summary>
-    public static void Limit(HttpContext http, int bytesMax)
+    /// <exception cref="OperationCanceledException">The connection is closed.</exception>
+    public static void Limit(IFeatureCollection connection, int bytesMax)
     {
         if (!OperatingSystem.IsLinux()
-            || http.Features.Get<IConnectionSocketFeature>()?.Socket is not { ProtocolType: ProtocolType.Tcp } socket)
+            || connection.Get<IConnectionSocketFeature>()?.Socket is not { ProtocolType: ProtocolType.Tcp } socket)
         {
             return;
         }
