@@ -15,6 +15,11 @@ public sealed class LeaderVoteTests
 
     private int Other => (_leader + 2) % _cluster.Count;
 
+    private Ballot HigherBallot => new(_cluster[_leader].Promised.Round + 1, _cluster[Other].Self, 1);
+
+    private int VotesOfLeader =>
+        _cluster.Sent.Count(sent => sent.From == _leader && sent.Which.Kind == MessageKind.Accepted);
+
     [Theory]
     [InlineData(3, 1)]
     [InlineData(5, 2)]
@@ -90,7 +95,7 @@ public sealed class LeaderVoteTests
     public void Votes_under_different_ballots_are_no_quorum()
     {
         Start();
-        ProposeAndVote(Other, new Ballot(_cluster[_leader].Promised.Round + 1, _cluster[Other].Self, 1));
+        ProposeAndVote(Other, HigherBallot);
         Assert.Empty(_cluster.TextsOf(Follower));
     }
 
@@ -110,9 +115,99 @@ public sealed class LeaderVoteTests
         _cluster.RunUntil(() => _cluster.TextsOf(Other) is ["w"], Deadline);
     }
 
-    private void Start(int nodes = 3)
+    [Theory]
+    [InlineData(3, 2, 3, 0)]
+    [InlineData(5, 3, 3, 0)]
+    [InlineData(5, 4, 2, 1)]
+    public void The_leader_sends_one_vote_if_two_nodes_are_a_quorum_of_phase_2(
+        int nodes, int phase1Size, int phase2Size, int votes)
     {
-        _cluster = new ReplicaCluster(nodes) { RereadEvery = 1 };
+        Start(nodes, QuorumSystem.Flexible(nodes, phase1Size, phase2Size));
+        _cluster.Sent.Clear();
+        Forward("w");
+        _cluster.Run(Moment);
+        Assert.Equal(votes, VotesOfLeader);
+        Assert.Equal(votes, _cluster.TextsOf(Follower).Length);
+    }
+
+    [Fact]
+    public void The_leader_sends_no_vote_for_a_chosen_slot()
+    {
+        Start();
+        _cluster.Drops = (_, _, _) => false;
+        ForwardWhileLeaderIsStalled();
+        Assert.Equal(["w"], _cluster.TextsOf(_leader));
+        AssertNoVoteAfterStall();
+    }
+
+    [Fact]
+    public void A_replaced_leader_sends_no_vote()
+    {
+        Start();
+        _cluster.RereadEvery = 0; // The bytes of an idle proposer omit its next slot, which would hide a fault.
+        ForwardWhileLeaderIsStalled();
+        var nack = new Nack(_cluster[_leader].Promised, HigherBallot);
+        _cluster[_leader].Step(_cluster.Now, _cluster[Other].Sender, nack, _cluster.OutputOf(_leader));
+        _cluster.Drops = (_, _, _) => true;
+        AssertNoVoteAfterStall();
+    }
+
+    [Fact]
+    public void A_vote_waits_for_the_acceptance_under_its_own_ballot()
+    {
+        Start();
+        var (ballot, chosen) = (HigherBallot, _cluster[_leader].ChosenUpTo);
+        ProposeAndVote(Other, ballot);
+        _cluster.Drops = (_, _, _) => true;
+        var accept = new Accept(ballot, chosen.Next, new Decree(DecreeKind.Command, Value.FromText("x")), chosen);
+        _cluster[Follower].Step(_cluster.Now, _cluster[Other].Sender, accept, _cluster.OutputOf(Follower));
+        _cluster.Run(Moment);
+        Assert.Equal(["x"], _cluster.TextsOf(Follower));
+    }
+
+    [Fact]
+    public void A_vote_under_the_ballot_of_another_incarnation_is_dropped()
+    {
+        Start();
+        ProposeAndVote(_leader, new Ballot(_cluster[_leader].Promised.Round, _cluster[_leader].Self, 2));
+        Assert.Contains(_cluster.Events[Follower], e => e.Kind == ReplicaEventKind.InvalidMessageDropped);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_a_voter_adds_its_own_vote(bool isVoter)
+    {
+        var (leader, self) = (new Sender(new NodeId(1), 1, 1), new NodeId(3));
+        var configuration = new Configuration(
+            1, [new(leader.Node, 1, true), new(new NodeId(2), 1, true), new(self, 1, isVoter)],
+            QuorumSystem.Majority(isVoter ? 3 : 2), default);
+        var (replica, output) = (new Replica(self, configuration, new()), new ReplicaOutput());
+        var (ballot, slot) = (new Ballot(1, leader.Node, 1), new Slot(1));
+        replica.Step(default, leader, new Accept(ballot, slot, Decree.NoOp, Slot.Zero), output);
+        replica.Persisted(default, output.LastRecord, output);
+        replica.Step(default, leader, new Accepted(ballot, slot, slot), output);
+        Assert.Equal(isVoter ? slot : Slot.Zero, replica.ChosenUpTo);
+    }
+
+    private void ForwardWhileLeaderIsStalled()
+    {
+        _cluster.Stalled[_leader] = true;
+        Forward("w");
+        _cluster.Run(Moment);
+    }
+
+    private void AssertNoVoteAfterStall()
+    {
+        _cluster.Sent.Clear();
+        _cluster.Stalled[_leader] = false;
+        _cluster.Run(Moment);
+        Assert.Equal(0, VotesOfLeader);
+    }
+
+    private void Start(int nodes = 3, QuorumSystem? quorums = null)
+    {
+        _cluster = new ReplicaCluster(nodes, quorums: quorums) { RereadEvery = 1 };
         _cluster.RunUntil(() => _cluster.Applied.All(decrees => decrees.Count > 0), Deadline);
         _cluster.Run(TimeSpan.FromSeconds(1));
         _leader = _cluster.Leaders.Single();
