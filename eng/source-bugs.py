@@ -51,9 +51,6 @@ BUGS = [
     ("earlier answer counts", "the leader's answer to an earlier question of a follower counts for the present one", [
         (PAXOS + "ReadQuestion.cs", "if (IsOpen && answer.Request == _request)", "if (IsOpen && (answer.Request == _request || BUG))"),
         (PAXOS + "ReadQuestion.cs", "new ReadReady(answer.Request,", "new ReadReady(_request,")]),
-    ("reads ignore the sent vote", "the read index lacks the slot for which the leader has sent its vote", [
-        (PAXOS + "LeaderVote.cs", "Slot.Max(learner.ChosenUpTo, _sent)",
-         "_sent > learner.ChosenUpTo && !BUG ? _sent : learner.ChosenUpTo")]),
     # Promises and acceptances
     ("early promise", "a promise leaves before it is durable", [
         (PAXOS + "PeerMessages.cs", "context.Output.Send(from.Node, page, context.Output.LastRecord);",
@@ -247,7 +244,7 @@ OBJECT_BUGS = [
 FIRST_OBJECT_BUG = len(BUGS) + 1
 BUGS += OBJECT_BUGS
 
-ACCEPTED = "        if (!_checks.AdmitVote(from, message.Ballot, highest))"
+ACCEPTED = "        if (_checks.AdmitVote(from, message.Ballot, Slot.Max(message.First, message.Last)))"
 MEMBER_BUGS = [
     ("one slot early", "the vote of a new voter counts already for the decree that promotes it", [
         (PAXOS + "PeerMessages.cs", ACCEPTED,

@@ -31,7 +31,7 @@ internal sealed class StallDetector(ConnectionInput input, ConnectionOutbox outb
     public string? Check(bool isRegistered) =>
         ++_checks > UnregisteredChecksMax && !isRegistered ? "the client has not registered in time"
         : IsInputStalled() ? "the client does not complete a long message, and others wait for its memory"
-        : IsOutputStalled() ? "the client does not read its answers"
+        : IsOutputStalled() ? "the client reads too slowly, and unread answers are at their memory limit"
         : null;
 
     private bool IsInputStalled()

@@ -2,9 +2,8 @@ namespace Synod.Paxos.Multi;
 
 /// <summary>
 /// Learns which decrees are chosen and outputs them in slot order (Lamport 2001, §2.3). A slot is known to be chosen in
-/// three cases. A quorum has accepted it under one ballot, as counted by the leader or by <see cref="LeaderVote"/>. Or
-/// the leader reports it, and this replica has accepted the slot under that leader's ballot. Or a peer that knows the
-/// chosen decree sends it.
+/// three cases. A quorum has accepted it under one ballot, as counted by the leader. Or the leader reports it, and this
+/// replica has accepted the slot under that leader's ballot. Or a peer that knows the chosen decree sends it.
 /// </summary>
 internal sealed partial class LogLearner(ReplicaContext context)
 {

@@ -98,10 +98,7 @@ public readonly record struct Nack(Ballot Asked, Ballot Promised);
 /// <param name="ChosenUpTo">The leader's chosen prefix; see <see cref="Chosen"/>.</param>
 public readonly record struct Accept(Ballot Ballot, Slot Slot, Decree Decree, Slot ChosenUpTo);
 
-/// <summary>
-/// Phase 2b for a run of slots: each acceptance is durable. The leader can send its own vote to a follower too, but
-/// only for the slot right after its chosen prefix.
-/// </summary>
+/// <summary>Phase 2b for a run of slots: each acceptance is durable.</summary>
 /// <param name="Ballot">The ballot of the Accepts.</param>
 /// <param name="First">The first slot.</param>
 /// <param name="Last">The last slot.</param>
@@ -178,9 +175,7 @@ public readonly record struct ReadIndex(ulong Request, Ballot Ballot, NodeId Ask
 /// The leader's answer: the reads may be served once all slots up to <paramref name="Index"/> are applied.
 /// </summary>
 /// <param name="Request">The number of the batch.</param>
-/// <param name="Index">
-/// The leader's chosen prefix when the question arrived; or the next slot, if a follower has the leader's vote for it.
-/// </param>
+/// <param name="Index">The leader's chosen prefix when the question arrived.</param>
 /// <param name="Asker">
 /// The node whose reads wait: the receiver, or the node to which the receiver relays the answer.
 /// </param>

@@ -4,7 +4,7 @@ namespace Synod.Paxos.Multi;
 internal sealed class PeerMessages(
     ReplicaContext context, LogAcceptor acceptor, LogLearner learner, LogProposer proposer, Connectivity connectivity,
     CatchUpRequests catchUp, ReadRounds reads, ReadQuestion question, Leadership leadership, Election election,
-    PeersAhead ahead, LeaderVote leaderVote)
+    PeersAhead ahead)
 {
     private readonly MessageChecks _checks = new(context, learner, election);
     private readonly ChosenDispute _dispute = new(context);
@@ -69,18 +69,9 @@ internal sealed class PeerMessages(
 
     public void Step(in Sender from, in Accepted message)
     {
-        var highest = Slot.Max(message.First, message.Last);
-        if (!_checks.AdmitVote(from, message.Ballot, highest))
-        {
-            return;
-        }
-        if (message.Ballot.Node != from.Node)
+        if (_checks.AdmitVote(from, message.Ballot, Slot.Max(message.First, message.Last)))
         {
             proposer.Step(context.PlaceOf(from), message);
-        }
-        else if (_checks.AdmitFromOwner(from, message.Ballot, highest))
-        {
-            leaderVote.Step(from, message);
         }
     }
 
@@ -204,7 +195,7 @@ internal sealed class PeerMessages(
         }
         if (confirms && proposer.MayServeReads && reads.SufficesWith(context.PlaceOf(from)))
         {
-            reads.Answer(from.Node, message.Asker, message.Request, leaderVote.ReadIndex);
+            reads.Answer(from.Node, message.Asker, message.Request, learner.ChosenUpTo);
         }
         else
         {
@@ -230,18 +221,9 @@ internal sealed class PeerMessages(
 
     public void Step(in Sender from, in Forward message)
     {
-        if (!_checks.Admit(from, Ballot.None, Slot.Zero))
-        {
-            return;
-        }
         // A command that is refused for another reason is dropped. Its sender repeats it, or reports an unknown
         // outcome.
-        var proposal = leadership.Propose(message.Command);
-        if (proposal == Proposal.Taken)
-        {
-            leaderVote.TakeForwarded(from);
-        }
-        else if (proposal == Proposal.NotLeading &&
+        if (_checks.Admit(from, Ballot.None, Slot.Zero) && leadership.Propose(message.Command) == Proposal.NotLeading &&
             election.LeaderBallot.Node is var leader && leader != NodeId.None && leader != from.Node)
         {
             context.Output.Send(leader, message);

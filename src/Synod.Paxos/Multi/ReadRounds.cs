@@ -2,9 +2,9 @@ namespace Synod.Paxos.Multi;
 
 /// <summary>
 /// The leader's part of linearizable reads without a log entry (read-index). A replica may serve a read after it has
-/// applied <see cref="LeaderVote.ReadIndex"/> as it was when the read began. This is safe only if no higher ballot had
-/// chosen anything by then. So after the read arrived, members that together intersect every phase-1 quorum must
-/// confirm that they have promised nothing higher.
+/// applied the leader's chosen prefix as it was when the read began. This is safe only if no higher ballot had chosen
+/// anything by then. So after the read arrived, members that together intersect every phase-1 quorum must confirm that
+/// they have promised nothing higher.
 /// </summary>
 /// <remarks>
 /// A question that a third node has relayed confirms nothing, because a node can confirm only its own promise. The
@@ -67,14 +67,14 @@ internal sealed class ReadRounds(ReplicaContext context, ReadQuestion question)
     /// <summary>
     /// Starts the next round if none is open; otherwise repeats the open one when its answers are overdue.
     /// </summary>
-    public void Run(Ballot ballot, Slot index, bool mayServe)
+    public void Run(Ballot ballot, Slot chosenUpTo, bool mayServe)
     {
         if (mayServe && !IsOpen && _next.Count > 0)
         {
             _inRound.AddRange(_next);
             _next.Clear();
             _round = checked(_round + 1);
-            _index = index;
+            _index = chosenUpTo;
             _confirmed = MemberSet.Empty.With(context.Place);
             if (!TryFinish())
             {

@@ -108,7 +108,7 @@ public sealed partial class Replica
 
     [MemberNotNull(
         nameof(_proposer), nameof(_connectivity), nameof(_catchUp), nameof(_readRounds), nameof(_leadership),
-        nameof(_election), nameof(_leaderVote), nameof(_messages))]
+        nameof(_election), nameof(_messages))]
     private void Enter(Configuration configuration)
     {
         _context.Enter(configuration);
@@ -116,11 +116,10 @@ public sealed partial class Replica
         _connectivity = new Connectivity(_context);
         _catchUp = new CatchUpRequests(_context, _learner, _connectivity, _ahead);
         _readRounds = new ReadRounds(_context, _readQuestion);
-        _leaderVote = new LeaderVote(_context, _learner, _proposer);
         _leadership = new Leadership(_context, _learner, _proposer, _connectivity, _readRounds);
         _election = new Election(_context, _acceptor, _learner, _proposer, _connectivity, _leadership);
         _messages = new PeerMessages(
             _context, _acceptor, _learner, _proposer, _connectivity, _catchUp, _readRounds, _readQuestion, _leadership,
-            _election, _ahead, _leaderVote);
+            _election, _ahead);
     }
 }

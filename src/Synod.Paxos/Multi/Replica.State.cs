@@ -26,7 +26,6 @@ public sealed partial class Replica
         _readQuestion.Write(writer);
         _readRounds.Write(writer);
         _leadership.Write(writer);
-        _leaderVote.Write(writer);
         _election.Write(writer);
         _messages.Write(writer);
         writer.Write(CatchUpPaused);
@@ -60,7 +59,6 @@ public sealed partial class Replica
         _readQuestion.Read(ref reader);
         _readRounds.Read(ref reader);
         _leadership.Read(ref reader);
-        _leaderVote.Read(ref reader);
         _election.Read(ref reader);
         _messages.Read(ref reader);
         CatchUpPaused = reader.ReadBool();

@@ -10,7 +10,7 @@ namespace Synod.Paxos.Multi;
 /// This class only passes inputs on. The roles of the paper are <c>LogProposer</c>, <c>LogAcceptor</c> and
 /// <c>LogLearner</c>. <c>Election</c> finds a leader, and <c>Connectivity</c> knows which peers can be reached.
 /// <c>Leadership</c> queues the commands of a leader. <c>CatchUpRequests</c> fetches missing decrees, and
-/// <c>ReadRounds</c> serves linearizable reads. <c>LeaderVote</c> saves a round trip for forwarded commands.
+/// <c>ReadRounds</c> serves linearizable reads.
 /// </para>
 /// <para>
 /// Every method takes the time of the turn and the turn's output, to which it adds. The <c>Step</c> methods also take
@@ -37,7 +37,6 @@ public sealed partial class Replica
     private Connectivity _connectivity;
     private CatchUpRequests _catchUp;
     private ReadRounds _readRounds;
-    private LeaderVote _leaderVote;
     private Leadership _leadership;
     private Election _election;
     private PeerMessages _messages;
@@ -238,7 +237,6 @@ public sealed partial class Replica
         Check.That(record <= output.LastRecord);
         _context.PersistedUpTo = Math.Max(_context.PersistedUpTo, record);
         _proposer.CountOwnVotes();
-        _leaderVote.LearnIfDurable();
         _election.TakeOwnPromise();
         _learner.Trim();
     }
@@ -425,10 +423,9 @@ public sealed partial class Replica
         _election.Run(draw);
         _leadership.ProposePending();
         _proposer.Retransmit();
-        _leaderVote.SendIfDurable();
         if (IsLeading)
         {
-            _readRounds.Run(_proposer.Ballot, _leaderVote.ReadIndex, _proposer.MayServeReads);
+            _readRounds.Run(_proposer.Ballot, ChosenUpTo, _proposer.MayServeReads);
         }
         SendReadQuestion();
         _proposer.Announce();

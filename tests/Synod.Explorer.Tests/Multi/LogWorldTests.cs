@@ -30,10 +30,6 @@ public class LogWorldTests
         ["three nodes, rival leaders, one command"] = new() { Commands = [1, 0], ChosenArrives = false },
         ["three nodes, rival leaders, one command, a crash"] =
             new() { Commands = [1, 0], ChosenArrives = false, CrashesMax = 1 },
-        ["two nodes, a forwarded command, late syncs, a crash"] =
-            new() { Configuration = TwoNodes, Forwarder = 1, SyncIsAStep = true, CrashesMax = 1, Commands = [1, 0] },
-        ["three nodes, rival leaders, a forwarded command, late syncs"] =
-            new() { Commands = [1, 0], ChosenArrives = false, Forwarder = 2, SyncIsAStep = true },
         ["three nodes, one leader, from nothing"] =
             new() { FirstLeads = false, Campaigns = [1], Commands = [1], ChosenArrives = false },
     };
@@ -45,8 +41,6 @@ public class LogWorldTests
     [InlineData("two nodes, each message once, one loss and one duplicate", 44_731, 16)]
     [InlineData("three nodes, rival leaders, one command", 8_500, 17)]
     [InlineData("three nodes, rival leaders, one command, a crash", 102_253, 19)]
-    [InlineData("two nodes, a forwarded command, late syncs, a crash", 31_381, 22)]
-    [InlineData("three nodes, rival leaders, a forwarded command, late syncs", 457_253, 26)]
     [InlineData("three nodes, one leader, from nothing", 2_987, 17)]
     public void All_properties_hold_in_every_state_of(string world, int states, int depth)
     {

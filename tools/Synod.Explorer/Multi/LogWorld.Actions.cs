@@ -74,8 +74,7 @@ public sealed partial class LogWorld
                 node.EndTurn(_pool);
                 break;
             case Propose:
-                node.Propose(
-                    LogCodes.Command(action.Process, node.Commands), _nodes[_options.Forwarder ?? action.Process]);
+                node.Propose(LogCodes.Command(action.Process, node.Commands));
                 node.EndTurn(_pool);
                 break;
             case Deliver:

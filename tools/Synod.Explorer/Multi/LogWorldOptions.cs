@@ -20,11 +20,6 @@ public sealed record LogWorldOptions
     public IReadOnlyList<int> Commands { get; init; } = [1, 1];
 
     /// <summary>
-    /// The place of a voter that forwards all commands of other leaders, and so can get their votes; null for none.
-    /// </summary>
-    public int? Forwarder { get; init; }
-
-    /// <summary>
     /// True: in the initial state the first voter leads, its no-op is chosen in slot 1, every voter knows this, and no
     /// message is in the network. False: the initial state is empty.
     /// </summary>

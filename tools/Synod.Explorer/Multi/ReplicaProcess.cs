@@ -48,14 +48,9 @@ internal sealed class ReplicaProcess
         _role.Campaign(_output);
     }
 
-    public void Propose(Value command, ReplicaProcess? forwarder = null)
+    public void Propose(Value command)
     {
         Commands++;
-        if (forwarder is not null && forwarder != this)
-        {
-            Replica.Step(ReplicaRole.Now, forwarder.Replica.Sender, new Forward(command), _output);
-            return;
-        }
         Check.That(Replica.Propose(ReplicaRole.Now, command, _output) == Proposal.Taken);
     }
 
