@@ -21,7 +21,6 @@ public static class ZeroMqInquiry
     {
         using var context = new ZmqContext();
         using var socket = new ZmqSocket(context, ZmqSocketType.Dealer);
-        socket.Set(ZmqOption.Linger, 0);
         socket.Set(ZmqOption.MessageBytesMax, 2L * HandshakeCodec.InquiryBytesMax);
         if (keys is var (secret, own, peer))
         {

@@ -156,7 +156,8 @@ internal sealed class SocketLoop : IDisposable
                 {
                     Signal();
                 }
-                Wait(wait);
+                // This turn may have consumed the wake signal of Dispose.
+                Wait(_isStopping ? TimeSpan.Zero : wait);
             }
         }
         catch (Exception fault)

@@ -37,10 +37,12 @@ internal sealed class Waker : Port, IDisposable
 
     public override bool Drain()
     {
-        Interlocked.Exchange(ref _isWoken, 0);
         while (Socket.TryReceive(Blocks, out _))
         {
         }
+        // The flag is cleared last. Otherwise it could stay set without a message, and Wake would never send again.
+        // A skipped Wake is harmless, because the loop checks its timers and its stop flag after this call.
+        Interlocked.Exchange(ref _isWoken, 0);
         return false;
     }
 

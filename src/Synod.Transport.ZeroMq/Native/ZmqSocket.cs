@@ -47,6 +47,9 @@ internal sealed unsafe class ZmqSocket : SafeHandleZeroOrMinusOneIsInvalid
             context.DangerousRelease();
             throw new ZeroMqException($"a ZeroMQ socket cannot be opened: {problem}; raise the limit of open files");
         }
+        // The default is infinite, and Bind copies it for use with lost connections. Close cannot change the copy.
+        // A connection that is lost during Close would wait forever with an unsent message, and so would the context.
+        Set(ZmqOption.Linger, 0);
     }
 
     /// <summary>A file descriptor that becomes readable when the state of the socket may have changed.</summary>
