@@ -3,6 +3,11 @@
 
 results=artifacts/test-results
 project_seconds_max=2700
+# A project hangs if none of its tests begins or ends for this time. The longest tests take about a minute on two cores.
+# On a very slow machine, raise TEST_HANG_SECONDS. The additional runs of --long have neither limit.
+hang_seconds_max=${TEST_HANG_SECONDS:-300}
+# Projects at a low priority get more time, because they can wait long for a processor.
+low_priority_hang_factor=5
 passed=0
 failed=0
 skipped=0
@@ -71,9 +76,12 @@ count_of() {
 # Arguments: the name in the report, the niceness, and for a part of a project, the project and a test filter.
 run_test_project() {
   local name=$1 niceness=$2 project=${3:-$1} filter=${4:-} begun=$SECONDS
+  local hang_seconds=$((hang_seconds_max * (niceness > 0 ? low_priority_hang_factor : 1)))
   rm -f "$results/$name.exit"
+  # For a DLL, --blame-hang-dump-type none still writes a memory dump. So the option is given as vstest spells it.
   nice -n "$niceness" timeout --kill-after=20 "$project_seconds_max" \
     dotnet test "tests/$project/bin/Release/net10.0/$project.dll" --nologo ${filter:+--filter "$filter"} \
+    "--Blame:CollectHangDump;TestTimeout=${hang_seconds}s;HangDumpType=None" \
     --logger "trx;LogFileName=$name.trx" --results-directory "$results" >"$results/$name.log" 2>&1 </dev/null
   echo "$? $((SECONDS - begun))" >"$results/$name.exit"
 }
@@ -145,12 +153,23 @@ first_failures() {
   ' "$1" | cut -c1-240
 }
 
+# The tests that were running when a project hung or crashed.
+unfinished_tests() {
+  awk '
+    /inactivity time of/ { print "  A test hangs. If the machine is only slow, raise TEST_HANG_SECONDS." }
+    /running when the crash occurred/ { listed = 1; next }
+    !NF { listed = 0 }
+    listed { print "  Did not end: " $0 }
+  ' "$1"
+}
+
 # The end of the output names the failed tests again, because a CI service often shows only the end.
 sum_up_tests() {
   local name
   for name in "${broken[@]+"${broken[@]}"}"; do
     echo "Failed: $name; all of it: $results/$name.log"
     first_failures "$results/$name.log"
+    unfinished_tests "$results/$name.log"
   done
   [ "$skipped" -eq 0 ] || echo "$skipped skipped"
   echo "$passed passed, $failed failed"
