@@ -172,7 +172,14 @@ public sealed class ZeroMqApi : IConnectionApi
             {
                 Caller = caller,
             };
-            await requests.RunAsync(transport.Input, parser, closed).ConfigureAwait(false);
+            try
+            {
+                await requests.RunAsync(transport.Input, parser, closed).ConfigureAwait(false);
+            }
+            finally
+            {
+                LogOverload(connection, requests.Overload);
+            }
         }
         else
         {
@@ -189,7 +196,16 @@ public sealed class ZeroMqApi : IConnectionApi
             finally
             {
                 _updates.TryRemove(updates, out _);
+                LogOverload(connection, updates.Overload);
             }
+        }
+    }
+
+    private void LogOverload(ConnectionContext connection, string? reason)
+    {
+        if (reason is not null)
+        {
+            _log.Overloaded(connection.ConnectionId, connection.RemoteEndPoint, reason);
         }
     }
 
@@ -222,6 +238,12 @@ internal static partial class ZeroMqLog
         LogLevel.Information,
         "Connection {Id} of a ZeroMQ client is closed, because the client at {Address} is too slow. {Reason}")]
     public static partial void TooSlow(this ILogger log, string id, EndPoint? address, string reason);
+
+    [LoggerMessage(
+        LogLevel.Information,
+        "Connection {Id} of a ZeroMQ client at {Address} is closed, because unread messages take too much memory. "
+        + "{Reason}")]
+    public static partial void Overloaded(this ILogger log, string id, EndPoint? address, string reason);
 
     [LoggerMessage(
         LogLevel.Error, "Connection {Id} of a ZeroMQ client is closed because of a bug in Synod. Please report this.")]

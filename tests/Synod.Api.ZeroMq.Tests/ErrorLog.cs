@@ -3,8 +3,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Synod.Api.ZeroMq.Tests;
 
-/// <summary>Collects what the API logs as an error. Bad input must never cause one.</summary>
-internal sealed class ErrorLog(ConcurrentQueue<string> errors) : ILoggerFactory, ILogger
+/// <summary>Collects what the API logs from a level upwards. Bad input must never cause an error.</summary>
+internal sealed class ErrorLog(ConcurrentQueue<string> errors, LogLevel least = LogLevel.Error)
+    : ILoggerFactory, ILogger
 {
     public ILogger CreateLogger(string categoryName) => this;
 
@@ -13,7 +14,7 @@ internal sealed class ErrorLog(ConcurrentQueue<string> errors) : ILoggerFactory,
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
 
-    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= least;
 
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,

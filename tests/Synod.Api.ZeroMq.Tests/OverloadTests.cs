@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
 using System.IO.Pipelines;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging;
 using Synod.Api.ZeroMq.Connections;
 using Synod.Api.ZeroMq.Messages;
 using Synod.Api.ZeroMq.Requests;
@@ -178,6 +181,29 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         Assert.Equal(seconds, time.GetTimestamp());
     }
 
+    [Theory]
+    [InlineData("DEALER", null, "a refusal of the request")]
+    [InlineData("SUB", "0 ", "a subscription is lost")]
+    [InlineData("SUB", "malformed", "the refusal of a subscription")]
+    public async Task A_client_that_is_closed_for_overload_is_logged_once(string type, string? topic, string reason)
+    {
+        var (wire, lines) = (new Wire(), new ConcurrentQueue<string>());
+        var options = new ZeroMqApiOptions { UnsentBytesMax = 0, SubscribedBytesMax = 0 };
+        await using var api = new ZeroMqApi(server.Node, options, new ErrorLog(lines, LogLevel.Information));
+        await using var connection = new DefaultConnectionContext { Transport = wire };
+        var message = topic is null
+            ? Encode("get", "", new byte[Outbox.SmallBytes + 1], "ready")
+            : Encode($"\u0001{topic}{new string('t', TopicBytes)}");
+        var flood = Enumerable.Repeat(message, 100).SelectMany(bytes => bytes.ToArray());
+        byte[] input = [.. Greeting.Create(), .. ProtocolCommands.Ready(type), .. flood];
+        var consumed = wire.Input.Writer.WriteAsync(input).AsTask();
+        var serving = api.ServeAsync(connection);
+        await Task.WhenAny(consumed, serving).WaitAsync(RawClient.Patience);
+        await wire.Output.Reader.CompleteAsync();
+        await serving.WaitAsync(RawClient.Patience);
+        Assert.Contains(reason, Assert.Single(lines), StringComparison.Ordinal);
+    }
+
     private UpdateConnection NewUpdates(Wire wire) =>
         new(server.Node, new(), _budget, _subscribed, wire.Output.Writer, TimeProvider.System);
 
@@ -210,11 +236,15 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
     }
 
     /// <summary>A connection without the buffers of the operating system.</summary>
-    private sealed class Wire
+    private sealed class Wire : IDuplexPipe
     {
         public Pipe Input { get; } = new();
 
         public Pipe Output { get; } = new();
+
+        PipeReader IDuplexPipe.Input => Input.Reader;
+
+        PipeWriter IDuplexPipe.Output => Output.Writer;
 
         public async Task<Message> AskAsync(params Frame[] frames)
         {

@@ -41,6 +41,9 @@ internal sealed class RequestConnection
     /// <summary>The user that the handshake has identified.</summary>
     public required Caller Caller { get; init; }
 
+    /// <summary>Why the node closes the connection for lack of memory; otherwise null.</summary>
+    public string? Overload { get; private set; }
+
     /// <summary>Whether there is room for another answer.</summary>
     public bool HasRoom(int bytes) => _outbox.HasRoom(bytes);
 
@@ -72,7 +75,8 @@ internal sealed class RequestConnection
         var request = new Request(message, EnvelopeOf(message), this);
         if (request.RepeatedBytes() is > Outbox.SmallBytes and var repeated && !HasRoom(repeated))
         {
-            throw new IOException("Even a refusal of the request would exceed the budget for answers.");
+            Overload = "Even a refusal of the request would exceed the budget for answers.";
+            throw new IOException(Overload);
         }
         _received.Add(message.Length);
         Interlocked.Increment(ref _running);

@@ -148,7 +148,8 @@ internal sealed class Subscription : Watcher
     {
         if (_connection.Outbox.IsBlockingOthers)
         {
-            _connection.Close(); // Otherwise a client could cause these messages without a limit and never read them.
+            // Otherwise a client could cause these messages without a limit and never read them.
+            _connection.CloseForOverload("There is no room for the message that a subscription is lost.");
             return;
         }
         // A previous revision that the client cannot have: it takes a new snapshot.

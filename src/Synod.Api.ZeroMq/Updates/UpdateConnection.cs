@@ -64,6 +64,9 @@ internal sealed class UpdateConnection : WatchStream
     /// <summary>An empty writer that the subscriptions share. Only the apply actor uses it.</summary>
     public MessageWriter? SpareWriter { get; set; }
 
+    /// <summary>Why the node closes the connection for lack of memory; otherwise null.</summary>
+    public string? Overload { get; private set; }
+
     /// <summary>Serves subscriptions until the client or the node closes the connection.</summary>
     public async Task RunAsync(PipeReader input, MessageParser parser, CancellationToken closed)
     {
@@ -90,6 +93,13 @@ internal sealed class UpdateConnection : WatchStream
 
     /// <summary>Closes the connection, so that the client uses another server.</summary>
     public void Close() => Outbox.End();
+
+    /// <summary>Closes the connection, because there is no memory for a message that the client must get.</summary>
+    public void CloseForOverload(string reason)
+    {
+        Overload ??= reason;
+        Close();
+    }
 
     /// <summary>Called by the apply actor when a subscription has ended.</summary>
     public void Ended(Subscription subscription) => _inHub.Remove(subscription);
@@ -214,7 +224,7 @@ internal sealed class UpdateConnection : WatchStream
     {
         if (!Outbox.HasRoom())
         {
-            Close();
+            CloseForOverload("There is no room for the refusal of a subscription.");
             return;
         }
         var writer = MessageWriter.Scratch();
