@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
+using System.Net;
 using System.Text.Json;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
@@ -124,8 +125,8 @@ public sealed class ZeoApi : IConnectionApi
 /// <summary>Log messages of the ZEO API.</summary>
 internal static partial class ZeoLog
 {
-    [LoggerMessage(LogLevel.Information, "Connection {Id} of a ZEO client is closed: {Reason}")]
-    public static partial void ConnectionClosed(this ILogger log, string id, string reason);
+    [LoggerMessage(LogLevel.Information, "The ZEO client at {Address} is disconnected (connection {Id}): {Reason}")]
+    public static partial void ConnectionClosed(this ILogger log, EndPoint? address, string id, string reason);
 
     [LoggerMessage(LogLevel.Warning, "A pack of database {Name} has failed: {Reason}")]
     public static partial void PackFailed(this ILogger log, string name, string reason);

@@ -44,7 +44,7 @@ internal sealed class SearchQueue(
                     ? []
                     : await Task.Run(() => answer(new ObjectTables(frozen), progress)).ConfigureAwait(false));
             }
-            catch (Exception e) when (ZeoConnection.IsMalformed(e))
+            catch (Exception e) when (CallDispatcher.IsMalformed(e))
             {
                 connection.Send(ZeoErrors.WithText(id, "builtins.TypeError", e.Message));
             }

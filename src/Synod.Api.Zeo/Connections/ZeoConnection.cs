@@ -43,7 +43,7 @@ internal sealed class ZeoConnection
     private readonly ConnectionOutbox _outbox;
     private readonly SemaphoreSlim _room = new(RequestsMax);
     private readonly ByteWindow _unapplied = new(UnappliedBytesMax);
-    private readonly Dictionary<string, ZeoCall> _calls;
+    private readonly CallDispatcher _calls;
     private readonly TransactionCalls _transactions;
     private readonly ConnectionInput _input;
     private readonly StallDetector _stalls;
@@ -63,13 +63,7 @@ internal sealed class ZeoConnection
         Queries = new QueryQueue(this, _outbox);
         Searches = new SearchQueue(this, _outbox, api.Searches, connection.ConnectionClosed);
         _transactions = new TransactionCalls(this);
-        _calls = new[]
-            {
-                _transactions.All, new ReadCalls(this).All, new HistoryCalls(this).All, new IteratorCalls(this).All,
-                new CopyCalls(this).All,
-            }
-            .SelectMany(static calls => calls)
-            .ToDictionary(static call => call.Name, static call => call, StringComparer.Ordinal);
+        _calls = new CallDispatcher(this, _transactions, Register);
     }
 
     public DatabaseAccess Access { get; }
@@ -153,7 +147,7 @@ internal sealed class ZeoConnection
         if (!_isClosed)
         {
             _isClosed = true;
-            _log.ConnectionClosed(_connection.ConnectionId, reason);
+            _log.ConnectionClosed(_connection.RemoteEndPoint, _connection.ConnectionId, reason);
             _connection.Abort();
         }
     }
@@ -175,7 +169,7 @@ internal sealed class ZeoConnection
                 {
                     Send(answer(database));
                 }
-                catch (Exception e) when (IsMalformed(e))
+                catch (Exception e) when (CallDispatcher.IsMalformed(e))
                 {
                     Send(ZeoErrors.WithText(id, "builtins.TypeError", e.Message));
                 }
@@ -298,7 +292,7 @@ internal sealed class ZeoConnection
     {
         if (_isGreeted)
         {
-            return IsStillOpen() && TryCall(message);
+            return IsStillOpen() && _calls.TryCall(message);
         }
         RequestEnded();
         _isGreeted = message.AsSpan().SequenceEqual(ZeoMessage.Greeting.AsSpan(ZeoMessage.LengthBytes));
@@ -308,64 +302,6 @@ internal sealed class ZeoConnection
         }
         return _isGreeted && await Access.TryCatchUpAsync().ConfigureAwait(false);
     }
-
-    private bool TryCall(byte[] message)
-    {
-        ZeoRequest request;
-        try
-        {
-            request = ZeoRequest.Read(message);
-        }
-        catch (Exception e) when (IsMalformed(e))
-        {
-            Close($"a message is malformed: {e.Message}");
-            return false;
-        }
-        if (request.Method == ".reply")
-        {
-            RequestEnded(); // The client shows that it is alive.
-            return true;
-        }
-        var call = new ZeoCall("register", Register);
-        if (Database is null ? request.Method != call.Name : !_calls.TryGetValue(request.Method, out call))
-        {
-            Close($"the client calls {request.Method}, which does not exist or needs a registration");
-            return false;
-        }
-        if (!request.WantsAnswer && !call.IsOneWay)
-        {
-            Close($"the client wants no answer of {request.Method}");
-            return false;
-        }
-        try
-        {
-            call.Run(request);
-        }
-        catch (Exception e) when (IsMalformed(e))
-        {
-            if (!request.WantsAnswer)
-            {
-                Close($"the arguments of {request.Method} are malformed: {e.Message}");
-                return false;
-            }
-            Send(ZeoErrors.WithText(request.Id, "builtins.TypeError", e.Message));
-            RequestEnded();
-            return true;
-        }
-        if (call.IsOneWay)
-        {
-            if (request.WantsAnswer)
-            {
-                Send(ZeoMessage.Answer(request.Id, static (ref MessagePackWriter writer) => writer.WriteNil()));
-            }
-            RequestEnded();
-        }
-        return !_isClosed;
-    }
-
-    /// <summary>Whether the client has caused an exception with arguments of wrong types.</summary>
-    public static bool IsMalformed(Exception e) =>
-        e is MessagePackSerializationException or EndOfStreamException or OverflowException;
 
     private void Register(ZeoRequest request)
     {
@@ -394,13 +330,4 @@ internal sealed class ZeoConnection
                 id, (ref MessagePackWriter writer) => ZeoMessage.WriteId(ref writer, state.Progress.LastTid));
         });
     }
-}
-
-/// <summary>A method that clients can call.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Run">Carries out the call. Its answer can come later.</param>
-/// <param name="IsOneWay">Whether it has no result. Then clients need not wait for its end.</param>
-internal readonly record struct ZeoCall(string Name, Action<ZeoRequest> Run, bool IsOneWay = false)
-{
-    public static ZeoCall OneWay(string name, Action<ZeoRequest> run) => new(name, run, IsOneWay: true);
 }

@@ -1,0 +1,86 @@
+using MessagePack;
+using Synod.Api.Zeo.Protocol;
+
+namespace Synod.Api.Zeo.Connections;
+
+/// <summary>Decodes the requests of one client and runs their methods. The first must be the registration.</summary>
+internal sealed class CallDispatcher(
+    ZeoConnection connection, TransactionCalls transactions, Action<ZeoRequest> register)
+{
+    private readonly Dictionary<string, ZeoCall> _calls = new[]
+        {
+            transactions.All, new ReadCalls(connection).All, new HistoryCalls(connection).All,
+            new IteratorCalls(connection).All, new CopyCalls(connection).All,
+        }
+        .SelectMany(static calls => calls)
+        .ToDictionary(static call => call.Name, static call => call, StringComparer.Ordinal);
+
+    /// <summary>Returns false if the connection must be closed.</summary>
+    public bool TryCall(byte[] message)
+    {
+        ZeoRequest request;
+        try
+        {
+            request = ZeoRequest.Read(message);
+        }
+        catch (Exception e) when (IsMalformed(e))
+        {
+            connection.Close($"a message is malformed: {e.Message}");
+            return false;
+        }
+        if (request.Method == ".reply")
+        {
+            connection.RequestEnded(); // The client shows that it is alive.
+            return true;
+        }
+        var call = new ZeoCall("register", register);
+        if (connection.Database is null ? request.Method != call.Name : !_calls.TryGetValue(request.Method, out call))
+        {
+            connection.Close($"the client calls {request.Method}, which does not exist or needs a registration");
+            return false;
+        }
+        if (!request.WantsAnswer && !call.IsOneWay)
+        {
+            connection.Close($"the client wants no answer of {request.Method}");
+            return false;
+        }
+        try
+        {
+            call.Run(request);
+        }
+        catch (Exception e) when (IsMalformed(e))
+        {
+            if (!request.WantsAnswer)
+            {
+                connection.Close($"the arguments of {request.Method} are malformed: {e.Message}");
+                return false;
+            }
+            connection.Send(ZeoErrors.WithText(request.Id, "builtins.TypeError", e.Message));
+            connection.RequestEnded();
+            return true;
+        }
+        if (call.IsOneWay)
+        {
+            if (request.WantsAnswer)
+            {
+                connection.Send(
+                    ZeoMessage.Answer(request.Id, static (ref MessagePackWriter writer) => writer.WriteNil()));
+            }
+            connection.RequestEnded();
+        }
+        return !connection.IsClosed;
+    }
+
+    /// <summary>Whether the client has caused an exception with arguments of wrong types.</summary>
+    public static bool IsMalformed(Exception e) =>
+        e is MessagePackSerializationException or EndOfStreamException or OverflowException;
+}
+
+/// <summary>A method that clients can call.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Run">Carries out the call. Its answer can come later.</param>
+/// <param name="IsOneWay">Whether it has no result. Then clients need not wait for its end.</param>
+internal readonly record struct ZeoCall(string Name, Action<ZeoRequest> Run, bool IsOneWay = false)
+{
+    public static ZeoCall OneWay(string name, Action<ZeoRequest> run) => new(name, run, IsOneWay: true);
+}
