@@ -66,7 +66,7 @@ public sealed class OverloadTests : IAsyncLifetime
 
     [Fact]
     [Checklist("30")]
-    public async Task At_the_hard_limit_reads_wait_and_commits_go_on()
+    public async Task At_the_hard_limit_long_reads_wait_and_commits_go_on()
     {
         using TestClient writer = Connect(), stalled = Connect(), reader = Connect();
         writer.Commit(1, (1, 0, Data(9 * MiB)));
@@ -79,6 +79,48 @@ public sealed class OverloadTests : IAsyncLifetime
         _timers.Fire(ManyChecks);
         Assert.True(reader.Answer().Length > 9 * MiB);
         Assert.StartsWith("[{", writer.Answer(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task At_the_hard_limit_a_new_client_gets_short_answers()
+    {
+        using var stalled = Connect();
+        var data = Data(60_000);
+        var tid = stalled.Commit(1, (1, 0, Data(20 * MiB)), (2, 0, data));
+        stalled.Call("loadBefore", 1UL, Late);
+        await UntilAsync(() => _memory.UnsentHardLimit.IsFull);
+        using var client = Connect();
+        Assert.Equal("nil", client.Ask("ping"));
+        Assert.Equal($"#{tid}", client.Ask("lastTransaction"));
+        Assert.Equal($"#{tid}", client.Ask("getTid", 2UL));
+        Assert.StartsWith("{length: 2", client.Ask("get_info"), StringComparison.Ordinal);
+        Assert.Equal($"'{data}'", client.Ask("loadSerial", 2UL, tid));
+        // Together these answers exceed the limit of short answers, and the client has a backlog in between.
+        var loads = Enumerable.Range(0, 100).ToList();
+        loads.ForEach(_ => client.Call("loadBefore", 2UL, Late));
+        loads.ForEach(_ => Assert.Equal($"['{data}', #{tid}, nil]", client.Answer()));
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task Short_answers_wait_at_their_own_limit()
+    {
+        using var client = Connect();
+        var pipe = new Pipe();
+        await using var connection = new DefaultConnectionContext { Transport = new Pipes(pipe.Reader, pipe.Writer) };
+        var stalled = new ConnectionOutbox(connection, _memory, Assert.Fail);
+        _memory.UnsentHardLimit.Add(9 * MiB);
+        while (UnsentBytes < 5 * MiB)
+        {
+            stalled.Send(new byte[60_000]);
+        }
+        client.Call("ping");
+        client.Commit(1, (1, 0, "x")); // It fails if the answer of the ping comes first.
+        await pipe.Reader.CompleteAsync();
+        stalled.Complete();
+        await stalled.RunAsync();
+        Assert.Equal("nil", client.Answer());
     }
 
     [Fact]
@@ -208,4 +250,6 @@ public sealed class OverloadTests : IAsyncLifetime
     }
 
     private TestClient Connect() => new(_server, "t1");
+
+    private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

@@ -47,13 +47,16 @@ internal sealed class ConnectionOutbox(ConnectionContext connection, ClientMemor
     /// <summary>Whether an answer of unknown length may be created.</summary>
     public bool HasRoom => !MustDrain && !memory.UnsentHardLimit.IsFull;
 
+    /// <summary>Whether a short answer may be created even without <see cref="HasRoom"/>.</summary>
+    public bool HasRoomForShortAnswer => !MustDrain && !memory.UnsentShortLimit.IsFull;
+
     /// <summary>Sends a message after all earlier ones. Any thread may call it.</summary>
     public void Send(byte[] message)
     {
         Count(message);
         if (!_queue.Writer.TryWrite(message))
         {
-            Release(message.Length);
+            Release(message.Length, ShortBytesOf(message));
         }
     }
 
@@ -106,6 +109,14 @@ internal sealed class ConnectionOutbox(ConnectionContext connection, ClientMemor
         await memory.UnsentHardLimit.WaitAsync(connection.ConnectionClosed).ConfigureAwait(false);
     }
 
+    /// <summary>Waits for <see cref="HasRoom"/> or <see cref="HasRoomForShortAnswer"/>.</summary>
+    public async Task WaitForAnyRoomAsync()
+    {
+        await DrainAsync().ConfigureAwait(false);
+        await Task.WhenAny(memory.UnsentHardLimit.WaitAsync(default), memory.UnsentShortLimit.WaitAsync(default))
+            .WaitAsync(connection.ConnectionClosed).ConfigureAwait(false);
+    }
+
     /// <summary>No more messages are accepted.</summary>
     public void Complete() => _queue.Writer.TryComplete();
 
@@ -120,10 +131,14 @@ internal sealed class ConnectionOutbox(ConnectionContext connection, ClientMemor
         await _writing.WaitAsync().ConfigureAwait(false);
     }
 
+    private static int ShortBytesOf(byte[] message) =>
+        message.Length <= ClientMemory.ShortAnswerBytesMax ? message.Length : 0;
+
     private void Count(byte[] message)
     {
         memory.UnsentSoftLimit.Add(message.Length);
         memory.UnsentHardLimit.Add(message.Length);
+        memory.UnsentShortLimit.Add(ShortBytesOf(message));
         _backlog.Add(message.Length);
         _blobs.Add(message.Length);
         if (_requests.Add(message.Length) > UnsentBytesMax)
@@ -132,10 +147,11 @@ internal sealed class ConnectionOutbox(ConnectionContext connection, ClientMemor
         }
     }
 
-    private void Release(int bytes)
+    private void Release(int bytes, int shortBytes)
     {
         memory.UnsentSoftLimit.Remove(bytes);
         memory.UnsentHardLimit.Remove(bytes);
+        memory.UnsentShortLimit.Remove(shortBytes);
         _backlog.Remove(bytes);
         _blobs.Remove(bytes);
         _requests.Remove(bytes);
@@ -144,13 +160,14 @@ internal sealed class ConnectionOutbox(ConnectionContext connection, ClientMemor
     /// <summary>Writes a message and some waiting ones, and then lets the next writer continue.</summary>
     private async Task WriteAsync(byte[] first)
     {
-        var (output, bytes) = (connection.Transport.Output, first.Length);
+        var (output, bytes, shortBytes) = (connection.Transport.Output, first.Length, ShortBytesOf(first));
         try
         {
             var rest = WritePart(first);
             while (bytes < FlushBytes && _queue.Reader.TryRead(out var message))
             {
                 bytes += message.Length;
+                shortBytes += ShortBytesOf(message);
                 rest = WritePart(message);
             }
             while (await output.FlushAsync().ConfigureAwait(false) is { IsCompleted: false } && !rest.IsEmpty)
@@ -164,7 +181,7 @@ internal sealed class ConnectionOutbox(ConnectionContext connection, ClientMemor
         }
         finally
         {
-            Release(bytes);
+            Release(bytes, shortBytes);
             _writing.Release();
         }
     }

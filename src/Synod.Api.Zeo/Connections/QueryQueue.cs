@@ -11,20 +11,27 @@ namespace Synod.Api.Zeo.Connections;
 internal sealed class QueryQueue(ZeoConnection connection, ConnectionOutbox outbox)
 {
     /// <summary>Only the thread that answers queries uses it. Open requests and iterators limit its length.</summary>
-    private readonly Queue<(Action<ObjectDatabase> Run, bool IsScan)> _waiting = new();
+    private readonly Queue<(Action<ObjectDatabase> Run, bool IsScan, Predicate<ObjectDatabase>? IsShort)> _waiting = [];
 
     private volatile bool _isPaused;
+
+    /// <summary>Whether the first waiting query has no short answer. Without it, the queue would poll.</summary>
+    private bool _isFirstLong;
 
     public bool IsPaused => _isPaused;
 
     /// <summary>Adds a query. After a scan, the waiting requests of other clients run first.</summary>
-    public void Submit(bool linearizable, Action<ObjectDatabase> run, bool isScan = false) =>
-        connection.Node.Submit(new ObjectQuery(linearizable, database => Add(database, run, isScan), Fail));
+    public void Submit(
+        bool linearizable, Action<ObjectDatabase> run, bool isScan = false,
+        Predicate<ObjectDatabase>? isShort = null) =>
+        connection.Node.Submit(new ObjectQuery(linearizable, database => Add(database, run, isScan, isShort), Fail));
 
     /// <summary>Adds a query on the thread that answers queries.</summary>
-    public void Add(ObjectDatabase database, Action<ObjectDatabase> run, bool isScan = false)
+    public void Add(
+        ObjectDatabase database, Action<ObjectDatabase> run, bool isScan = false,
+        Predicate<ObjectDatabase>? isShort = null)
     {
-        _waiting.Enqueue((run, isScan));
+        _waiting.Enqueue((run, isScan, isShort));
         if (!_isPaused)
         {
             RunWaiting(database);
@@ -34,8 +41,10 @@ internal sealed class QueryQueue(ZeoConnection connection, ConnectionOutbox outb
     private void RunWaiting(ObjectDatabase database)
     {
         var hasScanned = false;
-        while (!hasScanned && !connection.IsClosed && outbox.HasRoom && _waiting.TryDequeue(out var query))
+        while (!hasScanned && !connection.IsClosed && _waiting.Count > 0 && HasRoomForFirst(database))
         {
+            var query = _waiting.Dequeue();
+            _isFirstLong = false;
             query.Run(database);
             hasScanned = query.IsScan;
         }
@@ -46,11 +55,26 @@ internal sealed class QueryQueue(ZeoConnection connection, ConnectionOutbox outb
         }
     }
 
+    private bool HasRoomForFirst(ObjectDatabase database)
+    {
+        if (outbox.HasRoom)
+        {
+            return true;
+        }
+        if (_isFirstLong || !outbox.HasRoomForShortAnswer)
+        {
+            return false;
+        }
+        _isFirstLong = _waiting.Peek().IsShort?.Invoke(database) != true;
+        return !_isFirstLong;
+    }
+
     private async Task ResumeAsync()
     {
         try
         {
-            await outbox.WaitForRoomAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            var room = _isFirstLong ? outbox.WaitForRoomAsync() : outbox.WaitForAnyRoomAsync();
+            await room.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             // The waiting queries have passed their read barriers already.
             connection.Node.Submit(new ObjectQuery(linearizable: false, RunWaiting, Fail));
         }

@@ -44,7 +44,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
         ZeoCall.OneWay("set_client_label", static _ => { }),
     ];
 
-    private void GetInfo(ZeoRequest request) => connection.Query(request, linearizable: false, database =>
+    private void GetInfo(ZeoRequest request) => connection.ShortQuery(request, linearizable: false, database =>
         ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
         {
             writer.WriteMapHeader(6);
@@ -68,7 +68,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
             }
         }));
 
-    private void LastTransaction(ZeoRequest request) => connection.Query(request, linearizable: true, database =>
+    private void LastTransaction(ZeoRequest request) => connection.ShortQuery(request, linearizable: true, database =>
         ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
             ZeoMessage.WriteId(ref writer, database.Progress.LastTid)));
 
@@ -83,7 +83,8 @@ internal sealed class ReadCalls(ZeoConnection connection)
                 database.Tables.TryGetBefore(oid, before, out var revision, out var end)
                     ? Loaded(request, database.Tables, oid, revision, end)
                 : database.Tables.NewestOf(oid, out _) == 0 ? ZeoErrors.Missing(request.Id, oid)
-                : Nil(request));
+                : Nil(request),
+                recordBytes: tables => tables.TryGetBefore(oid, before, out var found, out _) ? BytesOf(found) : 0);
         }
     }
 
@@ -112,14 +113,17 @@ internal sealed class ReadCalls(ZeoConnection connection)
         connection.Query(request, linearizable: false, database =>
             database.Tables.TryGet(oid, tid, out var revision) && revision.Data is { } data
                 ? ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) => writer.Write(data.Span))
-                : ZeoErrors.Missing(request.Id, oid));
+                : ZeoErrors.Missing(request.Id, oid),
+            recordBytes: tables => tables.TryGet(oid, tid, out var found) ? BytesOf(found) : 0);
     }
+
+    private static int BytesOf(Revision revision) => revision.Data?.Length ?? 0;
 
     private void GetTid(ZeoRequest request)
     {
         var reader = request.Read();
         var oid = reader.ReadId();
-        connection.Query(request, linearizable: true, database =>
+        connection.ShortQuery(request, linearizable: true, database =>
             database.Tables.NewestOf(oid, out var hasData) is var tid && hasData
                 ? ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) => ZeoMessage.WriteId(ref writer, tid))
                 : ZeoErrors.Missing(request.Id, oid));
@@ -190,7 +194,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
         });
     }
 
-    private void Status(ZeoRequest request) => connection.Query(request, linearizable: false, _ =>
+    private void Status(ZeoRequest request) => connection.ShortQuery(request, linearizable: false, _ =>
         ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
         {
             var status = connection.Database!.Hub.Describe();
@@ -213,7 +217,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
             }
         }));
 
-    private void Ping(ZeoRequest request) => connection.Query(request, linearizable: true, _ => Nil(request));
+    private void Ping(ZeoRequest request) => connection.ShortQuery(request, linearizable: true, _ => Nil(request));
 
     private static byte[] Nil(in ZeoRequest request) =>
         ZeoMessage.Answer(request.Id, static (ref MessagePackWriter writer) => writer.WriteNil());

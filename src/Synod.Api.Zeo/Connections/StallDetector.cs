@@ -12,7 +12,7 @@ internal sealed class StallDetector(ConnectionInput input, ConnectionOutbox outb
     private const int StalledChecksMax = 10;
     private const int StalledChecksAtHardLimitMax = 2;
 
-    /// <summary>Without this limit, slow readers at the hard limit could delay all reads without end.</summary>
+    /// <summary>Without this limit, slow readers at the hard limit could delay long reads without end.</summary>
     private const int BacklogChecksAtHardLimitMax = 30;
 
     /// <summary>Without this limit, one slow message could delay all long messages for hours.</summary>

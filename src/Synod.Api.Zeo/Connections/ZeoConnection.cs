@@ -31,6 +31,9 @@ internal sealed class ZeoConnection
     /// <summary>The client's next message waits while the cluster has not carried out this many bytes of commands.</summary>
     private const long UnappliedBytesMax = 4L * 1024 * 1024;
 
+    /// <summary>The bytes of a short answer beside its record and the id of its request.</summary>
+    private const int AnswerOverheadBytesMax = 1024;
+
     /// <summary>The most requests of a client in progress.</summary>
     private const int RequestsMax = 512;
 
@@ -157,8 +160,12 @@ internal sealed class ZeoConnection
     /// <param name="linearizable">Whether the answer must include everything that was committed anywhere before.</param>
     /// <param name="answer">Creates the answer. It runs on the thread that also reports commits, so the order is right.</param>
     /// <param name="isScan">Whether the answer can take long, so that other clients must be served after it.</param>
+    /// <param name="recordBytes">
+    /// Returns the length of the record in the answer. Without it, the answer counts as long when memory is short.
+    /// </param>
     public void Query(
-        in ZeoRequest request, bool linearizable, Func<ObjectDatabase, byte[]> answer, bool isScan = false)
+        in ZeoRequest request, bool linearizable, Func<ObjectDatabase, byte[]> answer, bool isScan = false,
+        Func<ObjectTables, int>? recordBytes = null)
     {
         var id = request.Id;
         Queries.Submit(
@@ -175,8 +182,14 @@ internal sealed class ZeoConnection
                 }
                 RequestEnded();
             },
-            isScan);
+            isScan,
+            recordBytes is null ? null : database =>
+                id.Length + recordBytes(database.Tables) + AnswerOverheadBytesMax <= ClientMemory.ShortAnswerBytesMax);
     }
+
+    /// <summary>A <see cref="Query"/> whose answer has at most <see cref="AnswerOverheadBytesMax"/>.</summary>
+    public void ShortQuery(in ZeoRequest request, bool linearizable, Func<ObjectDatabase, byte[]> answer) =>
+        Query(request, linearizable, answer, recordBytes: static _ => 0);
 
     /// <summary>Sends a command to the log. If its outcome is not known, the connection is closed.</summary>
     public void Submit(byte[] command, Action<Outcome> applied)
@@ -318,7 +331,7 @@ internal sealed class ZeoConnection
         (Database, Node, IsReadOnly) = (database, node, isReadOnly);
         var id = request.Id;
         // The answer has the newest transaction of the cluster, and the client hears of all later ones.
-        Query(request, linearizable: true, state =>
+        ShortQuery(request, linearizable: true, state =>
         {
             database.Hub.Register(this);
             Interlocked.Exchange(ref _reader, state.Share());
