@@ -15,11 +15,24 @@ public sealed class LimitTests
     [InlineData(ClientTransaction.BytesMax / 4, 4, "bytes")]
     public void A_transaction_has_a_limit_of_objects_and_of_bytes(int bytes, int allowed, string limit)
     {
-        var open = new ClientTransaction(1, default, TransactionInfo.None, 0);
+        var open = new ClientTransaction(1, default, TransactionInfo.None, 0, new TransactionBudget(1 << 20));
         Assert.Equal(allowed, Enumerable.Range(0, allowed).Count(_ => open.TryCount(bytes)));
         Assert.True(open.TryCount(0)); // A chunk of a blob.
         Assert.False(open.TryCount(bytes));
         Assert.Contains(limit, open.Problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_refused_transaction_keeps_no_data_and_a_small_one_needs_no_budget()
+    {
+        var budget = new TransactionBudget(1 << 20);
+        Assert.True(budget.TryChange(0, 1 << 30) && budget.TryChange(0, 1 << 18));
+        var info = TransactionInfo.None with { Description = new byte[100] };
+        var open = new ClientTransaction(1, default, info, 0, budget);
+        Assert.True(open.TryCount(1_000));
+        open.Operations.Store(1, 0, new byte[20_000]);
+        Assert.False(open.TryCount(open.Operations.Length));
+        Assert.Equal(0, open.Operations.Length + open.Info.Description.Length);
     }
 
     [Fact]

@@ -123,6 +123,30 @@ public sealed class OverloadTests : IAsyncLifetime
         Assert.Equal("nil", client.Answer());
     }
 
+    [Theory]
+    [InlineData(1, 500_000)]
+    [InlineData(3_000, 1)]
+    [Checklist("30")]
+    public void Open_transactions_share_a_budget_and_small_ones_go_on(int objects, int bytes)
+    {
+        var clients = Enumerable.Range(0, 10).Select(_ => Connect()).ToList();
+        var oid = 1UL;
+        (ulong, ulong, string)[] Records() => [.. Enumerable.Range(0, objects).Select(_ => (++oid, 0UL, Data(bytes)))];
+        var votes = clients.ConvertAll(client =>
+        {
+            client.Store(1, Records());
+            return client.Ask("vote", 1);
+        });
+        Assert.Equal("[]", votes[0]);
+        Assert.Contains("open transactions are at their memory limit", votes[^1], StringComparison.Ordinal);
+        using var other = Connect();
+        other.Commit(1, (1, 0, "x"));
+        // An abort and a commit each return their memory.
+        clients.ForEach(client => client.Ask("tpc_abort", 1));
+        clients.ForEach(client => client.Commit(2, Records()));
+        clients.ForEach(client => client.Dispose());
+    }
+
     [Fact]
     public void The_removal_of_an_iterator_does_not_overtake_a_waiting_read()
     {

@@ -16,6 +16,7 @@ internal sealed class ClientMemory(long memoryBytes)
     private const int MessagesMemoryParts = 32;
     private const int SoftLimitMemoryParts = 16;
     private const int HardLimitMemoryParts = 6;
+    private const int TransactionsMemoryParts = 4;
 
     /// <summary>The limit lies above the soft limit. Otherwise the pipeline of one client could fill it.</summary>
     private const int ShortLimitMemoryParts = 12;
@@ -34,6 +35,8 @@ internal sealed class ClientMemory(long memoryBytes)
     /// are reached, all reads wait.
     /// </summary>
     public ByteWindow UnsentShortLimit { get; } = new(memoryBytes / ShortLimitMemoryParts);
+
+    public TransactionBudget Transactions { get; } = new(memoryBytes / TransactionsMemoryParts);
 
     /// <summary>The budget for an incoming message; null if it needs none.</summary>
     public MessageBudget? BudgetFor(int length) =>

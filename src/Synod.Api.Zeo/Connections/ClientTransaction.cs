@@ -8,7 +8,9 @@ namespace Synod.Api.Zeo.Connections;
 /// <param name="key">Its key in the cluster.</param>
 /// <param name="info">What the client says about it.</param>
 /// <param name="demandedTid">The number that it must get; 0 for the next one.</param>
-internal sealed class ClientTransaction(ulong number, TransactionKey key, TransactionInfo info, ulong demandedTid)
+/// <param name="budget">The memory of all open transactions.</param>
+internal sealed class ClientTransaction(
+    ulong number, TransactionKey key, TransactionInfo info, ulong demandedTid, TransactionBudget budget)
 {
     /// <summary>Each operation takes some hundred bytes of memory on every server, from the vote to the commit.</summary>
     public const int OperationsMax = 2_000_000;
@@ -16,6 +18,12 @@ internal sealed class ClientTransaction(ulong number, TransactionKey key, Transa
     /// <summary>Other commits wait while the records of a transaction are copied. Blobs do not count.</summary>
     public const int BytesMax = 256 * 1024 * 1024;
 
+    private const int OperationMemoryBytes = 512;
+
+    /// <summary>The buffer of operations grows by doubling, and the database keeps two pieces in memory.</summary>
+    private const int PieceCopies = 4;
+
+    private long _reservedBytes;
     private long _bytes;
     private int _operations;
 
@@ -23,7 +31,7 @@ internal sealed class ClientTransaction(ulong number, TransactionKey key, Transa
 
     public TransactionKey Key => key;
 
-    public TransactionInfo Info => info;
+    public TransactionInfo Info { get; private set; } = info;
 
     public ulong DemandedTid => demandedTid;
 
@@ -54,15 +62,40 @@ internal sealed class ClientTransaction(ulong number, TransactionKey key, Transa
     public ClientStep Step { get; set; }
 
     /// <summary>Counts the operation of a call. A chunk of a blob has no bytes here, and does not count.</summary>
-    /// <returns>False if the transaction is too large now. Then it has a <see cref="Problem"/>.</returns>
+    /// <returns>False if the transaction is refused. Then it has a <see cref="Problem"/>.</returns>
     public bool TryCount(int bytes)
     {
         _bytes += bytes;
         _operations += bytes > 0 ? 1 : 0;
         Problem ??= _bytes > BytesMax ? $"the transaction has more than {BytesMax} bytes; commit it in parts, or use blobs"
             : _operations > OperationsMax ? $"the transaction has more than {OperationsMax} objects; commit it in parts"
+            : !TryReserve() ? "open transactions are at their memory limit on this server; run this one again later"
             : null;
+        if (Problem is not null)
+        {
+            // No vote will send these bytes, and the budget does not count the last ones.
+            (Operations, Info) = (new OperationWriter(), TransactionInfo.None);
+            if (Pieces == 0)
+            {
+                ReleaseMemory(); // Otherwise the database has a piece in memory until the abort.
+            }
+        }
         return Problem is null;
+    }
+
+    public void ReleaseMemory() => budget.TryChange(Interlocked.Exchange(ref _reservedBytes, 0), 0);
+
+    private bool TryReserve()
+    {
+        var infoBytes = Info.User.Length + Info.Description.Length + Info.Extension.Length;
+        var estimate = (PieceCopies * (infoBytes + Math.Min(_bytes, TransactionCalls.PieceBytes)))
+            + ((long)_operations * OperationMemoryBytes);
+        if (!budget.TryChange(_reservedBytes, estimate))
+        {
+            return false;
+        }
+        _reservedBytes = estimate;
+        return true;
     }
 }
 

@@ -11,10 +11,10 @@ namespace Synod.Api.Zeo.Connections;
 /// Calls that write. The client sends its operations one by one. They go to the cluster in pieces, and the vote decides
 /// about all of them.
 /// </summary>
-internal sealed class TransactionCalls(ZeoConnection connection)
+internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudget budget)
 {
     /// <summary>Operations above this size are sent to the cluster before the vote.</summary>
-    private const int PieceBytes = 512 * 1024;
+    public const int PieceBytes = 512 * 1024;
 
     /// <summary>A longer buffer is not reused. Otherwise each client would keep its largest record in memory.</summary>
     private const int KeptBufferBytesMax = 2 * PieceBytes;
@@ -58,7 +58,7 @@ internal sealed class TransactionCalls(ZeoConnection connection)
     {
         lock (_lock)
         {
-            return _current is { Step: not ClientStep.Ended } open && open.Key == key;
+            return _current is { } open && open.Key == key;
         }
     }
 
@@ -93,7 +93,7 @@ internal sealed class TransactionCalls(ZeoConnection connection)
     {
         lock (_lock)
         {
-            if (_current is not { Step: not ClientStep.Ended } open)
+            if (_current is not { } open)
             {
                 return false;
             }
@@ -113,12 +113,11 @@ internal sealed class TransactionCalls(ZeoConnection connection)
                 return;
             }
             request = open.Request;
-            open.Step = result switch
+            open.Step = result is VoteGranted ? ClientStep.Voted : ClientStep.Collecting;
+            if (result is VoteRefused)
             {
-                VoteGranted => ClientStep.Voted,
-                VoteConflicts => ClientStep.Collecting,
-                _ => ClientStep.Ended,
-            };
+                Discard(open);
+            }
             Count(open, result);
         }
         connection.Send(result switch
@@ -148,7 +147,8 @@ internal sealed class TransactionCalls(ZeoConnection connection)
             {
                 return;
             }
-            (request, open.Step) = (open.Request, ClientStep.Ended);
+            request = open.Request;
+            Discard(open);
         }
         connection.Database!.Hub.Counters.Committed();
         connection.Send(ZeoMessage.Info(progress));
@@ -181,7 +181,7 @@ internal sealed class TransactionCalls(ZeoConnection connection)
         }
         lock (_lock)
         {
-            if (_current is { Step: not ClientStep.Ended } open)
+            if (_current is { } open)
             {
                 if (open.Number != number)
                 {
@@ -191,12 +191,13 @@ internal sealed class TransactionCalls(ZeoConnection connection)
             }
             var key = new TransactionKey(connection.Database!.Hub.Owner, Interlocked.Increment(ref s_lastNumber));
             _current = new ClientTransaction(
-                number, key, new TransactionInfo(status, user, description, extension), tid)
+                number, key, new TransactionInfo(status, user, description, extension), tid, budget)
             {
                 Problem = user.Length + description.Length + extension.Length > PieceBytes
                     ? $"user, description and extension have more than {PieceBytes} bytes"
                     : ZeoExtension.ProblemOf(extension) ?? connection.Database.Hub.Clock.ProblemOf(tid),
             };
+            _current.TryCount(0); // The description takes memory before the first operation.
         }
     }
 
@@ -402,14 +403,22 @@ internal sealed class TransactionCalls(ZeoConnection connection)
     {
         lock (_lock)
         {
-            if (_current is not { Step: not ClientStep.Ended } open)
+            if (_current is not { } open)
             {
                 return null;
             }
-            open.Step = ClientStep.Ended;
+            Discard(open);
             connection.Database!.Hub.Counters.Aborted();
             return open;
         }
+    }
+
+    /// <summary>Call it under the lock. Without it, an idle client keeps the buffer of its last transaction.</summary>
+    private void Discard(ClientTransaction open)
+    {
+        open.Step = ClientStep.Ended;
+        open.ReleaseMemory();
+        _current = null;
     }
 
     private void Count(ClientTransaction open, VoteResult result)

@@ -65,7 +65,7 @@ internal sealed class ZeoConnection
         _stalls = new StallDetector(_input, _outbox, api.Memory);
         Queries = new QueryQueue(this, _outbox);
         Searches = new SearchQueue(this, _outbox, api.Searches, connection.ConnectionClosed);
-        _transactions = new TransactionCalls(this);
+        _transactions = new TransactionCalls(this, api.Memory.Transactions);
         _calls = new CallDispatcher(this, _transactions, Register);
     }
 

@@ -1,0 +1,35 @@
+namespace Synod.Api.Zeo.Connections;
+
+/// <summary>
+/// Limits the estimated memory of open transactions. A transaction that does not fit is refused, because waiting
+/// transactions would keep their memory and wait for each other.
+/// </summary>
+internal sealed class TransactionBudget(long bytesMax)
+{
+    /// <summary>A transaction up to this estimate is never refused. The limit of connections limits these.</summary>
+    private const int UncountedBytesMax = 64 * 1024;
+
+    /// <summary>No transaction counts for more. So one of any size fits, and leaves room for others.</summary>
+    private readonly long _shareBytesMax = bytesMax / 4 * 3;
+
+    private readonly Lock _lock = new();
+    private long _bytes;
+
+    /// <summary>Replaces the estimate of a transaction. A lower one always succeeds.</summary>
+    public bool TryChange(long fromBytes, long toBytes)
+    {
+        var growth = ShareOf(toBytes) - ShareOf(fromBytes);
+        if (growth == 0)
+        {
+            return true;
+        }
+        lock (_lock)
+        {
+            var fits = _bytes + growth <= bytesMax;
+            _bytes += fits ? growth : 0;
+            return fits;
+        }
+    }
+
+    private long ShareOf(long bytes) => bytes <= UncountedBytesMax ? 0 : Math.Min(bytes, _shareBytesMax);
+}
