@@ -158,15 +158,7 @@ internal sealed class RedisConnection(
                 continue;
             }
             await EndBatchAsync().ConfigureAwait(false);
-            try
-            {
-                await ExecuteAloneAsync(command).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException)
-            {
-                // The client has ended its input during a login. It can still read the answers of earlier commands.
-                session.IsClosing = true;
-            }
+            await ExecuteAloneAsync(command).ConfigureAwait(false);
             if (transport.Output.UnflushedBytes > UnsentBytesMax)
             {
                 await TrySendAsync().ConfigureAwait(false);
@@ -229,7 +221,15 @@ internal sealed class RedisConnection(
         {
             if (alone.Accepts(command.Arguments.Count))
             {
-                await alone.Function(session, command, _reply).ConfigureAwait(false);
+                try
+                {
+                    await alone.Function(session, command, _reply).ConfigureAwait(false);
+                }
+                catch (OperationCanceledException) when (name is "auth" or "hello")
+                {
+                    // The client has ended its input during a login. It can still read the answers of earlier commands.
+                    session.IsClosing = true;
+                }
             }
             else
             {
