@@ -25,6 +25,7 @@ public sealed class StreamMemoryTests : IAsyncLifetime
     [InlineData(DirectType, "long", 20)]
     [InlineData(KestrelType, "long", 20)]
     [InlineData(KestrelType, "missing", 80)]
+    [Checklist("30")]
     public async Task The_client_with_the_most_unread_answers_is_disconnected(string type, string key, int calls)
     {
         using var modest = await ConnectAsync();
@@ -44,6 +45,7 @@ public sealed class StreamMemoryTests : IAsyncLifetime
     [Theory]
     [InlineData(DirectType)]
     [InlineData(KestrelType)]
+    [Checklist("30")]
     public async Task Answers_that_were_read_or_cancelled_no_longer_count(string type)
     {
         using var client = await ConnectAsync();
@@ -55,6 +57,7 @@ public sealed class StreamMemoryTests : IAsyncLifetime
     }
 
     [Fact]
+    [Checklist("30")]
     public void Stalled_clients_do_not_displace_one_with_many_watches()
     {
         var memory = new StreamMemory(1000);
@@ -67,6 +70,7 @@ public sealed class StreamMemoryTests : IAsyncLifetime
     }
 
     [Fact]
+    [Checklist("30")]
     public async Task Answers_of_closed_connections_no_longer_count()
     {
         for (var round = 0; round < 10; round++)

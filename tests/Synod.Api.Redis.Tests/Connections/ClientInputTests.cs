@@ -16,6 +16,7 @@ public sealed class ClientInputTests
     [Theory]
     [InlineData(BudgetBytes / 2)]
     [InlineData(BudgetBytes * 4)]
+    [Checklist("30")]
     public async Task Reading_ahead_stays_within_the_budget_and_loses_no_byte(int length)
     {
         var sent = new byte[length];
@@ -41,6 +42,7 @@ public sealed class ClientInputTests
     }
 
     [Fact]
+    [Checklist("30")]
     public async Task Reading_ahead_continues_when_memory_is_free_again()
     {
         using var socket = new MemoryStream(new byte[BudgetBytes / 2]);
@@ -53,6 +55,7 @@ public sealed class ClientInputTests
     }
 
     [Fact]
+    [Checklist("30")]
     public async Task A_failure_while_reading_ahead_is_thrown_by_the_next_read()
     {
         var pipe = new Pipe();
@@ -64,6 +67,7 @@ public sealed class ClientInputTests
     }
 
     [Fact]
+    [Checklist("30")]
     public async Task A_stalled_long_command_is_disconnected_when_memory_is_short()
     {
         var pipe = new Pipe();
@@ -79,6 +83,7 @@ public sealed class ClientInputTests
     }
 
     [Fact]
+    [Checklist("30")]
     public async Task A_short_command_needs_no_free_memory()
     {
         _budget.Take(BudgetBytes);

@@ -13,6 +13,7 @@ namespace Synod.Api.Redis.Tests.Connections;
 public sealed class HalfCloseTests
 {
     [Fact]
+    [Checklist("25")]
     public async Task Commands_before_a_cancelled_login_are_answered_and_later_ones_do_not_run()
     {
         using var answers = new MemoryStream();
