@@ -11,9 +11,9 @@ namespace Synod.Api.Etcd.Direct;
 /// <param name="service">The API.</param>
 /// <param name="admitted">The method and the caller.</param>
 /// <param name="stream">The stream for the response.</param>
-/// <param name="ended">Called once, on any thread. The owner must then call <see cref="Respond"/>.</param>
-internal sealed class DirectCall(
-    DirectService service, AdmittedCall admitted, int stream, Action<DirectCall> ended) : ICallReceiver
+/// <param name="owner">The calls of the connection.</param>
+internal sealed class DirectCall(DirectService service, AdmittedCall admitted, int stream, DirectCalls owner)
+    : ICallReceiver
 {
     private readonly long _started = Stopwatch.GetTimestamp();
     private readonly PooledBuffer _answer = new(service.Limits.Answers);
@@ -29,9 +29,6 @@ internal sealed class DirectCall(
 
     /// <summary>Whether the call still needs bytes of its request.</summary>
     public bool IsReceiving { get; private set; } = true;
-
-    /// <summary>The bytes of an incomplete request. They are parsed together with its last byte.</summary>
-    public int UnparsedBytes => _request?.Length ?? 0;
 
     /// <summary>Whether the client has ended its side of the stream.</summary>
     public bool HasClientEnded { get; private set; }
@@ -55,7 +52,7 @@ internal sealed class DirectCall(
         }
         if (_request is not null)
         {
-            _request.Append(data);
+            Keep(data);
             data = _request.Written;
         }
         var bytesMax = service.Options.MessageBytesMax;
@@ -74,8 +71,7 @@ internal sealed class DirectCall(
         }
         else if (_request is null)
         {
-            _request = new PooledBuffer();
-            _request.Append(data);
+            Keep(data);
         }
     }
 
@@ -93,7 +89,7 @@ internal sealed class DirectCall(
     public void Ended(GrpcStatus status)
     {
         _status = status;
-        ended(this);
+        owner.AddEnded(this);
     }
 
     /// <summary>Counts the end of the call and returns its result.</summary>
@@ -114,6 +110,12 @@ internal sealed class DirectCall(
         service.Limits.Calls.LeaveDirect();
         method.CountEnd(_status.Code, Stopwatch.GetElapsedTime(_started));
         return _status;
+    }
+
+    private void Keep(ReadOnlySpan<byte> data)
+    {
+        (_request ??= new PooledBuffer()).Append(data);
+        owner.UnparsedBytes += data.Length;
     }
 
     private void Begin(ReadOnlySpan<byte> message)
@@ -156,6 +158,7 @@ internal sealed class DirectCall(
     {
         IsReceiving = false;
         _incoming?.Release();
+        owner.UnparsedBytes -= _request?.Length ?? 0;
         _request?.Return();
     }
 }

@@ -5,7 +5,8 @@ using Synod.Protocol.Etcd.Http2;
 namespace Synod.Api.Etcd.Direct;
 
 /// <summary>The direct calls of one connection. One thread at a time may use it; calls can end on any thread.</summary>
-internal sealed class DirectCalls
+internal sealed class DirectCalls(
+    DirectService service, Caller ofCertificate, ClientOutput output, IConnectionOwner owner)
 {
     /// <summary>The most direct calls of a connection, unread responses included. Kestrel serves further ones.</summary>
     public const int OpenMax = 1024;
@@ -14,20 +15,9 @@ internal sealed class DirectCalls
     private const int CallBytes = 512;
 
     private readonly Dictionary<int, DirectCall> _open = [];
-    private readonly DirectService _service;
-    private readonly Caller _ofCertificate;
-    private readonly ClientOutput _output;
-    private readonly IConnectionOwner _owner;
-    private readonly Action<DirectCall> _addEnded;
 
     /// <summary>The calls that have ended since <see cref="RespondToEnded"/>, the latest first.</summary>
     private DirectCall? _ended;
-
-    public DirectCalls(DirectService service, Caller ofCertificate, ClientOutput output, IConnectionOwner owner)
-    {
-        (_service, _ofCertificate, _output, _owner) = (service, ofCertificate, output, owner);
-        _addEnded = AddEnded;
-    }
 
     /// <summary>Whether a call still runs, or its response is incomplete.</summary>
     public bool HasOpen => _open.Count > 0;
@@ -35,24 +25,16 @@ internal sealed class DirectCalls
     /// <summary>The memory of the responses that wait for the client. Large answers have their own budget.</summary>
     public long UnsentBytes { get; private set; }
 
-    /// <summary>The bytes of all incomplete requests. It visits each open call.</summary>
-    public long CountUnparsedBytes()
-    {
-        var bytes = 0L;
-        foreach (var call in _open.Values)
-        {
-            bytes += call.UnparsedBytes;
-        }
-        return bytes;
-    }
+    /// <summary>The bytes of all incomplete requests. Each is parsed when its last byte arrives.</summary>
+    public long UnparsedBytes { get; set; }
 
     /// <summary>Returns the call of a stream, or null.</summary>
     public DirectCall? Find(int stream) => _open.GetValueOrDefault(stream);
 
     /// <summary>Opens a call if the request can be served without Kestrel.</summary>
     public DirectCall? TryOpen(int stream, RequestHead head) =>
-        _open.Count < OpenMax && _service.TryAdmit(head, _ofCertificate) is { } admitted
-            ? _open[stream] = new DirectCall(_service, admitted, stream, _addEnded)
+        _open.Count < OpenMax && service.TryAdmit(head, ofCertificate) is { } admitted
+            ? _open[stream] = new DirectCall(service, admitted, stream, this)
             : null;
 
     /// <summary>Cancels a call and tells the client.</summary>
@@ -61,7 +43,7 @@ internal sealed class DirectCalls
         if (!call.IsCancelled && _open.ContainsKey(call.Stream))
         {
             call.Cancel();
-            _output.Bytes.Reset(call.Stream, code);
+            output.Bytes.Reset(call.Stream, code);
         }
     }
 
@@ -71,6 +53,21 @@ internal sealed class DirectCalls
         foreach (var call in _open.Values)
         {
             call.Cancel();
+        }
+    }
+
+    /// <summary>Notes the end of a call. Any thread may call it, once for each call.</summary>
+    public void AddEnded(DirectCall call)
+    {
+        DirectCall? before;
+        do
+        {
+            call.Next = before = Volatile.Read(ref _ended);
+        }
+        while (Interlocked.CompareExchange(ref _ended, call, before) != before);
+        if (before is null)
+        {
+            owner.CallsEnded(call.IsWrite);
         }
     }
 
@@ -91,7 +88,7 @@ internal sealed class DirectCalls
             {
                 LimitReadingTime(call, response);
             }
-            _output.Enqueue(response);
+            output.Enqueue(response);
         }
     }
 
@@ -107,20 +104,6 @@ internal sealed class DirectCalls
 
     /// <summary>A client that never reads a large answer would keep memory that other clients need.</summary>
     private void LimitReadingTime(DirectCall call, DirectResponse response) =>
-        _ = _service.Limits.Answers.WaitForClientAsync(
-            response.Done, _service.Options.ClientReadMax, () => _owner.Run(() => Reset(call, Http2Error.Cancel)));
-
-    private void AddEnded(DirectCall call)
-    {
-        DirectCall? before;
-        do
-        {
-            call.Next = before = Volatile.Read(ref _ended);
-        }
-        while (Interlocked.CompareExchange(ref _ended, call, before) != before);
-        if (before is null)
-        {
-            _owner.CallsEnded(call.IsWrite);
-        }
-    }
+        _ = service.Limits.Answers.WaitForClientAsync(
+            response.Done, service.Options.ClientReadMax, () => owner.Run(() => Reset(call, Http2Error.Cancel)));
 }

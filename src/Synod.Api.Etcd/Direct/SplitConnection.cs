@@ -253,7 +253,7 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
         lock (_gate)
         {
             return _splitter.HadDirectCall
-                && receivedBytes + _splitter.CountUnparsedBytes() <= ConnectionThreads.InlineBytesMax;
+                && receivedBytes + _splitter.UnparsedBytes <= ConnectionThreads.InlineBytesMax;
         }
     }
 

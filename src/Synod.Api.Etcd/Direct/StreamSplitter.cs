@@ -103,7 +103,7 @@ internal sealed class StreamSplitter
     }
 
     /// <summary>The bytes of incomplete headers and requests. The client's next byte can complete all of them.</summary>
-    public long CountUnparsedBytes() => _block.Length + _calls.CountUnparsedBytes();
+    public long UnparsedBytes => _block.Length + _calls.UnparsedBytes;
 
     /// <summary>Takes the complete frames among bytes of Kestrel, and returns their length.</summary>
     public int FromKestrel(ReadOnlySpan<byte> bytes) => Take(bytes, isFromClient: false);

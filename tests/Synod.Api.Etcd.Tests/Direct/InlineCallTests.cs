@@ -68,6 +68,25 @@ public sealed class InlineCallTests : IAsyncLifetime
         Assert.True(_api.Node.WasLastWriteFromPool);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Calls_run_inline_again_after_a_long_request_in_parts(bool isCancelled)
+    {
+        var message = PutOf("k", new byte[10_000]);
+        _client.Frames.Bytes.Headers(_stream += 2, _client.Frames.Block(PutPath), endsStream: false);
+        _client.Frames.Bytes.Frame(FrameType.Data, 0, _stream, message.AsSpan(..5_000));
+        if (isCancelled)
+        {
+            _client.Frames.Bytes.Reset(_stream, Http2Error.Cancel);
+        }
+        else
+        {
+            _client.Frames.Bytes.Frame(FrameType.Data, FrameFlags.EndStream, _stream, message.AsSpan(5_000..));
+        }
+        await PutUntilAsync(isFromPool: false);
+    }
+
     [Fact]
     public async Task A_long_request_is_parsed_on_the_pool()
     {
