@@ -19,14 +19,16 @@ internal static class TxnCommands
         return Write(request, writer, 1);
     }
 
-    /// <summary>Whether all ranges are serializable, so that this member may answer from its own state.</summary>
+    /// <summary>
+    /// Whether this member may answer a read-only transaction from its own state. All ranges must ask for that, and
+    /// there must be one. Otherwise a member that is cut off would confirm a lock that has a new holder.
+    /// </summary>
     public static bool IsSerializable(TxnRequest request) =>
-        request.Success.Concat(request.Failure).All(operation => operation.RequestCase switch
-        {
-            RequestOp.RequestOneofCase.RequestRange => operation.RequestRange.Serializable,
-            RequestOp.RequestOneofCase.RequestTxn => IsSerializable(operation.RequestTxn),
-            _ => false,
-        });
+        RangesOf(request).Any() && RangesOf(request).All(range => range.Serializable);
+
+    private static IEnumerable<RangeRequest> RangesOf(TxnRequest request) =>
+        request.Success.Concat(request.Failure).SelectMany(operation =>
+            operation.RequestTxn is { } nested ? RangesOf(nested) : [operation.RequestRange]);
 
     private static StoreError Write(TxnRequest request, CommandWriter writer, int depth)
     {

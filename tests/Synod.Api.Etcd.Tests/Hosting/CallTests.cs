@@ -185,6 +185,24 @@ public sealed class CallTests : IAsyncLifetime
         Assert.Single(range.Kvs);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_transaction_compares_with_local_state_only_if_a_range_asks_for_it(bool isNested)
+    {
+        const string TxnPath = "/etcdserverpb.KV/Txn";
+        var inner = new TxnRequest { Compare = { new Compare { Key = Utf8("lock"), Version = 0 } } };
+        var request = isNested ? new TxnRequest { Success = { new RequestOp { RequestTxn = inner } } } : inner;
+        _api.Node.FailWith = Failure.NoLeader;
+        Assert.Equal(14, (await _api.Client.FailAsync(TxnPath, request)).Code);
+
+        inner.Success.Add(new RequestOp { RequestRange = new() { Key = Utf8("a"), Serializable = true } });
+        Assert.True((await _api.Client.CallAsync(TxnPath, request, TxnResponse.Parser)).Succeeded);
+
+        inner.Failure.Add(new RequestOp { RequestRange = new() { Key = Utf8("a") } });
+        Assert.Equal(14, (await _api.Client.FailAsync(TxnPath, request)).Code);
+    }
+
     [Fact]
     public async Task A_deadline_ends_the_call_before_the_node_finishes_it()
     {
