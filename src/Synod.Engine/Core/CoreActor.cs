@@ -185,6 +185,10 @@ internal sealed class CoreActor
         _reads.Expire(now, Patience, Failure.NoLeader);
         _leaderQueries.Expire(now);
         var items = _host.Output.Records.Count + _host.Output.Decrees.Count + Waiting;
+        if (_host.IsLeading && !_host.HasNextConfiguration)
+        {
+            PostBatch(now); // The apply actor answers clients while this thread sends Chosen to the peers.
+        }
         _host.EndTurn(now);
         _load.Add(now, items, _host.SentBytes);
         if (Fault is null && _host.TryReconfigure())
@@ -193,8 +197,7 @@ internal sealed class CoreActor
             _membership.Reconfigured();
         }
         _snapshots.Offer(now);
-        _node.Leadership.Leader = _host.IsLeading ? _host.LeaderBallot : Ballot.None;
-        PostBatch(now); // Not earlier, because a linearizable read must see the member list of this turn.
+        PostBatch(now); // After a change of members, because a linearizable read must see the new list.
         _queues.Commands.BytesTaken = _commands.Bytes + _held.Bytes;
         ReportAlarms();
         next = Instant.Min(next, _commands.Next(now));
@@ -406,6 +409,7 @@ internal sealed class CoreActor
 
     private void PostBatch(Instant now)
     {
+        _node.Leadership.Leader = _host.IsLeading ? _host.LeaderBallot : Ballot.None;
         _batch.PostedAt = now;
         if (_batch.HasWork(_sessions.Session) && _queues.Batches.TryPost(_batch))
         {

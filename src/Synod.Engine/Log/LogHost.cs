@@ -196,10 +196,13 @@ public sealed class LogHost
         _packets.Header = HeaderOf(_packets.Header.Group);
     }
 
+    /// <summary>Whether this turn has ended the configuration.</summary>
+    public bool HasNextConfiguration => _replica.NextConfiguration is not null;
+
     /// <summary>After <see cref="EndTurn"/>: enters the next configuration, if this turn has ended the last.</summary>
     public bool TryReconfigure()
     {
-        if (_replica.NextConfiguration is null)
+        if (!HasNextConfiguration)
         {
             return false;
         }

@@ -10,6 +10,8 @@ namespace Synod.Engine.Tests;
 /// <summary>Turns of the core on a thread that has other work.</summary>
 public sealed class LightTurnTests
 {
+    private static readonly NodeId Peer = new(2);
+
     private readonly WholeNode _node = new();
 
     [Fact]
@@ -109,12 +111,35 @@ public sealed class LightTurnTests
     }
 
     [Fact]
+    public void The_leader_wakes_its_apply_actor_before_it_sends_Chosen()
+    {
+        var node = NodeWithPeer();
+        node.RunUntil("the node campaigns", () =>
+        {
+            var now = node.Now.Nanoseconds;
+            var heartbeat = new Heartbeat(
+                now, now, 0, default, default, QuorumConnected: true, Electable: false, default);
+            Post(node, MessageKind.Heartbeat, output => output.Heartbeats.Add(heartbeat));
+            return !node.Node.Status.Ballot.IsNone;
+        });
+        var (ballot, first) = (node.Node.Status.Ballot, new Slot(1));
+        Post(node, MessageKind.Promise, output => output.Promises.Add(new(ballot, first, first, true, default, [])));
+        node.Turn();
+        node.Turn();
+
+        List<string> steps = [];
+        node.OnApplyWoken = () => steps.Add("apply");
+        node.Peers.OnSent = (_, _) => steps.Add("send");
+        Post(node, MessageKind.Accepted, output => output.Accepteds.Add(new Accepted(ballot, first, first)));
+        node.Node.CoreTurn(node.Now);
+        Assert.Equal(["apply", "send"], steps);
+    }
+
+    [Fact]
     public void The_load_is_not_light_between_the_parts_of_a_catch_up()
     {
-        var (peer, first) = (new NodeId(2), new Slot(1));
-        var node = new WholeNode(
-            options => options with { Members = [.. options.Members, new InitialMember(peer, "n2", [])] });
-        var (ballot, decree) = (new Ballot(3, peer, 1), new Decree(DecreeKind.Command, new Value(new byte[100_000])));
+        var (node, first) = (NodeWithPeer(), new Slot(1));
+        var (ballot, decree) = (new Ballot(3, Peer, 1), new Decree(DecreeKind.Command, new Value(new byte[100_000])));
         Receive(MessageKind.Accept, output => output.Accepts.Add(new Accept(ballot, first, decree, default)));
         Receive(MessageKind.Chosen, output => output.Chosens.Add(new Chosen(ballot, first)));
         Assert.True(IsLightAfter(TimeSpan.FromMilliseconds(20)));
@@ -124,13 +149,18 @@ public sealed class LightTurnTests
 
         void Receive(MessageKind kind, Action<ReplicaOutput> add)
         {
-            var packet = BoundaryFrameTests.Packet(kind, add);
-            node.Peers.Events.Add(new PeerEvent(PeerEventKind.Frame, peer, PeerLane.Data, packet, default, null));
+            Post(node, kind, add);
             node.Turn();
         }
 
         bool IsLightAfter(TimeSpan wait) => node.Node.LightCoreTurn(node.Now += wait) > node.Now;
     }
+
+    private static WholeNode NodeWithPeer() =>
+        new(options => options with { Members = [.. options.Members, new InitialMember(Peer, "n2", [])] });
+
+    private static void Post(WholeNode node, MessageKind kind, Action<ReplicaOutput> add) => node.Peers.Events.Add(
+        new PeerEvent(PeerEventKind.Frame, Peer, PeerLane.Data, BoundaryFrameTests.Packet(kind, add), default, null));
 
     private void Begin()
     {
