@@ -23,6 +23,19 @@ public sealed class LimitTests
     }
 
     [Fact]
+    public void Of_two_transactions_that_fit_only_alone_one_is_not_refused()
+    {
+        var budget = new TransactionBudget(64 << 20);
+        ClientTransaction Open() => new(1, default, TransactionInfo.None, 0, budget) { Pieces = 1 };
+        List<ClientTransaction> both = [Open(), Open()];
+        for (var objects = 0; objects < 100_000; objects++)
+        {
+            both.ForEach(open => open.TryCount(100));
+        }
+        Assert.Single(both, open => open.Problem is null);
+    }
+
+    [Fact]
     public void A_refused_transaction_keeps_no_data_and_a_small_one_needs_no_budget()
     {
         var budget = new TransactionBudget(1 << 20);

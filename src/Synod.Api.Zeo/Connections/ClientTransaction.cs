@@ -75,10 +75,9 @@ internal sealed class ClientTransaction(
         {
             // No vote will send these bytes, and the budget does not count the last ones.
             (Operations, Info) = (new OperationWriter(), TransactionInfo.None);
-            if (Pieces == 0)
-            {
-                ReleaseMemory(); // Otherwise the database has a piece in memory until the abort.
-            }
+            // The database keeps its pieces until the abort. The rest is returned, so that other transactions can grow.
+            var kept = Pieces == 0 ? 0 : Math.Min(_reservedBytes, PieceCopies * TransactionCalls.PieceBytes);
+            budget.TryChange(Interlocked.Exchange(ref _reservedBytes, kept), kept);
         }
         return Problem is null;
     }
