@@ -29,6 +29,9 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
     /// <summary>Reads run inline only while the node has at most this many direct calls (decision 0033).</summary>
     private const int InlineCallsMax = 2;
 
+    /// <summary>The same limit for parsing writes. With more, the packets of peers would wait behind them.</summary>
+    private const int InlineWritesMax = 256;
+
     /// <summary>After a turn, the apply actor sends to this many connections. The pool sends to the others.</summary>
     private const int InlineSendsMax = 16;
 
@@ -246,7 +249,7 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
 
     private bool MayRunInline(long receivedBytes)
     {
-        if (!PrefersInline)
+        if (!PrefersInline || _callsOfNode.Direct > InlineWritesMax)
         {
             return false;
         }

@@ -108,6 +108,23 @@ public sealed class InlineCallTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Writes_are_parsed_on_the_pool_while_the_node_has_hundreds_of_calls()
+    {
+        await PutUntilAsync(isFromPool: false);
+        using var other = await StrictClient.ConnectAsync(_api);
+        for (var stream = 1; stream < 600; stream += 2)
+        {
+            other.Frames.Bytes.Headers(stream, other.Frames.Block(RangePath), endsStream: false);
+        }
+        await other.PingAsync();
+        for (var puts = 0; puts < 20; puts++)
+        {
+            await PutAsync();
+            Assert.True(_api.Node.WasLastWriteFromPool);
+        }
+    }
+
+    [Fact]
     public async Task After_a_read_a_call_is_parsed_on_the_pool_while_other_connections_keep_the_node_busy()
     {
         await PutUntilAsync(isFromPool: false);
