@@ -24,9 +24,10 @@ internal static class TxnCommands
     /// there must be one. Otherwise a member that is cut off would confirm a lock that has a new holder.
     /// </summary>
     public static bool IsSerializable(TxnRequest request) =>
-        RangesOf(request).Any() && RangesOf(request).All(range => range.Serializable);
+        RangesOf(request).Any() && RangesOf(request).All(range => range is { Serializable: true });
 
-    private static IEnumerable<RangeRequest> RangesOf(TxnRequest request) =>
+    /// <summary>Returns null for each operation that is no range.</summary>
+    private static IEnumerable<RangeRequest?> RangesOf(TxnRequest request) =>
         request.Success.Concat(request.Failure).SelectMany(operation =>
             operation.RequestTxn is { } nested ? RangesOf(nested) : [operation.RequestRange]);
 
