@@ -20,6 +20,7 @@ public sealed class ZeoApi : IConnectionApi
     private readonly IReadOnlyDictionary<string, StateMachineNode> _groups;
     private readonly ILogger _log;
     private readonly ConcurrentDictionary<ZeoConnection, bool> _connections = new();
+    private readonly ConcurrentDictionary<string, CommandWindow> _windows = new();
 
     /// <summary>Creates the API.</summary>
     /// <param name="node">The node. It must have the groups of all databases.</param>
@@ -95,6 +96,9 @@ public sealed class ZeoApi : IConnectionApi
         node = database is null ? null! : _groups[database.GroupName];
         return database is not null;
     }
+
+    internal CommandWindow WindowOf(ZeoDatabase database) => _windows.GetOrAdd(
+        database.GroupName, name => new CommandWindow(_groups[name].OutstandingBytesMax));
 
     /// <summary>The answer to the probe <c>ruok</c>: the state of all databases in JSON.</summary>
     internal async Task<byte[]> DescribeStatusAsync()

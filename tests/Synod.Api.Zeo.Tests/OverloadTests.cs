@@ -262,6 +262,17 @@ public sealed class OverloadTests : IAsyncLifetime
         Assert.Contains(Enumerable.Range(0, Scans), _ => client.Answer() != "nil");
     }
 
+    [Fact]
+    [Checklist("30")]
+    public void A_record_above_the_limit_returns_the_memory_of_its_transaction()
+    {
+        using var client = Connect();
+        client.Store(1, [.. Enumerable.Range(1, 10_000).Select(static oid => ((ulong)oid, 0UL, "x"))]);
+        client.Write(new byte[65 * MiB]);
+        Assert.Contains("exceeds the limit", client.Ask("vote", 1), StringComparison.Ordinal);
+        Assert.True(_memory.Transactions.TryChange(0, 9 * MiB));
+    }
+
     private static string Data(int bytes) => new('x', bytes);
 
     private static async Task UntilAsync(Func<bool> condition)

@@ -143,5 +143,28 @@ public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<Server
         client.ReadToEnd();
     }
 
+    [Fact]
+    [Checklist("30")]
+    public void A_long_id_closes_the_connection()
+    {
+        using var client = new TestClient(server, ServerUnderTest.SharedDatabase);
+        client.Write([0x94, 0xC4, 200, .. new byte[200], 0xC2, 0xA4, .. "ping"u8, 0x90]);
+        client.ReadToEnd();
+    }
+
+    [Fact]
+    public void A_long_method_name_is_malformed_so_that_the_log_does_not_repeat_it() =>
+        Assert.Throws<MessagePack.MessagePackSerializationException>(
+            () => Protocol.ZeoRequest.Read((byte[])[0x94, 1, 0xC2, 0xD9, 200, .. new byte[200], 0x90]));
+
+    [Fact]
+    [Checklist("30")]
+    public void A_read_with_long_arguments_is_refused()
+    {
+        using var client = new TestClient(server, ServerUnderTest.SharedDatabase);
+        Assert.Contains("more than 4096 bytes", client.Ask("ping", new byte[5000]), StringComparison.Ordinal);
+        Assert.Equal("nil", client.Ask("ping"));
+    }
+
     private static string Nested(int depth) => string.Concat(Enumerable.Repeat("91", depth)) + "C0";
 }

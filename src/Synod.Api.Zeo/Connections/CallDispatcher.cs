@@ -7,6 +7,9 @@ namespace Synod.Api.Zeo.Connections;
 internal sealed class CallDispatcher(
     ZeoConnection connection, TransactionCalls transactions, Action<ZeoRequest> register)
 {
+    /// <summary>A request keeps its arguments until its answer, and no budget counts them.</summary>
+    private const int KeptArgumentsBytesMax = 4 * 1024;
+
     private readonly Dictionary<string, ZeoCall> _calls = new[]
         {
             transactions.All, new ReadCalls(connection).All, new HistoryCalls(connection).All,
@@ -33,7 +36,7 @@ internal sealed class CallDispatcher(
             connection.RequestEnded(); // The client shows that it is alive.
             return true;
         }
-        var call = new ZeoCall("register", register);
+        var call = new ZeoCall("register", register, MayBeLong: true);
         if (connection.Database is null ? request.Method != call.Name : !_calls.TryGetValue(request.Method, out call))
         {
             connection.Close($"the client calls {request.Method}, which does not exist or needs a registration");
@@ -46,6 +49,11 @@ internal sealed class CallDispatcher(
         }
         try
         {
+            if (!call.MayBeLong && request.Arguments.Length > KeptArgumentsBytesMax)
+            {
+                throw new MessagePackSerializationException(
+                    $"the arguments of {call.Name} have more than {KeptArgumentsBytesMax} bytes");
+            }
             call.Run(request);
         }
         catch (Exception e) when (IsMalformed(e))
@@ -80,7 +88,9 @@ internal sealed class CallDispatcher(
 /// <param name="Name">Its name.</param>
 /// <param name="Run">Carries out the call. Its answer can come later.</param>
 /// <param name="IsOneWay">Whether it has no result. Then clients need not wait for its end.</param>
-internal readonly record struct ZeoCall(string Name, Action<ZeoRequest> Run, bool IsOneWay = false)
+/// <param name="MayBeLong">Whether its arguments may be long. Then it must not keep the request.</param>
+internal readonly record struct ZeoCall(
+    string Name, Action<ZeoRequest> Run, bool IsOneWay = false, bool MayBeLong = false)
 {
-    public static ZeoCall OneWay(string name, Action<ZeoRequest> run) => new(name, run, IsOneWay: true);
+    public static ZeoCall OneWay(string name, Action<ZeoRequest> run) => new(name, run, IsOneWay: true, MayBeLong: true);
 }

@@ -82,6 +82,13 @@ internal sealed class ClientTransaction(
         return Problem is null;
     }
 
+    /// <summary>Makes the next vote fail, and returns most of the transaction's memory.</summary>
+    public void Refuse(string problem)
+    {
+        Problem = problem;
+        TryCount(0);
+    }
+
     public void ReleaseMemory() => budget.TryChange(Interlocked.Exchange(ref _reservedBytes, 0), 0);
 
     private bool TryReserve()

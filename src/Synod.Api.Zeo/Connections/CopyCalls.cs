@@ -20,7 +20,7 @@ internal sealed class CopyCalls(ZeoConnection connection)
     public ZeoCall[] All =>
     [
         new("copyTransactions", Copy),
-        new("restoreTransactions", Restore),
+        new("restoreTransactions", Restore, MayBeLong: true),
     ];
 
     /// <summary>Writes the number of a transaction, and what its client has said about it: five values.</summary>
@@ -147,10 +147,11 @@ internal sealed class CopyCalls(ZeoConnection connection)
             connection.RequestEnded();
             return;
         }
+        var id = request.Id;
         connection.Submit(command, outcome =>
         {
             connection.Send(ZeoMessage.Answer(
-                request.Id, (ref MessagePackWriter writer) => writer.Write(((CommandDone)outcome).IsDone)));
+                id, (ref MessagePackWriter writer) => writer.Write(((CommandDone)outcome).IsDone)));
             connection.RequestEnded();
         });
     }

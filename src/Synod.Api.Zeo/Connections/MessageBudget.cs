@@ -3,14 +3,14 @@ using System.Threading.RateLimiting;
 namespace Synod.Api.Zeo.Connections;
 
 /// <summary>
-/// Admits incoming messages in the order of their arrival. A message is reserved as a whole, because otherwise
+/// Admits messages or commands in the order of their arrival. A message is reserved as a whole, because otherwise
 /// incomplete messages could wait for each other. A message that exceeds the budget is admitted alone.
 /// </summary>
 #pragma warning disable CA1001 // The limiter needs no disposal, because each wait ends with its connection.
 internal sealed class MessageBudget
 #pragma warning restore CA1001
 {
-    private const int PermitBytes = 64 * 1024;
+    private const int PermitBytes = 1024;
 
     private readonly int _permits;
     private readonly ConcurrencyLimiter _limiter;

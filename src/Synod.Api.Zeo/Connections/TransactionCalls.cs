@@ -26,9 +26,6 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
 
     private ClientTransaction? _current;
 
-    /// <summary>Pieces that were not sent to the cluster. Only the connection's thread uses them.</summary>
-    private readonly Queue<(ClientTransaction Open, byte[] Command)> _pieces = new();
-
     public ZeoCall[] All =>
     [
         ZeoCall.OneWay("tpc_begin", Begin),
@@ -62,42 +59,26 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
         }
     }
 
-    /// <summary>
-    /// Sends a piece to the cluster. The caller waits for room between two pieces. Otherwise the last pieces of a large
-    /// record would wait so long for the first ones that they time out.
-    /// </summary>
-    /// <returns>False if there is none.</returns>
-    public bool TrySendPiece()
-    {
-        if (!_pieces.TryDequeue(out var piece))
-        {
-            return false;
-        }
-        Submit(piece.Open, piece.Command);
-        return true;
-    }
-
     /// <summary>Ends the open transaction, because the client is gone.</summary>
     public void AbortAll()
     {
         if (End() is { } open)
         {
-            connection.Node.Submit(new Databases.ObjectCommand(
-                ObjectCommands.Abort(open.Key), static _ => { }, static _ => { })); // Otherwise it expires.
+            connection.Submit(ObjectCommands.Abort(open.Key), static _ => { }); // If this fails, it expires.
         }
     }
 
     /// <summary>The next vote is refused, because a message of the client was not accepted.</summary>
-    /// <returns>False if there is no transaction.</returns>
+    /// <returns>False if there is no transaction, or its vote has begun.</returns>
     public bool TryRefuse(string problem)
     {
         lock (_lock)
         {
-            if (_current is not { } open)
+            if (_current is not { Step: ClientStep.Collecting } open)
             {
                 return false;
             }
-            open.Problem = problem;
+            open.Refuse(problem);
             return true;
         }
     }
@@ -120,20 +101,7 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
             }
             Count(open, result);
         }
-        connection.Send(result switch
-        {
-            VoteGranted granted => ZeoMessage.Answer(request, (ref MessagePackWriter writer) =>
-            {
-                writer.WriteArrayHeader(granted.Changed.Count);
-                foreach (var oid in granted.Changed)
-                {
-                    ZeoMessage.WriteId(ref writer, oid);
-                }
-            }),
-            VoteConflicts conflicts => ZeoMessage.Answer(
-                request, (ref MessagePackWriter writer) => WriteConflicts(ref writer, conflicts.Conflicts)),
-            _ => ZeoErrors.Refused(request, (VoteRefused)result),
-        });
+        connection.Send(VoteAnswer.Of(request, result));
         connection.RequestEnded();
     }
 
@@ -228,7 +196,7 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
             }
             foreach (var piece in operations.TakePieces(PieceBytes))
             {
-                _pieces.Enqueue((open, ObjectCommands.Add(open.Key, open.Pieces++, piece.Span)));
+                Submit(open, ObjectCommands.Add(open.Key, open.Pieces++, piece.Span));
             }
         }
     }
@@ -287,7 +255,7 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
         for (var rest = reader.ReadData(); !rest.IsEmpty;)
         {
             var chunk = rest[..Math.Min(rest.Length, PieceBytes)];
-            _pieces.Enqueue((open, ObjectCommands.AddChunk(open.Key, open.Blobs, open.Chunks++, chunk.Span)));
+            Submit(open, ObjectCommands.AddChunk(open.Key, open.Blobs, open.Chunks++, chunk.Span));
             rest = rest[chunk.Length..];
         }
     }
@@ -443,22 +411,5 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
     {
         connection.Send(ZeoErrors.Transaction(request.Id, text));
         connection.RequestEnded();
-    }
-
-    private static void WriteConflicts(ref MessagePackWriter writer, IReadOnlyList<StoreConflict> conflicts)
-    {
-        writer.WriteArrayHeader(conflicts.Count);
-        foreach (var conflict in conflicts)
-        {
-            writer.WriteMapHeader(3);
-            writer.Write("oid");
-            ZeoMessage.WriteId(ref writer, conflict.Oid);
-            writer.Write("serials");
-            writer.WriteArrayHeader(2);
-            ZeoMessage.WriteId(ref writer, conflict.Newest);
-            ZeoMessage.WriteId(ref writer, conflict.Seen);
-            writer.Write("data");
-            writer.Write(conflict.Data.Span);
-        }
     }
 }

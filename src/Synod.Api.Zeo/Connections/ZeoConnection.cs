@@ -28,9 +28,6 @@ internal sealed class ZeoConnection
     /// <summary>The longest message before a registration, so that strangers take little memory.</summary>
     private const int UnregisteredBytesMax = 16 * 1024;
 
-    /// <summary>The client's next message waits while the cluster has not carried out this many bytes of commands.</summary>
-    private const long UnappliedBytesMax = 4L * 1024 * 1024;
-
     /// <summary>The bytes of a short answer beside its record and the id of its request.</summary>
     private const int AnswerOverheadBytesMax = 1024;
 
@@ -45,11 +42,11 @@ internal sealed class ZeoConnection
     private readonly ILogger _log;
     private readonly ConnectionOutbox _outbox;
     private readonly SemaphoreSlim _room = new(RequestsMax);
-    private readonly ByteWindow _unapplied = new(UnappliedBytesMax);
     private readonly CallDispatcher _calls;
     private readonly TransactionCalls _transactions;
     private readonly ConnectionInput _input;
     private readonly StallDetector _stalls;
+    private CommandQueue? _commands;
     private IMapReader? _reader;
     private volatile bool _waitsForMemory;
     private bool _isGreeted;
@@ -192,23 +189,8 @@ internal sealed class ZeoConnection
         Query(request, linearizable, answer, recordBytes: static _ => 0);
 
     /// <summary>Sends a command to the log. If its outcome is not known, the connection is closed.</summary>
-    public void Submit(byte[] command, Action<Outcome> applied)
-    {
-        _unapplied.Add(command.Length);
-        Node.Submit(new ObjectCommand(
-            command,
-            outcome =>
-            {
-                _unapplied.Remove(command.Length);
-                applied(outcome);
-            },
-            failure =>
-            {
-                _unapplied.Remove(command.Length);
-                Close($"the cluster has not carried out a change: {failure}");
-            }));
-    }
-
+    public void Submit(byte[] command, Action<Outcome> applied) =>
+        _commands!.Add(command, applied, failure => Close($"the cluster has not carried out a change: {failure}"));
     /// <summary>Counts the end of a request whose answer did not come at once.</summary>
     public void RequestEnded() => _room.Release();
 
@@ -277,7 +259,6 @@ internal sealed class ZeoConnection
     {
         var closed = _connection.ConnectionClosed;
         await _room.WaitAsync(closed).ConfigureAwait(false);
-        await _unapplied.WaitAsync(closed).ConfigureAwait(false);
         _waitsForMemory = true;
         if (_outbox.MustDrain)
         {
@@ -292,9 +273,12 @@ internal sealed class ZeoConnection
         {
             return false;
         }
-        while (_transactions.TrySendPiece())
+        if (_commands is not null)
         {
-            await _unapplied.WaitAsync(closed).ConfigureAwait(false);
+            // The reservation lasts until here, because waiting commands contain the data of the message.
+            _waitsForMemory = true;
+            await _commands.WaitUntilEmptyAsync().ConfigureAwait(false);
+            _waitsForMemory = false;
         }
         return true;
     }
@@ -329,6 +313,7 @@ internal sealed class ZeoConnection
             return;
         }
         (Database, Node, IsReadOnly) = (database, node, isReadOnly);
+        _commands = new CommandQueue(_api.WindowOf(database), node.Submit, _connection.ConnectionClosed);
         var id = request.Id;
         // The answer has the newest transaction of the cluster, and the client hears of all later ones.
         ShortQuery(request, linearizable: true, state =>

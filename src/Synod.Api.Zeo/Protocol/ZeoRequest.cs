@@ -14,6 +14,9 @@ namespace Synod.Api.Zeo.Protocol;
 internal readonly record struct ZeoRequest(
     ReadOnlyMemory<byte> Id, bool WantsAnswer, string Method, ReadOnlyMemory<byte> Arguments, int Count)
 {
+    /// <summary>Limits the id, which waiting requests keep, and the method's name, which the log can repeat.</summary>
+    private const int LabelBytesMax = 128;
+
     /// <summary>Reads a message. Throws an exception of the MessagePack library if it is malformed.</summary>
     public static ZeoRequest Read(ReadOnlyMemory<byte> message)
     {
@@ -22,15 +25,20 @@ internal readonly record struct ZeoRequest(
         {
             throw new MessagePackSerializationException("a message has four parts");
         }
-        var id = reader.ReadRaw().ToArray();
+        var id = ReadLabel(ref reader).ToArray();
         var isAsync = reader.NextMessagePackType == MessagePackType.Boolean ? reader.ReadBoolean() : reader.ReadInt64() != 0;
-        var method = reader.ReadString() ?? "";
+        var method = new MessagePackReader(ReadLabel(ref reader)).ReadString() ?? "";
         var count = reader.NextMessagePackType == MessagePackType.Array ? reader.ReadArrayHeader() : 0;
         return new ZeoRequest(id, !isAsync, method, message[(int)reader.Consumed..], count);
     }
 
     /// <summary>Returns a reader at the first argument.</summary>
     public MessagePackReader Read() => new(Arguments);
+
+    private static ReadOnlySequence<byte> ReadLabel(ref MessagePackReader reader) =>
+        reader.ReadRaw() is { Length: <= LabelBytesMax } label
+            ? label
+            : throw new MessagePackSerializationException($"its id or method has more than {LabelBytesMax} bytes");
 }
 
 /// <summary>Reads arguments in all forms that clients use.</summary>

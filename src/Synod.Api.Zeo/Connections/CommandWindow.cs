@@ -1,0 +1,28 @@
+using System.Threading.RateLimiting;
+
+namespace Synod.Api.Zeo.Connections;
+
+/// <summary>
+/// Limits the commands in progress for all clients of one database. Without it, the node would refuse commands, and
+/// ZEO can report that only by closing the connection.
+/// </summary>
+/// <param name="nodeBytesMax">
+/// The node refuses commands above this limit. The window takes less than half, because the node can count a command
+/// for a moment after its end.
+/// </param>
+internal sealed class CommandWindow(long nodeBytesMax)
+{
+    /// <summary>Commands up to this length have their own budget, so commits do not wait behind uploads.</summary>
+    private const int ShortCommandBytesMax = 16 * 1024;
+
+    /// <summary>With a larger budget, the last commands could time out behind the first ones on a slow link.</summary>
+    private const int BudgetBytesMax = 4 * 1024 * 1024;
+
+    private readonly MessageBudget _short = new(Math.Min(nodeBytesMax / 8, BudgetBytesMax));
+    private readonly MessageBudget _long = new(Math.Min(nodeBytesMax / 4, BudgetBytesMax));
+
+    /// <summary>Waits for room. Only a long command is cancelled, because an abort must outlive its client.</summary>
+    public ValueTask<RateLimitLease> ReserveAsync(int bytes, CancellationToken closed) => bytes <= ShortCommandBytesMax
+        ? _short.ReserveAsync(bytes, CancellationToken.None)
+        : _long.ReserveAsync(bytes, closed);
+}

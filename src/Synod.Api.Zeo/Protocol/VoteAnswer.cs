@@ -1,0 +1,41 @@
+using MessagePack;
+using Synod.Objects;
+using Synod.Objects.Transactions;
+
+namespace Synod.Api.Zeo.Protocol;
+
+/// <summary>Encodes the result of a vote: the changed objects, the conflicts, or an error.</summary>
+internal static class VoteAnswer
+{
+    public static byte[] Of(ReadOnlyMemory<byte> request, VoteResult result) => result switch
+    {
+        VoteGranted granted => ZeoMessage.Answer(request, (ref MessagePackWriter writer) =>
+        {
+            writer.WriteArrayHeader(granted.Changed.Count);
+            foreach (var oid in granted.Changed)
+            {
+                ZeoMessage.WriteId(ref writer, oid);
+            }
+        }),
+        VoteConflicts conflicts => ZeoMessage.Answer(
+            request, (ref MessagePackWriter writer) => WriteConflicts(ref writer, conflicts.Conflicts)),
+        _ => ZeoErrors.Refused(request, (VoteRefused)result),
+    };
+
+    private static void WriteConflicts(ref MessagePackWriter writer, IReadOnlyList<StoreConflict> conflicts)
+    {
+        writer.WriteArrayHeader(conflicts.Count);
+        foreach (var conflict in conflicts)
+        {
+            writer.WriteMapHeader(3);
+            writer.Write("oid");
+            ZeoMessage.WriteId(ref writer, conflict.Oid);
+            writer.Write("serials");
+            writer.WriteArrayHeader(2);
+            ZeoMessage.WriteId(ref writer, conflict.Newest);
+            ZeoMessage.WriteId(ref writer, conflict.Seen);
+            writer.Write("data");
+            writer.Write(conflict.Data.Span);
+        }
+    }
+}
