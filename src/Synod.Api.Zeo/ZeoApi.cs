@@ -97,8 +97,8 @@ public sealed class ZeoApi : IConnectionApi
         return database is not null;
     }
 
-    internal CommandWindow WindowOf(ZeoDatabase database) => _windows.GetOrAdd(
-        database.GroupName, name => new CommandWindow(_groups[name].OutstandingBytesMax));
+    internal CommandWindow WindowOf(ZeoDatabase database) =>
+        _windows.GetOrAdd(database.Name, _ => new CommandWindow(Memory.CommandsBytesMax / _databases.Count));
 
     /// <summary>The answer to the probe <c>ruok</c>: the state of all databases in JSON.</summary>
     internal async Task<byte[]> DescribeStatusAsync()

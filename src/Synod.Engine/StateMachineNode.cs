@@ -120,9 +120,6 @@ public sealed class StateMachineNode : IServiceHost
         (_queues.Commands.Count, _queues.Reads.Count, _queues.Direct.Count, _queues.Batches.Count, _core?.Waiting ?? 0,
             _host?.HeldPackets ?? 0);
 
-    /// <summary>While commands of this many bytes are in progress, the node refuses further ones.</summary>
-    public long OutstandingBytesMax => _node.Options.OutstandingBytesMax;
-
     /// <summary>Commands of this node's clients that ended without a known outcome.</summary>
     public long WritesGivenUp => _core?.CommandsGivenUp ?? 0;
 

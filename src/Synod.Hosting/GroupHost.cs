@@ -154,6 +154,7 @@ internal sealed class GroupHost : IAsyncDisposable
             Snapshots = _group.Snapshots,
             Replica = node.Replica,
         });
+        options = options with { OutstandingBytesMax = _group.OutstandingBytesMax ?? options.OutstandingBytesMax };
         var journal = memory.Limit(new JournalOptions
         {
             Identity = directory.Record.Identity,

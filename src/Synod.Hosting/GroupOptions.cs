@@ -32,6 +32,12 @@ public sealed record GroupOptions
     /// <summary>When snapshots are taken.</summary>
     public SnapshotOptions Snapshots { get; init; } = new();
 
+    /// <summary>
+    /// The bytes of commands in progress above which the node refuses further ones; null for a share of the memory.
+    /// Set it if the callers limit their commands themselves.
+    /// </summary>
+    public long? OutstandingBytesMax { get; init; }
+
     /// <summary>Checks the numbers and names of a node's groups.</summary>
     /// <exception cref="NodeStartException">A number or a name is invalid or used twice.</exception>
     internal static void Validate(IReadOnlyList<GroupOptions> groups)

@@ -10,7 +10,7 @@ public sealed class CommandQueueTests
     private const int Long = 200_000;
     private const int Short = 20;
 
-    private readonly CommandWindow _window = new(1 << 20);
+    private readonly CommandWindow _window = new(1 << 19);
     private readonly Channel<CommandRequest> _submitted = Channel.CreateUnbounded<CommandRequest>();
 
     [Fact]

@@ -1,6 +1,6 @@
 namespace Synod.Api.Zeo.Tests;
 
-/// <summary>The 40 databases of this node share its memory, so each has room for few commands.</summary>
+/// <summary>The writes of clients wait for room, although 40 databases share the memory of the node.</summary>
 public sealed class ManyWritersTests(ServerUnderTest server) : IClassFixture<ServerUnderTest>
 {
     [Fact]
@@ -20,5 +20,20 @@ public sealed class ManyWritersTests(ServerUnderTest server) : IClassFixture<Ser
             Assert.Equal("[]", client.Ask("vote", 1));
             Assert.StartsWith("#", client.Ask("tpc_finish", 1), StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public void The_longest_commands_leave_room_for_short_ones()
+    {
+        using var client = new TestClient(server, server.NewDatabase());
+        for (var tid = 1UL; tid <= 4; tid++)
+        {
+            object?[] record = [1UL, new byte[7_300_000], null];
+            object?[] transaction = [tid, " ", "me", "test", null, new[] { record }];
+            client.Call("restoreTransactions", tid - 1, new[] { transaction });
+            client.Call("new_oids", 1);
+        }
+        Assert.All(
+            Enumerable.Range(0, 8), _ => Assert.DoesNotContain("error", client.Answer(), StringComparison.Ordinal));
     }
 }

@@ -273,6 +273,21 @@ public sealed class OverloadTests : IAsyncLifetime
         Assert.True(_memory.Transactions.TryChange(0, 9 * MiB));
     }
 
+    [Fact]
+    public async Task A_load_passes_a_vote_that_waits_for_its_turn()
+    {
+        using var client = Connect();
+        var tid = client.Commit(1, (1, 0, "x"));
+        using (await _server.Window.ReserveAsync(MiB, default))
+        {
+            client.Store(2, (2, 0, Data(20_000)));
+            client.Call("vote", 2);
+            Assert.Equal($"['x', #{tid}, nil]", client.Ask("loadBefore", 1UL, Late));
+            Assert.Equal("nil", client.Ask("ping"));
+        }
+        Assert.Equal("[]", client.Answer());
+    }
+
     private static string Data(int bytes) => new('x', bytes);
 
     private static async Task UntilAsync(Func<bool> condition)

@@ -23,6 +23,10 @@ public sealed class ServerUnderTest : IAsyncLifetime
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
+    internal ZeoApi Api { get; private set; } = null!;
+
+    internal CommandWindow Window => Api.WindowOf(new ZeoDatabase(Names[0]));
+
     public async Task InitializeAsync()
     {
         var databases = Names.Take(Databases)
@@ -40,7 +44,8 @@ public sealed class ServerUnderTest : IAsyncLifetime
                 Groups = [.. databases.Select(static (database, place) => database.GroupOf((uint)place + 1))],
                 ConnectionApis =
                 [
-                    hosted => new ZeoApi(hosted, databases, [$"unix://{SocketPath}"], NullLoggerFactory.Instance)
+                    hosted => Api = new ZeoApi(
+                        hosted, databases, [$"unix://{SocketPath}"], NullLoggerFactory.Instance)
                     {
                         Memory = Memory,
                         Time = Time,

@@ -236,6 +236,13 @@ internal sealed class TestClient : IDisposable
                     writer.Write(entry);
                 }
                 break;
+            case object?[] items:
+                writer.WriteArrayHeader(items.Length);
+                foreach (var item in items)
+                {
+                    Write(ref writer, item);
+                }
+                break;
             default:
                 throw new ArgumentException($"a value of type {value.GetType()}");
         }

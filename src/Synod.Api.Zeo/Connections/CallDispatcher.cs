@@ -92,5 +92,6 @@ internal sealed class CallDispatcher(
 internal readonly record struct ZeoCall(
     string Name, Action<ZeoRequest> Run, bool IsOneWay = false, bool MayBeLong = false)
 {
-    public static ZeoCall OneWay(string name, Action<ZeoRequest> run) => new(name, run, IsOneWay: true, MayBeLong: true);
+    public static ZeoCall OneWay(string name, Action<ZeoRequest> run) =>
+        new(name, run, IsOneWay: true, MayBeLong: true);
 }

@@ -14,6 +14,7 @@ internal sealed class ClientMemory(long memoryBytes)
     private const int MediumMessageBytesMax = 2 * 1024 * 1024;
 
     private const int MessagesMemoryParts = 32;
+    private const int CommandsMemoryParts = 32;
     private const int SoftLimitMemoryParts = 16;
     private const int HardLimitMemoryParts = 6;
     private const int TransactionsMemoryParts = 4;
@@ -37,6 +38,9 @@ internal sealed class ClientMemory(long memoryBytes)
     public ByteWindow UnsentShortLimit { get; } = new(memoryBytes / ShortLimitMemoryParts);
 
     public TransactionBudget Transactions { get; } = new(memoryBytes / TransactionsMemoryParts);
+
+    /// <summary>The command windows of all databases share these bytes.</summary>
+    public long CommandsBytesMax => memoryBytes / CommandsMemoryParts;
 
     /// <summary>The budget for an incoming message; null if it needs none.</summary>
     public MessageBudget? BudgetFor(int length) =>

@@ -6,17 +6,28 @@ using Synod.Engine.Requests;
 namespace Synod.Api.Zeo.Connections;
 
 /// <summary>
-/// Submits the commands of one client as the window admits them. They keep their order, because a vote after its
-/// abort would take locks again. Only the first one waits at the window, so clients take turns.
+/// Submits the commands of one client as the window admits them. They keep their order, so that an abort does not
+/// pass a waiting vote. Only the first one waits at the window, so clients take turns.
 /// </summary>
 internal sealed class CommandQueue(CommandWindow window, Action<CommandRequest> submit, CancellationToken closed)
 {
     private readonly Lock _lock = new();
 
-    /// <summary>Has the commands of one message and one vote or commit, because the connection waits for it.</summary>
+    /// <summary>Stays short, because the connection stops reading while it has several commands.</summary>
     private readonly Queue<Entry> _waiting = new();
 
     private TaskCompletionSource? _emptied;
+
+    public int Count
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _waiting.Count;
+            }
+        }
+    }
 
     /// <summary>Adds a command. Any thread may call it.</summary>
     public void Add(byte[] command, Action<Outcome> applied, Action<Failure> fail)

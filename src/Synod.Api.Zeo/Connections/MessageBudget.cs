@@ -6,7 +6,7 @@ namespace Synod.Api.Zeo.Connections;
 /// Admits messages or commands in the order of their arrival. A message is reserved as a whole, because otherwise
 /// incomplete messages could wait for each other. A message that exceeds the budget is admitted alone.
 /// </summary>
-#pragma warning disable CA1001 // The limiter needs no disposal, because each wait ends with its connection.
+#pragma warning disable CA1001 // The limiter needs no disposal, because its holders return their permits.
 internal sealed class MessageBudget
 #pragma warning restore CA1001
 {
@@ -18,7 +18,7 @@ internal sealed class MessageBudget
     public MessageBudget(long bytesMax)
     {
         _permits = PermitsFor(bytesMax);
-        // Each connection waits with at most one message, so the limit of connections limits the queue.
+        // Each connection waits with at most one entry, so the queue needs no limit of its own.
         _limiter = new(new ConcurrencyLimiterOptions { PermitLimit = _permits, QueueLimit = int.MaxValue });
     }
 

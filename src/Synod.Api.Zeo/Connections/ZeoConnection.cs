@@ -191,6 +191,7 @@ internal sealed class ZeoConnection
     /// <summary>Sends a command to the log. If its outcome is not known, the connection is closed.</summary>
     public void Submit(byte[] command, Action<Outcome> applied) =>
         _commands!.Add(command, applied, failure => Close($"the cluster has not carried out a change: {failure}"));
+
     /// <summary>Counts the end of a request whose answer did not come at once.</summary>
     public void RequestEnded() => _room.Release();
 
@@ -273,9 +274,9 @@ internal sealed class ZeoConnection
         {
             return false;
         }
-        if (_commands is not null)
+        // A reservation lasts while commands with its data wait. Otherwise one may wait, so that loads pass a vote.
+        if (_commands?.Count > (reservation is null ? 1 : 0))
         {
-            // The reservation lasts until here, because waiting commands contain the data of the message.
             _waitsForMemory = true;
             await _commands.WaitUntilEmptyAsync().ConfigureAwait(false);
             _waitsForMemory = false;

@@ -1,3 +1,4 @@
+using Synod.Api.Zeo.Connections;
 using Synod.Hosting;
 using Synod.Objects;
 using Synod.Objects.RocksDb;
@@ -46,6 +47,7 @@ public sealed class ZeoDatabase(string name, TimeProvider? time = null)
         Create = directory => Open(isInMemory ? new MemoryMap() : RocksDbMap.Open(directory, Math.Clamp(
             GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MemoryParts, MemoryBytesMin, MemoryBytesMax))),
         Snapshots = new() { TailDecrees = TailDecrees },
+        OutstandingBytesMax = CommandWindow.NodeBytesMax,
         CreateService = () => Hub,
     };
 
