@@ -179,6 +179,26 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
         Assert.Equal([1, 0], oids);
     }
 
+    [Fact]
+    public void An_import_counts_the_transactions_whose_answers_were_lost()
+    {
+        using var client = new TestClient(server, _database);
+        using var file = new InterruptingFile(at: 1_500_000, wait: () => client.NextPush());
+        var writer = new FileStorageWriter(file);
+        for (var i = 0UL; i < 3; i++)
+        {
+            writer.Begin(new FileTransaction(FirstTid + i, (byte)' ', default, default, default));
+            writer.Add(new FileRecord(i, new byte[600_000], 0));
+            writer.End();
+        }
+        writer.Flush();
+        using var output = new StringWriter();
+        var copy = new DatabaseCopy($"unix://{server.SocketPath}", _database, output, CancellationToken.None);
+        new ObjectImport(file, null, skipsMissingBlobs: false, copy).Run();
+        Assert.Contains("interrupted", output.ToString(), StringComparison.Ordinal);
+        Assert.StartsWith("3 transactions, 1.8 MB", copy.Summary, StringComparison.Ordinal);
+    }
+
     private Task ImportAsync(int exitCode, string text) =>
         RunAsync(exitCode, text, "import", Source, "--blob-dir", SourceBlobs);
 
@@ -236,6 +256,23 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
     ];
 
     private static ReadOnlyMemory<byte> Bytes(string text) => Encoding.UTF8.GetBytes(text);
+
+    /// <summary>The first read beyond a position waits, and then fails like a lost connection.</summary>
+    private sealed class InterruptingFile(long at, Action wait) : MemoryStream
+    {
+        private bool _hasFailed;
+
+        public override int Read(byte[] buffer, int offset, int count)
+        {
+            if (_hasFailed || Position + count < at)
+            {
+                return base.Read(buffer, offset, count);
+            }
+            _hasFailed = true;
+            wait();
+            throw new TransferInterruptedException("the connection is lost");
+        }
+    }
 
     /// <summary>Runs an action before its first write.</summary>
     private sealed class ObservedFile(Action action) : MemoryStream

@@ -27,7 +27,7 @@ internal sealed class ObjectImport(
     /// <summary>The servers store a batch while they receive the next ones.</summary>
     private const int UnansweredMax = 4;
 
-    private readonly Queue<(int Transactions, long Bytes, double Share)> _unanswered = new();
+    private readonly Queue<(ulong LastTid, int Transactions, long Bytes, double Share)> _unanswered = new();
     private readonly List<(FileTransaction Transaction, List<FileRecord> Records)> _batch = [];
     private long _batchBytes;
     private ulong _last;
@@ -43,6 +43,10 @@ internal sealed class ObjectImport(
     {
         (_last, _batchBytes) = (client.LastTid, 0);
         _batch.Clear();
+        while (_unanswered.TryPeek(out var sent) && sent.LastTid <= _last)
+        {
+            CountOldest(); // The database has it. Only its answer was lost with the last connection.
+        }
         _unanswered.Clear();
         var reader = new FileStorageReader(file);
         for (var next = FindFirst(client, reader); next is not null; reader.TryReadTransaction(out next))
@@ -143,8 +147,9 @@ internal sealed class ObjectImport(
                 }
             }
         });
-        _unanswered.Enqueue((_batch.Count, _batchBytes, (double)reader.Position / reader.Length));
-        (_last, _batchBytes) = (_batch[^1].Transaction.Tid, 0);
+        _last = _batch[^1].Transaction.Tid;
+        _unanswered.Enqueue((_last, _batch.Count, _batchBytes, (double)reader.Position / reader.Length));
+        _batchBytes = 0;
         _batch.Clear();
         TakeAnswers(client, UnansweredMax);
     }
@@ -159,9 +164,14 @@ internal sealed class ObjectImport(
             {
                 throw new TransferInterruptedException("the database has another newest transaction than expected");
             }
-            var (transactions, bytes, share) = _unanswered.Dequeue();
-            copy.Add(transactions, bytes, share);
+            CountOldest();
         }
+    }
+
+    private void CountOldest()
+    {
+        var (_, transactions, bytes, share) = _unanswered.Dequeue();
+        copy.Add(transactions, bytes, share);
     }
 
     /// <summary>Sends a transaction that is large or has blobs.</summary>
@@ -176,9 +186,10 @@ internal sealed class ObjectImport(
             MissingBlobs += record.IsBlob && blob is null ? 1 : 0;
             part.Add(record, blob);
         }
+        _unanswered.Enqueue((transaction.Tid, 1, part.SentBytes, (double)reader.Position / reader.Length));
         part.Commit();
         _last = transaction.Tid;
-        copy.Add(1, part.SentBytes, (double)reader.Position / reader.Length);
+        CountOldest();
     }
 
     /// <summary>Returns the file of a blob; null if the record has none.</summary>
