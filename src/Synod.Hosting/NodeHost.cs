@@ -346,6 +346,7 @@ public sealed class NodeHost : IAsyncDisposable
         {
             _http.Add(create(hosted));
         }
+        _http.Poller = _registers?.Poller;
         foreach (var create in _options.ConnectionApis)
         {
             _http.Add(create(hosted));

@@ -61,7 +61,7 @@ internal sealed class RegisterHost : IDisposable
         _log = log;
         _links = links;
         _logger = loggers.CreateLogger("Synod.Registers");
-        _core = new PumpThread(options.Name, _clock, TurnCore, Faulted);
+        _core = new PumpThread(options.Name, _clock, TurnCore, Faulted, Poller);
         _coreLater = new CoalescedWake(_core.Wake);
         _journal = new PumpThread($"{options.Name}-journal", _clock, now => Node.JournalTurn(now), Faulted);
         _files = directory.OpenBelow(options.Name);
@@ -71,6 +71,9 @@ internal sealed class RegisterHost : IDisposable
 
     /// <summary>The registers.</summary>
     public RegisterNode Node { get; private set; } = null!;
+
+    /// <summary>Lets the core read its clients between its turns; null if the system does not support it.</summary>
+    public SocketPoller? Poller { get; } = SocketPoller.TryCreate();
 
     /// <summary>Opens the directory of the registers and recovers their states.</summary>
     /// <param name="options">The change function and limits.</param>

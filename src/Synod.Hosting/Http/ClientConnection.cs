@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Synod.Hosting.Threads;
 
 namespace Synod.Hosting.Http;
 
@@ -64,11 +65,19 @@ internal sealed class ClientConnection : ConnectionContext, IConnectionSocketFea
     /// <summary>Whether the socket is used by an <see cref="OnDemandTransport"/>.</summary>
     public bool IsOnDemand { get; private set; }
 
+    /// <summary>The stream of that transport, if it waits in a poller.</summary>
+    public PolledStream? Polled { get; private set; }
+
     /// <summary>With this transport, a disconnect does not cancel <c>ConnectionClosed</c>. A read shows it.</summary>
-    public void UseOnDemandTransport()
+    /// <param name="poller">Where reads wait; null for the runtime's thread for socket events.</param>
+    public void UseOnDemandTransport(SocketPoller? poller = null)
     {
         Paxos.Check.That(!HasTransport);
-        (_transport, IsOnDemand) = (new OnDemandTransport(_stream), true);
+        lock (_gate)
+        {
+            Polled = poller is null || _closed.IsCancellationRequested ? null : new PolledStream(Socket, poller);
+        }
+        (_transport, IsOnDemand) = (new OnDemandTransport(Polled ?? _stream), true);
     }
 
     /// <summary>Waits for bytes, and copies them without removing them from the socket.</summary>
@@ -94,6 +103,7 @@ internal sealed class ClientConnection : ConnectionContext, IConnectionSocketFea
             if ((kestrel = _kestrel) is null)
             {
                 Socket.Close(timeout: 0); // Resets the connection, and ends reads and flushes.
+                Polled?.Interrupt();
                 _ = _closed.CancelAsync();
             }
         }
@@ -117,6 +127,11 @@ internal sealed class ClientConnection : ConnectionContext, IConnectionSocketFea
         }
         await _stream.DisposeAsync().ConfigureAwait(false);
         Socket.Dispose();
+        if (Polled is not null)
+        {
+            Polled.Interrupt();
+            await Polled.DisposeAsync().ConfigureAwait(false);
+        }
         _clients.Leave();
         await _closed.CancelAsync().ConfigureAwait(false);
         await base.DisposeAsync().ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Synod.Hosting.Threads;
 using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Http;
@@ -8,7 +9,8 @@ public sealed class ConnectionEndpoint
 {
     private readonly List<ListenAddress> _listening = [];
 
-    internal ConnectionEndpoint(IConnectionApi api, KestrelServerOptions kestrel, TlsEndpoint? tls)
+    internal ConnectionEndpoint(
+        IConnectionApi api, KestrelServerOptions kestrel, TlsEndpoint? tls, SocketPoller? poller)
     {
         Api = api;
         foreach (var url in api.ListenUrls)
@@ -16,7 +18,7 @@ public sealed class ConnectionEndpoint
             // The API never calls the next delegate, which would be the HTTP server.
             _listening.Add(KestrelSetup.Listen(
                 kestrel, url, api.Scheme, tls, listen => listen.Use(_ => connection => api.ServeAsync(connection)),
-                isOnDemand: api.RunsInline));
+                isOnDemand: api.RunsInline, poller));
         }
     }
 

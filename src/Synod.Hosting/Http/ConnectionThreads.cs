@@ -27,6 +27,9 @@ public sealed class ConnectionThreads(ConnectionContext connection)
             ? client.Socket
             : null;
 
+    /// <summary>If it exists, the thread of its poller parses instead of the thread for socket events.</summary>
+    private readonly PolledStream? _polled = (connection as ClientConnection)?.Polled;
+
     /// <summary>Whether the calling thread may parse more. If not, call <see cref="MoveToPoolAsync"/>.</summary>
     public static bool HasThreadTime => _budgetOfThread?.IsSpent(Now) != true;
 
@@ -40,7 +43,11 @@ public sealed class ConnectionThreads(ConnectionContext connection)
         Thread.CurrentThread.IsThreadPoolThread ? default : new Parsing(_budgetOfThread ??= new InlineBudget());
 
     /// <summary>Lets the next requests run inline.</summary>
-    public void RunInline() => IsInline = IsInline || (_socket is not null && InlineCompletions.TryEnable(_socket));
+    public void RunInline()
+    {
+        IsInline = IsInline || (_socket is not null && InlineCompletions.TryEnable(_socket));
+        _polled?.IsInline = IsInline;
+    }
 
     /// <summary>Continues on the thread pool, and stays there until <see cref="RunInline"/>.</summary>
     public ConfiguredTaskAwaitable MoveToPoolAsync()
@@ -48,6 +55,7 @@ public sealed class ConnectionThreads(ConnectionContext connection)
         if (IsInline)
         {
             IsInline = false;
+            _polled?.IsInline = false;
             InlineCompletions.Disable(_socket!);
         }
         return Task.CompletedTask.ConfigureAwait(

@@ -9,6 +9,7 @@ using Synod.Engine.Requests;
 using Synod.Hosting.Http.InProcess;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;
+using Synod.Hosting.Threads;
 using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Http;
@@ -86,6 +87,9 @@ public sealed class HttpHost : IAsyncDisposable
     /// </summary>
     public IReadOnlyList<string> MetricsAddresses { get; private set; } = [];
 
+    /// <summary>Reads the clients of an API that <see cref="IConnectionApi.RunsInline"/> and is added later.</summary>
+    internal SocketPoller? Poller { get; set; }
+
     /// <summary>Adds an API. The host disposes it.</summary>
     public void Add(IHttpApi api) => _apis.Add(api);
 
@@ -111,7 +115,7 @@ public sealed class HttpHost : IAsyncDisposable
     /// <exception cref="NodeStartException">An address is malformed.</exception>
     public ConnectionEndpoint Add(IConnectionApi api)
     {
-        var endpoint = new ConnectionEndpoint(api, _server.Options, _options.Tls);
+        var endpoint = new ConnectionEndpoint(api, _server.Options, _options.Tls, Poller);
         _endpoints.Add(endpoint);
         return endpoint;
     }

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Synod.Hosting.Threads;
 using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Http;
@@ -88,10 +89,11 @@ internal static class KestrelSetup
     /// <param name="tls">The certificates, which are used if the scheme has an additional <c>s</c>.</param>
     /// <param name="configure">Sets what is served there.</param>
     /// <param name="isOnDemand">Whether all connections get an <see cref="OnDemandTransport"/>.</param>
+    /// <param name="poller">Where the reads of that transport wait, unless it has TLS.</param>
     /// <exception cref="NodeStartException">The address is malformed.</exception>
     public static ListenAddress Listen(
         KestrelServerOptions kestrel, string url, string scheme, TlsEndpoint? tls, Action<ListenOptions> configure,
-        bool isOnDemand = false)
+        bool isOnDemand = false, SocketPoller? poller = null)
     {
         ListenAddress? result = null;
         var isTls = url.StartsWith(scheme + "s:", StringComparison.Ordinal);
@@ -139,7 +141,7 @@ internal static class KestrelSetup
             {
                 listen.Use(next => connection =>
                 {
-                    ((ClientConnection)connection).UseOnDemandTransport();
+                    ((ClientConnection)connection).UseOnDemandTransport(isTls ? null : poller);
                     return next(connection);
                 });
             }
