@@ -61,6 +61,7 @@ internal sealed class RegisterHost : IDisposable
         _log = log;
         _links = links;
         _logger = loggers.CreateLogger("Synod.Registers");
+        Poller = options.Group == Group ? SocketPoller.TryCreate() : null;
         _core = new PumpThread(options.Name, _clock, TurnCore, Faulted, Poller);
         _coreLater = new CoalescedWake(_core.Wake);
         _journal = new PumpThread($"{options.Name}-journal", _clock, now => Node.JournalTurn(now), Faulted);
@@ -72,8 +73,11 @@ internal sealed class RegisterHost : IDisposable
     /// <summary>The registers.</summary>
     public RegisterNode Node { get; private set; } = null!;
 
-    /// <summary>Lets the core read its clients between its turns; null if the system does not support it.</summary>
-    public SocketPoller? Poller { get; } = SocketPoller.TryCreate();
+    /// <summary>
+    /// Lets the core read its clients between its turns (decision 0036). It is null for the registers of the object
+    /// store, and on unsupported systems. <see cref="_core"/> disposes it.
+    /// </summary>
+    public SocketPoller? Poller { get; }
 
     /// <summary>Opens the directory of the registers and recovers their states.</summary>
     /// <param name="options">The change function and limits.</param>

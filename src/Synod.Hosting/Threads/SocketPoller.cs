@@ -41,10 +41,14 @@ internal sealed partial class SocketPoller : WakeSignal
     {
     }
 
-    /// <summary>Returns null on other systems than Linux on x64, whose layout <see cref="Event"/> has.</summary>
+    /// <summary><see cref="Event"/> has the layout of Linux for x64.</summary>
+    public static bool IsSupported =>
+        OperatingSystem.IsLinux() && RuntimeInformation.ProcessArchitecture == Architecture.X64;
+
+    /// <summary>Returns null if the system is not supported, or has no free file descriptor.</summary>
     public static SocketPoller? TryCreate()
     {
-        if (!OperatingSystem.IsLinux() || RuntimeInformation.ProcessArchitecture != Architecture.X64)
+        if (!IsSupported)
         {
             return null;
         }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Tests.Registers;
 using Synod.Hosting.Http;
+using Synod.Hosting.Tests.Threads;
 
 namespace Synod.Api.Redis.Tests.Servers;
 
@@ -9,6 +10,8 @@ namespace Synod.Api.Redis.Tests.Servers;
 public sealed class RedisUnderTest : IAsyncLifetime
 {
     private readonly HttpHost _host = CreateHost();
+
+    private PollingThread Polling { get; } = new();
 
     internal MemoryRegisters Registers { get; } = new(new RedisChanges(), TimeProvider.System);
 
@@ -19,6 +22,7 @@ public sealed class RedisUnderTest : IAsyncLifetime
     {
         var api = new RedisApi(
             Registers, new RedisApiOptions { ListenUrls = ["redis://127.0.0.1:0"] }, NullLoggerFactory.Instance);
+        _host.Poller = Polling.Poller;
         var endpoint = _host.Add(api);
         await _host.StartAsync();
         Port = new Uri(Assert.Single(endpoint.Addresses)).Port;
@@ -26,7 +30,11 @@ public sealed class RedisUnderTest : IAsyncLifetime
         Assert.StartsWith("http://127.0.0.1:", Assert.Single(_host.Addresses), StringComparison.Ordinal);
     }
 
-    public Task DisposeAsync() => _host.DisposeAsync().AsTask();
+    public async Task DisposeAsync()
+    {
+        await _host.DisposeAsync();
+        Polling.Dispose();
+    }
 
     private static HttpHost CreateHost() => new(
         new HttpHostOptions { ListenUrls = ["http://127.0.0.1:0"] }, NullLoggerFactory.Instance);

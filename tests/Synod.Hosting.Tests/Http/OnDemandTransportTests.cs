@@ -6,11 +6,12 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Hosting.Http;
+using Synod.Hosting.Tests.Threads;
 
 namespace Synod.Hosting.Tests.Http;
 
 /// <summary>The API only hands its connection to the test.</summary>
-public sealed class OnDemandTransportTests : IAsyncLifetime, IDisposable
+public abstract class OnDemandTransportTests(bool isPolled) : IAsyncLifetime, IDisposable
 {
     private const string Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
@@ -21,10 +22,12 @@ public sealed class OnDemandTransportTests : IAsyncLifetime, IDisposable
 
     private readonly Socket _client = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly Api _api = new();
+    private readonly PollingThread _polling = new();
     private ConnectionEndpoint _endpoint = null!;
 
     public async Task InitializeAsync()
     {
+        _host.Poller = isPolled ? _polling.Poller : null;
         _endpoint = _host.Add((IConnectionApi)_api);
         _host.Add((IHttpApi)_api);
         await _host.StartAsync();
@@ -32,7 +35,12 @@ public sealed class OnDemandTransportTests : IAsyncLifetime, IDisposable
 
     public Task DisposeAsync() => _host.DisposeAsync().AsTask();
 
-    public void Dispose() => _client.Dispose();
+    public void Dispose()
+    {
+        _client.Dispose();
+        _polling.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public async Task The_system_probes_a_client_that_is_silent_for_a_minute()
@@ -173,3 +181,7 @@ public sealed class OnDemandTransportTests : IAsyncLifetime, IDisposable
         }
     }
 }
+
+public sealed class TransportWithPollerTests() : OnDemandTransportTests(isPolled: true);
+
+public sealed class TransportWithoutPollerTests() : OnDemandTransportTests(isPolled: false);

@@ -2,12 +2,13 @@ using Synod.Hosting.Threads;
 
 namespace Synod.Hosting.Tests.Threads;
 
-/// <summary>Both implementations behave alike. The portable one is tested on Linux too.</summary>
+/// <summary>All implementations behave alike. The portable one is tested on Linux too.</summary>
 public sealed class WakeSignalTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(30);
 
-    public static TheoryData<string> Kinds => ["futex", "event"];
+    public static TheoryData<string> Kinds =>
+        SocketPoller.IsSupported ? ["futex", "event", "poller"] : ["futex", "event"];
 
     [Theory]
     [MemberData(nameof(Kinds))]
@@ -66,5 +67,10 @@ public sealed class WakeSignalTests
         await sleeper;
     }
 
-    private static WakeSignal Create(string kind) => kind == "event" ? new EventWakeSignal() : new FutexWakeSignal();
+    private static WakeSignal Create(string kind) => kind switch
+    {
+        "event" => new EventWakeSignal(),
+        "futex" => new FutexWakeSignal(),
+        _ => SocketPoller.TryCreate()!,
+    };
 }
