@@ -51,6 +51,7 @@ internal sealed class RegisterHost : IDisposable
     private readonly DataIdentity _identity;
     private ulong _configured;
     private bool _isFaultLogged;
+    private bool _hasFailed;
     private string? _diskTrouble;
 
     private RegisterHost(
@@ -184,7 +185,24 @@ internal sealed class RegisterHost : IDisposable
         }
     }
 
+    /// <summary>The thread continues after a fault. Otherwise its clients would hang without an error.</summary>
     private Instant TurnCore(Instant now)
+    {
+        try
+        {
+            return _hasFailed ? Node.Turn(now) : TurnWithLog(now);
+        }
+        catch (Exception e) when (!_hasFailed)
+        {
+            _hasFailed = true;
+            Faulted(_core, e);
+            Node.Stop();
+            _links.Close(_options.Group);
+            return now;
+        }
+    }
+
+    private Instant TurnWithLog(Instant now)
     {
         var isAdmitted = _log.Status.Serving;
         if (isAdmitted)

@@ -63,6 +63,24 @@ public sealed class RegisterHostTests : IAsyncLifetime
         Assert.Equal((0UL, ulong.MaxValue), (board.RegistersCompleteAt, board.ChunksCompleteAt));
     }
 
+    [Fact]
+    public async Task After_a_fault_outside_the_registers_their_thread_still_answers()
+    {
+        var faulted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await AppendAsync(0, "a");
+        await _nodes[0]!.StopAsync();
+        var registers = _options[0].Registers! with
+        {
+            Completed = (_, configuration) => Assert.False(configuration > 0 && faulted.TrySetResult()),
+        };
+        _options[0] = _options[0] with { Registers = registers };
+        await StartAsync(0);
+        await faulted.Task.WaitAsync(Deadline);
+        var change = new Append("b");
+        _nodes[0]!.Registers!.Submit(change);
+        Assert.Equal(RegisterFailure.NotServing, (await change.Ended.Task.WaitAsync(Deadline)).Failure);
+    }
+
     private async Task StartAsync(int node) =>
         _nodes[node] = await NodeHost.StartAsync(_options[node], NullLoggerFactory.Instance);
 

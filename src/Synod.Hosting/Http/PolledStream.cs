@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
 using Synod.Hosting.Threads;
 
@@ -24,10 +25,14 @@ internal sealed class PolledStream : NetworkStream, IValueTaskSource<int>
     /// <summary>Whether input can remain after a short receive, such as the end of the stream.</summary>
     private volatile bool _mustDrain;
 
+    /// <summary>Whether the state is <see cref="MayHaveInput"/> without an event.</summary>
+    private volatile bool _isGuess;
+
     public PolledStream(Socket socket, SocketPoller poller)
         : base(socket)
     {
         _poller = poller;
+        _mustDrain = socket.AddressFamily == AddressFamily.Unix; // A receive stops after passed file descriptors.
         socket.Blocking = false;
         _watch = poller.Watch(socket, Arrived);
     }
@@ -39,12 +44,16 @@ internal sealed class PolledStream : NetworkStream, IValueTaskSource<int>
         set => _isInline = value;
     }
 
-    /// <summary>Lets a waiting read try again. Call it after closing the socket, which causes no event.</summary>
-    public void Interrupt() => Continue(isInline: false);
+    /// <summary>Lets the waiting or next read try again. Call it after a close, which causes no event.</summary>
+    public void Interrupt()
+    {
+        _isGuess = true;
+        Continue(isInline: false);
+    }
 
-    /// <summary>A read into an empty buffer only waits, and it can end without input.</summary>
+    /// <summary>A read into an empty buffer only waits. Rarely, it ends without input.</summary>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        buffer.IsEmpty ? WaitAsync(cancellationToken) : ReceiveAsync(buffer, cancellationToken);
+        buffer.IsEmpty ? WaitForInputAsync(cancellationToken) : ReceiveAsync(buffer, cancellationToken);
 
     int IValueTaskSource<int>.GetResult(short token)
     {
@@ -68,39 +77,53 @@ internal sealed class PolledStream : NetworkStream, IValueTaskSource<int>
         base.Dispose(disposing);
     }
 
+    /// <summary>Checks a guess with a peek. Otherwise the caller would rent a buffer and keep it while idle.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<int> WaitForInputAsync(CancellationToken cancellationToken)
+    {
+        do
+        {
+            await WaitAsync(cancellationToken).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+        while ((_isGuess || _mustDrain) && !TryReceive([0], SocketFlags.Peek, out _));
+        return 0;
+    }
+
     private async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            try
+            if (TryReceive(buffer.Span, SocketFlags.None, out var bytes))
             {
-                if (TryReceive(buffer.Span, out var bytes))
-                {
-                    return bytes;
-                }
-            }
-            catch (Exception e) when (e is SocketException or ObjectDisposedException)
-            {
-                Interrupt(); // Otherwise a later read would wait forever.
-                throw new IOException(e.Message, e);
+                return bytes;
             }
             await WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private bool TryReceive(Span<byte> buffer, out int bytes)
+    private bool TryReceive(Span<byte> buffer, SocketFlags flags, out int bytes)
     {
         // The state is cleared first. Otherwise an event during the receive would be lost.
+        _isGuess = false;
         Interlocked.Exchange(ref _state, Empty);
-        bytes = Socket.Receive(buffer, SocketFlags.None, out var error);
-        if (error != SocketError.Success)
+        try
         {
-            return error == SocketError.WouldBlock ? false : throw new SocketException((int)error);
+            bytes = Socket.Receive(buffer, flags, out var error);
+            if (error != SocketError.Success)
+            {
+                return error == SocketError.WouldBlock ? false : throw new SocketException((int)error);
+            }
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            Interrupt(); // Otherwise a later read would wait forever.
+            throw new IOException(e.Message, e);
         }
         if (bytes == buffer.Length || _mustDrain)
         {
-            Volatile.Write(ref _state, MayHaveInput);
+            Interrupt(); // The rest causes no further event.
         }
         return true;
     }

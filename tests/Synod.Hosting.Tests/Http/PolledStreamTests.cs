@@ -70,6 +70,16 @@ public sealed class PolledStreamTests : IDisposable
         Assert.Equal(5, await ReadAsync());
     }
 
+    [Fact]
+    public async Task A_wait_does_not_end_without_input_because_the_caller_would_keep_a_buffer()
+    {
+        _client.Send(new byte[10]);
+        _poller.Wait(Deadline);
+        Assert.Equal(10, await ReadAsync());
+        _stream.Interrupt();
+        Assert.False(_stream.ReadAsync(Memory<byte>.Empty).AsTask().IsCompleted);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
