@@ -12,7 +12,10 @@ internal static class ConnectionFailure
         var reason = root is ObjectDisposedException ? "it was closed" : root.Message;
         var advice = root switch
         {
-            _ when !usesTls => IsNotHttp2(cause) ? "if the server uses TLS, begin its address with https://" : null,
+            // If the server closes during a write of the client, that write finds its stream disposed.
+            _ when !usesTls => root is ObjectDisposedException || IsNotHttp2(cause)
+                ? "if the server uses TLS, begin its address with https://"
+                : null,
             AuthenticationException when reason.Contains("NameMismatch", StringComparison.Ordinal) =>
                 "use an address that the server's certificate contains",
             AuthenticationException when reason.Contains("certificate chain", StringComparison.Ordinal) =>

@@ -8,7 +8,7 @@ namespace Synod.Client.Tests.Etcd;
 public sealed class ConnectionFailureTests
 {
     [Theory]
-    [InlineData(false, false, "it was closed")]
+    [InlineData(false, false, "it was closed; if the server uses TLS, begin its address with https://")]
     [InlineData(true, true, "it was closed; if the server refused the client's certificate, its log says why")]
     [InlineData(true, false, "it was closed; the server may require a client certificate (--cert, CertificateFile)")]
     public void A_closed_connection_points_to_the_certificate_only_with_TLS(bool tls, bool certificate, string text)
