@@ -147,7 +147,7 @@ internal sealed class CopyCalls(ZeoConnection connection)
             connection.RequestEnded();
             return;
         }
-        var id = request.Id;
+        var id = request.Id; // Otherwise the callback would keep the whole message in memory.
         connection.Submit(command, outcome =>
         {
             connection.Send(ZeoMessage.Answer(

@@ -274,7 +274,8 @@ internal sealed class ZeoConnection
         {
             return false;
         }
-        // A reservation lasts while commands with its data wait. Otherwise one may wait, so that loads pass a vote.
+        // A long message keeps its reservation until its commands are submitted, because they contain its data.
+        // After a short message, one command may stay in the queue. So loads do not wait for a vote.
         if (_commands?.Count > (reservation is null ? 1 : 0))
         {
             _waitsForMemory = true;

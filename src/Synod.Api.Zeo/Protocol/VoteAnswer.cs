@@ -28,12 +28,7 @@ internal static class VoteAnswer
         foreach (var conflict in conflicts)
         {
             writer.WriteMapHeader(3);
-            writer.Write("oid");
-            ZeoMessage.WriteId(ref writer, conflict.Oid);
-            writer.Write("serials");
-            writer.WriteArrayHeader(2);
-            ZeoMessage.WriteId(ref writer, conflict.Newest);
-            ZeoMessage.WriteId(ref writer, conflict.Seen);
+            ZeoMessage.WriteConflictEntries(ref writer, conflict.Oid, conflict.Newest, conflict.Seen);
             writer.Write("data");
             writer.Write(conflict.Data.Span);
         }

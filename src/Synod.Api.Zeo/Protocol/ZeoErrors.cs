@@ -55,12 +55,7 @@ internal static class ZeoErrors
             writer.WriteMapHeader(3);
             writer.Write("message");
             writer.Write(refused.Reason == VoteRefusal.Removed ? "a pack has removed the object" : null);
-            writer.Write("oid");
-            ZeoMessage.WriteId(ref writer, refused.Oid);
-            writer.Write("serials");
-            writer.WriteArrayHeader(2);
-            ZeoMessage.WriteId(ref writer, refused.Newest);
-            ZeoMessage.WriteId(ref writer, refused.Seen);
+            ZeoMessage.WriteConflictEntries(ref writer, refused.Oid, refused.Newest, refused.Seen);
         });
 
     private static byte[] Undo(ReadOnlyMemory<byte> id, ulong oid, string reason) =>

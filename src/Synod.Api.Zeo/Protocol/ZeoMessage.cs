@@ -64,6 +64,17 @@ internal static class ZeoMessage
         writer.Advance(sizeof(ulong));
     }
 
+    /// <summary>Writes the two map entries that describe a conflict.</summary>
+    public static void WriteConflictEntries(ref MessagePackWriter writer, ulong oid, ulong newest, ulong seen)
+    {
+        writer.Write("oid");
+        WriteId(ref writer, oid);
+        writer.Write("serials");
+        writer.WriteArrayHeader(2);
+        WriteId(ref writer, newest);
+        WriteId(ref writer, seen);
+    }
+
     private static byte[] Create(ReadOnlyMemory<byte> id, int flag, string name, ValueWriter value)
     {
         var output = new ArrayBufferWriter<byte>();

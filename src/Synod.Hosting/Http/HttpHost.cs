@@ -87,7 +87,7 @@ public sealed class HttpHost : IAsyncDisposable
     /// </summary>
     public IReadOnlyList<string> MetricsAddresses { get; private set; } = [];
 
-    /// <summary>Reads the clients of an API that <see cref="IConnectionApi.RunsInline"/> and is added later.</summary>
+    /// <summary>Reads the clients of APIs that run inline. Set it before adding them.</summary>
     internal SocketPoller? Poller { get; set; }
 
     /// <summary>Adds an API. The host disposes it.</summary>

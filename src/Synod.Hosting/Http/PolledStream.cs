@@ -77,7 +77,7 @@ internal sealed class PolledStream : NetworkStream, IValueTaskSource<int>
         base.Dispose(disposing);
     }
 
-    /// <summary>Checks a guess with a peek. Otherwise the caller would rent a buffer and keep it while idle.</summary>
+    /// <summary>Peeks if input is uncertain. Otherwise the caller would keep a buffer while it is idle.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<int> WaitForInputAsync(CancellationToken cancellationToken)
     {
