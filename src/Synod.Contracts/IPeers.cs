@@ -42,9 +42,10 @@ public enum PeerEventKind
 /// <param name="Identity">In a LinkUp: the identity of the peer's data directory.</param>
 /// <param name="Reason">In a LinkDown: the reason, for the log.</param>
 /// <param name="Incarnation">In a LinkUp: the incarnation that the peer claims.</param>
+/// <param name="FeatureLevel">In a LinkUp: the peer's <see cref="LinkLevel"/>; 0 if it is unknown.</param>
 public readonly record struct PeerEvent(
     PeerEventKind Kind, NodeId From, PeerLane Lane, ReadOnlyMemory<byte> Frame, DataIdentity Identity, string? Reason,
-    uint Incarnation = 0);
+    uint Incarnation = 0, uint FeatureLevel = 0);
 
 /// <summary>
 /// Links to all other members. Sending never blocks: a frame is dropped if the link is down or the peer's bounded queue

@@ -23,7 +23,7 @@ public abstract record PeerLinkOptions
     public required DataIdentity Identity { get; init; }
 
     /// <summary>The highest feature level that this node supports. Peers see it in the handshake.</summary>
-    public uint FeatureLevel { get; init; } = 1;
+    public uint FeatureLevel { get; init; } = LinkLevel.Own;
 
     /// <summary>Answers the body of an Inquiry. Any thread calls it; it must not block or throw.</summary>
     public Func<byte[], byte[]> AnswerInquiry { get; init; } = static _ => [];

@@ -19,6 +19,9 @@ public sealed class RegisterCounters
     /// <summary>Rounds that needed one round trip, because their ballot was prepared before.</summary>
     public long RoundsPrepared { get; internal set; }
 
+    /// <summary>Attempts that sent both phases in one message.</summary>
+    public long ConditionalAccepts { get; internal set; }
+
     /// <summary>Attempts that failed because another node used a higher ballot.</summary>
     public long Refusals { get; internal set; }
 

@@ -238,7 +238,7 @@ public sealed class RegisterNode : IRegisterNode
             }
             else if (e.Lane == PeerLane.Data)
             {
-                _membership.SetLink(e.From, isUp: e.Kind == PeerEventKind.LinkUp);
+                _membership.SetLink(e);
             }
         }
         return true;

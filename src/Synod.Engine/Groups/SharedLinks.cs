@@ -397,8 +397,9 @@ public sealed class SharedLinks
                 return;
             }
             link.IsUp = true;
+            var up = remote.Up[(int)lane];
             group.Post(new PeerEvent(
-                PeerEventKind.LinkUp, remote.Id, lane, default, link.Heard, null, remote.Up[(int)lane].Incarnation));
+                PeerEventKind.LinkUp, remote.Id, lane, default, link.Heard, null, up.Incarnation, up.FeatureLevel));
         }
     }
 

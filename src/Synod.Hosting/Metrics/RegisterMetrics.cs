@@ -27,8 +27,11 @@ internal sealed class RegisterMetrics : IDisposable
             () => counters.ReadsWrittenBack);
         Counter("synod_register_rounds_total", "Rounds that this node has completed.", () => counters.Rounds);
         Counter(
-            "synod_register_rounds_prepared_total", "Rounds that needed one round trip.",
+            "synod_register_rounds_prepared_total", "Rounds whose ballot an earlier round had prepared.",
             () => counters.RoundsPrepared);
+        Counter(
+            "synod_register_conditional_accepts_total", "Attempts that sent both phases in one message.",
+            () => counters.ConditionalAccepts);
         Counter(
             "synod_register_refusals_total", "Attempts that another node's ballot has ended.", () => counters.Refusals);
         Counter(

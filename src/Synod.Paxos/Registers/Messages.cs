@@ -13,6 +13,15 @@ public readonly record struct Prepare(Ballot Ballot);
 /// </param>
 public readonly record struct Accept(Ballot Ballot, Value Value, Ballot Next);
 
+/// <summary>
+/// Both phases in one message, when phase 1 lacks only one promise. The receiver's own promise completes phase 1. If the
+/// receiver holds no newer value, phase 1 would lead to this Accept, so the receiver accepts at once.
+/// </summary>
+/// <remarks>It must not go to an acceptor whose promise was counted, because that one completes no quorum.</remarks>
+/// <param name="Accept">The request that follows if the condition holds.</param>
+/// <param name="Basis">The ballot of the value from which the new one was computed; None for an empty register.</param>
+public readonly record struct ConditionalAccept(Accept Accept, Ballot Basis);
+
 /// <summary>How an acceptor answers.</summary>
 public enum ReplyKind : byte
 {
@@ -22,7 +31,7 @@ public enum ReplyKind : byte
     /// <summary>Phase 2b: the acceptor has accepted the value.</summary>
     Accepted = 2,
 
-    /// <summary>The acceptor has promised a higher ballot.</summary>
+    /// <summary>The acceptor has promised a higher ballot, or the condition of an Accept does not hold.</summary>
     Nack = 3,
 }
 

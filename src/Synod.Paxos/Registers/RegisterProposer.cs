@@ -79,6 +79,25 @@ public sealed class RegisterProposer(Configuration configuration)
     /// <summary>The highest ballot that a refusal named, for the choice of the next ballot.</summary>
     public Ballot HighestRefusal { get; private set; }
 
+    /// <summary>
+    /// Whether the promise of any further acceptor would complete phase 1. With three acceptors, this is true after the
+    /// promise of the node's own one.
+    /// </summary>
+    public bool LacksOnePromise
+    {
+        get
+        {
+            for (var place = 0; place < configuration.Quorums.Voters; place++)
+            {
+                if (!_answers.Contains(place) && !configuration.Quorums.IsPhase1Quorum(_answers.With(place)))
+                {
+                    return false;
+                }
+            }
+            return Phase == ProposerPhase.Preparing;
+        }
+    }
+
     /// <summary>Begins phase 1 and forgets everything about earlier ballots.</summary>
     /// <param name="ballot">A ballot that this node has never used, not even before a crash.</param>
     public Prepare Prepare(Ballot ballot)
@@ -109,10 +128,22 @@ public sealed class RegisterProposer(Configuration configuration)
     /// </param>
     public Accept Propose(Value value, Ballot next)
     {
-        Check.That(Phase == ProposerPhase.Prepared && (next.IsNone || next > Ballot));
-        Begin(ProposerPhase.Proposing, Ballot);
-        (_next, ValueBallot, Value) = (next, Ballot, value);
-        return new Accept(Ballot, value, next);
+        Check.That(Phase == ProposerPhase.Prepared);
+        return BeginPhase2(value, next);
+    }
+
+    /// <summary>Proposes the next value while <see cref="LacksOnePromise"/> is true. It saves a round trip.</summary>
+    /// <param name="value">The value, computed from <see cref="Value"/>.</param>
+    /// <param name="next">As in <see cref="Propose"/>.</param>
+    /// <returns>
+    /// The request for the acceptors whose promises were not counted. The others may get its plain Accept only after a
+    /// receiver has confirmed the condition. Otherwise a value with an outdated basis could replace a chosen one.
+    /// </returns>
+    public ConditionalAccept ProposeConditionally(Value value, Ballot next)
+    {
+        Check.That(LacksOnePromise);
+        var basis = ValueBallot;
+        return new ConditionalAccept(BeginPhase2(value, next), basis);
     }
 
     /// <summary>Gives the ballot up. It must not be used again, so the next change begins with phase 1.</summary>
@@ -176,6 +207,14 @@ public sealed class RegisterProposer(Configuration configuration)
     {
         (Phase, Ballot) = (phase, ballot);
         (_answers, _refusals) = (MemberSet.Empty, MemberSet.Empty);
+    }
+
+    private Accept BeginPhase2(Value value, Ballot next)
+    {
+        Check.That(next.IsNone || next > Ballot);
+        Begin(ProposerPhase.Proposing, Ballot);
+        (_next, ValueBallot, Value) = (next, Ballot, value);
+        return new Accept(Ballot, value, next);
     }
 
     private Progress Promised(in Reply reply, int place)

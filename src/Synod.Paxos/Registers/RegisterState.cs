@@ -52,6 +52,20 @@ public readonly record struct RegisterState(Ballot Promised, Ballot AcceptedBall
         return new Reply(ReplyKind.Accepted, self, accept.Ballot, Ballot.None, Ballot.None, null);
     }
 
+    /// <summary>Answers like an Accept, but refuses if this acceptor holds a value that the proposer missed.</summary>
+    /// <param name="self">The acceptor.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="next">The state after the request; equal to this one if nothing changed.</param>
+    public Reply Step(NodeId self, in ConditionalAccept request, out RegisterState next)
+    {
+        if (AcceptedBallot <= request.Basis || AcceptedBallot == request.Accept.Ballot)
+        {
+            return Step(self, request.Accept, out next);
+        }
+        next = this;
+        return new Reply(ReplyKind.Nack, self, request.Accept.Ballot, Promised, Ballot.None, null);
+    }
+
     /// <summary>Reports what was accepted. The report may leave only when this state is on disk.</summary>
     public Report Report(NodeId self) => new(self, AcceptedBallot, AcceptedValue);
 

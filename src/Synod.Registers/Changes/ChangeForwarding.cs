@@ -21,8 +21,7 @@ internal sealed class ChangeForwarding(
     /// <param name="state">Its state in this node's acceptor, which shows whether other nodes change it.</param>
     public bool TryForward(KeyProposer key, in RegisterState state)
     {
-        var isShared = key.WasRefused
-            || (state.Promised.Node != context.Self && context.Configuration.IsVoter(state.Promised.Node));
+        var isShared = key.WasRefused || IsUsedByPeer(key, state);
         if (!isShared || context.Peers.PreferredFor(key.Hash) is var preferred && preferred == context.Self)
         {
             return false;
@@ -86,4 +85,9 @@ internal sealed class ChangeForwarding(
         }
         return !key.AwaitsOutcomes;
     }
+
+    /// <summary>A conditional Accept is faster than forwarding, so then only a recent change counts.</summary>
+    private bool IsUsedByPeer(KeyProposer key, in RegisterState state) =>
+        state.Promised.Node != context.Self && context.Configuration.IsVoter(state.Promised.Node)
+        && (!context.Peers.AllowConditionalAccepts || context.PeerChanges.Contains(context.Now, key.Hash));
 }

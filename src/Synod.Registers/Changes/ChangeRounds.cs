@@ -8,7 +8,7 @@ namespace Synod.Registers.Changes;
 
 /// <summary>
 /// Proposes all changes of this node. Each register has one round at a time: phase 1, unless its ballot is prepared,
-/// then phase 2.
+/// then phase 2. With three voters, one message usually carries both phases (decision 0037).
 /// </summary>
 internal sealed class ChangeRounds
 {
@@ -77,6 +77,15 @@ internal sealed class ChangeRounds
     public bool TryTake(ulong ticket, in Reply reply) =>
         _attempts.Find(ticket) is not { } key || reply.Ballot != key.Proposer.Ballot || TryStep(key, reply);
 
+    /// <summary>Takes the promise of a peer for a conditional Accept.</summary>
+    public void TakeConditionHolds(ulong ticket, Ballot ballot)
+    {
+        if (_attempts.Find(ticket) is { } key && key.Proposer.Ballot == ballot)
+        {
+            RemoveCondition(key);
+        }
+    }
+
     /// <summary>Takes the outcome of a change that this node has forwarded.</summary>
     public void TakeOutcome(
         NodeId from, ulong ticket, ulong sequence, ChangeStatus status, ReadOnlyMemory<byte> outcome)
@@ -120,7 +129,7 @@ internal sealed class ChangeRounds
                 if (_ready[i].IsQueued)
                 {
                     _ready[i].IsQueued = false;
-                    Begin(_ready[i]);
+                    Begin(_ready[i], persistedUpTo);
                 }
             }
             _ready.Clear();
@@ -176,7 +185,7 @@ internal sealed class ChangeRounds
         }
     }
 
-    private void Begin(KeyProposer key)
+    private void Begin(KeyProposer key, ulong persistedUpTo)
     {
         var state = _context.Acceptor.Find(key.Key.Span);
         if (_forwarding.TryForward(key, state))
@@ -192,12 +201,37 @@ internal sealed class ChangeRounds
         }
         else
         {
-            (key.Known, key.Stage, key.WasRefused) = (state, Stage.Preparing, false);
-            var above = Ballot.Max(state.Promised, key.Proposer.HighestRefusal);
-            var prepare = key.Prepare(_context.Ballots.Next(above));
+            Prepare(key, state, persistedUpTo);
+        }
+    }
+
+    private void Prepare(KeyProposer key, in RegisterState state, ulong persistedUpTo)
+    {
+        // After a refusal, and when a value is written back, this node's acceptor has probably missed a change.
+        var expectsOwnValue = !key.WasRefused && key.Pending[0].IsChange && !_context.IsChanging;
+        (key.Known, key.Stage, key.WasRefused) = (state, Stage.Preparing, false);
+        var prepare = key.Prepare(_context.Ballots.Next(Ballot.Max(state.Promised, key.Proposer.HighestRefusal)));
+        var promise = _context.Acceptor.Step(key.Key.Span, prepare, state.Report(_context.Self));
+        var record = _context.RecordOfPromise(key.Hash);
+        if (!expectsOwnValue || !_context.Peers.AllowConditionalAccepts || record > persistedUpTo)
+        {
+            _ownPromises.Enqueue(new OwnReply(record, key.Ticket, promise));
             SendPrepare(key);
-            var reply = _context.Acceptor.Step(key.Key.Span, prepare, state.Report(_context.Self));
-            _ownPromises.Enqueue(new OwnReply(_context.RecordOfPromise(key.Hash), key.Ticket, reply));
+        }
+        else if (key.Proposer.Step(promise) == Progress.Prepared)
+        {
+            Propose(key); // With flexible quorums, one promise can be enough.
+        }
+        else if (key.Proposer.LacksOnePromise && _application.Apply(_context.Now, key) is { } value)
+        {
+            _context.Counters.ConditionalAccepts++;
+            var (accept, basis) = key.Proposer.ProposeConditionally(value, _context.Ballots.Next());
+            key.BeginProposing(accept, basis);
+            SendAccept(key);
+        }
+        else
+        {
+            SendPrepare(key);
         }
     }
 
@@ -215,13 +249,23 @@ internal sealed class ChangeRounds
             EndRound(key);
             return;
         }
-        foreach (ref var change in key.Pending[..key.InRound])
-        {
-            change.MayHaveHappened |= change.IsChange && change.Status == ChangeStatus.Done;
-        }
-        key.Stage = Stage.Proposing;
-        key.Accept = key.Proposer.Propose(next, _context.Ballots.Next());
+        key.BeginProposing(key.Proposer.Propose(next, _context.Ballots.Next()), basis: null);
         SendAccept(key);
+        AcceptOwn(key);
+    }
+
+    /// <summary>A peer has completed phase 1. Only now may this node's acceptor take a conditional Accept.</summary>
+    private void RemoveCondition(KeyProposer key)
+    {
+        if (key is { Stage: Stage.Proposing, Basis: not null })
+        {
+            key.Basis = null;
+            AcceptOwn(key);
+        }
+    }
+
+    private void AcceptOwn(KeyProposer key)
+    {
         Check.That(_context.Acceptor.TryStep(key.Key.Span, key.Hash, key.Accept, out var reply));
         _ownAcceptances.Enqueue(new OwnReply(_context.Acceptor.RecordOf(key.Hash), key.Ticket, reply));
     }
@@ -234,6 +278,10 @@ internal sealed class ChangeRounds
                 || (reply.AcceptedBallot == proposer.ValueBallot && reply.AcceptedValue != proposer.Value)))
         {
             return false;
+        }
+        if (reply.Kind == ReplyKind.Accepted)
+        {
+            RemoveCondition(key); // The peer's promise may have been lost.
         }
         switch (proposer.Step(reply))
         {
@@ -318,6 +366,7 @@ internal sealed class ChangeRounds
         switch (key.Stage)
         {
             case Stage.Preparing or Stage.Proposing when key.WasRefused:
+            case Stage.Proposing when key.Basis is not null && !_context.Peers.AllowConditionalAccepts:
                 BackOff(key);
                 break;
             case Stage.Preparing:
@@ -361,7 +410,7 @@ internal sealed class ChangeRounds
     private void SendAccept(KeyProposer key)
     {
         _attempts.SetDue(key, _context.Now + _context.Options.ResendAfter);
-        MessageWriter.Accept(_context.Outbox, key.Ticket, key.Accept, key.Key.Span);
+        MessageWriter.Accept(_context.Outbox, key.Ticket, key.Accept, key.Basis, key.Key.Span);
         _context.Outbox.SendToOthers(_context.Ballots.Record);
     }
 }

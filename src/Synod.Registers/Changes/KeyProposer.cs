@@ -59,7 +59,10 @@ internal sealed class KeyProposer(
     public bool WasRefused { get; set; }
 
     /// <summary>The Accept of the current round, to send it again.</summary>
-    public Accept Accept { get; set; }
+    public Accept Accept { get; private set; }
+
+    /// <summary>The basis of that Accept until a peer confirms its condition. Otherwise null.</summary>
+    public Ballot? Basis { get; set; }
 
     /// <summary>
     /// What this node's acceptor had accepted before the Prepare. A peer with the same value does not send it.
@@ -100,6 +103,16 @@ internal sealed class KeyProposer(
             change.PrecedesPrepare = true;
         }
         return Proposer.Prepare(ballot);
+    }
+
+    /// <summary>Begins phase 2. From now on, the changes of the round may have happened.</summary>
+    public void BeginProposing(in Accept accept, Ballot? basis)
+    {
+        foreach (ref var change in Pending[..InRound])
+        {
+            change.MayHaveHappened |= change.IsChange && change.Status == ChangeStatus.Done;
+        }
+        (Stage, Accept, Basis) = (Stage.Proposing, accept, basis);
     }
 
     /// <summary>

@@ -9,6 +9,7 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     private readonly bool[] _isUp = new bool[configuration.Voters.Count];
     private readonly bool[] _isSilent = new bool[configuration.Voters.Count];
     private readonly Instant[] _heardAt = new Instant[configuration.Voters.Count];
+    private readonly bool[] _takesConditions = new bool[configuration.Voters.Count];
     private MemberSet _preferred;
 
     /// <summary>Whether all other voters can be reached.</summary>
@@ -27,12 +28,19 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
         }
     }
 
-    /// <summary>Records whether the link to a peer is up.</summary>
-    public void SetLink(NodeId peer, bool isUp)
+    /// <summary>
+    /// Whether there are three voters, and both peers are connected and understand conditional Accepts. A peer that is
+    /// down can return with an older version.
+    /// </summary>
+    public bool AllowConditionalAccepts => _takesConditions.Length == 3 && _takesConditions.AsSpan().Count(true) == 2;
+
+    /// <summary>Takes a LinkUp or a LinkDown.</summary>
+    public void SetLink(in PeerEvent link)
     {
-        if (configuration.PlaceOf(peer) is >= 0 and var place)
+        if (configuration.PlaceOf(link.From) is >= 0 and var place)
         {
-            (_isUp[place], _isSilent[place]) = (isUp, false);
+            (_isUp[place], _isSilent[place]) = (link.Kind == PeerEventKind.LinkUp, false);
+            _takesConditions[place] = _isUp[place] && link.FeatureLevel >= LinkLevel.ConditionalAccepts;
         }
     }
 

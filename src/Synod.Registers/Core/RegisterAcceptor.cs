@@ -207,8 +207,9 @@ internal sealed class RegisterAcceptor(
         return reply.AcceptedBallot.IsNone ? reply : reply with { AcceptedValue = ValueOf(register, known) };
     }
 
-    /// <summary>Answers an Accept. Returns false if no correct proposer sends it.</summary>
-    public bool TryStep(ReadOnlySpan<byte> key, ulong hash, in Accept accept, out Reply reply)
+    /// <summary>Answers an Accept. With a basis, it is a <see cref="ConditionalAccept"/>.</summary>
+    /// <returns>False if no correct proposer sends it.</returns>
+    public bool TryStep(ReadOnlySpan<byte> key, ulong hash, in Accept accept, out Reply reply, Ballot? basis = null)
     {
         reply = default;
         var value = accept.Value.Span;
@@ -220,7 +221,9 @@ internal sealed class RegisterAcceptor(
             return false;
         }
         state = isRepeated ? state with { AcceptedValue = accept.Value } : state;
-        reply = state.Step(self, accept, out var next);
+        reply = basis is null
+            ? state.Step(self, accept, out var next)
+            : state.Step(self, new ConditionalAccept(accept, basis.Value), out next);
         if (next.Promised != state.Promised || next.AcceptedBallot != state.AcceptedBallot)
         {
             table.Set(key, next);

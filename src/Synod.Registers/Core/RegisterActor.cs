@@ -59,17 +59,17 @@ internal sealed class RegisterActor
     /// <summary>Writes all registers again after a change of members.</summary>
     public RegisterRescan Rescan { get; }
 
-    /// <summary>Records whether the link to a peer is up.</summary>
-    public void SetLink(NodeId peer, bool isUp)
+    /// <summary>Takes a LinkUp or a LinkDown.</summary>
+    public void SetLink(PeerEvent link)
     {
-        _context.Peers.SetLink(peer, isUp);
-        if (isUp)
+        _context.Peers.SetLink(link);
+        if (link.Kind == PeerEventKind.LinkUp)
         {
             _rounds.DiscardPrepared(); // The peer may have restarted. Then it refuses these ballots.
         }
         else
         {
-            _rounds.TakeBack(peer);
+            _rounds.TakeBack(link.From);
         }
     }
 

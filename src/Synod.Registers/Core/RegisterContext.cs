@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Registers.Changes;
 using Synod.Registers.Expiry;
 using Synod.Registers.Messages;
 using Synod.Registers.Requests;
@@ -28,6 +29,9 @@ internal sealed record RegisterContext(
 
     /// <summary>Which voters can be reached.</summary>
     public PeerBoard Peers { get; } = new(Self, Configuration, Members);
+
+    /// <summary>The registers that other nodes have just changed.</summary>
+    public RecentPeerChanges PeerChanges { get; } = new(Options.ForwardPatienceMax);
 
     /// <summary>Whether not all registers were written under the new configuration yet.</summary>
     public bool IsChanging { get; } = Configuration != Members;

@@ -17,7 +17,7 @@ internal sealed class RegisterMembership(
     RegisterAcceptor acceptor, RequestInbox inbox, RegisterCounters counters)
 {
     private readonly SplitMix64 _draws = new(environment.Seed);
-    private readonly List<NodeId> _linksUp = [];
+    private readonly List<PeerEvent> _linksUp = [];
     private BallotSource? _ballots;
     private Configuration _members = null!;
     private Configuration? _configuration;
@@ -69,15 +69,15 @@ internal sealed class RegisterMembership(
         return true;
     }
 
-    /// <summary>Records whether the link to a peer is up.</summary>
-    public void SetLink(NodeId peer, bool isUp)
+    /// <summary>Takes a LinkUp or a LinkDown.</summary>
+    public void SetLink(PeerEvent link)
     {
-        _linksUp.Remove(peer);
-        if (isUp)
+        _linksUp.RemoveAll(up => up.From == link.From);
+        if (link.Kind == PeerEventKind.LinkUp)
         {
-            _linksUp.Add(peer);
+            _linksUp.Add(link);
         }
-        Actor?.SetLink(peer, isUp);
+        Actor?.SetLink(link);
     }
 
     /// <summary>Continues a change of the configuration that is durable, or ends one that is complete.</summary>
@@ -134,7 +134,7 @@ internal sealed class RegisterMembership(
         };
         Context.Outbox.Release(storage.Records.PersistedUpTo);
         Actor = new RegisterActor(Context, environment.Peers, function, _progress);
-        _linksUp.ForEach(peer => Actor.SetLink(peer, isUp: true));
+        _linksUp.ForEach(Actor.SetLink);
         if (IsMember)
         {
             Actor.Take(parked);

@@ -18,7 +18,7 @@ internal enum MessageKind : byte
     /// <summary>Phase 2b.</summary>
     Accepted = 4,
 
-    /// <summary>The acceptor has promised a higher ballot.</summary>
+    /// <summary>The acceptor has promised a higher ballot, or the condition of an Accept does not hold.</summary>
     Nack = 5,
 
     /// <summary>Asks what an acceptor has accepted, without a promise.</summary>
@@ -56,4 +56,10 @@ internal enum MessageKind : byte
 
     /// <summary>The answer to a Survey.</summary>
     Surveyed = 17,
+
+    /// <summary>Both phases for one register. It has the fields of an Accept, and then the basis.</summary>
+    ConditionalAccept = 18,
+
+    /// <summary>The promise for a ConditionalAccept whose condition holds. It does not wait for a sync.</summary>
+    ConditionHolds = 19,
 }

@@ -21,14 +21,23 @@ internal static class MessageWriter
         writer.Bytes(key);
     }
 
-    public static void Accept(PacketOutbox outbox, ulong ticket, in Accept accept, ReadOnlySpan<byte> key)
+    // basis: null for an Accept without a condition.
+    public static void Accept(
+        PacketOutbox outbox, ulong ticket, in Accept accept, Ballot? basis, ReadOnlySpan<byte> key)
     {
-        var writer = Begin(outbox, MessageKind.Accept, ticket);
+        var writer = Begin(outbox, basis is null ? MessageKind.Accept : MessageKind.ConditionalAccept, ticket);
         writer.U64(accept.Ballot.Round);
         writer.U64(accept.Next.Round);
         writer.Bytes(key);
         writer.Bytes(accept.Value.Span);
+        if (basis is { } ballot)
+        {
+            writer.Ballot(ballot);
+        }
     }
+
+    public static void ConditionHolds(PacketOutbox outbox, ulong ticket, Ballot ballot) =>
+        Begin(outbox, MessageKind.ConditionHolds, ticket).U64(ballot.Round);
 
     // known: the ballot whose value the receiver has.
     public static void Reply(PacketOutbox outbox, ulong ticket, in Reply reply, Ballot known)

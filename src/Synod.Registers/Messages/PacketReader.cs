@@ -60,10 +60,17 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         {
             case MessageKind.Prepare:
                 return TryPrepare(from, ticket, BallotOf(reader.U64(), from, incarnation), ref reader);
-            case MessageKind.Accept:
+            case MessageKind.Accept or MessageKind.ConditionalAccept:
                 return TryAccept(
                     from, ticket, BallotOf(reader.U64(), from, incarnation), BallotOf(reader.U64(), from, incarnation),
-                    ref reader);
+                    kind == MessageKind.ConditionalAccept, ref reader);
+            case MessageKind.ConditionHolds:
+                var prepared = OwnBallot(reader.U64());
+                if (!reader.IsBad)
+                {
+                    rounds.TakeConditionHolds(ticket, prepared);
+                }
+                return !reader.IsBad;
             case MessageKind.Promise:
                 var promise = OwnBallot(reader.U64());
                 var known = rounds.KnownOf(ticket);
@@ -189,20 +196,31 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         return true;
     }
 
-    private bool TryAccept(NodeId from, ulong ticket, Ballot ballot, Ballot next, ref ByteReader reader)
+    private bool TryAccept(
+        NodeId from, ulong ticket, Ballot ballot, Ballot next, bool isConditional, ref ByteReader reader)
     {
         var key = reader.Bytes().Span;
         var accept = new Accept(ballot, new Value(reader.Bytes()), next);
-        if (reader.IsBad || ballot.IsNone || !IsPossible(ballot) || !IsPossible(next)
+        Ballot? basis = isConditional ? reader.Ballot() : null;
+        if (reader.IsBad || ballot.IsNone || !IsPossible(ballot) || !IsPossible(next) || basis >= ballot
             || key.Length > context.Options.KeyBytesMax)
         {
             return false;
         }
         var hash = KeyHash.Of(key);
-        if (!context.Acceptor.TryStep(key, hash, accept, out var reply))
+        var recordOfFormerValue = context.Acceptor.RecordOf(hash);
+        if (!context.Acceptor.TryStep(key, hash, accept, out var reply, basis))
         {
             return false;
         }
+        if (isConditional && reply.Kind == ReplyKind.Accepted)
+        {
+            // Without this promise, the proposer's own sync would begin only after the sync of a peer.
+            context.Ballots.Cover(ballot);
+            MessageWriter.ConditionHolds(context.Outbox, ticket, ballot);
+            context.Outbox.Send(from, Math.Max(context.Ballots.Record, recordOfFormerValue));
+        }
+        context.PeerChanges.Add(context.Now, hash);
         MessageWriter.Reply(context.Outbox, ticket, reply, Ballot.None);
         context.Outbox.Send(from, context.Acceptor.RecordOf(hash));
         return true;

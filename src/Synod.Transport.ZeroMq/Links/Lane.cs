@@ -48,7 +48,8 @@ internal sealed class Lane(Peer peer, PeerLane which, LinkContext context) : IMe
         context.Log.LinkUp(PeerName, which, route.Remote, hello.Incarnation, hello.FeatureLevel);
         _current = session;
         context.Events.Post(this, new PeerEvent(
-            PeerEventKind.LinkUp, peer.Id, which, default, new DataIdentity(hello.Identity), null, hello.Incarnation));
+            PeerEventKind.LinkUp, peer.Id, which, default, new DataIdentity(hello.Identity), null, hello.Incarnation,
+            hello.FeatureLevel));
         context.Events.Wake();
         return session;
     }

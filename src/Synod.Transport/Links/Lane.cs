@@ -65,7 +65,7 @@ internal sealed class Lane(Peer peer, PeerLane which, LinkEnvironment environmen
             environment.Log.LinkUp(PeerName, which, connection.Remote, hello.Incarnation, hello.FeatureLevel);
             environment.Events.Post(this, new PeerEvent(
                 PeerEventKind.LinkUp, peer.Id, which, default, new DataIdentity(hello.Identity), null,
-                hello.Incarnation));
+                hello.Incarnation, hello.FeatureLevel));
             _current = connection;
         }
         environment.Events.Wake();

@@ -120,7 +120,7 @@ internal sealed class MemoryPeers(MemoryNetwork network, MemoryPeersOptions opti
         for (var lane = 0; lane < Lanes; lane++)
         {
             _events[lane].Enqueue(new PeerEvent(
-                kind, peer, (PeerLane)lane, default, identity, reason, incarnation));
+                kind, peer, (PeerLane)lane, default, identity, reason, incarnation, LinkLevel.Own));
         }
     }
 }

@@ -22,6 +22,8 @@ public class PlantedBugTests
         ["an accept erases the promise"] = Acceptor("two proposers", self => new ErasesPromiseAcceptor(self)),
         ["an accept does not prepare the next ballot"] =
             Acceptor("one round trip", self => new ErasesNextPromiseAcceptor(self)),
+        ["an acceptor ignores the condition"] =
+            Acceptor("conditional accepts", self => new IgnoresConditionAcceptor(self)),
         ["a read without proof"] =
             RegisterWorlds.All["a read"] with { MakeReader = configuration => new TrustingReader(configuration) },
         ["removal without a floor"] =
@@ -37,6 +39,7 @@ public class PlantedBugTests
     [InlineData("phase-1 quorum minus one", 10)]
     [InlineData("an accept erases the promise", 14)]
     [InlineData("an accept does not prepare the next ballot", 19)]
+    [InlineData("an acceptor ignores the condition", 10)]
     [InlineData("a floor below the promise", 23)]
     [InlineData("removal before all acceptors hold the tombstone", 15)]
     [InlineData("removal while a change is unfinished", 14)]

@@ -21,6 +21,9 @@ public class RegisterWorldTests
     [InlineData("a read", 13_069, 22)]
     [InlineData("a deleted register", 18_931, 25)]
     [InlineData("a deleted register, a read, late messages", 1_920, 17)]
+    [InlineData("conditional accepts", 18_395, 19)]
+    [InlineData("conditional and plain accepts", 49_234, 27)]
+    [InlineData("conditional accepts of a deleted register", 21_816, 23)]
     public void All_properties_hold_in_every_state_of(string world, int states, int depth) =>
         WorldAssert.IsClean(new RegisterWorld(RegisterWorlds.All[world]), RegisterProperties.All, states, depth);
 

@@ -36,6 +36,9 @@ internal static class RegisterWorlds
                 PreparesNext = true,
             },
             ["a read"] = Duel with { ReadsMax = 1 },
+            ["conditional accepts"] = Duel with { ConditionalProposers = 2, ReadsMax = 1 },
+            ["conditional and plain accepts"] = TwoAttempts with { ConditionalProposers = 1, PreparesNext = true },
+            ["conditional accepts of a deleted register"] = Deleted with { ConditionalProposers = 2 },
             ["a deleted register"] = Deleted,
             ["a deleted register and two later changes"] = Deleted with { Changes = ["ad", "Bc"] },
             ["a deleted register, a read, late messages"] = Deleted with

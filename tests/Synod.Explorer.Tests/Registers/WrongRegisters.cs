@@ -86,6 +86,12 @@ internal sealed class ErasesNextPromiseAcceptor(NodeId self) : RegisterAcceptor(
     public override Reply Step(in Accept accept) => base.Step(accept with { Next = Ballot.None });
 }
 
+/// <summary>Takes a conditional Accept although it holds a newer value.</summary>
+internal sealed class IgnoresConditionAcceptor(NodeId self) : RegisterAcceptor(self)
+{
+    public override Reply Step(in ConditionalAccept request) => Step(request.Accept);
+}
+
 /// <summary>Removes a deleted register and keeps no floor.</summary>
 internal sealed class NoFloorAcceptor(NodeId self) : RegisterAcceptor(self)
 {

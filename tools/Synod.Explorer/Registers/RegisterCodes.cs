@@ -17,6 +17,7 @@ internal sealed class RegisterCodes(IReadOnlyList<NodeId> voters, IReadOnlyList<
     public const int Promise = 3;
     public const int Accepted = 4;
     public const int Collect = 5;
+    public const int ConditionalAccept = 6;
     private const int LettersMax = 5;
 
     // After a restart a counter continues above its mark, so rounds are either near 0 or near a multiple of this.
@@ -25,7 +26,9 @@ internal sealed class RegisterCodes(IReadOnlyList<NodeId> voters, IReadOnlyList<
 
     public static int Kind(ulong code) => (int)(code >> 44) & 7;
 
-    /// <summary>The place of the acceptor that sent an answer plus 1; 0 in requests.</summary>
+    public static bool IsAnswer(ulong code) => Kind(code) is Promise or Accepted;
+
+    /// <summary>The place plus 1 of the acceptor that answers, or whose promise a request uses; otherwise 0.</summary>
     public static int From(ulong code) => (int)(code >> 40) & 15;
 
     public static ulong WithFrom(ulong code, int from) => (code & ~(15UL << 40)) | ((ulong)from << 40);
@@ -34,6 +37,10 @@ internal sealed class RegisterCodes(IReadOnlyList<NodeId> voters, IReadOnlyList<
 
     public ulong Of(in Accept accept) =>
         Of(Accept, 0, CodeOf(accept.Ballot), CodeOf(accept.Next), CodeOf(accept.Value));
+
+    public ulong Of(in ConditionalAccept request, int from) => (CodeOf(request.Basis) << 16) | Of(
+        ConditionalAccept, from, CodeOf(request.Accept.Ballot), CodeOf(request.Accept.Next),
+        CodeOf(request.Accept.Value));
 
     public ulong Of(in Reply reply) => Of(
         reply.Kind == ReplyKind.Promise ? Promise : Accepted, PlaceOf(reply.From) + 1,
@@ -46,6 +53,8 @@ internal sealed class RegisterCodes(IReadOnlyList<NodeId> voters, IReadOnlyList<
     public Prepare AsPrepare(ulong code) => new(BallotOf(code));
 
     public Accept AsAccept(ulong code) => new(BallotOf(code), ValueAt(code)!.Value, BallotAt(code, 24));
+
+    public ConditionalAccept AsConditionalAccept(ulong code) => new(AsAccept(code), BallotAt(code, 16));
 
     public Reply AsReply(ulong code) => new(
         Kind(code) == Promise ? ReplyKind.Promise : ReplyKind.Accepted, voters[From(code) - 1], BallotOf(code),
@@ -66,6 +75,8 @@ internal sealed class RegisterCodes(IReadOnlyList<NodeId> voters, IReadOnlyList<
         Prepare => $"Prepare {Name(BallotOf(code))}",
         Accept => $"Accept {Name(BallotOf(code))} = {ValueAt(code)}"
             + (BallotAt(code, 24) is { IsNone: false } next ? $", prepares {Name(next)}" : ""),
+        ConditionalAccept => $"{Describe(Of(AsAccept(code)))}, if it holds nothing"
+            + (BallotAt(code, 16) is { IsNone: false } basis ? $" above {Name(basis)}" : ""),
         Promise when ValueAt(code) is { } value =>
             $"Promise {Name(BallotOf(code))}, accepted {value} at {Name(BallotAt(code, 24))}",
         Promise => $"Promise {Name(BallotOf(code))}, holds nothing",

@@ -32,6 +32,14 @@ public class RegisterAcceptor(NodeId self)
         return reply;
     }
 
+    /// <summary>Both phases at once.</summary>
+    public virtual Reply Step(in ConditionalAccept request)
+    {
+        var reply = State.Step(self, request, out var next);
+        Keep(next);
+        return reply;
+    }
+
     /// <summary>Removes a deleted register.</summary>
     /// <returns>Whether it was removed.</returns>
     public bool Step(in Collect collect)
@@ -92,6 +100,9 @@ public class RegisterNode(NodeId self, Configuration configuration)
     /// <summary>The ballot of this value.</summary>
     public Ballot ValueBallot => _proposer.ValueBallot;
 
+    /// <summary>Whether any further promise would complete phase 1.</summary>
+    public bool LacksOnePromise => _proposer.LacksOnePromise;
+
     /// <summary>The mark that is on disk.</summary>
     public ulong Mark => _ballots.Mark;
 
@@ -103,6 +114,10 @@ public class RegisterNode(NodeId self, Configuration configuration)
     /// <param name="preparesNext">Whether the message also prepares the next ballot.</param>
     public virtual Accept Propose(Value value, bool preparesNext) =>
         _proposer.Propose(value, preparesNext ? _ballots.Next() : Ballot.None);
+
+    /// <summary>Like <see cref="Propose"/>, but before the last promise.</summary>
+    public ConditionalAccept ProposeConditionally(Value value, bool preparesNext) =>
+        _proposer.ProposeConditionally(value, preparesNext ? _ballots.Next() : Ballot.None);
 
     /// <summary>Ends an attempt whose result is unknown.</summary>
     public virtual void Abandon() => _proposer.Abandon();

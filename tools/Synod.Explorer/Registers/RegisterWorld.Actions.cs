@@ -26,7 +26,7 @@ public sealed partial class RegisterWorld
         }
         for (var i = 0; i < _pool.Count; i++)
         {
-            if (RegisterCodes.From(_pool[i]) > 0)
+            if (RegisterCodes.IsAnswer(_pool[i]))
             {
                 actions.Add(new WorldAction(
                     DeliverToProposer, _codes.ProposerOf(_codes.BallotOf(_pool[i])), _pool[i]));
@@ -34,7 +34,10 @@ public sealed partial class RegisterWorld
             }
             for (var place = 0; place < _acceptors.Length; place++)
             {
-                actions.Add(new WorldAction(DeliverToAcceptor, place, _pool[i]));
+                if (RegisterCodes.From(_pool[i]) != place + 1)
+                {
+                    actions.Add(new WorldAction(DeliverToAcceptor, place, _pool[i]));
+                }
             }
         }
         if (_readFrom is null && _reads < _options.ReadsMax)
@@ -125,7 +128,7 @@ public sealed partial class RegisterWorld
             case DeliverToAcceptor:
                 return StepAcceptor(process, action.Argument);
             case DeliverToProposer:
-                StepProposer(process, action.Argument);
+                StepProposer(process, action.Argument, isConditional: process < _options.ConditionalProposers);
                 return true;
             case BeginRead:
                 _reads++;
@@ -166,26 +169,43 @@ public sealed partial class RegisterWorld
         _pool.Send(RegisterCodes.Of(node.Prepare()));
     }
 
-    private void Propose(int proposer)
+    private (Value Value, bool PreparesNext) NextProposal(int proposer)
     {
         var client = _clients[proposer];
         var value = _proposers[proposer].Value?.ToString() ?? "";
         // A change that is in the value was made by an earlier attempt. It must not be made twice.
         value += value.Contains(client.Pending, StringComparison.Ordinal) ? "" : client.Pending;
-        var accept = _proposers[proposer].Propose(
+        return (
             Value.FromText(value),
             _options.PreparesNext && client.Attempts < _options.AttemptsPerProposer
                 && client.Begun < _options.Changes[proposer].Length);
+    }
+
+    private void Propose(int proposer)
+    {
+        var (value, preparesNext) = NextProposal(proposer);
+        var accept = _proposers[proposer].Propose(value, preparesNext);
         _history.Propose(accept);
         _pool.Send(_codes.Of(accept));
     }
 
-    private void StepProposer(int proposer, ulong code)
+    private void ProposeConditionally(int proposer, ulong promise)
+    {
+        var (value, preparesNext) = NextProposal(proposer);
+        var request = _proposers[proposer].ProposeConditionally(value, preparesNext);
+        _history.Propose(request.Accept);
+        _pool.Send(_codes.Of(request, RegisterCodes.From(promise)));
+    }
+
+    private void StepProposer(int proposer, ulong code, bool isConditional = false)
     {
         _pool.Arrive(code);
         var reply = _codes.AsReply(code);
         switch (_proposers[proposer].Step(reply))
         {
+            case Progress.None when isConditional && _proposers[proposer].LacksOnePromise:
+                ProposeConditionally(proposer, code);
+                break;
             case Progress.Prepared:
                 Propose(proposer);
                 break;
@@ -220,6 +240,15 @@ public sealed partial class RegisterWorld
                 if (reply.Kind == ReplyKind.Accepted)
                 {
                     _history.Vote(accept, place);
+                }
+                break;
+            case RegisterCodes.ConditionalAccept:
+                var request = _codes.AsConditionalAccept(code);
+                reply = acceptor.Step(request);
+                if (reply.Kind == ReplyKind.Accepted)
+                {
+                    _history.Vote(request.Accept, place);
+                    _pool.Send(_codes.Of(request.Accept)); // The proposer can send it at any later time.
                 }
                 break;
             default:

@@ -39,7 +39,8 @@ public sealed partial class RegisterWorld
         {
             RegisterCodes.Prepare => !(isCurrent && _options.Refusals && node.Phase == ProposerPhase.Preparing)
                 && !Array.Exists(_acceptors, each => each.State.Promised < ballot),
-            RegisterCodes.Accept => !(isCurrent && _options.Refusals && node.Phase == ProposerPhase.Proposing)
+            RegisterCodes.Accept or RegisterCodes.ConditionalAccept =>
+                !(isCurrent && _options.Refusals && node.Phase == ProposerPhase.Proposing)
                 && !Array.Exists(
                     _acceptors, each => each.State.Promised <= ballot && each.State.AcceptedBallot != ballot),
             RegisterCodes.Promise => !isCurrent || node.Phase != ProposerPhase.Preparing,

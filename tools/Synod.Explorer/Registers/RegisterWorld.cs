@@ -57,6 +57,7 @@ public sealed partial class RegisterWorld : ISymmetricWorld
     {
         Check.That(options.Changes.Count is >= 1 and <= 3 && options.Changes.Sum(letters => letters.Length) <= 7);
         Check.That(options.CollectionsMax is 0 or 1);
+        Check.That(options.ConditionalProposers == 0 || options.Configuration.Voters.Count == 3);
         _options = options;
         var voters = options.Configuration.Voters;
         // The numbers of proposers differ in their last two bits, which the codes use.

@@ -20,6 +20,9 @@ public sealed record RegisterWorldOptions
     /// <summary>Whether an Accept also prepares the next ballot, if the proposer has attempts left.</summary>
     public bool PreparesNext { get; init; }
 
+    /// <summary>How many proposers send a conditional Accept after one promise. It needs three acceptors.</summary>
+    public int ConditionalProposers { get; init; }
+
     /// <summary>Whether proposers receive refusals. Then they skip rounds that are too low.</summary>
     public bool Refusals { get; init; }
 

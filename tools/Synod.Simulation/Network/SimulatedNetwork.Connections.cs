@@ -127,7 +127,8 @@ internal sealed partial class SimulatedNetwork
     }
 
     private static void PostUp(SimulatedPeers at, SimulatedPeers other, PeerLane lane) => at.Post(new PeerEvent(
-        PeerEventKind.LinkUp, new NodeId((uint)other.Machine + 1), lane, default, other.Identity, null, 1));
+        PeerEventKind.LinkUp, new NodeId((uint)other.Machine + 1), lane, default, other.Identity, null, 1,
+        LinkLevel.Own));
 
     private void Break(Link link, string reason)
     {

@@ -32,9 +32,11 @@ internal static class RegisterPacketText
                 return $"{r.U64()} knows {r.Ballot()} {Key(ref r)}";
             case MessageKind.Accept:
                 return $"{r.U64()} next {r.U64()} {Key(ref r)} = {Content(r.Value())}";
+            case MessageKind.ConditionalAccept:
+                return $"{Body(MessageKind.Accept, ref r)} after {r.Ballot()}";
             case MessageKind.Promise:
                 return $"{r.U64()} {Accepted(ref r)}";
-            case MessageKind.Accepted:
+            case MessageKind.Accepted or MessageKind.ConditionHolds:
                 return $"{r.U64()}";
             case MessageKind.Nack:
                 return $"{r.U64()} by {r.Ballot()}";

@@ -1,0 +1,14 @@
+namespace Synod.Contracts;
+
+/// <summary>
+/// The feature levels of the handshake. A level says which packets a process understands. An older process would refuse
+/// a peer that sends it newer ones.
+/// </summary>
+public static class LinkLevel
+{
+    /// <summary>The registers understand conditional Accepts.</summary>
+    public const uint ConditionalAccepts = 2;
+
+    /// <summary>The level of this version of Synod.</summary>
+    public const uint Own = ConditionalAccepts;
+}
