@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 
 namespace Synod.Contracts;
 
@@ -22,16 +23,20 @@ public static class Crc32C
     /// The checksum of the bytes before these, for a checksum in parts: <c>Of(b, Of(a))</c> is the checksum of a
     /// followed by b.
     /// </param>
-    public static uint Of(ReadOnlySpan<byte> bytes, uint before = 0)
+    public static uint Of(ReadOnlySpan<byte> bytes, uint before = 0) =>
+        Sse42.X64.IsSupported ? Of<Sse42Step>(bytes, before) : Of<PortableStep>(bytes, before);
+
+    private static uint Of<TStep>(ReadOnlySpan<byte> bytes, uint before)
+        where TStep : struct, IStep
     {
         var state = ~before;
         for (; BitConverter.IsLittleEndian && bytes.Length >= BlockBytes; bytes = bytes[BlockBytes..])
         {
-            state = AddBlock(state, bytes);
+            state = AddBlock<TStep>(state, bytes);
         }
         while (bytes.Length >= sizeof(ulong))
         {
-            state = BitOperations.Crc32C(state, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
+            state = TStep.Add(state, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
             bytes = bytes[sizeof(ulong)..];
         }
         foreach (var one in bytes)
@@ -45,15 +50,16 @@ public static class Crc32C
     /// The instruction takes three cycles, but one can begin in each cycle. So three parts are summed side by side. A
     /// CRC is linear: the state after a part is the state after as many zeros, XOR the sum of the part alone.
     /// </summary>
-    private static uint AddBlock(uint state, ReadOnlySpan<byte> bytes)
+    private static uint AddBlock<TStep>(uint state, ReadOnlySpan<byte> bytes)
+        where TStep : struct, IStep
     {
         var words = MemoryMarshal.Cast<byte, ulong>(bytes[..BlockBytes]);
         var (first, second, third) = (state, 0u, 0u);
         for (var i = 0; i < PartWords; i++)
         {
-            first = BitOperations.Crc32C(first, words[i]);
-            second = BitOperations.Crc32C(second, words[PartWords + i]);
-            third = BitOperations.Crc32C(third, words[(2 * PartWords) + i]);
+            first = TStep.Add(first, words[i]);
+            second = TStep.Add(second, words[PartWords + i]);
+            third = TStep.Add(third, words[(2 * PartWords) + i]);
         }
         return AfterZeros(AfterZeros(first) ^ second) ^ third;
     }
@@ -75,5 +81,21 @@ public static class Crc32C
             }
         }
         return states;
+    }
+
+    private interface IStep
+    {
+        static abstract uint Add(uint state, ulong word);
+    }
+
+    /// <summary>In a native executable for x64, this step would check the processor's features for each word.</summary>
+    private readonly struct PortableStep : IStep
+    {
+        public static uint Add(uint state, ulong word) => BitOperations.Crc32C(state, word);
+    }
+
+    private readonly struct Sse42Step : IStep
+    {
+        public static uint Add(uint state, ulong word) => (uint)Sse42.X64.Crc32(state, word);
     }
 }
