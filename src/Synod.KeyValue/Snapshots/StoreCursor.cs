@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Contracts.Index;
+using Synod.Contracts.Memory;
 using Synod.Contracts.Messages;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
@@ -47,6 +48,8 @@ public sealed class StoreCursor : ISnapshotCursor
 {
     /// <summary>The most versions that the cursor looks at for one slice, whether it writes them or not.</summary>
     public const int VisitsPerSlice = 8192;
+
+    private const int PreloadedKeys = 32;
 
     private readonly KeySpace _space;
     private readonly Ballot _leaseLeader;
@@ -233,6 +236,10 @@ public sealed class StoreCursor : ISnapshotCursor
     {
         for (var visits = 0; _event < _endOfEvents && into.Length < bytesMax && visits < VisitsPerSlice; visits++)
         {
+            if (visits % PreloadedKeys == 0)
+            {
+                PreloadKeys();
+            }
             ref var record = ref _space.Versions[_space.Events[_event++]];
             into.U8(record.IsDeleted ? (byte)1 : (byte)0);
             into.I64(record.ModRevision);
@@ -245,5 +252,22 @@ public sealed class StoreCursor : ISnapshotCursor
             Written++;
         }
         return _event < _endOfEvents;
+    }
+
+    /// <summary>Consecutive events mostly have adjacent records and values, but their keys are scattered.</summary>
+    private void PreloadKeys()
+    {
+        Span<SlabRef> keys = stackalloc SlabRef[(int)Math.Min(PreloadedKeys, _endOfEvents - _event)];
+        for (var i = 0; i < keys.Length; i++)
+        {
+            keys[i] = _space.Versions[_space.Events[_event + i]].Key;
+        }
+        foreach (var key in keys)
+        {
+            if (!key.IsNone)
+            {
+                ProcessorCache.Load(in _space.Bytes[key][0]);
+            }
+        }
     }
 }
