@@ -81,6 +81,14 @@ public class StateMachineService
     {
     }
 
+    /// <summary>
+    /// Names commands that are probably applied next, so that their data can be loaded together. It is only a hint:
+    /// commands can be missing, repeated or malformed. It must not change the state.
+    /// </summary>
+    public virtual void Preload(ReadOnlySpan<ReadOnlyMemory<byte>> commands)
+    {
+    }
+
     /// <summary>A command is applied right after this call.</summary>
     public virtual void BeforeCommand(ReadOnlySpan<byte> command)
     {

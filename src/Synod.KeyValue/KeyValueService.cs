@@ -74,6 +74,9 @@ internal sealed class KeyValueService : StateMachineService
     public override void Advance(Instant now) => _leases.Advance(now, _store);
 
     /// <inheritdoc/>
+    public override void Preload(ReadOnlySpan<ReadOnlyMemory<byte>> commands) => _store.Preload(commands);
+
+    /// <inheritdoc/>
     public override void BeforeCommand(ReadOnlySpan<byte> command)
     {
         // A compaction can remove events of earlier commands in the same batch. Watchers that are up to date must get

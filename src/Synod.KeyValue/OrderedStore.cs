@@ -244,6 +244,9 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
         return _space.CanReclaim;
     }
 
+    /// <inheritdoc cref="PutPreloader.Preload"/>
+    internal void Preload(ReadOnlySpan<ReadOnlyMemory<byte>> commands) => PutPreloader.Preload(_space, commands);
+
     private StoreOutcome? CarryOut(ReadOnlySpan<byte> command, bool wantOutcome, out StoreError error)
     {
         var reader = new CommandReader(command);

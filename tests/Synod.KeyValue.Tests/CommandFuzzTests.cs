@@ -132,6 +132,30 @@ public class CommandFuzzTests
         Assert.InRange(malformed, 10_000, 55_000);
     }
 
+    [Theory]
+    [InlineData(30)]
+    [InlineData(5000)]
+    public void Preloading_any_bytes_changes_no_answer(int keys)
+    {
+        var random = new Random(78);
+        var operations = new RandomOperations(4, keys);
+        var (preloaded, plain) = (new TestStore(), new TestStore());
+        for (var round = 0; round < 300; round++)
+        {
+            var commands = Enumerable.Range(0, random.Next(100))
+                .Select(_ => operations.Next().ToCommand())
+                .Select(command => random.Next(3) == 0 ? Damaged(random, command) : command)
+                .ToArray();
+            preloaded.Store.Preload([.. commands]);
+            foreach (var command in commands)
+            {
+                Assert.Equal(TestStore.Answer(plain.Run(command)), TestStore.Answer(preloaded.Run(command)));
+            }
+            operations.RevisionNow = plain.Store.CurrentRevision;
+        }
+        Assert.Equal(plain.Store.EffectSum, preloaded.Store.EffectSum);
+    }
+
     [Fact]
     public void Every_proper_prefix_of_a_command_is_malformed()
     {

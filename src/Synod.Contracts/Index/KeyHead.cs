@@ -5,6 +5,9 @@ namespace Synod.Contracts.Index;
 /// <summary>The part of a key that the nodes of the index store inline.</summary>
 internal static class KeyHead
 {
+    /// <summary>The heads in one line of the processor's cache.</summary>
+    public const int HeadsPerLine = 8;
+
     /// <summary>
     /// The eight bytes after <paramref name="skip"/> as a big-endian number, padded with zeros. If two heads differ,
     /// the keys have the same order as the heads. If the heads are equal, the keys themselves must be compared.
@@ -31,7 +34,6 @@ internal static class KeyHead
     /// </remarks>
     private static int CountBelow(ReadOnlySpan<ulong> heads, ulong head)
     {
-        const int HeadsPerLine = 8;
         var below = 0;
         for (var last = HeadsPerLine - 1; last < heads.Length; last += HeadsPerLine)
         {

@@ -59,6 +59,13 @@ internal sealed partial class KeyIndex
     /// </summary>
     public KeyPosition Locate(ReadOnlySpan<byte> key)
     {
+        LocateLeaf(key);
+        return LocateInPathLeaf(key);
+    }
+
+    /// <summary>The first step of <see cref="Locate"/>: finds the leaf of a key, but does not read that leaf.</summary>
+    public uint LocateLeaf(ReadOnlySpan<byte> key)
+    {
         var node = _root;
         var low = SlabRef.None;
         var high = SlabRef.None;
@@ -80,7 +87,7 @@ internal sealed partial class KeyIndex
         _leafLow = low;
         _leafHigh = high;
         _pathLeaf = node;
-        return LocateInPathLeaf(key);
+        return node;
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Synod.Contracts;
 using Synod.Engine.Divergence;
 using Synod.Engine.Log;
@@ -17,6 +18,12 @@ internal sealed class ApplyActor
     private const int BatchesPerTurn = 64;
     private const int DirectPerTurn = 1024;
 
+    /// <summary>With fewer commands, too few loads overlap to repay the additional search.</summary>
+    private const int PreloadedMin = 4;
+
+    /// <summary>With more commands, the data of the first ones could leave the cache before their turn.</summary>
+    private const int PreloadedMax = 32;
+
     private static readonly TimeSpan ReadTick = TimeSpan.FromMilliseconds(100);
 
     private readonly NodeContext _node;
@@ -26,6 +33,7 @@ internal sealed class ApplyActor
     private readonly NodeQueues _queues;
     private readonly PendingCommands _pending = new();
     private readonly List<ReadBatch> _waitingReads = [];
+    private readonly List<ReadOnlyMemory<byte>> _preloaded = new(PreloadedMax);
     private readonly SnapshotTaker _taker;
     private readonly SnapshotBuilder _builder;
     private readonly ChosenFile _chosen;
@@ -119,8 +127,14 @@ internal sealed class ApplyActor
             _chosen.Write(statement); // Otherwise a killed process could show less after its restart than before.
         }
         var bytes = 0L;
-        foreach (var decree in batch.Decrees)
+        var decrees = CollectionsMarshal.AsSpan(batch.Decrees);
+        for (var i = 0; i < decrees.Length; i++)
         {
+            if (i % PreloadedMax == 0 && decrees.Length - i >= PreloadedMin)
+            {
+                Preload(decrees[i..Math.Min(i + PreloadedMax, decrees.Length)]);
+            }
+            ref readonly var decree = ref decrees[i];
             if (batch.Install != Slot.Zero && decree.Slot > batch.Install && _state.AppliedUpTo < batch.Install)
             {
                 Install(batch.Install);
@@ -144,6 +158,21 @@ internal sealed class ApplyActor
         _sessions.AppliedUpTo = _state.AppliedUpTo.Number;
         _sessions.AppliedBytes += bytes;
         _service.BatchApplied();
+    }
+
+    private void Preload(ReadOnlySpan<LearnedDecree> decrees)
+    {
+        foreach (ref readonly var learned in decrees)
+        {
+            var bytes = learned.Decree.Value.Bytes;
+            if (learned.Decree.Kind == DecreeKind.Command
+                && bytes.Span is [(byte)EnvelopeKind.Command, ..] and { Length: > CommandEnvelope.Length })
+            {
+                _preloaded.Add(bytes[CommandEnvelope.Length..]);
+            }
+        }
+        _service.Preload(CollectionsMarshal.AsSpan(_preloaded));
+        _preloaded.Clear();
     }
 
     private void Apply(in LearnedDecree decree)
