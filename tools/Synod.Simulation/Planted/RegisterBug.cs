@@ -18,7 +18,7 @@ internal sealed record RegisterBug(
     [
         new("skipped sync", "syncs do nothing and report success", 20,
             static o => o with { SyncsAreLies = true }, static _ => { }),
-        new("restored backup", "an operator puts back an older copy of the data directory", 40,
+        new("restored backup", "an operator puts back an older copy of the data directory", 120,
             static o => o, RestoreBackups),
         new("ballot after restart", "P1: a node uses its ballots again after a restart", 60,
             static o => o, BallotReuse.AfterRestart),
