@@ -1,5 +1,7 @@
 using Synod.Contracts;
+using Synod.Contracts.Messages;
 using Synod.Paxos;
+using Synod.Registers.Messages;
 using Synod.Registers.Requests;
 
 namespace Synod.Registers.Tests.Cluster;
@@ -93,6 +95,80 @@ public sealed class ConditionalAcceptTests
         Assert.Equal(2, RoundTripsOfChange("before the upgrade"));
         _cluster.Network.Rejoin(new NodeId(3));
         Assert.Equal(1, RoundTripsOfChange("after the upgrade"));
+    }
+
+    [Fact]
+    public void A_conditional_Accept_is_not_repeated_to_a_peer_that_returns_with_an_older_version()
+    {
+        var (change, _) = BeginWithLostAccept();
+        _cluster.Network.Rejoin(new NodeId(3), LinkLevel.ConditionalAccepts - 1);
+        _cluster.Network.Passes = static (_, _, packet) => KindOf(packet) != MessageKind.ConditionalAccept;
+        _cluster.Run(() => change.HasEnded);
+        Assert.Equal("b", change.Outcome);
+    }
+
+    [Fact]
+    public void A_repeated_Accept_keeps_its_condition()
+    {
+        MissChange();
+        var (change, _) = BeginWithLostAccept();
+        _cluster.Run(() => change.HasEnded);
+        Assert.Equal("ab", change.Outcome);
+    }
+
+    [Fact]
+    public void The_confirmation_of_an_earlier_ballot_does_not_remove_the_condition()
+    {
+        MissChange();
+        var (change, accept) = BeginWithLostAccept();
+        var reader = new ByteReader(accept[(RegisterPacketHeader.Length + 1)..]);
+        var packet = new ByteWriter();
+        new RegisterPacketHeader(_cluster.Configuration.Number, 1).Write(packet);
+        packet.U8((byte)MessageKind.ConditionHolds);
+        packet.U64(reader.U64()); // The ticket.
+        packet.U64(reader.U64() - 1);
+        _cluster.Network.Forge(new NodeId(2), First, packet.Span);
+        _cluster.Run(() => change.HasEnded);
+        Assert.Equal("ab", change.Outcome);
+    }
+
+    [Fact]
+    public void An_acceptance_replaces_a_lost_confirmation()
+    {
+        _cluster.Network.Isolate(new NodeId(3), silently: true);
+        _cluster.Network.Passes = static (_, _, packet) => KindOf(packet) != MessageKind.ConditionHolds;
+        Assert.Equal(1, RoundTripsOfChange());
+    }
+
+    [Checklist("19")]
+    [Theory]
+    [InlineData(1, 3, 0)]
+    [InlineData(2, 3, 1)]
+    [InlineData(3, 1, 0)]
+    public void The_phases_are_combined_only_if_phase_1_needs_two_promises(int phase1Size, int phase2Size, int combined)
+    {
+        var cluster = new TestCluster(quorums: QuorumSystem.Flexible(3, phase1Size, phase2Size));
+        cluster.Change(1, "mark", "set a");
+        cluster.Change(2, "key", "set a");
+        Assert.Equal("ab", cluster.Change(1, "key", "append b"));
+        Assert.Equal(combined, cluster[1].Counters.ConditionalAccepts);
+    }
+
+    private static MessageKind KindOf(ReadOnlyMemory<byte> packet) =>
+        (MessageKind)packet.Span[RegisterPacketHeader.Length];
+
+    private (TestChange Change, ReadOnlyMemory<byte> Accept) BeginWithLostAccept()
+    {
+        var accept = ReadOnlyMemory<byte>.Empty;
+        _cluster.Network.Passes = (_, _, packet) =>
+        {
+            accept = KindOf(packet) == MessageKind.ConditionalAccept ? packet : accept;
+            return false;
+        };
+        var change = _cluster.Begin(1, "key", "append b");
+        _cluster.Run(() => !accept.IsEmpty);
+        _cluster.Network.Passes = static (_, _, _) => true;
+        return (change, accept);
     }
 
     private List<string> ChangeThroughAllNodes()

@@ -1,5 +1,7 @@
+using System.Text;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
+using Synod.Registers.Contents;
 using Synod.Registers.Messages;
 
 namespace Synod.Registers.Tests.Cluster;
@@ -59,6 +61,54 @@ public sealed class PromiseTests
         Assert.Equal(MessageKind.Nack, Prepare("key", 999));
     }
 
+    [Checklist("6")]
+    [Fact]
+    public void A_condition_is_confirmed_only_when_a_durable_mark_covers_its_round()
+    {
+        Prepare("a", 10);
+        _cluster.StalledDisks.Add(2);
+        Assert.Equal(MessageKind.ConditionHolds, AcceptConditionally("b", 20));
+        Assert.Null(AcceptConditionally("c", 1_000_000));
+        _cluster.Kill(2);
+        _cluster.StalledDisks.Clear();
+        _cluster.Restart(2);
+        Assert.Equal(MessageKind.Nack, AcceptConditionally("b", 19));
+    }
+
+    [Checklist("6")]
+    [Fact]
+    public void A_condition_is_confirmed_only_when_the_former_value_is_durable()
+    {
+        Prepare("a", 10);
+        _cluster.StalledDisks.Add(2);
+        Assert.Equal(MessageKind.ConditionHolds, AcceptConditionally("key", 20));
+        Assert.Null(AcceptConditionally("key", 30, basis: new Ballot(20, Proposer, 1)));
+        _cluster.StalledDisks.Clear();
+        _cluster.Run(() => _answers.Contains(MessageKind.ConditionHolds));
+    }
+
+    [Fact]
+    public void A_condition_is_not_confirmed_below_a_promise()
+    {
+        Prepare("key", 30);
+        AcceptConditionally("key", 20);
+        Assert.Equal([MessageKind.Nack], _answers);
+    }
+
+    [Fact]
+    public void A_repeated_conditional_Accept_is_confirmed_again()
+    {
+        AcceptConditionally("key", 20);
+        Assert.Equal(MessageKind.ConditionHolds, AcceptConditionally("key", 20));
+    }
+
+    [Fact]
+    public void A_basis_that_is_not_below_its_ballot_is_malformed()
+    {
+        Assert.Null(AcceptConditionally("key", 20, basis: new Ballot(20, Proposer, 1)));
+        Assert.Single(_cluster.Network.Refusals);
+    }
+
     /// <summary>Node 3 refuses the old rounds after its restart, but node 1 has a quorum without it.</summary>
     [Fact]
     public void A_node_that_has_restarted_takes_part_in_changes_again()
@@ -112,17 +162,31 @@ public sealed class PromiseTests
         _cluster.Step();
     }
 
-    /// <summary>Returns the answer of node 2, or null if it sends none.</summary>
-    private MessageKind? Prepare(string key, ulong round)
+    private MessageKind? Prepare(string key, ulong round) => Ask(MessageKind.Prepare, round, packet =>
+    {
+        packet.Ballot(Ballot.None);
+        packet.Bytes(Encoding.UTF8.GetBytes(key));
+    });
+
+    private MessageKind? AcceptConditionally(string key, ulong round, Ballot basis = default) =>
+        Ask(MessageKind.ConditionalAccept, round, packet =>
+        {
+            packet.U64(round + 1); // The next ballot.
+            packet.Bytes(Encoding.UTF8.GetBytes(key));
+            packet.Bytes(new RegisterContent { Version = round, Payload = "a"u8.ToArray() }.Write().Span);
+            packet.Ballot(basis);
+        });
+
+    /// <summary>Returns the first message in the last packet of node 2, or null if it sends none.</summary>
+    private MessageKind? Ask(MessageKind kind, ulong round, Action<ByteWriter> writeRest)
     {
         _cluster.Step(); // Earlier packets arrive.
         var packet = new ByteWriter();
         new RegisterPacketHeader(_cluster.Configuration.Number, 1).Write(packet);
-        packet.U8((byte)MessageKind.Prepare);
+        packet.U8((byte)kind);
         packet.U64(0); // The ticket.
         packet.U64(round);
-        packet.Ballot(Ballot.None);
-        packet.Bytes(System.Text.Encoding.UTF8.GetBytes(key));
+        writeRest(packet);
         _cluster.Network.Forge(Proposer, Acceptor, packet.Span);
         _answers.Clear();
         for (var step = 0; step < 10; step++)

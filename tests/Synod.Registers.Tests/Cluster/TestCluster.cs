@@ -24,10 +24,11 @@ internal sealed class TestCluster
     private readonly RegisterOptions _options;
     private ulong _lives;
 
-    public TestCluster(int count = 3, RegisterOptions? options = null, int spares = 0)
+    public TestCluster(int count = 3, RegisterOptions? options = null, int spares = 0, QuorumSystem? quorums = null)
     {
         _options = options ?? new RegisterOptions();
-        Configuration = Configuration.OfMajority(count);
+        var majority = Configuration.OfMajority(count);
+        Configuration = quorums is null ? majority : new Configuration(majority.Number, [.. majority.Voters], quorums);
         _media = [.. Enumerable.Range(0, count + spares).Select(i => new SimulatedMedium(new SplitMix64((ulong)i).Next))];
         _nodes = new RegisterNode?[count + spares];
         for (var i = 1; i <= count; i++)
