@@ -299,6 +299,11 @@ internal sealed class ChangeRounds
             case Progress.Refused:
                 BackOff(key);
                 break;
+            case Progress.None when reply.Kind == ReplyKind.Nack && reply.Promised < reply.Ballot
+                && key is { Stage: Stage.Proposing, Basis: not null }:
+                // This node has missed a change. The other peer probably has it too, so its answer would not help.
+                BackOff(key);
+                break;
             case Progress.None when reply.Kind == ReplyKind.Nack && !key.WasRefused:
                 key.WasRefused = true;
                 _attempts.SetDue(key, _context.Now + _context.Options.RefusalPatience);

@@ -66,6 +66,16 @@ public sealed class ConditionalAcceptTests
     }
 
     [Fact]
+    public void A_proposer_that_has_missed_a_change_does_not_wait_for_a_silent_peer()
+    {
+        MissChange();
+        _cluster.Network.Isolate(new NodeId(3), silently: true);
+        var began = _cluster.Now;
+        Assert.Equal("ab", _cluster.Change(1, "key", "append b"));
+        Assert.True(_cluster.Now - began < new RegisterOptions().RefusalPatience);
+    }
+
+    [Fact]
     public void The_proposer_does_not_accept_its_value_before_a_peer_confirms_the_condition()
     {
         MissChange();
