@@ -38,8 +38,8 @@ public sealed record GroupOptions
     /// </summary>
     public long? OutstandingBytesMax { get; init; }
 
-    /// <summary>Checks the numbers and names of a node's groups.</summary>
-    /// <exception cref="NodeStartException">A number or a name is invalid or used twice.</exception>
+    /// <summary>Checks the numbers, names and limits of a node's groups.</summary>
+    /// <exception cref="NodeStartException">A value is invalid, or a number or name is used twice.</exception>
     internal static void Validate(IReadOnlyList<GroupOptions> groups)
     {
         foreach (var group in groups)
@@ -53,6 +53,10 @@ public sealed record GroupOptions
             {
                 throw new NodeStartException(
                     $"\"{group.Name}\" cannot be the name of a group: use letters, digits, - and _");
+            }
+            if (group.OutstandingBytesMax <= 0)
+            {
+                throw new NodeStartException($"OutstandingBytesMax of group {group.Name} must be positive or null");
             }
             if (groups.FirstOrDefault(other => other != group
                 && (other.Number == group.Number || other.Name == group.Name)) is { } other)
