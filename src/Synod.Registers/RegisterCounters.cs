@@ -22,7 +22,7 @@ public sealed class RegisterCounters
     /// <summary>Attempts that sent both phases in one message.</summary>
     public long ConditionalAccepts { get; internal set; }
 
-    /// <summary>Attempts that failed because another node used a higher ballot.</summary>
+    /// <summary>Attempts that failed because of a higher ballot, or a change that this node had missed.</summary>
     public long Refusals { get; internal set; }
 
     /// <summary>Changes that were forwarded to the preferred node of their key.</summary>

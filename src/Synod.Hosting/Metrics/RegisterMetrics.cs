@@ -33,7 +33,7 @@ internal sealed class RegisterMetrics : IDisposable
             "synod_register_conditional_accepts_total", "Attempts that sent both phases in one message.",
             () => counters.ConditionalAccepts);
         Counter(
-            "synod_register_refusals_total", "Attempts that another node's ballot has ended.", () => counters.Refusals);
+            "synod_register_refusals_total", "Attempts that acceptors have refused.", () => counters.Refusals);
         Counter(
             "synod_register_forwarded_total", "Changes that were forwarded to the preferred node of their key.",
             () => counters.Forwarded);
