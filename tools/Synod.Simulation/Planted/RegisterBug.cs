@@ -14,11 +14,13 @@ internal sealed record RegisterBug(
     string Name, string What, int WithinSeeds, Func<RegisterWorldOptions, RegisterWorldOptions> Change,
     Action<RegisterWorld> Prepare)
 {
+    private static readonly TimeSpan BackupAge = TimeSpan.FromMilliseconds(500);
+
     public static IReadOnlyList<RegisterBug> All { get; } =
     [
         new("skipped sync", "syncs do nothing and report success", 20,
             static o => o with { SyncsAreLies = true }, static _ => { }),
-        new("restored backup", "an operator puts back an older copy of the data directory", 120,
+        new("restored backup", "an operator puts back an older copy of the data directory", 40,
             static o => o, RestoreBackups),
         new("ballot after restart", "P1: a node uses its ballots again after a restart", 60,
             static o => o, BallotReuse.AfterRestart),
@@ -52,11 +54,20 @@ internal sealed record RegisterBug(
     private static RegisterBug Api(string name, string what, int within, RegisterApiBugs bugs) =>
         new(name, what, within, o => o with { Apis = bugs }, static _ => { });
 
-    private static void RestoreBackups(RegisterWorld world) => world.Scheduler.After(TimeSpan.FromSeconds(1), () =>
+    /// <summary>One machine is restored repeatedly, because the other acceptors hide most single restores.</summary>
+    private static void RestoreBackups(RegisterWorld world)
+    {
+        for (var at = BackupAge; at + BackupAge < world.Options.Chaos; at += BackupAge * 1.5)
+        {
+            RestoreBackup(world, at);
+        }
+    }
+
+    private static void RestoreBackup(RegisterWorld world, TimeSpan takenAt) => world.Scheduler.After(takenAt, () =>
     {
         var machine = world.Machines[(int)(world.Options.Seed % (ulong)world.Options.Nodes)];
         var backup = machine.Medium.Clone();
-        world.Scheduler.After(TimeSpan.FromMilliseconds(500), () =>
+        world.Scheduler.After(BackupAge, () =>
         {
             if (machine.Process is not null)
             {
