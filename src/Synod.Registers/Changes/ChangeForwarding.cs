@@ -86,7 +86,7 @@ internal sealed class ChangeForwarding(
         return !key.AwaitsOutcomes;
     }
 
-    /// <summary>A conditional Accept is faster than forwarding, so then only a recent change counts.</summary>
+    /// <summary>If conditional Accepts are allowed, only a recent change counts, because they are faster.</summary>
     private bool IsUsedByPeer(KeyProposer key, in RegisterState state) =>
         state.Promised.Node != context.Self && context.Configuration.IsVoter(state.Promised.Node)
         && (!context.Peers.AllowConditionalAccepts || context.PeerChanges.Contains(context.Now, key.Hash));

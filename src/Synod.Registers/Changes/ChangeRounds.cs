@@ -301,7 +301,7 @@ internal sealed class ChangeRounds
                 break;
             case Progress.None when reply.Kind == ReplyKind.Nack && reply.Promised < reply.Ballot
                 && key is { Stage: Stage.Proposing, Basis: not null }:
-                // This node has missed a change. The other peer probably has it too, so its answer would not help.
+                // This node has missed a change. The other peer would probably refuse for the same reason.
                 BackOff(key);
                 break;
             case Progress.None when reply.Kind == ReplyKind.Nack && !key.WasRefused:

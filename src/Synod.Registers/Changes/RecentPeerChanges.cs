@@ -9,7 +9,9 @@ namespace Synod.Registers.Changes;
 /// <param name="keptFor">It must exceed a slow round, so that a busy register stays known between its rounds.</param>
 internal sealed class RecentPeerChanges(TimeSpan keptFor)
 {
-    private readonly (ulong Hash, Instant Until)[] _entries = new (ulong, Instant)[1024];
+    private const int EntriesMax = 1024;
+
+    private readonly (ulong Hash, Instant Until)[] _entries = new (ulong, Instant)[EntriesMax];
 
     public void Add(Instant now, ulong hash) => _entries[PlaceOf(hash)] = (hash, now + keptFor);
 

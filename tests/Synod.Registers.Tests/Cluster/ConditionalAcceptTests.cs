@@ -27,7 +27,7 @@ public sealed class ConditionalAcceptTests
     public void A_register_that_another_node_changed_long_ago_needs_one_round_trip()
     {
         var keys = ChangeThroughAllNodes();
-        Pass(steps: 2000);
+        _cluster.Pass(milliseconds: 2000);
         Assert.All(keys, key => Assert.Equal(1, RoundTripsOfChange(key)));
     }
 
@@ -50,10 +50,10 @@ public sealed class ConditionalAcceptTests
     {
         _cluster.StalledDisks.UnionWith([2, 3]);
         var change = _cluster.Begin(1, "key", "set a");
-        Pass(steps: 10);
+        _cluster.Pass(milliseconds: 10);
         Assert.False(change.HasEnded);
         _cluster.StalledDisks.SymmetricExceptWith([1, 2]);
-        Pass(steps: 10);
+        _cluster.Pass(milliseconds: 10);
         Assert.Equal("a", change.Outcome);
     }
 
@@ -210,6 +210,4 @@ public sealed class ConditionalAcceptTests
         _cluster.Change(1, key, "append b");
         return (int)(_cluster.Now - began).TotalMilliseconds / (2 * DelaySteps);
     }
-
-    private void Pass(int steps) => _cluster.Run(() => steps-- == 0);
 }

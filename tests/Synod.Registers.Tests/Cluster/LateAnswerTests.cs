@@ -22,10 +22,10 @@ public sealed class LateAnswerTests
     {
         Hold((to, _) => to == 1);
         _cluster.Begin(1, "key", "get");
-        Pass(milliseconds: 10);
+        _cluster.Pass(milliseconds: 10);
         _cluster.Change(2, "key", "set a");
         var later = _cluster.Begin(1, "key", "get");
-        Pass(milliseconds: 1);
+        _cluster.Pass(milliseconds: 1);
         Deliver();
         _cluster.Run(() => later.HasEnded);
         Assert.Equal("a", later.Outcome);
@@ -36,12 +36,12 @@ public sealed class LateAnswerTests
     {
         Hold((_, kind) => kind == MessageKind.Promise);
         var set = _cluster.Begin(1, "key", "set a");
-        Pass(milliseconds: 500);
+        _cluster.Pass(milliseconds: 500);
         var replace = _cluster.Begin(1, "key", "replace b");
         // Only node 1 accepts "b". Its next promise waits for that record, so the next phase 1 finds no value.
         _cluster.StalledDisks.Add(1);
         Hold((_, kind) => kind == MessageKind.Accept);
-        Pass(milliseconds: 300);
+        _cluster.Pass(milliseconds: 300);
         _cluster.Run(() => set.HasEnded);
         Hold((_, _) => false);
         _cluster.Run(() => replace.HasEnded);
@@ -57,9 +57,9 @@ public sealed class LateAnswerTests
         var key = KeyThatNode1Forwards();
         Hold((_, kind) => kind == MessageKind.Outcome);
         _cluster.Begin(1, key, "set a");
-        Pass(milliseconds: 1);
+        _cluster.Pass(milliseconds: 1);
         var older = _cluster.Begin(1, key, "append b");
-        Pass(milliseconds: 500);
+        _cluster.Pass(milliseconds: 500);
         var newer = _cluster.Begin(1, key, "append c");
         Deliver();
         Hold((_, kind) => kind == MessageKind.Outcome);
@@ -68,7 +68,7 @@ public sealed class LateAnswerTests
         _cluster.Run(() => newer.HasEnded);
         _cluster.Network.Isolate(new NodeId(1)); // The node takes back what it still regards as forwarded.
         _cluster.Network.Rejoin(new NodeId(1));
-        Pass(milliseconds: 1);
+        _cluster.Pass(milliseconds: 1);
         Assert.Equal(RegisterFailure.Unknown, older.Failure);
         Assert.Equal("abc", newer.Outcome);
     }
@@ -79,14 +79,14 @@ public sealed class LateAnswerTests
         Hold((to, _) => to == 1);
         _cluster[1].Submit(new TestRead("key"));
         _cluster[1].Submit(new TestScan("", "", 10));
-        Pass(milliseconds: 10);
+        _cluster.Pass(milliseconds: 10);
         _cluster.Kill(1);
         _cluster.Change(2, "key", "set a");
         _cluster.Restart(1);
         var (read, scan) = (new TestRead("key"), new TestScan("", "", 10));
         _cluster[1].Submit(read);
         _cluster[1].Submit(scan);
-        Pass(milliseconds: 1);
+        _cluster.Pass(milliseconds: 1);
         Deliver();
         _cluster.Run(() => read.HasEnded && scan.HasEnded);
         Assert.Equal("a", read.Text);
@@ -115,11 +115,5 @@ public sealed class LateAnswerTests
         _held.ForEach(held => _cluster.Network.Forge(held.From, held.To, held.Packet.Span));
         _held.Clear();
         Hold((_, _) => false);
-    }
-
-    private void Pass(int milliseconds)
-    {
-        var end = _cluster.Now + TimeSpan.FromMilliseconds(milliseconds);
-        _cluster.Run(() => _cluster.Now >= end);
     }
 }

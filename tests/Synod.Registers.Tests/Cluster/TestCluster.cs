@@ -136,6 +136,8 @@ internal sealed class TestCluster
         }
     }
 
+    public void Pass(int milliseconds) => Run(() => milliseconds-- == 0);
+
     public string? Change(int node, string key, string change)
     {
         var request = Begin(node, key, change);
