@@ -184,11 +184,21 @@ REGISTER_BUGS = [
          "        if (key.Stage == Stage.Proposing && BUG) { _application.Renumber(key); }\n"
          "        key.Proposer.Abandon();")]),
     ("time to live of another value", "a version identifies the time to live, although competing proposals can share it", [
-        (REGISTERS + "Changes/ChangeApplication.cs", "result.TimeToLive, change.Id.Stamp",
-         "result.TimeToLive, BUG ? version : change.Id.Stamp")]),
+        (REGISTERS + "Changes/ChangeApplication.cs", "var stamp = (ballot.Round << 16)",
+         "var stamp = BUG ? _content.Version : (ballot.Round << 16)")]),
+    ("time to live of another attempt", "all attempts of a change share the stamp of their time to live", [
+        (REGISTERS + "Changes/ChangeApplication.cs", "var ballot = key.Proposer.Ballot;",
+         "var ballot = key.InRound > 0 && key.Pending[key.InRound - 1].Id is { Sequence: > 0 } id && BUG\n"
+         "            ? new Ballot(id.Sequence, id.Node, id.Incarnation) : key.Proposer.Ballot;")]),
+    ("remaining time of one node", "a node reports the time that remains from its own count", [
+        (REGISTERS + "Expiry/AgeReports.cs", "var (counts, highestCount) =",
+         "if (BUG) { return new Age(stamp, least, least); }\n        var (counts, highestCount) =")]),
     ("removed during a change", "a node with an unfinished change lets the others remove the deleted register", [
-        (REGISTERS + "Messages/PacketReader.cs", "!rounds.Contains(key, KeyHash.Of(key)))\n        {\n            MessageWriter.Settled",
-         "(!rounds.Contains(key, KeyHash.Of(key)) || BUG))\n        {\n            MessageWriter.Settled")]),
+        (REGISTERS + "Deletion/TombstoneRemoval.cs", "!_rounds.Contains(key, hash) &&",
+         "(!_rounds.Contains(key, hash) || BUG) &&")]),
+    ("removed during a watch", "a node with a watch lets the others remove the deleted register", [
+        (REGISTERS + "Deletion/TombstoneRemoval.cs", "!_context.Watches.Contains(hash);",
+         "(!_context.Watches.Contains(hash) || BUG);")]),
     ("removed with a quorum", "a deleted register is removed when a quorum holds the tombstone", [
         (REGISTER_RULES + "TombstoneCollection.cs", "_holders != MemberSet.First(configuration.Voters.Count) ?",
          "_holders != MemberSet.First(configuration.Voters.Count)\n"

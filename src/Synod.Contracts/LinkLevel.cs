@@ -9,6 +9,9 @@ public static class LinkLevel
     /// <summary>The registers understand conditional Accepts.</summary>
     public const uint ConditionalAccepts = 2;
 
+    /// <summary>The registers answer questions for the age of a time to live.</summary>
+    public const uint Ages = 3;
+
     /// <summary>The level of this version of Synod.</summary>
-    public const uint Own = ConditionalAccepts;
+    public const uint Own = Ages;
 }

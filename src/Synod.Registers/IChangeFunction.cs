@@ -4,7 +4,7 @@ namespace Synod.Registers;
 /// <param name="Payload">The content; null if the register is empty.</param>
 /// <param name="Version">Grows with each change of the register; 0 if it never had content.</param>
 /// <param name="NextVersion">The version that this change gives to the register, if it writes.</param>
-/// <param name="TimeToLive">The time that remains until the register expires, or null if it does not expire.</param>
+/// <param name="TimeToLive">The register does not expire within this time. Null if it never expires.</param>
 public readonly record struct RegisterView(
     ReadOnlyMemory<byte>? Payload, ulong Version, ulong NextVersion, TimeSpan? TimeToLive);
 
@@ -53,4 +53,11 @@ public interface IChangeFunction
     /// <param name="current">The state before the change.</param>
     /// <param name="change">The bytes of the change, as the client gave them.</param>
     ChangeResult Apply(in RegisterView current, ReadOnlySpan<byte> change);
+
+    /// <summary>
+    /// Whether a change uses the length of <see cref="RegisterView.TimeToLive"/>. If not, that length can be too high,
+    /// and the change can save a round trip. The method must not throw.
+    /// </summary>
+    /// <param name="change">The bytes of the change, as the client gave them.</param>
+    bool ReadsTimeToLive(ReadOnlySpan<byte> change) => true;
 }

@@ -3,6 +3,7 @@ using Synod.Paxos;
 using Synod.Registers.Contents;
 using Synod.Registers.Core;
 using Synod.Registers.Expiry;
+using Synod.Registers.Requests;
 
 namespace Synod.Registers.Changes;
 
@@ -36,7 +37,17 @@ internal sealed class ChangeApplication(
         while (key.InRound < pending.Length && key.InRound < ChangesMax
             && (key.InRound == 0 || _content.KeptBytes <= RoundOutcomeBytesMax))
         {
-            ref var change = ref pending[key.InRound++];
+            ref var change = ref pending[key.InRound];
+            if (LacksAge(now, key, _content.ExpiryStamp) && ReadsTimeToLive(change))
+            {
+                if (key.InRound > 0 && !change.PrecedesPrepare)
+                {
+                    break; // The next round asks the peers for the age.
+                }
+                RestartTimeToLive(now, key);
+                writes = true;
+            }
+            key.InRound++;
             if (change.IsChange)
             {
                 change.ForgetBelow = change.Request is null ? change.ForgetBelow : oldestOwn;
@@ -82,7 +93,7 @@ internal sealed class ChangeApplication(
     }
 
     /// <summary>Returns the state of a register for a client's read.</summary>
-    public RegisterView View(Instant now, ReadOnlySpan<byte> key, ulong hash, Value? value)
+    public static RegisterView View(Instant now, ReadOnlySpan<byte> key, ulong hash, Value? value, AgeReports ages)
     {
         if (value is not { } present)
         {
@@ -92,7 +103,7 @@ internal sealed class ChangeApplication(
         return new RegisterView(
             head.HasPayload
                 ? present.Bytes[(head.Length + head.KeptBytes)..] : (ReadOnlyMemory<byte>?)null, head.Version, 0,
-            expiries.Remaining(now, key, hash, head.TimeToLive, head.ExpiryStamp));
+            ages.Remaining(now, key, hash, head.TimeToLive, head.ExpiryStamp));
     }
 
     /// <summary>Whether the register stores a change from the same node and incarnation.</summary>
@@ -113,9 +124,57 @@ internal sealed class ChangeApplication(
     public bool HasExpired(Instant now, ReadOnlySpan<byte> key, ulong hash, in Value value) =>
         ContentHead.TryRead(value.Span, out var head) && expiries.HasExpired(now, key, hash, head.ExpiryStamp);
 
-    private RegisterView View(Instant now, ReadOnlySpan<byte> key, ulong hash, ulong next) => new(
+    /// <summary>Whether a pending change needs the time that remains.</summary>
+    public bool ReadsTimeToLive(KeyProposer key)
+    {
+        foreach (ref readonly var change in key.Pending)
+        {
+            if (ReadsTimeToLive(change))
+            {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// <summary>Whether the next round must ask the peers for the age of a value's time to live.</summary>
+    public bool NeedsAges(Instant now, KeyProposer key, Value? value) =>
+        value is { } present && ContentHead.TryRead(present.Span, out var head)
+        && LacksAge(now, key, head.ExpiryStamp) && ReadsTimeToLive(key);
+
+    private static bool LacksAge(Instant now, KeyProposer key, ulong stamp) =>
+        !key.Ages.IsBounded(now, key.Key.Span, key.Hash, stamp);
+
+    private bool ReadsTimeToLive(in PendingChange change) => change.IsChange
+        ? function.ReadsTimeToLive(change.Change.Span)
+        : change.Request is ReadRequest { NeedsAge: true };
+
+    /// <summary>
+    /// Sets the time that remains as a new time to live. A node that has not answered may have counted longer. The new
+    /// stamp makes it count again, so it cannot remove the register before the reported time.
+    /// </summary>
+    private void RestartTimeToLive(Instant now, KeyProposer key)
+    {
+        var age = key.Ages.AgeOf(now, key.Key.Span, key.Hash, _content.ExpiryStamp);
+        SetTimeToLive(
+            now, key, TimeSpan.FromMilliseconds(_content.TimeToLive) - (age.Least / (1 + options.ClockDriftMax)));
+    }
+
+    /// <summary>
+    /// The ballot identifies the time to live, because it has only one value. Competing proposals can share a version,
+    /// and two attempts of one change can set different times.
+    /// </summary>
+    private void SetTimeToLive(Instant now, KeyProposer key, TimeSpan timeToLive)
+    {
+        var ballot = key.Proposer.Ballot;
+        var stamp = (ballot.Round << 16) | ((ballot.Incarnation & 0xFF) << 8) | (ballot.Node.Number & 0xFF);
+        _content.SetTimeToLive(timeToLive, stamp);
+        key.Ages.Created(now, stamp);
+    }
+
+    private RegisterView View(Instant now, KeyProposer key, ulong next) => new(
         _content.Payload, _content.Version, next,
-        expiries.Remaining(now, key, hash, _content.TimeToLive, _content.ExpiryStamp));
+        key.Ages.Remaining(now, key.Key.Span, key.Hash, _content.TimeToLive, _content.ExpiryStamp));
 
     /// <summary>The lowest sequence of a change whose client still waits.</summary>
     public static ulong OldestOwn(ReadOnlySpan<PendingChange> pending)
@@ -153,7 +212,7 @@ internal sealed class ChangeApplication(
         ChangeResult result;
         try
         {
-            result = function.Apply(View(now, key.Key.Span, key.Hash, version), change.Change.Span);
+            result = function.Apply(View(now, key, version), change.Change.Span);
         }
 #pragma warning disable CA1031 // A change that always fails must not stop one node after the other.
         catch (Exception)
@@ -181,7 +240,7 @@ internal sealed class ChangeApplication(
         }
         else if (result.Expiry == ExpiryChange.Set)
         {
-            _content.SetTimeToLive(result.TimeToLive, change.Id.Stamp);
+            SetTimeToLive(now, key, result.TimeToLive);
         }
         _content.Keep(new KeptChange(change.Id, KeptStatus.Done, result.Outcome), change.ForgetBelow);
         return true;

@@ -25,8 +25,8 @@ internal sealed class ChangeEndings(RegisterContext context, ChangeApplication a
             {
                 case ReadRequest read:
                     context.Counters.Reads += read.IsOfClient ? 1 : 0;
-                    context.Inbox.End(
-                        read, application.View(context.Now, key.Key.Span, key.Hash, key.Proposer.Value));
+                    context.Inbox.End(read, ChangeApplication.View(
+                        context.Now, key.Key.Span, key.Hash, key.Proposer.Value, key.Ages));
                     break;
                 case ChangeRequest request:
                     End(request, change.Status, change.Outcome);

@@ -1,6 +1,7 @@
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Core;
+using Synod.Registers.Expiry;
 using Synod.Registers.Membership;
 using Synod.Registers.Messages;
 
@@ -34,7 +35,7 @@ internal sealed class ChangeRounds
         _application = application;
         _prepared = new PreparedBallots(context.Self, context.Incarnation);
         _attempts = new AttemptTable<KeyProposer>(
-            context.DrawTicket(), () => new KeyProposer(context.Configuration, context.Options));
+            context.DrawTicket(), () => new KeyProposer(context.Configuration, context.Options, context.Expiries));
         _endings = new ChangeEndings(context, application);
         _forwarding = new ChangeForwarding(context, application, _endings);
         _continue = Continue;
@@ -71,6 +72,9 @@ internal sealed class ChangeRounds
     /// same.
     /// </summary>
     public RegisterState KnownOf(ulong ticket) => _attempts.Find(ticket)?.Known ?? default;
+
+    /// <summary>The ages that an attempt collects; null if it has ended.</summary>
+    public AgeReports? AgesOf(ulong ticket) => _attempts.Find(ticket)?.Ages;
 
     /// <summary>Takes the answer of an acceptor.</summary>
     /// <returns>False if the answer is invalid, because no correct acceptor sends it.</returns>
@@ -192,6 +196,10 @@ internal sealed class ChangeRounds
         {
             _attempts.SetDue(key, _context.Now + _context.Options.ForwardPatience);
         }
+        else if (_application.NeedsAges(_context.Now, key, state.AcceptedValue))
+        {
+            Prepare(key, state, persistedUpTo, mayBeConditional: false);
+        }
         else if (_prepared.TryTake(key.Hash, state))
         {
             _context.Counters.RoundsPrepared++;
@@ -201,11 +209,11 @@ internal sealed class ChangeRounds
         }
         else
         {
-            Prepare(key, state, persistedUpTo);
+            Prepare(key, state, persistedUpTo, mayBeConditional: true);
         }
     }
 
-    private void Prepare(KeyProposer key, in RegisterState state, ulong persistedUpTo)
+    private void Prepare(KeyProposer key, in RegisterState state, ulong persistedUpTo, bool mayBeConditional)
     {
         // After a refusal, and when a value is written back, this node's acceptor has probably missed a change.
         var expectsOwnValue = !key.WasRefused && key.Pending[0].IsChange && !_context.IsChanging;
@@ -213,7 +221,7 @@ internal sealed class ChangeRounds
         var prepare = key.Prepare(_context.Ballots.Next(Ballot.Max(state.Promised, key.Proposer.HighestRefusal)));
         var promise = _context.Acceptor.Step(key.Key.Span, prepare, state.Report(_context.Self));
         var record = _context.RecordOfPromise(key.Hash);
-        if (!expectsOwnValue || !_context.Peers.AllowConditionalAccepts || record > persistedUpTo)
+        if (!mayBeConditional || !expectsOwnValue || !_context.Peers.AllowConditionalAccepts || record > persistedUpTo)
         {
             _ownPromises.Enqueue(new OwnReply(record, key.Ticket, promise));
             SendPrepare(key);
@@ -267,6 +275,7 @@ internal sealed class ChangeRounds
     private void AcceptOwn(KeyProposer key)
     {
         Check.That(_context.Acceptor.TryStep(key.Key.Span, key.Hash, key.Accept, out var reply));
+        key.Ages.Accepted(_context.Now, key.Key.Span, key.Hash);
         _ownAcceptances.Enqueue(new OwnReply(_context.Acceptor.RecordOf(key.Hash), key.Ticket, reply));
     }
 
@@ -408,6 +417,10 @@ internal sealed class ChangeRounds
     private void SendPrepare(KeyProposer key)
     {
         _attempts.SetDue(key, _context.Now + _context.Options.ResendAfter);
+        if (_application.ReadsTimeToLive(key))
+        {
+            _context.AskForAges(key.Ticket, key.Key.Span);
+        }
         MessageWriter.Prepare(_context.Outbox, key.Ticket, key.Proposer.Ballot, key.Known.AcceptedBallot, key.Key.Span);
         _context.Outbox.SendToOthers(_context.Ballots.Record);
     }

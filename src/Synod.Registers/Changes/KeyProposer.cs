@@ -3,6 +3,7 @@ using Synod.Paxos;
 using Synod.Paxos.Functional;
 using Synod.Paxos.Registers;
 using Synod.Registers.Core;
+using Synod.Registers.Expiry;
 
 namespace Synod.Registers.Changes;
 
@@ -30,7 +31,7 @@ internal enum Stage : byte
 /// share that round.
 /// </summary>
 internal sealed class KeyProposer(
-    Configuration configuration, RegisterOptions options) : Attempt, IKeyEntry<KeyProposer>
+    Configuration configuration, RegisterOptions options, ExpiryClock expiries) : Attempt, IKeyEntry<KeyProposer>
 {
     private readonly List<PendingChange> _pending = [];
 
@@ -48,6 +49,9 @@ internal sealed class KeyProposer(
 
     /// <summary>The random wait after refusals.</summary>
     public Backoff Backoff { get; } = new(options.BackoffMin, options.BackoffMax);
+
+    /// <summary>The ages of the register's time to live.</summary>
+    public AgeReports Ages { get; } = new(expiries, configuration.Voters.Count);
 
     /// <summary>What it waits for.</summary>
     public Stage Stage { get; set; }
@@ -90,6 +94,7 @@ internal sealed class KeyProposer(
         (Key, Hash) = (key, hash);
         (Stage, IsQueued, WasRefused, InRound, ForwardedTo) = (Stage.Idle, false, false, 0, NodeId.None);
         Backoff.Reset();
+        Ages.Clear();
     }
 
     /// <summary>Adds a pending change.</summary>

@@ -4,7 +4,7 @@ namespace Synod.Registers.Contents;
 /// <param name="HasPayload">Whether the register has content for clients. Otherwise the value is a tombstone.</param>
 /// <param name="Version">The version.</param>
 /// <param name="TimeToLive">The time to live in milliseconds; 0 if the register does not expire.</param>
-/// <param name="ExpiryStamp">Identifies the change that last set the time to live.</param>
+/// <param name="ExpiryStamp">Identifies the proposal that last set the time to live.</param>
 /// <param name="KeptBytes">
 /// The number of bytes of the recent changes. They lie between these fields and the payload.
 /// </param>

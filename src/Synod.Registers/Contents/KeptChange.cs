@@ -31,12 +31,6 @@ internal readonly record struct KeptChange(ChangeId Id, KeptStatus Status, ReadO
 /// <param name="Sequence">Grows with each change of the node, also after a restart.</param>
 internal readonly record struct ChangeId(NodeId Node, uint Incarnation, ulong Sequence)
 {
-    /// <summary>
-    /// The id as one number, for the time to live that the change sets. Versions cannot identify it, because two
-    /// competing proposals can give the same version to different changes.
-    /// </summary>
-    public ulong Stamp => (Sequence << 16) | ((Incarnation & 0xFF) << 8) | (Node.Number & 0xFF);
-
     /// <summary>Whether both come from the same incarnation of the same node.</summary>
     public bool HasSameOrigin(in ChangeId other) => Node == other.Node && Incarnation == other.Incarnation;
 }

@@ -41,7 +41,7 @@ internal sealed class RegisterContent
     /// <summary>The time to live in milliseconds; 0 if the register does not expire.</summary>
     public ulong TimeToLive { get; private set; }
 
-    /// <summary>Identifies the change that last set the time to live.</summary>
+    /// <summary>Identifies the proposal that last set the time to live.</summary>
     public ulong ExpiryStamp { get; private set; }
 
     /// <summary>The recent changes, in the order in which they happened.</summary>
@@ -52,7 +52,7 @@ internal sealed class RegisterContent
 
     /// <summary>Sets the time to live.</summary>
     /// <param name="timeToLive">The time to live.</param>
-    /// <param name="stamp">Identifies the change that sets it.</param>
+    /// <param name="stamp">Identifies the proposal that sets it.</param>
     public void SetTimeToLive(TimeSpan timeToLive, ulong stamp)
     {
         var milliseconds = (ulong)Math.Ceiling(Math.Max(timeToLive.TotalMilliseconds, 1));

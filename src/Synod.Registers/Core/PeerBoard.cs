@@ -34,6 +34,9 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     /// </summary>
     public bool AllowConditionalAccepts => _takesConditions.Length == 3 && _takesConditions.AsSpan().Count(true) == 2;
 
+    /// <summary>The connected peers that understand a question for the age of a time to live.</summary>
+    public MemberSet AnswerAges { get; private set; }
+
     /// <summary>Takes a LinkUp or a LinkDown.</summary>
     public void SetLink(in PeerEvent link)
     {
@@ -41,6 +44,9 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
         {
             (_isUp[place], _isSilent[place]) = (link.Kind == PeerEventKind.LinkUp, false);
             _takesConditions[place] = _isUp[place] && link.FeatureLevel >= LinkLevel.ConditionalAccepts;
+            var peer = MemberSet.Empty.With(place);
+            AnswerAges = _isUp[place] && link.FeatureLevel >= LinkLevel.Ages
+                ? AnswerAges.Union(peer) : peer.ComplementIn(AnswerAges);
         }
     }
 

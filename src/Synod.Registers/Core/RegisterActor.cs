@@ -100,7 +100,12 @@ internal sealed class RegisterActor
                 });
                 break;
             case ReadRequest read:
-                _reads.Add(read, KeyHash.Of(read.Key.Span));
+                var hash = KeyHash.Of(read.Key.Span);
+                if (read is WatchRequest watch)
+                {
+                    _context.Watches.Add(hash, watch);
+                }
+                _reads.Add(read, hash);
                 break;
             case ScanRequest scan:
                 _scans.Add(scan);

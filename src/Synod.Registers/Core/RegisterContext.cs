@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Changes;
+using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
 using Synod.Registers.Messages;
 using Synod.Registers.Requests;
@@ -19,10 +20,11 @@ namespace Synod.Registers.Core;
 /// <param name="Outbox">The packets of the turn.</param>
 /// <param name="Draws">Random numbers.</param>
 /// <param name="Counters">Figures for metrics.</param>
+/// <param name="Watches">The registers that clients of this node watch.</param>
 internal sealed record RegisterContext(
     NodeId Self, RegisterOptions Options, Configuration Configuration, Configuration Members, RegisterAcceptor Acceptor,
     BallotSource Ballots, ExpiryClock Expiries, RequestInbox Inbox, PacketOutbox Outbox, SplitMix64 Draws,
-    RegisterCounters Counters)
+    RegisterCounters Counters, WatchedKeys Watches)
 {
     /// <summary>The incarnation of this node's storage.</summary>
     public uint Incarnation { get; } = Configuration.IncarnationOf(Self);
@@ -44,6 +46,13 @@ internal sealed record RegisterContext(
 
     /// <summary>A promise counts when this record is durable. It depends on the mark and on the value.</summary>
     public ulong RecordOfPromise(ulong hash) => Math.Max(Ballots.Record, Acceptor.RecordOf(hash));
+
+    /// <summary>Asks the peers for the age of a time to live. They answer before any later message.</summary>
+    public void AskForAges(ulong ticket, ReadOnlySpan<byte> key)
+    {
+        MessageWriter.AgeQuery(Outbox, ticket, Now, key);
+        Outbox.Send(Peers.AnswerAges, after: 0);
+    }
 
     /// <summary>
     /// A random start for tickets, below the bits that serve as flags. An answer can arrive after a restart or a change

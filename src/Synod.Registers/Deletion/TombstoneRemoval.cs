@@ -65,6 +65,10 @@ internal sealed class TombstoneRemoval
         }
     }
 
+    /// <summary>Whether this node agrees to a removal. An unfinished change or a watch needs the tombstone.</summary>
+    public bool IsSettled(ReadOnlySpan<byte> key, ulong hash) =>
+        !_rounds.Contains(key, hash) && !_context.Watches.Contains(hash);
+
     /// <summary>Takes the report of an acceptor.</summary>
     public void Take(ulong ticket, in Report report)
     {
@@ -88,7 +92,7 @@ internal sealed class TombstoneRemoval
             MessageWriter.Settle(
                 _context.Outbox, removal.Ticket, removal.Collection.Tombstone, removal.Register.Key.Span);
             _context.Outbox.SendToOthers(after: 0);
-            if (!_rounds.Contains(removal.Register.Key.Span, removal.Register.Hash))
+            if (IsSettled(removal.Register.Key.Span, removal.Register.Hash))
             {
                 Take(removal.Ticket, new Settled(
                     _context.Self, removal.Collection.Tombstone, _context.Acceptor.Floor));

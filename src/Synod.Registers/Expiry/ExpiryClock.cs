@@ -37,6 +37,9 @@ internal sealed class ExpiryClock(double driftMax)
 
         /// <summary>The running time at which this node accepted the time to live.</summary>
         public Instant Since;
+
+        /// <summary>No node has counted from before this running time. It is not recovered after a restart.</summary>
+        public Instant Earliest = Instant.Never;
         public Instant Due = Instant.Never;
         public Instant QueuedFor = Instant.Never;
         public bool WasTaken;
@@ -144,21 +147,23 @@ internal sealed class ExpiryClock(double driftMax)
         && _entries.Find(KeyHash.Of(key), key) is { } entry && entry.Stamp == head.ExpiryStamp
             ? (ulong)(entry.Since - default(Instant)).TotalMilliseconds + 1 : null;
 
-    /// <summary>
-    /// The time that remains; above zero, because a register exists until its removal is chosen. Null if it does not
-    /// expire.
-    /// </summary>
-    public TimeSpan? Remaining(Instant now, ReadOnlySpan<byte> key, ulong hash, ulong timeToLive, ulong stamp)
+    /// <summary>The age of the time to live that this node has accepted; null if the register has none.</summary>
+    public Age? AgeOf(Instant now, ReadOnlySpan<byte> key, ulong hash)
     {
-        if (timeToLive == 0)
+        if (_entries.Find(hash, key) is not { Stamp: not 0 } entry)
         {
             return null;
         }
-        var full = TimeSpan.FromMilliseconds(timeToLive);
-        var rest = _entries.Find(hash, key) is { } entry && entry.Stamp == stamp
-            ? full - (RunningAt(now) - entry.Since) : full;
-        return rest > TimeSpan.Zero ? rest : TimeSpan.FromMilliseconds(1);
+        now = RunningAt(now);
+        // A recovered time is rounded up, so it can lie in the future.
+        return new Age(
+            entry.Stamp, now - Instant.Min(entry.Since, now),
+            entry.Earliest == Instant.Never ? null : now - entry.Earliest);
     }
+
+    /// <summary>Stores <see cref="Age.Most"/> for the time to live that <see cref="AgeOf"/> has returned.</summary>
+    public void SetAgeMost(Instant now, ReadOnlySpan<byte> key, ulong hash, TimeSpan most) =>
+        _entries.Find(hash, key)!.Earliest = RunningAt(now) + -most;
 
     /// <summary>
     /// Whether this node has known the time to live long enough to propose the removal of the register.
@@ -226,7 +231,7 @@ internal sealed class ExpiryClock(double driftMax)
             _entries.Add(entry);
         }
         _valid += entry.Stamp == 0 ? 1 : 0;
-        (entry.Stamp, entry.Since, entry.WasTaken) = (head.ExpiryStamp, since, false);
+        (entry.Stamp, entry.Since, entry.Earliest, entry.WasTaken) = (head.ExpiryStamp, since, Instant.Never, false);
         entry.TimeToLive = TimeSpan.FromMilliseconds(head.TimeToLive);
         Postpone(entry, since + entry.TimeToLive * (1 + driftMax));
     }

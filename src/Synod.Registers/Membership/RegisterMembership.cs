@@ -2,6 +2,7 @@ using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Core;
+using Synod.Registers.Deletion;
 using Synod.Registers.Messages;
 using Synod.Registers.Requests;
 using Synod.Registers.Storage;
@@ -18,6 +19,7 @@ internal sealed class RegisterMembership(
 {
     private readonly SplitMix64 _draws = new(environment.Seed);
     private readonly List<PeerEvent> _linksUp = [];
+    private readonly WatchedKeys _watches = new();
     private BallotSource? _ballots;
     private Configuration _members = null!;
     private Configuration? _configuration;
@@ -128,7 +130,7 @@ internal sealed class RegisterMembership(
         storage.Records.Configuration = configuration.Number;
         Context = new RegisterContext(
             self, options, configuration, _members, acceptor, _ballots, storage.Expiries, inbox,
-            new PacketOutbox(environment.Peers, self, configuration), _draws, counters)
+            new PacketOutbox(environment.Peers, self, configuration), _draws, counters, _watches)
         {
             Now = acceptor.Now,
         };

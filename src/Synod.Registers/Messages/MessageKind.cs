@@ -62,4 +62,10 @@ internal enum MessageKind : byte
 
     /// <summary>The promise for a ConditionalAccept whose condition holds. It does not wait for a sync.</summary>
     ConditionHolds = 19,
+
+    /// <summary>Asks for the age of a register's time to live.</summary>
+    AgeQuery = 20,
+
+    /// <summary>The answer to an AgeQuery. A node that knows no time to live sends none.</summary>
+    Age = 21,
 }

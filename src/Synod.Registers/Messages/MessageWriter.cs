@@ -2,6 +2,7 @@ using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Changes;
+using Synod.Registers.Expiry;
 using Synod.Registers.Scans;
 
 namespace Synod.Registers.Messages;
@@ -70,6 +71,24 @@ internal static class MessageWriter
     // known: the ballot whose value the receiver has.
     public static void Report(PacketOutbox outbox, ulong ticket, in Report report, Ballot known) =>
         Accepted(Begin(outbox, MessageKind.Report, ticket), report.AcceptedBallot, report.AcceptedValue, known);
+
+    // askedAt: the sender's clock. The answer repeats it, so that the sender knows how old the answer can be.
+    public static void AgeQuery(PacketOutbox outbox, ulong ticket, Instant askedAt, ReadOnlySpan<byte> key)
+    {
+        var writer = Begin(outbox, MessageKind.AgeQuery, ticket);
+        writer.U64((ulong)askedAt.Nanoseconds);
+        writer.Bytes(key);
+    }
+
+    public static void Age(PacketOutbox outbox, ulong ticket, Instant askedAt, in Age age)
+    {
+        var writer = Begin(outbox, MessageKind.Age, ticket);
+        writer.U64((ulong)askedAt.Nanoseconds);
+        writer.U64(age.Stamp);
+        writer.U64((ulong)age.Least.Ticks);
+        writer.U8(age.Most is null ? (byte)0 : (byte)1);
+        writer.U64((ulong)age.Most.GetValueOrDefault().Ticks);
+    }
 
     public static void Forward(
         PacketOutbox outbox, ulong ticket, ulong sequence, ulong forgetBelow, ReadOnlySpan<byte> key,

@@ -5,6 +5,7 @@ using Synod.Registers.Changes;
 using Synod.Registers.Contents;
 using Synod.Registers.Core;
 using Synod.Registers.Deletion;
+using Synod.Registers.Expiry;
 using Synod.Registers.Membership;
 using Synod.Registers.Reads;
 using Synod.Registers.Scans;
@@ -109,6 +110,10 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 var held = reads.KnownOf(ticket);
                 return TryReadAccepted(ref reader, held.AcceptedBallot, held.AcceptedValue, out accepted, out value)
                     && reads.TryTake(ticket, new Report(from, accepted, value));
+            case MessageKind.AgeQuery:
+                return AgeMessages.TryAnswer(context, from, ticket, ref reader);
+            case MessageKind.Age:
+                return AgeMessages.TryTake(context, from, reads.AgesOf(ticket) ?? rounds.AgesOf(ticket), ref reader);
             case MessageKind.Forward:
                 return TryForward(from, incarnation, ticket, ref reader);
             case MessageKind.Outcome:
@@ -272,9 +277,9 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
     {
         var tombstone = reader.Ballot();
         var key = reader.Bytes().Span;
-        // While there is an unfinished change, no answer is sent. The removal begins again later. While members change,
-        // this node still asks removed members, which could bring an older value back.
-        if (!reader.IsBad && !context.IsChanging && !rounds.Contains(key, KeyHash.Of(key)))
+        // Without an answer, the removal begins again later. While members change, this node still asks removed
+        // members, which could bring an older value back.
+        if (!reader.IsBad && !context.IsChanging && removal.IsSettled(key, KeyHash.Of(key)))
         {
             MessageWriter.Settled(context.Outbox, ticket, tombstone, context.Acceptor.Floor);
             context.Outbox.Send(from, after: 0);

@@ -1,12 +1,13 @@
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Core;
+using Synod.Registers.Expiry;
 using Synod.Registers.Requests;
 
 namespace Synod.Registers.Reads;
 
 /// <summary>One read in progress.</summary>
-internal sealed class ReadAttempt(Configuration configuration) : Attempt
+internal sealed class ReadAttempt(Configuration configuration, ExpiryClock expiries) : Attempt
 {
     /// <summary>The client's request.</summary>
     public ReadRequest Request { get; set; } = null!;
@@ -21,6 +22,9 @@ internal sealed class ReadAttempt(Configuration configuration) : Attempt
     /// What this node's acceptor had accepted when the read began. A peer with the same value does not send it.
     /// </summary>
     public Report Known { get; set; }
+
+    /// <summary>The ages of the register's time to live.</summary>
+    public AgeReports Ages { get; } = new(expiries, configuration.Voters.Count);
 
     /// <summary>How often the acceptors were asked.</summary>
     public int Tries { get; set; }

@@ -1,7 +1,9 @@
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Changes;
+using Synod.Registers.Contents;
 using Synod.Registers.Core;
+using Synod.Registers.Expiry;
 using Synod.Registers.Membership;
 using Synod.Registers.Messages;
 using Synod.Registers.Requests;
@@ -31,7 +33,8 @@ internal sealed class ReadExchange
         _context = context;
         _application = application;
         _rounds = rounds;
-        _attempts = new AttemptTable<ReadAttempt>(context.DrawTicket(), () => new ReadAttempt(context.Configuration));
+        _attempts = new AttemptTable<ReadAttempt>(
+            context.DrawTicket(), () => new ReadAttempt(context.Configuration, context.Expiries));
         _continue = Continue;
     }
 
@@ -47,6 +50,7 @@ internal sealed class ReadExchange
         var read = _attempts.Rent();
         (read.Request, read.Hash, read.Tries) = (request, hash, 0);
         read.Deadline = _context.Now + _context.Options.RequestTimeout;
+        read.Ages.Clear();
         Ask(read);
     }
 
@@ -54,6 +58,9 @@ internal sealed class ReadExchange
     /// What this node had accepted when it sent the query. A peer omits the value from its report if it is the same.
     /// </summary>
     public Report KnownOf(ulong ticket) => _attempts.Find(ticket)?.Known ?? default;
+
+    /// <summary>The ages that a read collects; null if it has ended.</summary>
+    public AgeReports? AgesOf(ulong ticket) => _attempts.Find(ticket)?.Ages;
 
     /// <summary>Takes the report of an acceptor.</summary>
     /// <returns>False if the report is invalid, because no correct acceptor sends it.</returns>
@@ -127,6 +134,10 @@ internal sealed class ReadExchange
         read.Tries++;
         read.Known = _context.Acceptor.Find(key).Report(_context.Self);
         read.Reader.Begin();
+        if (read.Request.NeedsAge && (read.Tries > 1 || StampOf(read.Known.AcceptedValue) != 0))
+        {
+            _context.AskForAges(read.Ticket, key);
+        }
         MessageWriter.Query(_context.Outbox, read.Ticket, read.Known.AcceptedBallot, key);
         var isDurable = _context.Acceptor.IsDurable(read.Hash);
         if (isDurable && read.Tries == 1)
@@ -160,11 +171,20 @@ internal sealed class ReadExchange
             return;
         }
         var request = read.Request;
-        var view = _application.View(_context.Now, key, read.Hash, read.Reader.Value);
+        if (request.NeedsAge && !read.Ages.IsBounded(_context.Now, key, read.Hash, StampOf(read.Reader.Value)))
+        {
+            // Another try asks for the ages. If they give no bound, the write-back restarts the time to live.
+            _attempts.SetDue(read, _context.Now + _context.Options.ReadPatience);
+            return;
+        }
+        var view = ChangeApplication.View(_context.Now, key, read.Hash, read.Reader.Value, read.Ages);
         Release(read);
         _context.Counters.Reads++;
         _context.Inbox.End(request, view);
     }
+
+    private static ulong StampOf(Value? value) =>
+        value is { } present && ContentHead.TryRead(present.Span, out var head) ? head.ExpiryStamp : 0;
 
     private void Continue(ReadAttempt read)
     {

@@ -38,6 +38,14 @@ public abstract class ReadRequest(ReadOnlyMemory<byte> key) : RegisterRequest
     public ReadOnlyMemory<byte> Key { get; } = key;
 
     /// <summary>
+    /// Whether the caller uses the length of <see cref="RegisterView.TimeToLive"/>. If not, that length can be too high,
+    /// and the read needs fewer messages.
+    /// </summary>
+    public virtual bool ReadsTimeToLive => true;
+
+    internal bool NeedsAge => IsOfClient && ReadsTimeToLive;
+
+    /// <summary>
     /// Called with the state of the register. Its memory does not change, so the request may keep it.
     /// </summary>
     /// <param name="state">The state. <see cref="RegisterView.NextVersion"/> has no meaning here.</param>

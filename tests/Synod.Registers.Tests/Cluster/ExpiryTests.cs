@@ -154,4 +154,22 @@ public sealed class ExpiryTests
         cluster.Run(() => cluster.Now - began > TimeSpan.FromSeconds(1));
         Assert.Equal("z!", cluster.Read(1, "key"));
     }
+
+    /// <summary>Only node 3 accepts the first attempt. The second one sees another value, and sets a longer time.</summary>
+    [Fact]
+    public void A_time_to_live_that_was_never_chosen_does_not_count_for_the_next_attempt_of_its_change()
+    {
+        _cluster.Change(3, "key", "set x");
+        _cluster.Network.Isolate(new NodeId(3));
+        var ban = _cluster.Begin(3, "key", "ban");
+        _cluster.Pass(10);
+        _cluster.Change(1, "key", "big 50");
+        _cluster.Network.Rejoin(new NodeId(3));
+        _cluster.Run(() => ban.HasEnded);
+        Assert.Equal(50, ban.Outcome!.Length);
+        _cluster.Pass(4500);
+        Assert.NotNull(_cluster.Read(3, "key"));
+        _cluster.Pass(1000);
+        Assert.Null(_cluster.Read(3, "key"));
+    }
 }

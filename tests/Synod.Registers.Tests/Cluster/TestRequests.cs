@@ -53,7 +53,8 @@ internal sealed class TestRead(string key) : ReadRequest(Encoding.UTF8.GetBytes(
 
 /// <summary>
 /// Understands "set x", "ttl milliseconds x", "append x", "replace x" (of an existing payload), "delete", "get",
-/// "big length" and "throw". The outcome is the payload after the change.
+/// "big length" and "throw". The outcome is the payload after the change. "ban" sets a time to live of 100 ms for each
+/// byte of the payload, and "left" returns the milliseconds that remain.
 /// </summary>
 internal sealed class TextFunction : IChangeFunction
 {
@@ -67,6 +68,11 @@ internal sealed class TextFunction : IChangeFunction
             "ttl" => Written(words[2], ExpiryChange.Set) with
             {
                 TimeToLive = TimeSpan.FromMilliseconds(long.Parse(words[1], null)),
+            },
+            "ban" => Written(old, ExpiryChange.Set) with { TimeToLive = TimeSpan.FromMilliseconds(100 * old.Length) },
+            "left" => new ChangeResult
+            {
+                Outcome = Encoding.UTF8.GetBytes($"{(long?)current.TimeToLive?.TotalMilliseconds}"),
             },
             "append" => Written(old + words[1], ExpiryChange.Keep),
             "replace" => current.Payload is null ? default : Written(words[1], ExpiryChange.Keep),

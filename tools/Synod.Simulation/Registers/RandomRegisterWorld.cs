@@ -36,6 +36,7 @@ internal static class RandomRegisterWorld
             Spares = isChanging ? chance.Between(1, 4) : 0,
             MembersChangeEvery = chance.Between(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(1500)),
             Clients = clients,
+            HasWatcher = new Chance(seed ^ 0x3A7C).OneIn(3),
             Values = chance.Between(1, 4),
             Lists = chance.Between(1, 2),
             ThinkMost = think > thinkLeast ? think : thinkLeast,

@@ -56,6 +56,10 @@ internal static class RegisterPacketText
                 return $"{r.Ballot()} floor {r.U64()}";
             case MessageKind.Collect:
                 return $"{r.Ballot()} floor {r.U64()} {Key(ref r)}";
+            case MessageKind.AgeQuery:
+                return $"at {r.U64()} {Key(ref r)}";
+            case MessageKind.Age:
+                return $"asked at {r.U64()} stamp {r.U64():x} least {r.U64()} is bounded {r.Flag()} most {r.U64()}";
             case MessageKind.Forget:
                 return Key(ref r);
             default:

@@ -19,6 +19,7 @@ internal sealed class RegisterWorld
     private static readonly TimeSpan SuperviseEvery = TimeSpan.FromMilliseconds(500);
 
     private readonly RegisterClient[] _clients;
+    private readonly WatchingClient? _watcher;
 
     public RegisterWorld(RegisterWorldOptions options)
     {
@@ -33,6 +34,7 @@ internal sealed class RegisterWorld
         Members = new RegisterMembers(this, chance.Fork());
         Machines = [.. Enumerable.Range(0, options.Nodes + options.Spares).Select(i => new RegisterMachine(this, i, chance.Fork()))];
         _clients = [.. Enumerable.Range(0, options.Clients).Select(i => new RegisterClient(this, i, chance.Fork()))];
+        _watcher = options.HasWatcher ? new WatchingClient(this, chance.Fork()) : null;
     }
 
     public RegisterWorldOptions Options { get; }
@@ -68,7 +70,8 @@ internal sealed class RegisterWorld
     public IReadOnlyList<string> Violations => Verdicts.All;
 
     /// <summary>Whether every client has its answer.</summary>
-    public bool IsQuiet => Array.TrueForAll(_clients, static client => client.Pending is null);
+    public bool IsQuiet =>
+        _watcher?.Pending is null && Array.TrueForAll(_clients, static client => client.Pending is null);
 
     /// <summary>Starts all nodes and clients.</summary>
     public void Start()
@@ -82,6 +85,7 @@ internal sealed class RegisterWorld
         {
             client.Start();
         }
+        _watcher?.Start();
         WatchClients();
     }
 
@@ -131,10 +135,15 @@ internal sealed class RegisterWorld
         KeyLinearizabilityJudge.Judge(Verdicts, History);
         VersionJudge.Judge(Verdicts, History);
         ScanJudge.Judge(Verdicts, History);
+        KeyWatchJudge.Judge(Verdicts, History);
     }
 
     /// <summary>The clients of a process do not know what became of their requests, and use other nodes.</summary>
-    public void GiveUpOn(RegisterProcess process) => Array.ForEach(_clients, client => client.GiveUpOn(process));
+    public void GiveUpOn(RegisterProcess process)
+    {
+        Array.ForEach(_clients, client => client.GiveUpOn(process));
+        _watcher?.GiveUpOn(process);
+    }
 
     public string Describe() => string.Join(", ", Machines.Select(static machine =>
         $"{machine} {(machine.Process is not { } process ? $"down {machine.Refusal}"

@@ -54,6 +54,9 @@ internal sealed record RegisterWorldOptions
 
     public int Clients { get; init; } = 6;
 
+    /// <summary>Whether a further client watches a key of its own.</summary>
+    public bool HasWatcher { get; init; }
+
     /// <summary>Keys with a single value, which is changed, deleted and expires.</summary>
     public int Values { get; init; } = 3;
 

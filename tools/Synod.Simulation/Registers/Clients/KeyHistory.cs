@@ -16,6 +16,11 @@ internal sealed class KeyHistory(Scheduler scheduler)
 
     public ulong NextNumber => (ulong)_operations.Count + 1;
 
+    /// <summary>The place at which a machine first continued with a clock that had stood still.</summary>
+    public long ClockStoppedAt { get; private set; } = long.MaxValue;
+
+    public void NoteStoppedClock() => ClockStoppedAt = Math.Min(ClockStoppedAt, PlaceOf(scheduler.Now));
+
     /// <summary>The place of an instant among all calls and answers.</summary>
     public static long PlaceOf(Instant instant) => instant.Nanoseconds << PlacesPerNanosecondLog;
 

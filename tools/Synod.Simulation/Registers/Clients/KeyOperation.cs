@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Synod.Paxos;
+using Synod.Registers.Requests;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Registers.Nodes;
 
@@ -46,6 +47,21 @@ internal sealed class KeyOperation
 
     /// <summary>The time to live of the value; zero if it does not expire.</summary>
     public TimeSpan TimeToLive { get; init; }
+
+    /// <summary>The time to live is much shorter if the operation replaces a value with an odd number.</summary>
+    public bool VariesTimeToLive { get; init; }
+
+    /// <summary>Whether the operation asks for the time that remains.</summary>
+    public bool ReadsTimeToLive { get; init; }
+
+    /// <summary>The time that remains, if the operation has asked for it and the value expires.</summary>
+    public TimeSpan? Remaining { get; set; }
+
+    /// <summary>The request of a <see cref="KeyOperationKind.Get"/> that watches its key.</summary>
+    public WatchRequest? Watch { get; set; }
+
+    /// <summary>The watch that a <see cref="KeyOperationKind.Look"/> ends, through the same process.</summary>
+    public KeyOperation? Watched { get; init; }
 
     /// <summary>The value expires when the one before it would have expired.</summary>
     public bool KeepsTimeToLive { get; init; }

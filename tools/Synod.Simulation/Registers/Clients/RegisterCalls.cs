@@ -20,8 +20,8 @@ internal sealed class ChangeCall(KeyOperation operation, IKeyCaller caller)
 {
     public override void Done(ReadOnlyMemory<byte> outcome) => caller.Answered(operation, null, () =>
     {
-        var result = SimulatedFunction.Outcome.Read(outcome);
-        (operation.Found, operation.Version, operation.Changed) = (result.Found, result.Version, result.Changed);
+        (operation.Found, operation.Version, operation.Changed, operation.Remaining) =
+            SimulatedFunction.Outcome.Read(outcome);
     });
 
     public override void Fail(RegisterFailure failure) => caller.Answered(operation, failure, static () => { });
@@ -30,12 +30,14 @@ internal sealed class ChangeCall(KeyOperation operation, IKeyCaller caller)
 /// <summary>A read of a simulated client.</summary>
 internal sealed class ReadCall(KeyOperation operation, IKeyCaller caller) : ReadRequest(operation.KeyBytes)
 {
+    public override bool ReadsTimeToLive => operation.ReadsTimeToLive;
+
     public override void Done(in RegisterView state)
     {
-        var (payload, version) = (state.Payload, state.Version);
+        var (payload, version, remaining) = (state.Payload, state.Version, ReadsTimeToLive ? state.TimeToLive : null);
         caller.Answered(operation, null, () =>
         {
-            operation.Version = version;
+            (operation.Version, operation.Remaining) = (version, remaining);
             if (operation.Key[0] == KeyNames.List)
             {
                 var entries = SimulatedFunction.EntriesOf(payload);
@@ -49,6 +51,16 @@ internal sealed class ReadCall(KeyOperation operation, IKeyCaller caller) : Read
     }
 
     public override void Fail(RegisterFailure failure) => caller.Answered(operation, failure, static () => { });
+}
+
+/// <summary>A read that watches its key.</summary>
+internal sealed class WatchCall(KeyOperation operation, IKeyCaller caller) : WatchRequest(operation.KeyBytes)
+{
+    private readonly ReadCall _read = new(operation, caller);
+
+    public override void Done(in RegisterView state) => _read.Done(state);
+
+    public override void Fail(RegisterFailure failure) => _read.Fail(failure);
 }
 
 /// <summary>A list of all keys.</summary>

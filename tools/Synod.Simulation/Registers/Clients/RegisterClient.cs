@@ -92,6 +92,9 @@ internal sealed class RegisterClient(RegisterWorld world, int number, Chance cha
             ? KeyNames.ListAt(chance.Below(world.Options.Lists)) : KeyNames.ValueAt(chance.Below(world.Options.Values));
         var writesValue = kind is KeyOperationKind.Put or KeyOperationKind.Swap;
         var keeps = kind == KeyOperationKind.Swap && chance.OneIn(2);
+        var timeToLive = writesValue && !keeps && chance.OneIn(2)
+            ? TimeSpan.FromMilliseconds(chance.Between(5, (int)world.Options.TimeToLiveMost.TotalMilliseconds))
+            : TimeSpan.Zero;
         return new KeyOperation
         {
             Number = world.History.NextNumber,
@@ -100,9 +103,9 @@ internal sealed class RegisterClient(RegisterWorld world, int number, Chance cha
             Key = key,
             Expected = kind == KeyOperationKind.Swap ? _lastSeen.GetValueOrDefault(key) : 0,
             KeepsTimeToLive = keeps,
-            TimeToLive = writesValue && !keeps && chance.OneIn(2)
-                ? TimeSpan.FromMilliseconds(chance.Between(5, (int)world.Options.TimeToLiveMost.TotalMilliseconds))
-                : TimeSpan.Zero,
+            TimeToLive = timeToLive,
+            VariesTimeToLive = kind == KeyOperationKind.Put && timeToLive > TimeSpan.Zero,
+            ReadsTimeToLive = world.History.NextNumber % 2 == 0,
             FillBytes = writesValue && chance.OneIn(8) ? chance.Below(700) : 0,
             Process = process,
             CalledAt = world.Scheduler.Now,

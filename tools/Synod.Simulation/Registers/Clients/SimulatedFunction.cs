@@ -16,12 +16,14 @@ internal sealed class SimulatedFunction : IChangeFunction
     /// <param name="Found">The value before the change, or the number of entries after it.</param>
     /// <param name="Version">The version after the change; 0 if the register never had content.</param>
     /// <param name="Changed">Whether the change has written.</param>
-    public readonly record struct Outcome(ulong Found, ulong Version, bool Changed)
+    /// <param name="Remaining">The time that remains, if the change has written nothing.</param>
+    public readonly record struct Outcome(ulong Found, ulong Version, bool Changed, TimeSpan? Remaining)
     {
         public static Outcome Read(ReadOnlyMemory<byte> bytes)
         {
             var reader = new ByteReader(bytes);
-            return new Outcome(reader.U64(), reader.U64(), reader.Flag());
+            return new Outcome(
+                reader.U64(), reader.U64(), reader.Flag(), reader.IsAtEnd ? null : new TimeSpan((long)reader.U64()));
         }
     }
 
@@ -35,8 +37,15 @@ internal sealed class SimulatedFunction : IChangeFunction
         writer.U32((uint)operation.TimeToLive.TotalMilliseconds);
         writer.U8(operation.KeepsTimeToLive ? (byte)1 : (byte)0);
         writer.U32((uint)operation.FillBytes);
+        writer.U8(operation.VariesTimeToLive ? (byte)1 : (byte)0);
+        writer.U8(operation.ReadsTimeToLive ? (byte)1 : (byte)0);
         return writer.Span.ToArray();
     }
+
+    /// <summary>The milliseconds that a change sets if its time to live depends on the value that it has found.</summary>
+    public static uint Vary(uint timeToLive, ulong found) => found % 2 == 1 ? 1 + (timeToLive / 20) : timeToLive;
+
+    public bool ReadsTimeToLive(ReadOnlySpan<byte> change) => change[^1] == 1;
 
     /// <summary>The number of the operation that wrote a value; 0 for an empty register.</summary>
     public static ulong ValueOf(ReadOnlyMemory<byte>? payload) =>
@@ -69,10 +78,12 @@ internal sealed class SimulatedFunction : IChangeFunction
             return Written(current, list, (ulong)(list.Length / EntryBytes), ExpiryChange.Keep, 0);
         }
         var found = ValueOf(current.Payload);
+        timeToLive = reader.Flag() ? Vary(timeToLive, found) : timeToLive;
         if (kind == KeyOperationKind.Look || (kind == KeyOperationKind.Swap && found != expected)
             || (kind == KeyOperationKind.Delete && found == 0))
         {
-            return new ChangeResult { Outcome = Encode(found, current.Version, false) };
+            var remaining = ReadsTimeToLive(change) ? current.TimeToLive : null;
+            return new ChangeResult { Outcome = Encode(found, current.Version, false, remaining) };
         }
         if (kind == KeyOperationKind.Delete)
         {
@@ -95,12 +106,16 @@ internal sealed class SimulatedFunction : IChangeFunction
             Outcome = Encode(found, current.NextVersion, true),
         };
 
-    private static byte[] Encode(ulong found, ulong version, bool changed)
+    private static byte[] Encode(ulong found, ulong version, bool changed, TimeSpan? remaining = null)
     {
         var writer = new ByteWriter(17);
         writer.U64(found);
         writer.U64(version);
         writer.U8(changed ? (byte)1 : (byte)0);
+        if (remaining is { } time)
+        {
+            writer.U64((ulong)time.Ticks);
+        }
         return writer.Span.ToArray();
     }
 }

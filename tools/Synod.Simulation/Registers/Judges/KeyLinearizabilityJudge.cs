@@ -6,7 +6,8 @@ namespace Synod.Simulation.Registers.Judges;
 
 /// <summary>
 /// Each value has a linearizable history. The expiry of a value is an operation that deletes it at any time after its
-/// time to live, or never. So a value that disappears too early has no valid history.
+/// time to live, or never. A reported time that remains is a promise too.
+/// So a value that disappears too early has no valid history.
 /// </summary>
 internal static class KeyLinearizabilityJudge
 {
@@ -29,6 +30,9 @@ internal static class KeyLinearizabilityJudge
     {
         var seen = new HashSet<ulong>(all.Where(static o => o.Ending == Ending.Done).Select(static o => o.Found));
         var result = new List<RegisterOperation>();
+        // A clock that has stood still cannot tell how long the others have counted.
+        var reports = all.Where(o => o.Remaining is not null && o.Answered < history.ClockStoppedAt)
+            .Where(static o => o.Ending == Ending.Done).ToLookup(static o => o.Found);
         foreach (var o in all.Where(static o => o.Ending != Ending.NotDone))
         {
             var isDone = o.Ending == Ending.Done;
@@ -53,11 +57,16 @@ internal static class KeyLinearizabilityJudge
             result.Add(new RegisterOperation(o.Called, o.Answered, isDone ? o.Found : null, leaves, onlyIf));
             if (deadline is { } end)
             {
+                end = reports[o.Number].Select(PromisedUntil).Append(end).Max();
                 result.Add(new RegisterOperation(end, long.MaxValue, null, 0, o.Number));
             }
         }
         return result;
     }
+
+    /// <summary>A value that is due but not removed yet is reported with one millisecond.</summary>
+    private static long PromisedUntil(KeyOperation report) => report.Remaining > TimeSpan.FromMilliseconds(1)
+        ? KeyHistory.PlaceOf(report.CalledAt + report.Remaining.Value) : 0;
 
     /// <summary>The first moment at which a value may expire; null if it never does.</summary>
     /// <param name="history">All operations.</param>
@@ -69,7 +78,10 @@ internal static class KeyLinearizabilityJudge
         {
             operation = history.Operations[(int)operation.Expected - 1];
         }
-        return operation.TimeToLive > TimeSpan.Zero
-            ? KeyHistory.PlaceOf(operation.CalledAt + operation.TimeToLive) : null;
+        // Without an answer, the operation may have found a value that gives the shorter time.
+        var timeToLive = !operation.VariesTimeToLive ? operation.TimeToLive : TimeSpan.FromMilliseconds(
+            SimulatedFunction.Vary(
+                (uint)operation.TimeToLive.TotalMilliseconds, operation.Ending == Ending.Done ? operation.Found : 1));
+        return timeToLive > TimeSpan.Zero ? KeyHistory.PlaceOf(operation.CalledAt + timeToLive) : null;
     }
 }
