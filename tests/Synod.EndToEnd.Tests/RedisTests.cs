@@ -74,6 +74,9 @@ public sealed class RedisTests(ITestOutputHelper output) : IDisposable
         {
             Assert.Equal((0, ""), await RunAsync("del", key));
         }
+        var export = await File.ReadAllTextAsync(file);
+        await File.WriteAllTextAsync(file + ".cut", export[..export.LastIndexOf('*')]);
+        Assert.Equal(1, (await RunAsync("import", file + ".cut")).Code);
         Assert.Equal((0, ""), await RunAsync("scan"));
         Assert.Equal(0, (await RunAsync("import", file)).Code);
         Assert.Equal((0, "color\nh\nl\ns\nt\nz"), await RunAsync("scan"));

@@ -173,13 +173,13 @@ internal static class RegisterCommand
 
     private static Command Import()
     {
-        var file = Text("file", "A file of synod register export.");
+        var file = Text("file", "A file of synod register export, or a text file with one Redis command on each line.");
         return Bind(
-            new Command("import", "Run the commands of an exported file. It replaces keys that exist.") { file },
+            new Command("import", "Run the commands of a file. An export replaces keys that exist.") { file },
             async (parsed, client) =>
             {
                 await using var from = Open(parsed.GetRequiredValue(file), FileMode.Open);
-                var count = await RegisterFile.ImportAsync(client, from, parsed.InvocationConfiguration.Error)
+                var count = await RegisterImport.RunAsync(client, from, parsed.InvocationConfiguration.Error)
                     .ConfigureAwait(false);
                 return await PrintAsync(parsed, string.Create(CultureInfo.InvariantCulture, $"ran {count} commands"))
                     .ConfigureAwait(false);

@@ -79,6 +79,10 @@ internal sealed class RegisterClient : IAsyncDisposable
             var isUnknown = refused.Message.StartsWith("UNKNOWN", StringComparison.Ordinal);
             throw new UserErrorException(refused.Message, isUnknown ? ExitCode.Unknown : ExitCode.Failed);
         }
+        catch (RedisCommandException unsupported)
+        {
+            throw new UserErrorException($"{command} cannot be sent: {unsupported.Message}", ExitCode.Failed);
+        }
         catch (Exception lost) when (lost is RedisTimeoutException or RedisConnectionException)
         {
             throw ReadOnly.Contains(command)

@@ -1,20 +1,21 @@
 using System.Globalization;
 using System.Text;
 using StackExchange.Redis;
-using Synod.Server.CommandLine;
 
 namespace Synod.Server.Registers;
 
 /// <summary>
-/// Exports registers to a file, and imports them. The file contains the commands that create the registers, in the
+/// Exports registers to a file. The file contains the commands that create the registers, in the
 /// format of the Redis protocol. <c>redis-cli --pipe</c> loads it into any Redis. Locks are left out, because their
 /// holders would not know of the copy.
 /// </summary>
 internal static class RegisterFile
 {
-    private const int ArgumentsMax = 1 << 20;
-    private const int ArgumentBytesMax = 64 << 20;
-    private const int KeysPerReport = 10_000;
+    /// <summary>The first and the last command of an export are ECHO with these texts. So an import notices a cut.</summary>
+    public const string Beginning = "synod register export";
+    public const string End = "end of synod register export";
+
+    public const int KeysPerReport = 10_000;
 
     /// <summary>
     /// Writes all registers whose keys begin with the prefix. The registers are read one after the other, so the file
@@ -24,6 +25,7 @@ internal static class RegisterFile
     public static async Task<long> ExportAsync(RegisterClient client, string prefix, Stream into, TextWriter progress)
     {
         var count = 0L;
+        await WriteAsync(into, "ECHO", Beginning).ConfigureAwait(false);
         await foreach (var key in RegisterKeys.ScanAsync(client, prefix).ConfigureAwait(false))
         {
             if (await MakingAsync(client, key).ConfigureAwait(false) is not { } command)
@@ -44,23 +46,7 @@ internal static class RegisterFile
                     .ConfigureAwait(false);
             }
         }
-        return count;
-    }
-
-    /// <summary>Runs the commands of a file in order.</summary>
-    /// <returns>The number of commands.</returns>
-    public static async Task<long> ImportAsync(RegisterClient client, Stream from, TextWriter progress)
-    {
-        var count = 0L;
-        while (await ReadAsync(from).ConfigureAwait(false) is { } command)
-        {
-            await client.SendAsync(Encoding.ASCII.GetString(command[0]), [.. command[1..]]).ConfigureAwait(false);
-            if (++count % KeysPerReport == 0)
-            {
-                await progress.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{count} commands"))
-                    .ConfigureAwait(false);
-            }
-        }
+        await WriteAsync(into, "ECHO", End).ConfigureAwait(false);
         return count;
     }
 
@@ -113,55 +99,4 @@ internal static class RegisterFile
             await into.WriteAsync("\r\n"u8.ToArray()).ConfigureAwait(false);
         }
     }
-
-    private static async Task<byte[][]?> ReadAsync(Stream from)
-    {
-        if (await ReadNumberAsync(from, '*', ArgumentsMax).ConfigureAwait(false) is not { } count)
-        {
-            return null;
-        }
-        var command = new byte[count][];
-        for (var i = 0; i < count; i++)
-        {
-            var length = await ReadNumberAsync(from, '$', ArgumentBytesMax).ConfigureAwait(false) ?? throw Malformed();
-            command[i] = new byte[length];
-            var end = new byte[2];
-            try
-            {
-                await from.ReadExactlyAsync(command[i]).ConfigureAwait(false);
-                await from.ReadExactlyAsync(end).ConfigureAwait(false);
-            }
-            catch (EndOfStreamException)
-            {
-                throw Malformed();
-            }
-        }
-        return count > 0 ? command : throw Malformed();
-    }
-
-    /// <summary>Reads a line with a type character and a number. Returns null at the end of the file.</summary>
-    private static async Task<int?> ReadNumberAsync(Stream from, char mark, int max)
-    {
-        var line = new StringBuilder();
-        var one = new byte[1];
-        while (await from.ReadAsync(one).ConfigureAwait(false) == 1)
-        {
-            line.Append((char)one[0]);
-            if (one[0] == '\n')
-            {
-                var isNumber = int.TryParse(
-                    line.ToString().AsSpan(1).TrimEnd(), NumberStyles.None, CultureInfo.InvariantCulture, out var number);
-                return isNumber && line[0] == mark && number <= max ? number : throw Malformed();
-            }
-            if (line.Length > 16)
-            {
-                throw Malformed();
-            }
-        }
-        return line.Length == 0 ? null : throw Malformed();
-    }
-
-    private static UserErrorException Malformed() => new(
-        "the file is damaged, or was not written by synod register export. The commands before this place were run",
-        SynodCommandLine.ExitCodeFailure);
 }
