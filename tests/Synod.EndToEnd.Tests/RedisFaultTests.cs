@@ -47,6 +47,24 @@ public sealed class RedisFaultTests(ITestOutputHelper output) : IDisposable
         Assert.InRange(values.Max(), values.Count, values.Count + _unknown);
     }
 
+    [Fact]
+    public async Task A_pause_of_the_node_does_not_count_as_time_of_a_script()
+    {
+        const string Script = "for i = 1, 2000 do redis.call('incr', KEYS[1]) end return 1";
+        await using var cluster = await TestCluster.StartAsync(output, 1, FlagsOf(TestCluster.NodeName));
+        var node = cluster.Nodes[0];
+        var scripts = RunningCommand.RunAsync(
+            "redis-cli", ["-s", $"{_sockets}/{node.Name}.sock", "-r", "200", "eval", Script, "1", "n"]);
+        for (var pause = 0; pause < 10 && !scripts.IsCompleted; pause++)
+        {
+            await Task.Delay(50);
+            node.Pause();
+            await Task.Delay(150); // Longer than the limit of a script.
+            node.Continue();
+        }
+        Assert.Equal(["1"], (await scripts).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Distinct());
+    }
+
     private string[] FlagsOf(string name) => ["--listen-redis-urls", $"unix://{_sockets}/{name}.sock"];
 
     private Task WaitForProgressAsync(IEnumerable<NodeUnderTest> nodes)

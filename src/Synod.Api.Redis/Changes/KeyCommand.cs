@@ -25,6 +25,17 @@ internal sealed record KeyCommand(string Name, int Arity, bool IsRead, KeyFuncti
     /// <summary>Whether clients cannot send this command. The API creates it from other commands.</summary>
     public bool IsInternal { get; init; }
 
+    /// <summary>
+    /// From this number of arguments on, the result depends on the time that remains until the key expires.
+    /// </summary>
+    public int ReadsTimeToLiveFrom { get; init; } = int.MaxValue;
+
+    /// <summary>If the arguments are commands: the index of the first one.</summary>
+    public int? FirstCommand { get; init; }
+
+    /// <summary>Whether the result of a command with this many arguments depends on the time that remains.</summary>
+    public bool ReadsTimeToLive(int count) => count >= ReadsTimeToLiveFrom;
+
     /// <summary>Whether a command can have this many arguments, including its name.</summary>
     public bool Accepts(int count) => Arity >= 0 ? count == Arity : count >= -Arity;
 }

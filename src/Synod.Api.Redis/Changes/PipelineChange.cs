@@ -8,15 +8,18 @@ namespace Synod.Api.Redis.Changes;
 /// </summary>
 internal static class PipelineChange
 {
+    private const int FirstCommand = 2;
+
     /// <summary>The name of the change. Its arguments are the key and the commands.</summary>
     public static readonly byte[] Name = "pipeline"u8.ToArray();
 
-    public static readonly KeyCommand[] All = [new("pipeline", -3, false, Execute) { IsInternal = true }];
+    public static readonly KeyCommand[] All =
+        [new("pipeline", -3, false, Execute) { IsInternal = true, FirstCommand = FirstCommand }];
 
     private static void Execute(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
         var answer = new AnswerBuffer(RespLimits.OutcomeBytesMax);
-        for (var i = 2; i < arguments.Count; i++)
+        for (var i = FirstCommand; i < arguments.Count; i++)
         {
             answer.Clear();
             if (Arguments.AreValid(arguments[i]))
@@ -29,6 +32,7 @@ internal static class PipelineChange
                 new ReplyWriter(answer).Error("ERR the command is malformed");
             }
             reply.Bulk(answer.Written);
+            register.Refusal = null; // The refused command has changed nothing, and the others are independent.
         }
     }
 }

@@ -47,8 +47,35 @@ public sealed class RedisChanges : IChangeFunction
                     $"-ERR a defect in Synod prevented the command, nothing was changed: {e.GetType().Name}\r\n"),
             };
         }
+        if (register.Refusal is { } refusal)
+        {
+            output.Clear();
+            new ReplyWriter(output).Error(refusal);
+            return new ChangeResult { Outcome = output.Written.ToArray() };
+        }
         var outcome = output.Written;
         return register.Result(outcome.SequenceEqual(Ok) ? Ok : outcome.ToArray());
+    }
+
+    /// <inheritdoc/>
+    public bool ReadsTimeToLive(ReadOnlySpan<byte> change)
+    {
+        if (Find(change) is not { FirstCommand: { } first })
+        {
+            return Find(change) is { } command && command.ReadsTimeToLive(new Arguments(change).Count);
+        }
+        var arguments = new Arguments(change);
+        for (var i = first; i < arguments.Count; i++)
+        {
+            if (Find(arguments[i]) is { } part && part.ReadsTimeToLive(new Arguments(arguments[i]).Count))
+            {
+                return true;
+            }
+        }
+        return false;
+
+        static KeyCommand? Find(ReadOnlySpan<byte> bytes) =>
+            Arguments.AreValid(bytes) ? CommandTable.Find(new Arguments(bytes)[0]) : null;
     }
 
     /// <summary>Executes one command on a register.</summary>
@@ -57,7 +84,7 @@ public sealed class RedisChanges : IChangeFunction
         if (CommandTable.Find(arguments[0]) is not { } command || !command.Accepts(arguments.Count))
         {
             // The API checks commands before it submits them, so this one comes from a node with another version.
-            reply.Error($"ERR this node does not know the command '{arguments.Name}' in this form");
+            register.Refuse($"ERR this node does not know the command '{arguments.Name}' in this form", reply);
             return;
         }
         command.Function(register, arguments, reply);

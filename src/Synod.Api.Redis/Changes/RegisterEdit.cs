@@ -70,6 +70,19 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
         return false;
     }
 
+    /// <summary>The first error of <see cref="Refuse"/>, or null.</summary>
+    public string? Refusal { get; set; }
+
+    /// <summary>
+    /// Answers with an error that Redis would not give. Programs for Redis do not expect it among the answers of a
+    /// transaction or from <c>redis.pcall</c>. So it fails the whole transaction or script, and nothing is changed.
+    /// </summary>
+    public void Refuse(string error, ReplyWriter reply)
+    {
+        Refusal ??= error;
+        reply.Error(error);
+    }
+
     /// <summary>Replaces the content. The time to live stays.</summary>
     public void Write(ValueKind kind, ReadOnlySpan<byte> value)
     {

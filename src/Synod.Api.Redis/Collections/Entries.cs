@@ -47,7 +47,7 @@ internal static class Entries
         var bytes = entries.Sum(static entry => (long)entry.Length + LengthBytes(entry.Length));
         if (bytes > BytesMax)
         {
-            reply.Error($"ERR a hash, set, sorted set or list of Synod can have {BytesMax} bytes");
+            register.Refuse($"ERR a hash, set, sorted set or list of Synod can have {BytesMax} bytes", reply);
             return false;
         }
         Span<byte> buffer = GC.AllocateUninitializedArray<byte>((int)bytes);

@@ -242,7 +242,7 @@ internal static class HashCommands
             reply.Error("ERR hash value is not a float");
             return;
         }
-        if (Numbers.Add(value, arguments[3]) is not { } sum)
+        if (DecimalSum.Of(value, arguments[3]) is not { } sum)
         {
             reply.Error(Errors.NotFinite);
             return;

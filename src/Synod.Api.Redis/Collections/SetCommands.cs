@@ -108,7 +108,7 @@ internal static class SetCommands
 
     private static void Pop(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
-        if (!TryReadCount(arguments, isNegativeAllowed: false, reply, out var count)
+        if (!TryReadCount(register, arguments, isNegativeAllowed: false, reply, out var count)
             || !register.Allows(ValueKind.Set, reply))
         {
             return;
@@ -133,7 +133,7 @@ internal static class SetCommands
 
     private static void Random(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
-        if (!TryReadCount(arguments, isNegativeAllowed: true, reply, out var count)
+        if (!TryReadCount(register, arguments, isNegativeAllowed: true, reply, out var count)
             || !register.Allows(ValueKind.Set, reply))
         {
             return;
@@ -163,7 +163,7 @@ internal static class SetCommands
     }
 
     private static bool TryReadCount(
-        Arguments arguments, bool isNegativeAllowed, ReplyWriter reply, out long count)
+        RegisterEdit register, Arguments arguments, bool isNegativeAllowed, ReplyWriter reply, out long count)
     {
         count = 1;
         if (arguments.Count > 3)
@@ -176,9 +176,14 @@ internal static class SetCommands
             reply.Error(isNegativeAllowed ? Errors.NoInteger : Errors.NotPositive);
             return false;
         }
-        if (count < (isNegativeAllowed ? -Entries.BytesMax : 0))
+        if (count < 0 && !isNegativeAllowed)
         {
-            reply.Error(isNegativeAllowed ? Errors.OutOfRange : Errors.NotPositive);
+            reply.Error(Errors.NotPositive);
+            return false;
+        }
+        if (count < -Entries.BytesMax)
+        {
+            register.Refuse(Errors.OutOfRange, reply);
             return false;
         }
         return true;

@@ -7,6 +7,8 @@ namespace Synod.Api.Redis.Collections;
 /// <summary>Commands on ranges of sorted sets.</summary>
 internal static class SortedSetRanges
 {
+    private const string NoRangesByLex = "ERR Synod does not support ranges by BYLEX";
+
     public static readonly KeyCommand[] All =
     [
         new("zrange", -4, true, (register, arguments, reply) => Range(register, arguments, reply, default)),
@@ -50,7 +52,14 @@ internal static class SortedSetRanges
     {
         if (options.TryRead(arguments) is { } error)
         {
-            reply.Error(error);
+            if (error == NoRangesByLex)
+            {
+                register.Refuse(error, reply);
+            }
+            else
+            {
+                reply.Error(error);
+            }
             return;
         }
         // A reversed range by score begins with the larger limit.
@@ -189,7 +198,7 @@ internal static class SortedSetRanges
                 }
                 else if (isRange && arguments.Is(i, "BYLEX"u8))
                 {
-                    return "ERR Synod does not support ranges by BYLEX";
+                    return NoRangesByLex;
                 }
                 else if (!arguments.Is(i, "LIMIT"u8) || i + 2 >= arguments.Count)
                 {

@@ -120,6 +120,9 @@ internal sealed class KeyRead(CommandBatch batch, Command command, KeyCommand fu
     private RegisterView _state;
     private ReadOnlyMemory<byte> _answer;
 
+    /// <inheritdoc/>
+    public override bool ReadsTimeToLive => function.ReadsTimeToLive(command.Arguments.Count);
+
     /// <summary>The reason why the register could not be read, or null.</summary>
     public RegisterFailure? Failure { get; private set; }
 

@@ -109,6 +109,8 @@ internal sealed class KeySequence(CommandBatch batch)
 
     private sealed class Read(KeySequence sequence, ReadOnlyMemory<byte> key) : ReadRequest(key)
     {
+        public override bool ReadsTimeToLive => sequence.Calls.Exists(static call => ((KeyRead)call).ReadsTimeToLive);
+
         public override void Done(in RegisterView state)
         {
             foreach (var call in sequence.Calls)

@@ -108,6 +108,7 @@ internal sealed class RedisConnection(
             await threads.MoveToPoolAsync();
             _input.Release();
             batch.ReleaseAll();
+            session.Transaction.Discard();
         }
     }
 
@@ -195,7 +196,10 @@ internal sealed class RedisConnection(
         return true;
     }
 
-    private string? RefusalOf(Command command) => CommandRights.RefusalOf(session.Login.Rights, command, session);
+    private string? RefusalOf(Command command) => CommandRights.RefusalOf(session.Login.Rights, command, session)
+        ?? (session.Database == 0 || CommandRights.UsesNoKeys(command.Arguments.Name) ? null
+            : $"ERR Synod has only database 0, but this connection has asked for database {session.Database}; "
+                + "the command was not executed");
 
     private async ValueTask ExecuteAloneAsync(Command command)
     {
@@ -206,7 +210,7 @@ internal sealed class RedisConnection(
             : null;
         if ((problem ?? RefusalOf(command)) is { } refusal)
         {
-            session.Transaction.IsFaulty = session.Transaction.IsOpen;
+            session.Transaction.Refused(name, refusal);
             if (name == "exec")
             {
                 session.Transaction.Discard();
@@ -233,6 +237,7 @@ internal sealed class RedisConnection(
             }
             else
             {
+                session.Transaction.Refused(name, Errors.Arity(name));
                 _reply.Error(Errors.Arity(name));
             }
         }

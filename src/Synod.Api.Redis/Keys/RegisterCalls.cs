@@ -10,12 +10,21 @@ namespace Synod.Api.Redis.Keys;
 /// <summary>Single requests to the registers, for commands that run alone.</summary>
 internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
 {
-    /// <summary>Reads a register.</summary>
+    /// <summary>Reads the content of a register.</summary>
     public async ValueTask<(RegisterView State, string? Error)> ReadAsync(ReadOnlyMemory<byte> key)
     {
         var call = new Read(key);
         node.Submit(call);
         return await call.Ended.Task.ConfigureAwait(false);
+    }
+
+    /// <summary>Reads a register and watches it. Unless there is an error, the caller releases the watch.</summary>
+    public async ValueTask<(WatchRequest Watch, WatchedState State, string? Error)> WatchAsync(ReadOnlyMemory<byte> key)
+    {
+        var call = new Watch(key.ToArray());
+        node.Submit(call);
+        var (state, error) = await call.Ended.Task.ConfigureAwait(false);
+        return (call, state, error);
     }
 
     /// <summary>Changes a register.</summary>
@@ -64,10 +73,26 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
         public TaskCompletionSource<(RegisterView, string?)> Ended { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+        public override bool ReadsTimeToLive => false;
+
         public override void Done(in RegisterView state) => Ended.SetResult((state, null));
 
         public override void Fail(RegisterFailure failure) =>
             Ended.SetResult((default, FailureText.OfRead(failure)));
+    }
+
+    private sealed class Watch(ReadOnlyMemory<byte> key) : WatchRequest(key)
+    {
+        public TaskCompletionSource<(WatchedState, string?)> Ended { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override void Done(in RegisterView state) => Ended.SetResult((WatchedState.Of(state), null));
+
+        public override void Fail(RegisterFailure failure)
+        {
+            Release();
+            Ended.SetResult((default, FailureText.OfRead(failure)));
+        }
     }
 
     private sealed class Scan(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> from, int countMax)

@@ -20,7 +20,7 @@ internal static class LockCommands
         new("lock", 4, false, Lock) { UsesVersion = true },
         new("extend", 4, false, Extend) { UsesVersion = true },
         new("unlock", 3, false, Unlock) { UsesVersion = true },
-        new("lockinfo", 2, true, Describe) { UsesVersion = true },
+        new("lockinfo", 2, true, Describe) { UsesVersion = true, ReadsTimeToLiveFrom = 0 },
     ];
 
     /// <summary>

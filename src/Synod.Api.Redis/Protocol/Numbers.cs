@@ -1,6 +1,5 @@
 using System.Buffers.Text;
 using System.Globalization;
-using System.Numerics;
 using System.Text;
 
 namespace Synod.Api.Redis.Protocol;
@@ -35,11 +34,6 @@ internal static class Numbers
             CultureInfo.InvariantCulture, out value) && double.IsFinite(value);
     }
 
-    /// <summary>Formats a number without an exponent, like Redis's INCRBYFLOAT.</summary>
-    private static string WithoutExponent(double value) => Math.Abs(value) >= 1
-        ? new BigInteger(value).ToString(CultureInfo.InvariantCulture)
-        : value.ToString("0.#################", CultureInfo.InvariantCulture);
-
     /// <summary>The shortest text that gives the same number when it is read.</summary>
     public static string TextOf(double value)
     {
@@ -50,32 +44,5 @@ internal static class Numbers
         return value == Math.Truncate(value) && Math.Abs(value) < 1e17
             ? ((long)value).ToString(CultureInfo.InvariantCulture)
             : value.ToString("R", CultureInfo.InvariantCulture).Replace("E", "e", StringComparison.Ordinal);
-    }
-
-    /// <summary>
-    /// Adds two decimal numbers in text form. With decimal arithmetic 0.1 + 0.2 is 0.3, as in Redis, which uses long
-    /// double.
-    /// </summary>
-    /// <returns>The sum, or null if it is infinite.</returns>
-    public static string? Add(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
-    {
-        const NumberStyles Style =
-            NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
-        if (decimal.TryParse(left, Style, CultureInfo.InvariantCulture, out var a)
-            && decimal.TryParse(right, Style, CultureInfo.InvariantCulture, out var b)
-            && Math.Abs(a) < 1e17m && Math.Abs(b) < 1e17m)
-        {
-            // Redis keeps 17 decimal places, and rounds 5 to the even digit.
-            return Math.Round(a + b, 17).ToString("0.#################", CultureInfo.InvariantCulture) is var sum
-                && sum != "-0" ? sum : "0";
-        }
-        _ = TryRead(left, out double x);
-        _ = TryRead(right, out double y);
-        if (!double.IsFinite(x + y))
-        {
-            return null;
-        }
-        var text = TextOf(x + y);
-        return text.Contains('e', StringComparison.Ordinal) ? WithoutExponent(x + y) : text;
     }
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using KeraLua;
 using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;
 
@@ -10,6 +11,8 @@ namespace Synod.Api.Redis.Scripts;
 /// <summary>The functions of .NET that scripts call. They never raise an error in Lua, but return it.</summary>
 internal sealed class ScriptCalls
 {
+    private const string OtherKey = "CROSSSLOT a script of Synod can use only the key that it was called with";
+
     private readonly AnswerBuffer _answer = new(RespLimits.OutcomeBytesMax);
     private readonly ReplyWriter _reply;
     private readonly ScriptMemory _memory;
@@ -22,6 +25,11 @@ internal sealed class ScriptCalls
         _memory = memory;
         _reply = new ReplyWriter(_answer);
         Call = state => Unlimited(state, Execute);
+        FailForMemory = state => Unlimited(state, _ =>
+        {
+            Refuse(ScriptSandbox.TooMuchMemory);
+            return 0;
+        });
         ToError = state => Unlimited(state, lua =>
         {
             var text = lua.ToString(1);
@@ -35,6 +43,9 @@ internal sealed class ScriptCalls
 
     /// <summary>Turns a text into an error that a script can return.</summary>
     public LuaFunction ToError { get; }
+
+    /// <summary>Reports that the script has caught the error of the memory limit.</summary>
+    public LuaFunction FailForMemory { get; }
 
     /// <summary>Sets the register for the next script.</summary>
     public void Begin(RegisterEdit register, Arguments arguments)
@@ -56,8 +67,8 @@ internal sealed class ScriptCalls
             // An exception must not cross the frames of Lua.
             var lua = Lua.FromIntPtr(state);
             lua.PushNil();
-            PushError(lua, e is AnswerTooLongException
-                ? Errors.AnswerTooLong : $"ERR a defect in Synod prevented the command: {e.GetType().Name}");
+            PushError(lua, Refuse(e is AnswerTooLongException
+                ? Errors.AnswerTooLong : $"ERR a defect in Synod prevented the command: {e.GetType().Name}"));
             return 2;
         }
         finally
@@ -126,15 +137,24 @@ internal sealed class ScriptCalls
         }
         if (CommandTable.Find(arguments[0].Span) is not { IsInternal: false } function)
         {
-            return "ERR Unknown Redis command called from script: scripts of Synod can use commands on their key";
+            return Refuse(
+                "ERR Unknown Redis command called from script: scripts of Synod can use commands on their key");
         }
         if (!function.Accepts(arguments.Count))
         {
-            return "ERR Wrong number of args calling Redis command from script";
+            return arguments.Count > 2 && SeveralKeys.Knows(function.Name)
+                ? Refuse(OtherKey) : "ERR Wrong number of args calling Redis command from script";
         }
         return arguments[function.KeyIndex].Span.SequenceEqual(_key) && _key is not null
             ? null
-            : "CROSSSLOT a script of Synod can use only the key that it was called with";
+            : Refuse(OtherKey);
+    }
+
+    /// <summary>Makes the script fail, also if it catches the error; see <see cref="RegisterEdit.Refuse"/>.</summary>
+    private string Refuse(string error)
+    {
+        _register!.Refusal ??= error;
+        return error;
     }
 
     /// <summary>

@@ -10,7 +10,8 @@ internal static class ScriptChange
     /// <summary>The name of the change. It has the arguments of EVAL.</summary>
     public static readonly byte[] Name = "eval"u8.ToArray();
 
-    public static readonly KeyCommand[] All = [new("eval", -3, false, Execute, KeyIndex: 3) { IsInternal = true }];
+    public static readonly KeyCommand[] All =
+        [new("eval", -3, false, Execute, KeyIndex: 3) { IsInternal = true, ReadsTimeToLiveFrom = 0 }];
 
     /// <summary>
     /// Interpreters that are not in use. They live as long as the process or are disposed: if the garbage collector ended

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using KeraLua;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
@@ -18,8 +17,8 @@ internal sealed class ScriptSandbox : IDisposable
     public const int InstructionsMax = 200_000;
 
     /// <summary>
-    /// The maximum time of a script in milliseconds. Single instructions can be slow, for example a search in a long
-    /// text.
+    /// The maximum processor time of a script in milliseconds. Single instructions can be slow, for example a search in
+    /// a long text.
     /// </summary>
     private const int MillisecondsMax = 100;
 
@@ -32,13 +31,17 @@ internal sealed class ScriptSandbox : IDisposable
     /// <summary>The maximum number of compiled scripts that an interpreter keeps.</summary>
     private const int CompiledMax = 256;
 
+    /// <summary>The error for a script that has reached its memory limit.</summary>
+    public static readonly string TooMuchMemory =
+        $"ERR the script was stopped at {MemoryBytesMax} bytes of memory; nothing was changed";
+
     private readonly ScriptMemory _memory = new();
     private readonly Dictionary<string, int> _compiled = new(StringComparer.Ordinal);
     private readonly ScriptCalls _calls;
     private readonly LuaHookFunction _check;
     private readonly Lua _lua;
     private readonly int _globals;
-    private long _started;
+    private ProcessorTime _time;
     private int _instructions;
 
     public ScriptSandbox()
@@ -56,7 +59,8 @@ internal sealed class ScriptSandbox : IDisposable
         }
         _lua.PushCFunction(_calls.Call);
         _lua.PushCFunction(_calls.ToError);
-        if (_lua.PCall(2, 1, 0) != LuaStatus.OK)
+        _lua.PushCFunction(_calls.FailForMemory);
+        if (_lua.PCall(3, 1, 0) != LuaStatus.OK)
         {
             throw new InvalidOperationException(_lua.ToString(-1));
         }
@@ -92,7 +96,7 @@ internal sealed class ScriptSandbox : IDisposable
         }
         PushGlobals(script, arguments);
         script.SetUpValue(-2, 1);
-        (_instructions, _started) = (0, Stopwatch.GetTimestamp());
+        (_instructions, _time) = (0, ProcessorTime.Start());
         script.SetHook(_check, LuaHookMask.Count | LuaHookMask.Call, InstructionsPerCheck);
         _calls.Begin(register, arguments);
         _memory.AllowMore(MemoryBytesMax);
@@ -101,20 +105,22 @@ internal sealed class ScriptSandbox : IDisposable
         _memory.IsLimited = false;
         var answer = new ScriptAnswer(script, reply);
         var isDone = false;
+        IsBroken = status is LuaStatus.Yield or LuaStatus.ErrMem;
         switch (status)
         {
+            case var _ when register.Refusal is { } refusal:
+                reply.Error(refusal);
+                break;
             case LuaStatus.OK:
                 isDone = answer.TryWrite(results);
                 break;
             case LuaStatus.Yield:
-                IsBroken = true;
                 reply.Error(
                     $"ERR the script was stopped, because it needs more than {InstructionsMax} instructions or"
-                    + $" {MillisecondsMax} ms; nothing was changed");
+                    + $" {MillisecondsMax} ms of processor time; nothing was changed");
                 break;
             case LuaStatus.ErrMem:
-                IsBroken = true;
-                reply.Error($"ERR the script was stopped at {MemoryBytesMax} bytes of memory; nothing was changed");
+                reply.Error(TooMuchMemory);
                 break;
             default:
                 answer.WriteFailure();
@@ -135,7 +141,7 @@ internal sealed class ScriptSandbox : IDisposable
     {
         var @event = LuaDebug.FromIntPtr(call).Event;
         _instructions += @event == LuaHookEvent.Count ? InstructionsPerCheck : 0;
-        if (_instructions < InstructionsMax && Stopwatch.GetElapsedTime(_started).TotalMilliseconds < MillisecondsMax)
+        if (_instructions < InstructionsMax && !_time.Exceeds(TimeSpan.FromMilliseconds(MillisecondsMax)))
         {
             return;
         }

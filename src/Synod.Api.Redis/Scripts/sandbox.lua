@@ -1,7 +1,7 @@
 -- Prepares the libraries of a new interpreter, once, before any script runs.
 -- "call" executes a command of Redis: it returns the answer, or nil and the error.
 -- A call back from C into Lua cannot be interrupted, so functions that do that are replaced or removed.
-local call, to_error = ...
+local call, to_error, fail_for_memory = ...
 local error, ipairs, type, pairs, next = error, ipairs, type, pairs, next
 local setmetatable, raw_tostring, math_type = setmetatable, tostring, math.type
 local find, sub, raw_gsub, raw_sort = string.find, string.sub, string.gsub, table.sort
@@ -128,6 +128,14 @@ redis = {
   replicate_commands = function() return true end,
   set_repl = function() end,
 }
+
+-- Redis has no limit on the memory of a script, so a script must not take this error for one that it expects.
+local raw_pcall = pcall
+local function checked(is_done, ...)
+  if not is_done and ... == 'not enough memory' then fail_for_memory() end
+  return is_done, ...
+end
+function pcall(...) return checked(raw_pcall(...)) end
 
 string.dump = nil
 for _, name in ipairs {

@@ -16,6 +16,12 @@ internal sealed class ClientSession(long id, EndPoint? remote, EndPoint? local, 
     /// <summary>The version of the protocol for answers: 2 or 3.</summary>
     public int Protocol { get; set; } = 2;
 
+    /// <summary>
+    /// The database of the last SELECT, also if it was refused. Clients go on after that error, and their commands must
+    /// not reach database 0.
+    /// </summary>
+    public long Database { get; set; }
+
     /// <summary>The name that the client gave itself.</summary>
     public string Name { get; set; } = "";
 

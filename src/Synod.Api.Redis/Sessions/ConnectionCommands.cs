@@ -128,8 +128,10 @@ internal static class ConnectionCommands
         if (!Numbers.TryRead(command.Arguments[1], out long index))
         {
             reply.Error(Errors.NoInteger);
+            return;
         }
-        else if (index != 0)
+        session.Database = index < 0 ? session.Database : index;
+        if (index != 0)
         {
             reply.Error("ERR DB index is out of range");
         }
@@ -149,7 +151,7 @@ internal static class ConnectionCommands
     {
         session.Transaction.Discard();
         session.Channels.Clear();
-        session.Name = "";
+        (session.Name, session.Database) = ("", 0);
         session.Login.LogOut();
         reply.Protocol = session.Protocol = 2;
         reply.Simple("RESET"u8);

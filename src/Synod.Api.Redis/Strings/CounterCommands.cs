@@ -78,7 +78,7 @@ internal static class CounterCommands
             reply.Error(Errors.NoFloat);
             return;
         }
-        if (Numbers.Add(value, arguments[2]) is not { } sum)
+        if (DecimalSum.Of(value, arguments[2]) is not { } sum)
         {
             reply.Error(Errors.NotFinite);
             return;

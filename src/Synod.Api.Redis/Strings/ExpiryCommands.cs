@@ -14,20 +14,25 @@ internal static class ExpiryCommands
 
     public static readonly KeyCommand[] All =
     [
-        new("expire", -3, false, (register, arguments, reply) =>
-            Expire(register, arguments, reply, ExpiryUnit.Seconds)),
-        new("pexpire", -3, false, (register, arguments, reply) =>
-            Expire(register, arguments, reply, ExpiryUnit.Milliseconds)),
-        new("expireat", -3, false, (register, arguments, reply) =>
-            Expire(register, arguments, reply, ExpiryUnit.UnixSeconds)),
-        new("pexpireat", -3, false, (register, arguments, reply) =>
-            Expire(register, arguments, reply, ExpiryUnit.UnixMilliseconds)),
+        Setting("expire", ExpiryUnit.Seconds),
+        Setting("pexpire", ExpiryUnit.Milliseconds),
+        Setting("expireat", ExpiryUnit.UnixSeconds),
+        Setting("pexpireat", ExpiryUnit.UnixMilliseconds),
         new("persist", 2, false, Persist),
-        new("ttl", 2, true, (register, _, reply) => reply.Integer(Remaining(register, 0, 1000))),
-        new("pttl", 2, true, (register, _, reply) => reply.Integer(Remaining(register, 0, 1))),
-        new("expiretime", 2, true, (register, _, reply) => reply.Integer(Remaining(register, register.Now, 1000))),
-        new("pexpiretime", 2, true, (register, _, reply) => reply.Integer(Remaining(register, register.Now, 1))),
+        Reading("ttl", static register => Remaining(register, 0, 1000)),
+        Reading("pttl", static register => Remaining(register, 0, 1)),
+        Reading("expiretime", static register => Remaining(register, register.Now, 1000)),
+        Reading("pexpiretime", static register => Remaining(register, register.Now, 1)),
     ];
+
+    private static KeyCommand Setting(string name, ExpiryUnit unit) =>
+        new(name, -3, false, (register, arguments, reply) => Expire(register, arguments, reply, unit))
+        {
+            ReadsTimeToLiveFrom = 4, // GT and LT compare with it.
+        };
+
+    private static KeyCommand Reading(string name, Func<RegisterEdit, long> read) =>
+        new(name, 2, true, (register, _, reply) => reply.Integer(read(register))) { ReadsTimeToLiveFrom = 0 };
 
     private static long Remaining(RegisterEdit register, long from, int divisor)
     {

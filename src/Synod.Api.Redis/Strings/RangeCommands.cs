@@ -41,7 +41,9 @@ internal static class RangeCommands
         }
         if (register.Allows(ValueKind.String, reply))
         {
-            var (from, count) = Clip(start, end, register.Value.Length);
+            // Unlike in a list, an end before the first byte means the first byte.
+            var (from, count) = start < 0 && end < start
+                ? (0, 0) : Clip(start, Math.Max(end, -register.Value.Length), register.Value.Length);
             reply.Bulk(register.Value.Slice(from, count));
         }
     }
@@ -79,7 +81,7 @@ internal static class RangeCommands
     {
         if (offset > RespLimits.ArgumentBytesMax - part.Length)
         {
-            reply.Error(Errors.TooLong);
+            register.Refuse(Errors.TooLong, reply);
             return false;
         }
         var old = register.Value;

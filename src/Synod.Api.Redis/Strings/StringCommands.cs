@@ -125,7 +125,7 @@ internal static class StringCommands
     {
         if (register.Kind == ValueKind.Lock)
         {
-            reply.Error("WRONGTYPE the key is a lock; UNLOCK frees it, and DEL removes it by force");
+            register.Refuse("WRONGTYPE the key is a lock; UNLOCK frees it, and DEL removes it by force", reply);
         }
         return register.Kind == ValueKind.Lock;
     }

@@ -1,4 +1,5 @@
 using Synod.Api.Redis.Protocol;
+using Synod.Registers.Requests;
 
 namespace Synod.Api.Redis.Transactions;
 
@@ -13,12 +14,13 @@ internal sealed class Transaction
 
     private readonly List<Command> _queued = [];
     private byte[]? _key;
+    private WatchRequest? _watch;
 
     /// <summary>Whether MULTI was called.</summary>
     public bool IsOpen { get; private set; }
 
-    /// <summary>Whether a command was refused; EXEC fails then.</summary>
-    public bool IsFaulty { get; set; }
+    /// <summary>The error for EXEC if a command or a WATCH was refused; otherwise null.</summary>
+    public string? Fault { get; private set; }
 
     /// <summary>The number of queued commands, or -1 without a transaction.</summary>
     public int QueuedCount => IsOpen ? _queued.Count : -1;
@@ -29,8 +31,8 @@ internal sealed class Transaction
     /// <summary>The key of the transaction; null if it has none yet.</summary>
     public ReadOnlyMemory<byte>? Key => _key;
 
-    /// <summary>The version of the watched key when WATCH was called; null if no key is watched.</summary>
-    public ulong? WatchedVersion { get; private set; }
+    /// <summary>The state of the watched key when WATCH was called; null if no key is watched.</summary>
+    public WatchedState? Watched { get; private set; }
 
     /// <summary>The queued commands.</summary>
     public IReadOnlyList<Command> Queued => _queued;
@@ -49,13 +51,20 @@ internal sealed class Transaction
         QueuedBytes += command.Bytes.Length;
     }
 
-    /// <summary>Watches a key that <see cref="Allows"/> has accepted.</summary>
-    public void Watch(ReadOnlySpan<byte> key, ulong version)
-    {
-        _key ??= key.ToArray();
-        // The first version counts if a key is watched twice.
-        WatchedVersion ??= version;
-    }
+    /// <summary>Watches a key that <see cref="Allows"/> has accepted, and that is not watched yet.</summary>
+    public void Watch(WatchRequest watch, WatchedState state) =>
+        (_key, _watch, Watched) = (watch.Key.ToArray(), watch, state);
+
+    /// <summary>
+    /// Makes EXEC fail if the refused command belongs to the transaction. Libraries ignore the answer to WATCH, and would
+    /// otherwise commit without its check.
+    /// </summary>
+    /// <param name="name">The name of the command in lower case.</param>
+    /// <param name="error">Its error.</param>
+    public void Refused(string name, string error) => Fault ??=
+        IsOpen ? "EXECABORT Transaction discarded because of previous errors."
+        : name == "watch" ? $"{TransactionChange.Aborted}WATCH has failed with {error}"
+        : null;
 
     /// <summary>Ends the transaction and forgets the watched key.</summary>
     public void Discard()
@@ -63,7 +72,7 @@ internal sealed class Transaction
         _queued.Clear();
         _key = null;
         QueuedBytes = 0;
-        WatchedVersion = null;
-        IsOpen = IsFaulty = false;
+        _watch?.Release();
+        (_watch, Watched, Fault, IsOpen) = (null, null, null, false);
     }
 }

@@ -1,28 +1,45 @@
 using System.Globalization;
+using System.Text;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
+using Synod.Registers.Requests;
 
 namespace Synod.Api.Redis.Transactions;
 
 /// <summary>Executes the commands of a transaction on one register, if its watched version is still the same.</summary>
 internal static class TransactionChange
 {
+    /// <summary>The beginning of the error for a transaction that Synod refuses. The reason follows.</summary>
+    public const string Aborted = "EXECABORT Transaction discarded because of: ";
+
+    private const int FirstCommand = 3;
+
+    /// <summary>Precedes the version of an empty register. Older nodes read it as the sign of the number.</summary>
+    private const char EmptyMark = '+';
+
     /// <summary>The name of the change. Its arguments: the key, the watched version or nothing, the commands.</summary>
     public static readonly byte[] Name = "exec"u8.ToArray();
 
-    public static readonly KeyCommand[] All = [new("exec", -3, false, Execute) { IsInternal = true }];
+    public static readonly KeyCommand[] All =
+        [new("exec", -3, false, Execute) { IsInternal = true, FirstCommand = FirstCommand }];
+
+    /// <summary>The argument for the watched version.</summary>
+    public static byte[] Encode(WatchedState? watched) => watched is { } state
+        ? Encoding.ASCII.GetBytes(
+            string.Create(CultureInfo.InvariantCulture, $"{(state.IsEmpty ? EmptyMark : null)}{state.Version}"))
+        : [];
 
     private static void Execute(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
         if (!arguments[2].IsEmpty
             && (!ulong.TryParse(arguments[2], CultureInfo.InvariantCulture, out var version)
-                || version != register.Version))
+                || !new WatchedState(version, arguments[2][0] == EmptyMark).IsUnchanged(register.Version)))
         {
             reply.NullArray();
             return;
         }
-        reply.Array(arguments.Count - 3);
-        for (var i = 3; i < arguments.Count; i++)
+        reply.Array(arguments.Count - FirstCommand);
+        for (var i = FirstCommand; i < arguments.Count && register.Refusal is null; i++)
         {
             if (Arguments.AreValid(arguments[i]))
             {
@@ -30,8 +47,12 @@ internal static class TransactionChange
             }
             else
             {
-                reply.Error("ERR the command is malformed");
+                register.Refuse("ERR the command is malformed", reply);
             }
+        }
+        if (register.Refusal is { } refusal)
+        {
+            register.Refusal = Aborted + refusal;
         }
     }
 }

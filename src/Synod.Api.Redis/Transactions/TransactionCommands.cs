@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Keys;
 using Synod.Api.Redis.Protocol;
@@ -30,7 +28,7 @@ internal sealed class TransactionCommands(RegisterCalls registers)
         var arguments = command.Arguments;
         if (Refuse(transaction, command) is { } error)
         {
-            transaction.IsFaulty = true;
+            transaction.Refused(arguments.Name, error);
             reply.Error(error);
             return;
         }
@@ -102,21 +100,33 @@ internal sealed class TransactionCommands(RegisterCalls registers)
         }
         for (var i = 1; i < command.Arguments.Count; i++)
         {
-            var key = command.Memory(i);
-            if (!transaction.Allows(key.Span))
+            if (await TryWatchAsync(transaction, command.Memory(i)).ConfigureAwait(false) is { } error)
             {
-                reply.Error(SeveralKeys);
-                return;
-            }
-            var read = await registers.ReadAsync(key).ConfigureAwait(false);
-            if (read.Error is { } error)
-            {
+                transaction.Refused("watch", error);
                 reply.Error(error);
                 return;
             }
-            transaction.Watch(key.Span, read.State.Version);
         }
         reply.Ok();
+    }
+
+    /// <summary>Returns null, or the error for the client.</summary>
+    private async ValueTask<string?> TryWatchAsync(Transaction transaction, ReadOnlyMemory<byte> key)
+    {
+        if (!transaction.Allows(key.Span))
+        {
+            return SeveralKeys;
+        }
+        if (transaction.Watched is not null)
+        {
+            return null; // The first version counts if a key is watched twice.
+        }
+        var (watch, state, error) = await registers.WatchAsync(key).ConfigureAwait(false);
+        if (error is null)
+        {
+            transaction.Watch(watch, state);
+        }
+        return error;
     }
 
     private async ValueTask ExecuteAsync(ClientSession session, Command command, ReplyWriter reply)
@@ -127,27 +137,27 @@ internal sealed class TransactionCommands(RegisterCalls registers)
             reply.Error("ERR EXEC without MULTI");
             return;
         }
-        if (transaction.IsFaulty)
+        if (transaction.Fault is { } fault)
         {
             transaction.Discard();
-            reply.Error("EXECABORT Transaction discarded because of previous errors.");
+            reply.Error(fault);
             return;
         }
         // An empty transaction with a watched key must run, because its answer tells whether the key has changed.
-        if (transaction is { Queued.Count: 0, WatchedVersion: null })
+        if (transaction is { Queued.Count: 0, Watched: null })
         {
             transaction.Discard();
             reply.Array(0);
             return;
         }
-        var version = transaction.WatchedVersion?.ToString(CultureInfo.InvariantCulture) ?? "";
         var change = Command.Of(
             session.Protocol, command.Arguments.Now,
             [
-                TransactionChange.Name, transaction.Key!.Value, Encoding.ASCII.GetBytes(version),
+                TransactionChange.Name, transaction.Key!.Value, TransactionChange.Encode(transaction.Watched),
                 .. transaction.Queued.Select(queued => (ReadOnlyMemory<byte>)queued.Bytes),
             ]);
-        transaction.Discard();
-        reply.Raw((await registers.ChangeAsync(change, session.Protocol).ConfigureAwait(false)).Span);
+        var answer = await registers.ChangeAsync(change, session.Protocol).ConfigureAwait(false);
+        transaction.Discard(); // The watch must last until the change has run.
+        reply.Raw(answer.Span);
     }
 }

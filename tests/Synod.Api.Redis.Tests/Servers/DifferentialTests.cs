@@ -42,12 +42,26 @@ public sealed class DifferentialTests(RedisUnderTest synod, RealRedis redis)
         INCRBYFLOAT s -0.1
         INCRBYFLOAT s x
         INCRBYFLOAT large:float 1e17
+        INCRBYFLOAT large:float 1
+        INCRBYFLOAT large:float 9223372036854775807
+        INCRBYFLOAT large:float -9323372036854775809
+        HINCRBYFLOAT large:floats a 1152921504606846977
+        INCRBYFLOAT odd:float .5
+        INCRBYFLOAT odd:float +25.E-2
+        INCRBYFLOAT odd:float -0.75
+        INCRBYFLOAT odd:float -1e-30
         INCRBYFLOAT small:float 1e-7
         APPEND s xyz
         STRLEN s
         GETRANGE s 0 -2
         GETRANGE s -3 -1
         GETRANGE s 5 1
+        SET one:byte x
+        GETRANGE one:byte -3 -3
+        GETRANGE one:byte 0 -3
+        GETRANGE one:byte -3 -4
+        GETRANGE one:byte 1 -3
+        GETRANGE no:bytes 0 -3
         SETRANGE s 2 __
         SETRANGE s -1 a
         SETRANGE new 3 x
@@ -102,8 +116,9 @@ public sealed class DifferentialTests(RedisUnderTest synod, RealRedis redis)
         PING a b
         ECHO x
         ECHO
-        SELECT 0
         SELECT 99
+        SELECT 0
+        SELECT -1
         SELECT x
         AUTH secret
         AUTH default secret

@@ -1,0 +1,126 @@
+using StackExchange.Redis;
+using Synod.Api.Redis.Tests.Servers;
+using Synod.Registers.Requests;
+
+namespace Synod.Api.Redis.Tests.Transactions;
+
+/// <summary>Clients do not expect the errors that only Synod has. Nothing that depends on the refused command may run.</summary>
+public sealed class RefusalTests(RedisUnderTest server) : IClassFixture<RedisUnderTest>, IDisposable
+{
+    private static readonly string Large = new('x', 200_000);
+
+    private readonly RespClient _client = new(server.Port);
+
+    public void Dispose() => _client.Dispose();
+
+    [Theory]
+    [InlineData("WATCH a b", null)]
+    [InlineData("WATCH", null)]
+    [InlineData("WATCH a", RegisterFailure.NoQuorum)]
+    [InlineData("WATCH a", RegisterFailure.TooManyRequests)]
+    public void A_refused_WATCH_aborts_the_next_transaction_only(string watch, RegisterFailure? failure)
+    {
+        _client.Ask("SET a old");
+        server.Registers.FailureOf = _ => failure;
+        var refusal = _client.Ask(watch);
+        server.Registers.FailureOf = _ => null;
+        Assert.Equal("\"old\"", _client.Ask("GET a"));
+        Assert.Equal(
+            $"-EXECABORT Transaction discarded because of: WATCH has failed with {refusal[1..]}", Run("SET a new"));
+        Assert.Equal("[\"old\"]", Run("GET a"));
+    }
+
+    [Fact]
+    public void UNWATCH_ends_a_refused_WATCH()
+    {
+        _client.Ask("WATCH a b");
+        _client.Ask("UNWATCH");
+        Assert.Equal("[+OK]", Run("SET a new"));
+    }
+
+    [Fact]
+    public async Task A_transaction_of_StackExchange_Redis_with_a_condition_on_another_key_does_not_commit()
+    {
+        await using var connection = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{server.Port}");
+        var transaction = connection.GetDatabase().CreateTransaction();
+        transaction.AddCondition(Condition.KeyNotExists("winner"));
+        transaction.AddCondition(Condition.KeyNotExists("closed"));
+        _ = transaction.StringSetAsync("winner", "me", flags: CommandFlags.FireAndForget);
+        await Assert.ThrowsAsync<RedisServerException>(() => transaction.ExecuteAsync());
+        Assert.Equal("nil", _client.Ask("GET winner"));
+    }
+
+    [Theory]
+    [InlineData("ZADD full 1 a{0}", "ZADD full 2 b{0}")]
+    [InlineData("HSET full a {0}", "HSET full b {0}")]
+    [InlineData("SADD full a{0}", "SADD full b{0}")]
+    [InlineData("RPUSH full {0}", "RPUSH full {0}")]
+    [InlineData("SET full {0}", "SETRANGE full 5000000 {0}")]
+    [InlineData("ZADD full 1 a", "ZRANGE full - + BYLEX")]
+    [InlineData("SADD full a", "SRANDMEMBER full -1000000")]
+    [InlineData("LOCK full me 100000", "SET full a")]
+    public void A_refusal_inside_a_transaction_or_a_script_fails_all_of_it(string setup, string refused)
+    {
+        (setup, refused) = (setup.Replace("{0}", Large), refused.Replace("{0}", Large));
+        _client.Ask("DEL full");
+        _client.Ask(setup);
+        _client.Ask("PERSIST full");
+        var error = _client.Ask(refused);
+        Assert.StartsWith("-", error, StringComparison.Ordinal);
+
+        Assert.Equal(
+            $"-EXECABORT Transaction discarded because of: {error[1..]}", Run("EXPIRE full 100", refused, "TYPE full"));
+        Assert.Equal(error, _client.Ask(
+            ["EVAL", "redis.call('expire', KEYS[1], 100) redis.pcall(unpack(ARGV)) return 1", "1", "full", .. refused.Split(' ')]));
+        Assert.Equal("-1", _client.Ask("TTL full"));
+    }
+
+    [Theory]
+    [InlineData("redis.pcall('get', 'other')", "-CROSSSLOT")]
+    [InlineData("redis.pcall('exists', KEYS[1], 'other')", "-CROSSSLOT")]
+    [InlineData("pcall(redis.call, 'publish', 'channel', 'text')", "-ERR Unknown Redis command")]
+    [InlineData("pcall(string.rep, 'x', 1e8)", "-ERR the script was stopped")]
+    public void A_script_cannot_catch_a_refusal(string call, string error)
+    {
+        Assert.StartsWith(
+            error, _client.Ask("EVAL", $"redis.call('set', KEYS[1], 1) {call} return 1", "1", "caught"),
+            StringComparison.Ordinal);
+        Assert.Equal("nil", _client.Ask("GET caught"));
+    }
+
+    [Fact]
+    public void A_refusal_in_a_pipeline_fails_its_command_only()
+    {
+        _client.Send([
+            .. RespClient.Encode("SET", "piped", "a"), .. RespClient.Encode("SETRANGE", "piped", "5000000", "b"),
+            .. RespClient.Encode("APPEND", "piped", "c")]);
+        Assert.Equal(
+            ["+OK", "-ERR", "2"], Enumerable.Range(0, 3).Select(_ => _client.Read().Split(' ')[0]).ToList());
+    }
+
+    [Theory]
+    [InlineData("FLUSHDB", "SELECT 0")]
+    [InlineData("FLUSHALL", "RESET")]
+    [InlineData("DEL zero", "SELECT 0")]
+    [InlineData("SET zero other", "SELECT 0")]
+    [InlineData("GET zero", "SELECT 0")]
+    [InlineData("MGET zero zero", "SELECT 0")]
+    [InlineData("KEYS *", "SELECT 0")]
+    public void After_a_refused_SELECT_no_command_reaches_database_0(string command, string back)
+    {
+        _client.Ask("SET zero mine");
+        Assert.Equal("-ERR DB index is out of range", _client.Ask("SELECT 1"));
+        Assert.StartsWith("-ERR Synod has only database 0", _client.Ask(command), StringComparison.Ordinal);
+        Assert.StartsWith("-", Run(command), StringComparison.Ordinal);
+        Assert.Equal("+PONG", _client.Ask("PING"));
+        _client.Ask(back);
+        Assert.Equal("\"mine\"", _client.Ask("GET zero"));
+    }
+
+    private string Run(params string[] commands)
+    {
+        _client.Ask("MULTI");
+        Array.ForEach(commands, command => _client.Ask(command));
+        return _client.Ask("EXEC");
+    }
+}
