@@ -134,7 +134,7 @@ run_test_projects() {
     report_test_project "$name"
   done
   run_side_projects &
-  run_test_project Synod.EndToEnd.Tests 0 Synod.EndToEnd.Tests 'FullyQualifiedName!~.Packaging.'
+  run_test_project Synod.EndToEnd.Tests 0 Synod.EndToEnd.Tests 'FullyQualifiedName!~.Packaging.&Category!=Long'
   wait
   trap - INT TERM
   for name in Synod.EndToEnd.Tests "${side_projects[@]}" Packages "${background_projects[@]}"; do

@@ -49,13 +49,9 @@ internal sealed class Counter : IStateMachine
 
         public bool WriteSlice(ByteWriter into, int bytesMax)
         {
-            if (Written > 0)
-            {
-                return false;
-            }
             Add(total).CopyTo(into.Take(8));
             Written = 1;
-            return true;
+            return false;
         }
 
         public void Close()

@@ -9,7 +9,6 @@ namespace Synod.EndToEnd.Tests;
 /// </summary>
 internal sealed class NodeUnderTest : IAsyncDisposable
 {
-    private readonly string _executable;
     private readonly NodePlace _place;
     private readonly IReadOnlyList<string> _arguments;
     private readonly StringBuilder _log = new();
@@ -19,7 +18,7 @@ internal sealed class NodeUnderTest : IAsyncDisposable
         string executable, string name, string directory, int clientPort, int peerPort, string cluster,
         NodePlace? place = null)
     {
-        _executable = executable;
+        Executable = executable;
         _place = place ?? NodePlace.Here;
         Name = name;
         DataDirectory = Path.Combine(directory, name);
@@ -35,6 +34,9 @@ internal sealed class NodeUnderTest : IAsyncDisposable
             "--initial-cluster", cluster, "--stop-with-stdin",
         ];
     }
+
+    /// <summary>The build of the next start.</summary>
+    public string Executable { get; set; }
 
     public string Name { get; }
 
@@ -79,13 +81,13 @@ internal sealed class NodeUnderTest : IAsyncDisposable
     /// <summary>Starts it, with further flags after the usual ones.</summary>
     public void Start(params string[] more)
     {
-        string[] command = [.. _place.Launcher, _executable, .. _arguments, .. more];
+        string[] command = [.. _place.Launcher, Executable, .. _arguments, .. more];
         StartProcess(command[0], command[1..]);
     }
 
     /// <summary>Starts it as the child of another program, which ends as it does.</summary>
     public void StartUnder(string program, params string[] arguments) =>
-        StartProcess(program, [.. arguments, _executable, .. _arguments]);
+        StartProcess(program, [.. arguments, Executable, .. _arguments]);
 
     private void StartProcess(string program, IReadOnlyList<string> arguments)
     {

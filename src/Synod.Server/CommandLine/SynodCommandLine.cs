@@ -81,7 +81,8 @@ internal static class SynodCommandLine
         }
     }
 
-    private static RootCommand BuildRoot()
+    /// <summary>All commands with their options.</summary>
+    public static RootCommand BuildRoot()
     {
         var root = new RootCommand("Synod: a replicated store for clients of etcd, Redis, ZeroMQ, ZODB and S3.");
         root.Add(ServeCommand.Build());

@@ -33,14 +33,15 @@ internal sealed class FinalProbe(RegisterWorld world) : IKeyCaller
             return;
         }
         world.ClientsRest = true;
-        _waiting = _core.Count * (world.Options.Lists + world.Options.Values);
+        var values = world.Options.Values + (world.Options.HasWatcher ? 1 : 0);
+        _waiting = _core.Count * (world.Options.Lists + values);
         foreach (var machine in _core)
         {
             for (var i = 0; i < world.Options.Lists; i++)
             {
                 Call(machine, KeyOperationKind.Append, KeyNames.ListAt(i));
             }
-            for (var i = 0; i < world.Options.Values; i++)
+            for (var i = 0; i < values; i++)
             {
                 Call(machine, KeyOperationKind.Look, KeyNames.ValueAt(i));
             }

@@ -1,0 +1,76 @@
+using Synod.Client;
+
+namespace Synod.Embedding.Tests;
+
+/// <summary>The data directories of an application with a release of the package open with their whole state.</summary>
+public sealed class StoredApplicationTests : IDisposable
+{
+    private const int Commands = 100;
+    private const long Total = Commands * (Commands + 1) / 2;
+
+    private readonly string _directory = Directory.CreateTempSubdirectory("synod-stored-").FullName;
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    [Theory]
+    [InlineData(4)]
+    public async Task Every_member_has_the_state_machine_and_the_keys_and_takes_commands(int format)
+    {
+        var archive = Release.PathOf($"format-{format}-application.tar.br");
+        if (Release.IsRecording && !File.Exists(archive))
+        {
+            await RecordAsync(archive);
+        }
+        DirectoryArchive.Unpack(archive, _directory);
+        await RunAsync(_directory, async nodes =>
+        {
+            foreach (var node in nodes)
+            {
+                Assert.Equal(Total, await node.StateMachine<Counter>("counter").ReadAsync(counter => counter.Total));
+                Assert.Equal("hello", $"{(await node.Client.Keys.GetAsync("greeting"))?.Value}");
+            }
+            (await nodes[0].StateMachine<Counter>("counter").ExecuteAsync(Counter.Add(1))).EnsureDone();
+            Assert.Equal(Total + 1, await nodes[2].StateMachine<Counter>("counter").ReadAsync(counter => counter.Total));
+        });
+    }
+
+    private static async Task RunAsync(string directory, Func<SynodNode[], Task> use)
+    {
+        var nodes = await Task.WhenAll(Enumerable.Range(1, 3).Select(number =>
+        {
+            var options = new SynodNodeOptions
+            {
+                Name = $"n{number}",
+                DataDirectory = Path.Combine(directory, $"n{number}"),
+                RequestTimeout = TimeSpan.FromMinutes(1),
+                StartTimeout = TimeSpan.FromMinutes(2),
+            }.AddStateMachine<Counter>("counter");
+            options.StateMachines[0] = options.StateMachines[0] with { Snapshots = new() { EveryDecrees = 30, JournalPerSnapshotMin = 0 } };
+            // The addresses of the members are part of the cluster's identity.
+            Enumerable.Range(1, 3).ToList().ForEach(member => options.Members[$"n{member}"] = $"http://127.181.9.{member}:2380");
+            return SynodNode.StartAsync(options);
+        }));
+        try
+        {
+            await use(nodes);
+        }
+        finally
+        {
+            await Task.WhenAll(nodes.Select(node => node.DisposeAsync().AsTask()));
+        }
+    }
+
+    private async Task RecordAsync(string archive)
+    {
+        var directory = Path.Combine(_directory, "recorded");
+        await RunAsync(directory, async nodes =>
+        {
+            (await nodes[0].Client.Keys.PutAsync("greeting", "hello")).EnsureDone();
+            for (var i = 1; i <= Commands; i++)
+            {
+                (await nodes[i % 3].StateMachine<Counter>("counter").ExecuteAsync(Counter.Add(i))).EnsureDone();
+            }
+        });
+        DirectoryArchive.Pack(directory, archive);
+    }
+}

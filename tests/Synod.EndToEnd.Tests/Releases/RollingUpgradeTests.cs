@@ -1,0 +1,194 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Xunit.Abstractions;
+
+namespace Synod.EndToEnd.Tests.Releases;
+
+/// <summary>
+/// Three members of the release are upgraded one by one under load. The release is built from the history, which takes
+/// minutes, so only <c>./test.sh --long</c> runs these tests.
+/// </summary>
+[Trait("Category", "Long")]
+public sealed class RollingUpgradeTests(ITestOutputHelper output)
+{
+    private const int WritesPerStep = 5;
+
+    private readonly ConcurrentQueue<(string Store, NodeUnderTest Node, string Name)> _acknowledged = new();
+    private volatile bool _isOver;
+
+    /// <summary>Writes a name through a node, or looks for it. The result is whether that has succeeded.</summary>
+    private sealed record Store(
+        string Name, Func<NodeUnderTest, string, Task<bool>> Write, Func<NodeUnderTest, string, Task<bool>> Has);
+
+    public static TheoryData<string> Releases => ["9eebabd3"];
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task Every_store_takes_writes_in_every_mixture_and_loses_none(string commit)
+    {
+        var old = Path.Combine(await BuildAsync(commit, "src/Synod.Server"), "synod");
+        using var clients = new AllStores();
+        await using var cluster = await TestCluster.StartAsync(
+            output, [.. Enumerable.Repeat(NodePlace.Here, 3)],
+            created => Task.Run(() => created.Nodes.ToList().ForEach(node => node.Executable = old)), clients.Flags);
+        await clients.WaitUntilServingAsync(cluster.Nodes);
+        (await clients.S3Async(cluster.Nodes[0], "PUT", "bucket")).EnsureSuccessStatusCode();
+        var stores = StoresOf(clients);
+        var writers = Task.WhenAll(stores.SelectMany(_ => cluster.Nodes, WriteAsync));
+        try
+        {
+            foreach (var node in cluster.Nodes)
+            {
+                await WaitForWritesAsync(stores, cluster.Nodes);
+                Assert.Equal(0, await node.TerminateAsync());
+                await WaitForWritesAsync(stores, cluster.Nodes.Except([node]));
+                node.Executable = await SynodExecutable.PathAsync();
+                node.Start(clients.FlagsOf(node));
+            }
+            await WaitForWritesAsync(stores, cluster.Nodes);
+
+            // The others refill a member with what both versions have stored.
+            await cluster.Nodes[0].KillAsync();
+            cluster.Nodes[0].Wipe();
+            cluster.Nodes[0].Start(clients.FlagsOf(cluster.Nodes[0]));
+            await WaitForWritesAsync(stores, cluster.Nodes);
+        }
+        finally
+        {
+            _isOver = true;
+        }
+        await writers;
+        foreach (var (index, (store, _, name)) in _acknowledged.Index())
+        {
+            var node = cluster.Nodes[index % cluster.Nodes.Count];
+            Assert.True(await stores.Single(s => s.Name == store).Has(node, name), $"{node.Name} lacks {name} in {store}");
+        }
+        output.WriteLine(string.Join(", ", _acknowledged.CountBy(write => write.Store)));
+    }
+
+    /// <summary>A member of the sample adds to its counter until it is told to stop, and is ready after its first command.</summary>
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task A_state_machine_takes_commands_in_every_mixture_and_has_one_state(string commit)
+    {
+        const string Sample = "Synod.Samples.StateMachine";
+        var old = await BuildAsync(commit, $"samples/{Sample}");
+        var present = Path.Combine(SynodExecutable.Root, "samples", Sample, "bin/Release/net10.0");
+        var (directory, port) = (Directory.CreateTempSubdirectory("synod-test-"), TestPorts.Take(40));
+        var members = Enumerable.Range(1, 3).Select(number => Start(old, number)).ToArray();
+        try
+        {
+            await Task.WhenAll(members.Select(async member => Assert.Equal("ready", await AskAsync(member))));
+            for (var i = 0; i < members.Length; i++)
+            {
+                var before = long.Parse((await AskAsync(members[i], "total"))!, null);
+                members[i].Kill();
+                await members[i].WaitForExitAsync();
+                members[i] = Start(present, i + 1);
+                Assert.Equal("ready", await AskAsync(members[i]));
+                Assert.InRange(long.Parse((await AskAsync(members[i], "total"))!, null), before + 1, long.MaxValue);
+            }
+            await Task.WhenAll(members.Select(async member => Assert.Equal("stopped", await AskAsync(member, "stop"))));
+            Assert.Single((await Task.WhenAll(members.Select(member => AskAsync(member, "total")))).Distinct());
+        }
+        finally
+        {
+            Array.ForEach(members, member => member.Kill());
+            await Task.WhenAll(members.Select(member => member.WaitForExitAsync()));
+            directory.Delete(recursive: true);
+        }
+
+        Process Start(string build, int number) => Process.Start(new ProcessStartInfo(
+            Path.Combine(build, Sample), ["member", $"{number}", Path.Combine(directory.FullName, $"n{number}"), $"{port}"])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        })!;
+    }
+
+    private static async Task<string?> AskAsync(Process member, string? line = null)
+    {
+        await member.StandardInput.WriteAsync(line is null ? "" : line + "\n");
+        return await member.StandardOutput.ReadLineAsync().WaitAsync(TestCluster.Patience);
+    }
+
+    /// <summary>Builds a project of a commit, once. Returns the directory of the result.</summary>
+    private static async Task<string> BuildAsync(string commit, string project)
+    {
+        var result = Path.Combine(SynodExecutable.Root, "artifacts", $"version-{commit}", Path.GetFileName(project));
+        var line = $"""
+            set -euo pipefail; source=$(mktemp -d); trap 'rm -rf "$source"' EXIT
+            git -C "$1" archive {commit} | tar x -C "$source"
+            dotnet build "$source/{project}" -c Release -v q -p:RunAnalyzers=false -p:SkipBrowserExplorer=true -o "$2.new"
+            mv "$2.new" "$2"
+            """;
+        if (!Directory.Exists(result))
+        {
+            using var build = Process.Start("bash", ["-c", line, "build", SynodExecutable.Root, result]);
+            await build.WaitForExitAsync();
+            Assert.Equal(0, build.ExitCode);
+        }
+        return result;
+    }
+
+    private static Store[] StoresOf(AllStores clients) =>
+    [
+        new("keys",
+            async (node, name) => (await RunningCommand.EtcdctlAsync(node.ClientUrl, "put", name, "x")).ExitCode == 0,
+            async (node, name) => (await RunningCommand.EtcdctlAsync(node.ClientUrl, "get", name)).Output == $"{name}\nx\n"),
+        new("registers",
+            async (node, name) => await clients.RedisAsync(node, "set", name, "x", "ex", "3600") == "OK"
+                && int.TryParse(await clients.RedisAsync(node, "ttl", name), out var left) && left > 3000,
+            async (node, name) => int.Parse(await clients.RedisAsync(node, "ttl", name), null) is > 0 and <= 3600),
+        new("objects",
+            async (node, name) => (await clients.S3Async(node, "PUT", $"bucket/{name}", ContentOf(name))).IsSuccessStatusCode,
+            async (node, name) =>
+                await (await clients.S3Async(node, "GET", $"bucket/{name}")).Content.ReadAsStringAsync() == ContentOf(name)),
+        new("zodb",
+            async (node, name) =>
+            {
+                await using var database = clients.Zodb(node, TestCluster.RequestTimeout);
+                return await database.WriteAsync(notes =>
+                {
+                    notes.Lines.Add(name);
+                    return Task.FromResult(true);
+                });
+            },
+            async (node, name) =>
+            {
+                await using var database = clients.Zodb(node, TestCluster.Patience);
+                return await database.ReadAsync(notes => Task.FromResult(notes.Lines.Contains(name)));
+            }),
+    ];
+
+    /// <summary>Long enough to be stored in a chunk.</summary>
+    private static string ContentOf(string name) => name.PadRight(100_000);
+
+    private async Task WriteAsync(Store store, NodeUnderTest node)
+    {
+        for (var number = 0; !_isOver; number++)
+        {
+            var name = $"{node.Name}-{number}";
+            try
+            {
+                if (node.IsRunning && await store.Write(node, name))
+                {
+                    _acknowledged.Enqueue((store.Name, node, name));
+                }
+            }
+            catch (Exception e) when (e is HttpRequestException or Objects.Client.ObjectStoreException)
+            {
+                output.WriteLine($"{name} in {store.Name} is not acknowledged: {e.Message}");
+            }
+            await Task.Delay(200);
+        }
+    }
+
+    private Task WaitForWritesAsync(Store[] stores, IEnumerable<NodeUnderTest> nodes)
+    {
+        var before = _acknowledged.Count;
+        return TestCluster.WaitAsync("every store takes writes through every running node", () => Task.FromResult(
+            stores.All(store => nodes.All(node => _acknowledged.Skip(before)
+                .Count(write => write.Store == store.Name && write.Node == node) >= WritesPerStep))));
+    }
+}
