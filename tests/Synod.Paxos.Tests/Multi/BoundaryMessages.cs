@@ -10,7 +10,7 @@ namespace Synod.Paxos.Tests.Multi;
 /// <param name="sender">The node that the messages come from.</param>
 internal sealed class BoundaryMessages(int seed, Sender sender)
 {
-    public static readonly MessageKind[] Kinds = Enum.GetValues<MessageKind>();
+    public static readonly MessageKind[] Kinds = [.. Enum.GetValues<MessageKind>().Distinct()];
 
     private readonly Random _random = new(seed);
 
