@@ -1,11 +1,12 @@
 using System.Text;
 using Synod.Api.Etcd.Hosting;
+using Synod.Api.Etcd.Services;
 using Synod.Hosting.Metrics;
 
 namespace Synod.Api.Etcd.Metrics;
 
 /// <summary>
-/// The metrics of etcd's gRPC server, with the same names, labels and codes. All series exist from the start with the
+/// The metrics of etcd's gRPC server, with the same names, labels and codes. All counters exist from the start with the
 /// value 0; otherwise <c>rate()</c> would miss the first call.
 /// </summary>
 internal static class GrpcMetrics
@@ -21,7 +22,8 @@ internal static class GrpcMetrics
         WriteEndings(text, methods);
         new HistogramFamily(
             "grpc_server_handling_seconds", "The time from a call's headers to its end; a stream counts when it ends.",
-            [.. methods.Select(method => new HistogramSeries(LabelsOf(method), method.Latency))]).WriteTo(text);
+            [.. methods.Where(HasHistogram).Select(method => new HistogramSeries(LabelsOf(method), method.Latency))])
+            .WriteTo(text);
         PrometheusText.Single(
             text, "etcd_network_client_grpc_received_bytes_total", "counter",
             "Bytes of messages received from clients.",
@@ -39,6 +41,9 @@ internal static class GrpcMetrics
             }
         }
     }
+
+    /// <summary>Most methods are never called, and their empty histograms would be half of the page.</summary>
+    private static bool HasHistogram(GrpcMethod method) => method.Started > 0 || method.Service == KvService.Name;
 
     private static void WriteEndings(StringBuilder text, IReadOnlyList<GrpcMethod> methods)
     {

@@ -22,7 +22,11 @@ public abstract class PlainPage
     public static Task Write(HttpContext http, int status, string contentType, string text)
     {
         ArgumentNullException.ThrowIfNull(http);
-        var bytes = Encoding.UTF8.GetBytes(text);
+        return Write(http, status, contentType, Encoding.UTF8.GetBytes(text));
+    }
+
+    internal static Task Write(HttpContext http, int status, string contentType, byte[] bytes)
+    {
         http.Response.StatusCode = status;
         http.Response.ContentType = contentType;
         http.Response.ContentLength = bytes.Length;

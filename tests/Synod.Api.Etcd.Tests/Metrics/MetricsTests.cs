@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Net;
 using Synod.Hosting.Http;
 
@@ -28,6 +29,36 @@ public sealed class MetricsTests
         Assert.Contains($"grpc_server_handling_seconds_count{{{put}}} 2\n", page, StringComparison.Ordinal);
         Assert.Contains("\nprocess_cpu_seconds_total ", page, StringComparison.Ordinal);
         Assert.Contains("\nprocess_resident_memory_bytes ", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_rare_method_has_its_histogram_from_its_first_call()
+    {
+        const string Count = "grpc_server_handling_seconds_count";
+        await using var api = await RunningApi.OpenAsync();
+        var page = new PrometheusPage(await api.Client.Http.GetStringAsync("/metrics"));
+        Assert.Single(page.Find(Count, ("grpc_method", "Range")));
+        Assert.Empty(page.Find(Count, ("grpc_method", "Defragment")));
+        await api.Client.SendAsync("/etcdserverpb.Maintenance/Defragment", GrpcClient.Frame([]));
+        page = new PrometheusPage(await api.Client.Http.GetStringAsync("/metrics"));
+        Assert.Single(page.Find(Count, ("grpc_method", "Defragment")));
+    }
+
+    [Theory]
+    [InlineData("gzip", true)]
+    [InlineData("br, GZIP;q=0.5", true)]
+    [InlineData("gzip;q=0", false)]
+    [InlineData("identity", false)]
+    public async Task The_page_is_compressed_for_a_scraper_that_accepts_it(string accepted, bool isCompressed)
+    {
+        await using var api = await RunningApi.OpenAsync();
+        using var http = new HttpClient();
+        http.DefaultRequestHeaders.Add("Accept-Encoding", accepted);
+        using var response = await http.GetAsync(api.Address + "/metrics");
+        Assert.Equal(isCompressed ? ["gzip"] : [], response.Content.Headers.ContentEncoding);
+        var body = await response.Content.ReadAsStreamAsync();
+        using var text = new StreamReader(isCompressed ? new GZipStream(body, CompressionMode.Decompress) : body);
+        Assert.NotEmpty(new PrometheusPage(await text.ReadToEndAsync()).Find("process_cpu_seconds_total"));
     }
 
     [Fact]
