@@ -2,6 +2,7 @@ using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Groups;
 using Synod.Engine.Snapshots;
+using Synod.Hosting.Limits;
 
 namespace Synod.Hosting;
 
@@ -28,6 +29,9 @@ public sealed record GroupOptions
 
     /// <summary>Creates the part of the state machine that is not replicated; null if it has none.</summary>
     public Func<StateMachineService>? CreateService { get; init; }
+
+    /// <summary>The files that the state machine keeps open; null if they are few.</summary>
+    public FileAllowance? Files { get; init; }
 
     /// <summary>When snapshots are taken.</summary>
     public SnapshotOptions Snapshots { get; init; } = new();

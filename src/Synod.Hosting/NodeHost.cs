@@ -40,6 +40,8 @@ namespace Synod.Hosting;
 /// </summary>
 public sealed class NodeHost : IAsyncDisposable
 {
+    private const int SmallSnapshotBytes = 1 << 20;
+
     private static readonly TimeSpan LinksStopTimeout = TimeSpan.FromSeconds(5);
 
     private readonly NodeHostOptions _options;
@@ -260,7 +262,7 @@ public sealed class NodeHost : IAsyncDisposable
         _tls.Load(_options, _log);
         var memory = new MemoryBudget(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, _options.QuotaBytes);
         var openFiles = OpenFilesLimit.Read();
-        var clients = ClientLimits.Derive(openFiles, memory.MemoryBytes, _options.InitialCluster.Count, out var problem)
+        var clients = ClientLimits.Derive(_options, openFiles, memory.MemoryBytes, out var problem)
             ?? throw new NodeStartException(problem!);
         _files = _options.OpenFiles(_options.DataDirectory);
         ListenProbe.Check("clients", _options.ListenClientUrls);
@@ -428,9 +430,9 @@ public sealed class NodeHost : IAsyncDisposable
                 ProgressInterval = _options.WatchProgressInterval,
             },
             Compaction = _options.Compaction,
-            // An explicit count is used as given, however small the journal is.
+            // etcd's snapshots cost almost nothing, so its operators set counts that would rewrite a large store all day.
             Snapshots = _options.SnapshotCount is { } count
-                ? new SnapshotOptions { EveryDecrees = count, JournalPerSnapshotMin = 0, TriesFirst = false }
+                ? new SnapshotOptions { EveryDecrees = count, SmallBytesMax = SmallSnapshotBytes, TriesFirst = false }
                 : new SnapshotOptions { TriesFirst = false }, // The store's snapshots are tested.
             Replica = new ReplicaOptions
             {
@@ -446,6 +448,8 @@ public sealed class NodeHost : IAsyncDisposable
         Tls = _tls.Clients,
         ConnectionsMax = clients.ConnectionsMax,
         StreamsPerConnectionMax = _options.StreamsPerConnectionMax ?? HttpHostOptions.StreamsPerConnectionLimit,
+        PingAfter = _options.ClientPingAfter,
+        PingTimeout = _options.ClientPingTimeout,
         UnreadBytesMax = memory.UnreadBytesMax,
     };
 

@@ -2,6 +2,7 @@ using Synod.Blobs;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
 using Synod.Hosting.Security;
+using Synod.KeyValue.Commands;
 using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Watches;
 using Synod.Storage.Disks;
@@ -95,7 +96,8 @@ public sealed record NodeHostOptions
     public CompactionOptions Compaction { get; init; } = new();
 
     /// <summary>
-    /// A snapshot is taken after this many decrees; null lets the node decide by the size of its journal.
+    /// A snapshot is due after this many decrees; null for the default. A large snapshot also waits for enough bytes of
+    /// decrees, see <see cref="Engine.Snapshots.SnapshotOptions.JournalPerSnapshotMin"/>.
     /// </summary>
     public ulong? SnapshotCount { get; init; }
 
@@ -104,6 +106,18 @@ public sealed record NodeHostOptions
 
     /// <summary>The longest request that writes, in bytes.</summary>
     public int RequestBytesMax { get; init; } = RequestBytesDefault;
+
+    /// <summary>The most comparisons of a transaction, and operations of each branch. Members can differ in it.</summary>
+    public int TransactionOperationsMax { get; init; } = CommandLimits.Default.TransactionOperationsMax;
+
+    /// <summary>Whether the API for keys is also served as JSON.</summary>
+    public bool ServesJson { get; init; } = true;
+
+    /// <summary>See <see cref="HttpHostOptions.PingAfter"/>.</summary>
+    public TimeSpan ClientPingAfter { get; init; } = new HttpHostOptions().PingAfter;
+
+    /// <summary>See <see cref="HttpHostOptions.PingTimeout"/>.</summary>
+    public TimeSpan ClientPingTimeout { get; init; } = new HttpHostOptions().PingTimeout;
 
     /// <summary>The most streams on one client connection; null for no limit.</summary>
     public int? StreamsPerConnectionMax { get; init; }

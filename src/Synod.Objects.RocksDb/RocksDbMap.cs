@@ -14,6 +14,9 @@ namespace Synod.Objects.RocksDb;
 /// </remarks>
 public sealed class RocksDbMap : IOrderedMap
 {
+    /// <summary>The most files that a map keeps open by default.</summary>
+    public const int OpenFilesDefault = 576;
+
     private static readonly byte[] InUseKey = "in use"u8.ToArray();
     private static readonly RocksDbHandle Unlogged = RocksDbSettings.ForWrites(isSynced: false);
     private static readonly RocksDbHandle Synced = RocksDbSettings.ForWrites(isSynced: true);
@@ -39,9 +42,12 @@ public sealed class RocksDbMap : IOrderedMap
     /// <param name="directory">The directory. Nothing else may use it.</param>
     /// <param name="memoryBytes">The memory for blocks of the files, and as much for new entries.</param>
     /// <exception cref="InvalidDataException">The files are damaged. Every other method can throw it too.</exception>
-    public static RocksDbMap Open(string directory, long memoryBytes)
+    public static RocksDbMap Open(string directory, long memoryBytes) => Open(directory, memoryBytes, OpenFilesDefault);
+
+    /// <summary>Opens a directory, or creates it, and keeps about this many of its files open at most.</summary>
+    public static RocksDbMap Open(string directory, long memoryBytes, int openFiles)
     {
-        var shared = new Shared(directory, memoryBytes);
+        var shared = new Shared(directory, memoryBytes, openFiles);
         try
         {
             shared.DropClosed();
@@ -116,12 +122,12 @@ public sealed class RocksDbMap : IOrderedMap
 
         private readonly Lock _lock = new();
 
-        public Shared(string directory, long memoryBytes)
+        public Shared(string directory, long memoryBytes, int openFiles)
         {
             Directory.CreateDirectory(directory);
             Guard = new DamageGuard(directory);
             Guard.CheckDirectory();
-            using var options = RocksDbSettings.ForDatabase();
+            using var options = RocksDbSettings.ForDatabase(openFiles);
             FamilyOptions = RocksDbSettings.ForEntries(memoryBytes);
             try
             {

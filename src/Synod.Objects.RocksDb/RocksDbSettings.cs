@@ -14,19 +14,24 @@ internal static class RocksDbSettings
     /// <summary>Tables are written in such steps, so that the journal never waits for a whole table.</summary>
     private const ulong SyncBytes = 1 << 20;
 
+    /// <summary>RocksDB can exceed its limit of open files by one file in each part of its table cache.</summary>
+    private const int TableCacheParts = 64;
+
+    /// <summary>RocksDB's lowest limit of open files.</summary>
+    private const int OpenFilesMin = 20;
+
     private const byte On = 1;
     private const int TwoLevelIndex = 2;
     private const int FilterBitsPerKey = 10;
     private const int WriteBuffers = 4;
-    private const int OpenFilesMax = 512;
     private const int LogFilesMax = 4;
     private const int LogFileBytesMax = 8 << 20;
 
-    public static RocksDbHandle ForDatabase()
+    public static RocksDbHandle ForDatabase(int openFiles)
     {
         var options = new RocksDbHandle(LibRocksDb.CreateOptions(), LibRocksDb.DestroyOptions);
         LibRocksDb.SetCreateIfMissing(options, On);
-        LibRocksDb.SetMaxOpenFiles(options, OpenFilesMax);
+        LibRocksDb.SetMaxOpenFiles(options, Math.Max(openFiles - TableCacheParts, OpenFilesMin));
         LibRocksDb.SetBytesPerSync(options, SyncBytes);
         LibRocksDb.SetKeptLogFiles(options, LogFilesMax);
         LibRocksDb.SetMaxLogFileSize(options, LogFileBytesMax);

@@ -1,3 +1,5 @@
+using Synod.Hosting.Limits;
 using Synod.Server.CommandLine;
 
+OpenFilesLimit.Raise();
 return await SynodCommandLine.RunAsync(args).ConfigureAwait(false);

@@ -11,6 +11,17 @@ public sealed class ManyClientsTests(ITestOutputHelper output)
     private const int OpenFiles = 528;
 
     [Fact]
+    public async Task A_server_raises_its_soft_limit_and_keeps_files_for_its_database()
+    {
+        var place = NodePlace.Here with { Launcher = ["prlimit", "--nofile=1024:2048"] };
+        await using var cluster = await TestCluster.StartAsync(
+            output, [place], static _ => Task.CompletedTask,
+            "--listen-zeo-urls", $"zeo://127.0.0.1:{TestCluster.FreePorts(1)[0]}");
+        await cluster.Nodes[0].WaitForLineAsync("limits connections=");
+        Assert.True(cluster.Nodes[0].HasLine($"limits connections={2048 - 384 - 576} ", "open_files=2048"));
+    }
+
+    [Fact]
     public async Task Without_free_file_descriptors_a_node_serves_on_and_takes_new_clients_when_others_leave()
     {
         var place = NodePlace.Here with { Launcher = ["prlimit", $"--nofile={OpenFiles}:{OpenFiles}"] };

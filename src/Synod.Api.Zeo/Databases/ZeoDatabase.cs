@@ -1,5 +1,6 @@
 using Synod.Api.Zeo.Connections;
 using Synod.Hosting;
+using Synod.Hosting.Limits;
 using Synod.Objects;
 using Synod.Objects.RocksDb;
 using Synod.Objects.Storage;
@@ -40,12 +41,16 @@ public sealed class ZeoDatabase(string name, TimeProvider? time = null)
     /// <summary>Returns the group that replicates the database.</summary>
     /// <param name="number">The number of the group, the same on every member.</param>
     /// <param name="isInMemory">Whether the database is only in memory, for tests.</param>
-    public GroupOptions GroupOf(uint number, bool isInMemory = false) => new()
+    public GroupOptions GroupOf(uint number, bool isInMemory = false) =>
+        GroupOf(number, isInMemory ? null : new FileAllowance(RocksDbMap.OpenFilesDefault));
+
+    private GroupOptions GroupOf(uint number, FileAllowance? files) => new()
     {
         Number = number,
         Name = GroupName,
-        Create = directory => Open(isInMemory ? new MemoryMap() : RocksDbMap.Open(directory, Math.Clamp(
-            GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MemoryParts, MemoryBytesMin, MemoryBytesMax))),
+        Files = files,
+        Create = directory => Open(files is null ? new MemoryMap() : RocksDbMap.Open(directory, Math.Clamp(
+            GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MemoryParts, MemoryBytesMin, MemoryBytesMax), files.Granted)),
         Snapshots = new() { TailDecrees = TailDecrees },
         OutstandingBytesMax = CommandWindow.NodeBytesMax,
         CreateService = () => Hub,

@@ -20,6 +20,9 @@ public sealed record SnapshotOptions
     /// </summary>
     public int JournalPerSnapshotMin { get; init; } = 2;
 
+    /// <summary>After a snapshot of at most this many bytes, the next one does not wait in this way.</summary>
+    public long SmallBytesMax { get; init; }
+
     /// <summary>
     /// The number of decrees before the newest snapshot that stay in the journal, for members that are a little behind.
     /// Everything since the second newest snapshot stays as well.

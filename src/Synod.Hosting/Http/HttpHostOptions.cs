@@ -44,6 +44,12 @@ public sealed record HttpHostOptions
     /// <summary>The most bytes that all clients together can send before an API reads them.</summary>
     public long UnreadBytesMax { get; init; } = 1024L * 1024 * 1024;
 
+    /// <summary>A silent HTTP/2 client gets a ping after this time. It is at least a second, or infinite.</summary>
+    public TimeSpan PingAfter { get; init; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>A connection is closed if a ping has no answer in this time. It is at least a second, or infinite.</summary>
+    public TimeSpan PingTimeout { get; init; } = TimeSpan.FromSeconds(20);
+
     /// <summary>How long open requests may continue after the host has begun to stop.</summary>
     public TimeSpan CloseGrace { get; init; } = TimeSpan.FromSeconds(2);
 }

@@ -25,12 +25,6 @@ internal static class KestrelSetup
     /// <summary>A connection without any request is closed after this time. An open stream is a request.</summary>
     private static readonly TimeSpan IdleConnection = TimeSpan.FromHours(1);
 
-    /// <summary>A silent HTTP/2 client gets a ping after this time.</summary>
-    private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(60);
-
-    /// <summary>A connection is closed if its client does not answer a ping within this time.</summary>
-    private static readonly TimeSpan PingAnswer = TimeSpan.FromSeconds(20);
-
     /// <summary>Translates the host's options into Kestrel's.</summary>
     /// <param name="options">Addresses and limits.</param>
     /// <param name="apis">The APIs of the addresses. The list can grow until the server starts.</param>
@@ -60,8 +54,8 @@ internal static class KestrelSetup
         http2.MaxStreamsPerConnection = options.StreamsPerConnectionMax;
         http2.InitialConnectionWindowSize = UnreadBytesPerConnection(options);
         http2.InitialStreamWindowSize = Math.Min(StreamWindowBytes, UnreadBytesPerConnection(options));
-        http2.KeepAlivePingDelay = PingAfter;
-        http2.KeepAlivePingTimeout = PingAnswer;
+        http2.KeepAlivePingDelay = options.PingAfter;
+        http2.KeepAlivePingTimeout = options.PingTimeout;
         addresses = [];
         foreach (var url in options.ListenUrls)
         {

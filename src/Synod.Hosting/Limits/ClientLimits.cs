@@ -39,7 +39,7 @@ public readonly record struct ClientLimits(int ConnectionsMax, int OpenCallsMax,
     /// <returns>The limits, or null if the node cannot start.</returns>
     public static ClientLimits? Derive(int openFiles, long memoryBytes, int members, out string? problem)
     {
-        var reserved = ReservedFiles + (FilesPerPeer * (members - 1));
+        var reserved = ReservedFor(members);
         var connections = openFiles - reserved;
         problem = connections >= ConnectionsMin ? null : string.Create(
             CultureInfo.InvariantCulture,
@@ -50,4 +50,16 @@ public readonly record struct ClientLimits(int ConnectionsMax, int OpenCallsMax,
 
         int AtMost(long bytesEach) => (int)Math.Clamp(memoryBytes / MemoryShare / bytesEach, 1_000, int.MaxValue);
     }
+
+    /// <summary>Derives the limits of a node, after its groups have got their <see cref="FileAllowance"/>.</summary>
+    internal static ClientLimits? Derive(NodeHostOptions node, int openFiles, long memoryBytes, out string? problem)
+    {
+        var members = node.InitialCluster.Count;
+        var ofGroups = FileAllowance.Grant(
+            [.. node.Groups.Select(static group => group.Files).OfType<FileAllowance>()],
+            openFiles - ReservedFor(members) - ConnectionsMin);
+        return Derive(openFiles - ofGroups, memoryBytes, members, out problem);
+    }
+
+    private static int ReservedFor(int members) => ReservedFiles + (FilesPerPeer * (members - 1));
 }

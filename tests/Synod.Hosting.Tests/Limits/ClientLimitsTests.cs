@@ -1,4 +1,6 @@
+using Synod.Hosting.Cluster;
 using Synod.Hosting.Limits;
+using Synod.KeyValue;
 
 namespace Synod.Hosting.Tests.Limits;
 
@@ -21,6 +23,37 @@ public sealed class ClientLimitsTests
         Assert.True(small.ConnectionsMax < large.ConnectionsMax);
         Assert.True(small.OpenCallsMax < large.OpenCallsMax);
         Assert.True(small.WatchersMax < large.WatchersMax);
+    }
+
+    [Theory]
+    [InlineData(10_000, 2, 576)]
+    [InlineData(1024, 2, 152)]
+    [InlineData(416, 1, 0)]
+    public void Files_of_groups_are_not_given_to_clients(int openFiles, int groups, int granted)
+    {
+        var url = new NodeUrl("localhost", 1);
+        var node = new NodeHostOptions
+        {
+            Name = "n1",
+            DataDirectory = "unused",
+            ListenClientUrls = [],
+            AdvertiseClientUrls = [],
+            ListenPeerUrl = url,
+            InitialCluster = [new ClusterMember("n1", url)],
+            Groups =
+            [
+                .. Enumerable.Range(1, groups).Select(static number => new GroupOptions
+                {
+                    Number = (uint)number,
+                    Name = $"g{number}",
+                    Create = static _ => new OrderedStore(),
+                    Files = new FileAllowance(576),
+                }),
+            ],
+        };
+        var limits = ClientLimits.Derive(node, openFiles, 64 * Gigabyte, out _)!.Value;
+        Assert.All(node.Groups, group => Assert.Equal(granted, group.Files!.Granted));
+        Assert.Equal(openFiles - ClientLimits.ReservedFiles - (groups * granted), limits.ConnectionsMax);
     }
 
     [Fact]
