@@ -43,6 +43,15 @@ public sealed class SnapshotCallTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_member_that_is_behind_first_applies_the_acknowledged_writes()
+    {
+        _api.Node.SnapshotSlices = [new byte[4096]];
+        _api.Node.MissPut("a");
+        var (_, messages) = await _api.Client.SendAsync(Snapshot, GrpcClient.Frame([]));
+        Assert.Equal(2, SnapshotResponse.Parser.ParseFrom(messages[0]).Header.Revision);
+    }
+
+    [Fact]
     public async Task A_failed_snapshot_ends_with_its_error_and_without_a_last_piece()
     {
         _api.Node.SnapshotSlices = [new byte[4096]];

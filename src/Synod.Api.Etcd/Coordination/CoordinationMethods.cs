@@ -16,7 +16,6 @@ internal sealed class CoordinationMethods
     private readonly INode _node;
     private readonly LeaderRequirement _leader;
     private readonly EtcdApiOptions _options;
-    private readonly TimeProvider _time;
 
     public CoordinationMethods(
         INode node, LeaderRequirement leader, ApiIdentity identity, EtcdApiOptions options, TimeProvider time,
@@ -26,7 +25,6 @@ internal sealed class CoordinationMethods
         _leader = leader;
         _node = node;
         _options = options;
-        _time = time;
         var leases = new LeaseService(identity, time);
         var renewals = new LeaseRenewals(node, time);
         All =
@@ -58,7 +56,7 @@ internal sealed class CoordinationMethods
     public IReadOnlyList<GrpcMethod> All { get; }
 
     private UnaryMethod Unary(string service, string name, BeginUnary begin, bool waitsForOthers = false) =>
-        new(service, name, _node, _leader, _options, _time, begin, waitsForOthers);
+        new(service, name, _node, _leader, _options, begin, waitsForOthers);
 
     private UnaryMethod Waiting<T>(
         string service, string name, MessageParser<T> parser,

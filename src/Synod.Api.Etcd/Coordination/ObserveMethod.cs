@@ -23,16 +23,15 @@ internal sealed class ObserveMethod(
     /// <inheritdoc/>
     public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
     {
-        if (!leader.IsMet(http.Request))
+        if (!leader.MayStayOpen(http.Request))
         {
             GrpcResponse.End(http.Response, LeaderRequirement.Refusal, bodyBegun: false);
             return LeaderRequirement.Refusal;
         }
-        var lost = leader.LossFor(http.Request);
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, closing, lost);
+        using var ends = new StreamEnd(http, context, leader, closing);
         GrpcResponse.Begin(http.Response);
         // Some clients wait for the response headers before they send a request.
-        await http.Response.BodyWriter.FlushAsync(ends.Token).ConfigureAwait(false);
+        await http.Response.BodyWriter.FlushAsync(http.RequestAborted).ConfigureAwait(false);
         var status = GrpcStatus.Ok;
         try
         {
@@ -48,7 +47,7 @@ internal sealed class ObserveMethod(
         }
         catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
         {
-            status = lost.IsCancellationRequested ? LeaderRequirement.Refusal : EtcdErrors.ServerStopped;
+            status = ends.Status.IsOk ? EtcdErrors.ServerStopped : ends.Status;
         }
         context.ResetAnswer(lost: false);
         GrpcResponse.End(http.Response, status, bodyBegun: true);

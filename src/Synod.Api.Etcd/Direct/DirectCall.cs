@@ -36,11 +36,21 @@ internal sealed class DirectCall(DirectService service, AdmittedCall admitted, i
     /// <summary>Whether the stream is reset, so that nothing more is sent.</summary>
     public bool IsCancelled { get; private set; }
 
-    /// <summary>The bytes that the client has added to the initial window of the stream.</summary>
+    /// <summary>The window of the stream minus the initial window: what the client has added, less what was sent.</summary>
     public long Granted { get; set; }
 
     /// <summary>The next call in the owner's list of ended calls.</summary>
     public DirectCall? Next { get; set; }
+
+    /// <summary>Starts the time limit of the call, if it has one. It includes the time until the request arrives.</summary>
+    public void StartDeadline()
+    {
+        if (admitted.Timeout is { } timeout)
+        {
+            _deadline = service.Time.CreateTimer(
+                static call => ((DirectCall)call!).Expire(), this, timeout, Timeout.InfiniteTimeSpan);
+        }
+    }
 
     /// <summary>Takes bytes of the request. The call goes to the node when its message is complete.</summary>
     public void Receive(ReadOnlySpan<byte> data, bool isLast)
@@ -140,13 +150,16 @@ internal sealed class DirectCall(DirectService service, AdmittedCall admitted, i
         StopReceiving();
         _call.Caller = admitted.Caller;
         _call.Submit(service.Node, this);
-        if (admitted.Timeout is { } timeout)
-        {
-            _deadline = service.Time.CreateTimer(
-                static call => ((IStoreCall)call!).TryAbandon(GrpcTimeout.Exceeded), _call, timeout,
-                Timeout.InfiniteTimeSpan);
-        }
     }
+
+    private void Expire() => owner.Run(() =>
+    {
+        if (IsReceiving)
+        {
+            Refuse(GrpcTimeout.Exceeded);
+        }
+        _call?.TryAbandon(GrpcTimeout.Exceeded);
+    });
 
     private void Refuse(GrpcStatus status)
     {

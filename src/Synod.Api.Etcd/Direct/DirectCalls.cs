@@ -32,10 +32,26 @@ internal sealed class DirectCalls(
     public DirectCall? Find(int stream) => _open.GetValueOrDefault(stream);
 
     /// <summary>Opens a call if the request can be served without Kestrel.</summary>
-    public DirectCall? TryOpen(int stream, RequestHead head) =>
-        _open.Count < OpenMax && service.TryAdmit(head, ofCertificate) is { } admitted
-            ? _open[stream] = new DirectCall(service, admitted, stream, this)
-            : null;
+    public bool TryOpen(int stream, RequestHead head)
+    {
+        if (_open.Count >= OpenMax || service.TryAdmit(head, ofCertificate) is not { } admitted)
+        {
+            return false;
+        }
+        (_open[stream] = new DirectCall(service, admitted, stream, this)).StartDeadline();
+        return true;
+    }
+
+    /// <summary>Whether this many streams are open. A call that the client has reset no longer has a stream.</summary>
+    public bool HasAtLeast(long streams) =>
+        _open.Count >= streams && _open.Values.Count(static call => !call.IsCancelled) >= streams;
+
+    /// <summary>Whether a stream has a window above the limit of HTTP/2 if the initial window has this size.</summary>
+    public bool HasWindowOverflow(long initialBytes) =>
+        _open.Values.Any(call => !call.IsCancelled && initialBytes + call.Granted > int.MaxValue);
+
+    /// <inheritdoc cref="IConnectionOwner.Run"/>
+    public void Run(Action action) => owner.Run(action);
 
     /// <summary>Cancels a call and tells the client.</summary>
     public void Reset(DirectCall call, uint code)

@@ -50,7 +50,7 @@ internal sealed class DirectResponse(
             _hasHeaders = true;
             output.Bytes.Headers(call.Stream, s_head.AsSpan(skipped), endsStream: false);
         }
-        var window = Math.Min(output.Window, output.Settings.StreamWindowBytes + call.Granted - _sent);
+        var window = Math.Min(output.Window, output.Settings.StreamWindowBytes + call.Granted);
         var count = (int)Math.Min(Math.Min(window, FrameReader.FrameBytesMax), answer.Length - _sent);
         if (count <= 0)
         {
@@ -58,6 +58,7 @@ internal sealed class DirectResponse(
         }
         output.Data(call.Stream, answer.Written.Slice(_sent, count), 0);
         _sent += count;
+        call.Granted -= count;
         if (_sent < answer.Length)
         {
             return Progress.Partial;

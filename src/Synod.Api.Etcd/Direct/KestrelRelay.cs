@@ -54,6 +54,24 @@ internal sealed class KestrelRelay(ClientOutput output, PooledBuffer toKestrel) 
     /// <summary>Whether Kestrel's latest GOAWAY reports no error.</summary>
     public bool IsEndingGracefully { get; private set; }
 
+    /// <summary>The limit of open streams that Kestrel has announced. It includes direct calls.</summary>
+    public long StreamsMax { get; private set; } = uint.MaxValue;
+
+    /// <summary>The initial window of streams in the latest settings of the client.</summary>
+    public long StreamWindowBytes => _latest.StreamWindowBytes;
+
+    /// <summary>Tells Kestrel that a stream is reset. Returns false if the stream is not open there.</summary>
+    public bool TryCancel(int stream)
+    {
+        if (!Receiving.Remove(stream) && !Responses.Contains(stream))
+        {
+            return false;
+        }
+        Responses.End(stream);
+        toKestrel.Reset(stream, Http2Error.Cancel);
+        return true;
+    }
+
     /// <summary>Records settings of the client. They take effect when Kestrel's acknowledgement is sent.</summary>
     /// <exception cref="Http2ProtocolException">The settings are malformed, or too many wait.</exception>
     public void ExpectAcknowledgement(ReadOnlySpan<byte> settings)
@@ -70,6 +88,12 @@ internal sealed class KestrelRelay(ClientOutput output, PooledBuffer toKestrel) 
     /// <exception cref="Http2ProtocolException">Too many frames wait.</exception>
     public void Take(FrameHeader header, ReadOnlySpan<byte> payload)
     {
+        if (!HasBegun && header.Type == FrameType.Settings)
+        {
+            var announced = new PeerSettings();
+            announced.Apply(payload);
+            StreamsMax = announced.StreamsMax;
+        }
         if (!HasBegun || header.Type is FrameType.Ping or FrameType.WindowUpdate)
         {
             // These frames must not wait behind data, because a client that is slow to read is still alive.

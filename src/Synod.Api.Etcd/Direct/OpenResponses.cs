@@ -10,6 +10,10 @@ internal sealed class OpenResponses
 
     public long UnreadBytes { get; private set; }
 
+    public int Count => _running.Count + _unread.Count;
+
+    public bool Contains(int stream) => _running.Contains(stream) || _unread.ContainsKey(stream);
+
     public void Open(int stream) => _running.Add(stream);
 
     /// <summary>Counts the answer of a stream, unless the client has reset it meanwhile.</summary>

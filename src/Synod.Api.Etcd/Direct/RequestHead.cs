@@ -1,4 +1,3 @@
-using System.Buffers;
 using Synod.Api.Etcd.Hosting;
 using Synod.Protocol.Etcd.Http2;
 
@@ -11,16 +10,13 @@ namespace Synod.Api.Etcd.Direct;
 internal sealed class RequestHead : IHeaderSink
 {
     /// <summary>
-    /// The most bytes of a header block, encoded or decoded; one byte can refer to a field of 4 KiB. It is above
-    /// Kestrel's limit, so that Kestrel can answer a somewhat longer request with an error.
+    /// The most bytes of a header block, encoded or decoded; one byte can refer to a field of 4 KiB. A longer block
+    /// closes the connection (RFC 9113, §10.5.1). Between <see cref="FieldRules.BytesMax"/> and this, only its call fails.
     /// </summary>
     public const int BytesMax = 128 * 1024;
 
     /// <summary>Kestrel decides about a request with longer headers.</summary>
     private const int PlainBytesMax = 4 * 1024;
-
-    private static readonly SearchValues<byte> s_nameBytes =
-        SearchValues.Create("abcdefghijklmnopqrstuvwxyz0123456789-_."u8);
 
     private readonly HpackDecoder _decoder = new();
     private readonly PooledBuffer _block = new();
@@ -30,7 +26,7 @@ internal sealed class RequestHead : IHeaderSink
 
     private Values _values;
     private bool _isUnusual;
-    private bool _hasRegularField;
+    private FieldRules _rules;
 
     private enum Known
     {
@@ -48,11 +44,13 @@ internal sealed class RequestHead : IHeaderSink
     /// <summary>All fields as a header block that needs no table.</summary>
     public ReadOnlySpan<byte> Block => _block.Written;
 
+    public ref readonly FieldRules Rules => ref _rules;
+
     /// <summary>Whether the decoded fields are short. A few bytes of the client can produce long ones.</summary>
     public bool IsShort => _block.Length <= PlainBytesMax;
 
     /// <summary>Whether this is a gRPC request with short, valid headers that have only one meaning.</summary>
-    public bool IsPlainGrpc => !_isUnusual && IsShort
+    public bool IsPlainGrpc => !_isUnusual && !_rules.IsMalformed && IsShort
         && ValueOf(Known.Scheme) is var scheme && (scheme.SequenceEqual("http"u8) || scheme.SequenceEqual("https"u8))
         && ValueOf(Known.Method).SequenceEqual("POST"u8)
         && ValueOf(Known.ContentType) is var type
@@ -80,7 +78,7 @@ internal sealed class RequestHead : IHeaderSink
         }
         _repeatable.Clear();
         _block.Clear();
-        (_values, _isUnusual, _hasRegularField) = (default, false, false);
+        (_values, _isUnusual, _rules) = (default, false, default);
         var sink = this;
         try
         {
@@ -105,9 +103,8 @@ internal sealed class RequestHead : IHeaderSink
     {
         HpackLiteral.Write(_block, name, value);
         CheckLength(_block.Length);
-        var isPseudo = name.StartsWith((byte)':');
-        _isUnusual |= (isPseudo && _hasRegularField) || value.ContainsAnyExceptInRange((byte)' ', (byte)'~');
-        _hasRegularField |= !isPseudo;
+        _rules.Add(name, value);
+        _isUnusual |= value.ContainsAnyExceptInRange((byte)' ', (byte)'~');
         if (KnownOf(name) is { } field)
         {
             _isUnusual |= Has(field);
@@ -115,7 +112,7 @@ internal sealed class RequestHead : IHeaderSink
         }
         else
         {
-            _isUnusual |= !CanIgnore(name, value);
+            _isUnusual |= !CanIgnore(name);
         }
     }
 
@@ -139,12 +136,11 @@ internal sealed class RequestHead : IHeaderSink
         : name.SequenceEqual("token"u8) || name.SequenceEqual("authorization"u8) ? Known.Token
         : null;
 
-    /// <summary>False for fields that can make a request malformed (RFC 9113, §8.1.1 and §8.2).</summary>
-    private static bool CanIgnore(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => name.SequenceEqual("te"u8)
-        ? value.SequenceEqual("trailers"u8)
-        : !name.IsEmpty && !name.ContainsAnyExcept(s_nameBytes) && !name.SequenceEqual("content-length"u8)
-            && !name.EndsWith("connection"u8) && !name.SequenceEqual("keep-alive"u8)
-            && !name.SequenceEqual("transfer-encoding"u8) && !name.SequenceEqual("upgrade"u8);
+    /// <summary>False for fields that need the checks of Kestrel (RFC 9113, §8.1.1 and §8.2.2).</summary>
+    private static bool CanIgnore(ReadOnlySpan<byte> name) =>
+        !name.StartsWith((byte)':') && !name.SequenceEqual("content-length"u8)
+        && !name.EndsWith("connection"u8) && !name.SequenceEqual("keep-alive"u8)
+        && !name.SequenceEqual("transfer-encoding"u8) && !name.SequenceEqual("upgrade"u8);
 
     // A value follows its name, so it never starts at 0.
     private bool Has(Known field) => _values[(int)field].Start > 0;

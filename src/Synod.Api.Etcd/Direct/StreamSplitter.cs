@@ -42,6 +42,7 @@ internal sealed class StreamSplitter
     private readonly PooledBuffer _block = new();
     private readonly KestrelRelay _kestrel;
     private readonly DirectCalls _calls;
+    private readonly StreamErrors _errors;
     private readonly TimeProvider _time;
     private FrameHeader? _unfinishedBlock;
     private bool _hasSettings;
@@ -52,6 +53,9 @@ internal sealed class StreamSplitter
     private bool _hasKestrelEnded;
     private int _unreturned;
 
+    /// <summary>The decoded bytes of headers that Kestrel did not get, since <see cref="FromClient"/> was called.</summary>
+    private int _discardedBytes;
+
     /// <param name="service">Admits and executes direct calls.</param>
     /// <param name="ofCertificate">The caller of requests without a token.</param>
     /// <param name="owner">The owner of this object.</param>
@@ -59,6 +63,7 @@ internal sealed class StreamSplitter
     {
         _kestrel = new KestrelRelay(_output, ToKestrel);
         _calls = new DirectCalls(service, ofCertificate, _output, owner);
+        _errors = new StreamErrors(_output, _calls, _kestrel);
         _time = service.Time;
         _lastKestrelCall = _time.GetTimestamp();
         ToKestrel.Append(FrameReader.Preface);
@@ -77,8 +82,11 @@ internal sealed class StreamSplitter
     /// <summary>Whether the connection has ended. <see cref="ToClient"/> can still have its last frames.</summary>
     public bool IsClosed { get; private set; }
 
-    /// <summary>Whether <see cref="FromClient"/> takes no more frames until <see cref="ToKestrel"/> is sent.</summary>
-    public bool IsKestrelFull => ToKestrel.Length >= KestrelFullBytes;
+    /// <summary>
+    /// Whether <see cref="FromClient"/> takes no more frames until <see cref="ToKestrel"/> is sent. Discarded headers
+    /// count too, because they are as expensive to decode.
+    /// </summary>
+    public bool IsKestrelFull => ToKestrel.Length + _discardedBytes >= KestrelFullBytes;
 
     /// <summary>The bytes that count in <see cref="StreamMemory"/>.</summary>
     public StreamBytes CountStreamBytes()
@@ -97,6 +105,7 @@ internal sealed class StreamSplitter
     public int FromClient(ReadOnlySpan<byte> bytes)
     {
         _isKestrelIdle = _time.GetElapsedTime(_lastKestrelCall) >= KestrelCallInterval;
+        _discardedBytes = 0;
         var taken = Take(bytes, isFromClient: true);
         _head.Release();
         return taken;
@@ -192,9 +201,7 @@ internal sealed class StreamSplitter
                 TakeReset(header, payload);
                 break;
             case FrameType.Settings when !header.Has(FrameFlags.Ack):
-                _hasSettings = true;
-                _kestrel.ExpectAcknowledgement(payload);
-                ToKestrel.Frame(header, payload);
+                TakeSettings(header, payload);
                 break;
             case FrameType.GoAway when header.StreamId == 0:
                 // The client closes the connection when it has its responses. Kestrel would not wait for direct calls.
@@ -203,6 +210,18 @@ internal sealed class StreamSplitter
                 ToKestrel.Frame(header, payload);
                 break;
         }
+    }
+
+    private void TakeSettings(FrameHeader header, ReadOnlySpan<byte> payload)
+    {
+        _hasSettings = true;
+        var before = _kestrel.StreamWindowBytes;
+        _kestrel.ExpectAcknowledgement(payload);
+        if (_kestrel.StreamWindowBytes > before && _calls.HasWindowOverflow(_kestrel.StreamWindowBytes))
+        {
+            throw new Http2ProtocolException("a stream window above 2^31 - 1", Http2Error.FlowControl);
+        }
+        ToKestrel.Frame(header, payload);
     }
 
     private void TakeHeaderPart(FrameHeader header, ReadOnlySpan<byte> payload)
@@ -231,20 +250,16 @@ internal sealed class StreamSplitter
         _head.Decode(block);
         if (stream <= _lastStream)
         {
-            // These are trailers. Their stream can be closed already.
-            Require(isLast, "a second request on a stream");
-            _calls.Find(stream)?.Receive([], isLast);
-            if (_kestrel.Receiving.Remove(stream))
-            {
-                ToKestrel.Headers(stream, _head.Block, isLast);
-                return;
-            }
-            // Kestrel's limits do not see these fields, and decoding them again and again would be expensive.
-            Require(_head.IsShort, "long trailers");
+            TakeTrailers(stream, isLast);
             return;
         }
         _lastStream = stream;
-        if (!isLast && _kestrel.IsOpen && !_isKestrelIdle && _calls.TryOpen(stream, _head) is not null)
+        if (_errors.TryRefuse(stream, _head.Rules, isLast))
+        {
+            _discardedBytes += _head.Block.Length;
+            return;
+        }
+        if (!isLast && _kestrel.IsOpen && !_isKestrelIdle && _calls.TryOpen(stream, _head))
         {
             _kestrel.LastDirectStream = stream;
             return;
@@ -256,6 +271,31 @@ internal sealed class StreamSplitter
         {
             _kestrel.Receiving.Add(stream);
         }
+    }
+
+    private void TakeTrailers(int stream, bool isLast)
+    {
+        var call = _calls.Find(stream);
+        if (call is null or { HasClientEnded: true } && !_kestrel.Receiving.Contains(stream))
+        {
+            Require(isLast, "a second request on a stream");
+            // The stream is closed, and decoding long fields again and again would be expensive.
+            Require(_head.IsShort, "long trailers");
+        }
+        else if (!isLast || !_head.Rules.AreValidTrailers)
+        {
+            _errors.Reset(stream, Http2Error.Protocol);
+        }
+        else if (_kestrel.Receiving.Remove(stream))
+        {
+            ToKestrel.Headers(stream, _head.Block, isLast);
+            return;
+        }
+        else
+        {
+            call!.Receive([], isLast);
+        }
+        _discardedBytes += _head.Block.Length;
     }
 
     private void TakeData(FrameHeader header, ReadOnlySpan<byte> payload)
@@ -287,18 +327,26 @@ internal sealed class StreamSplitter
     private void TakeWindowUpdate(FrameHeader header, ReadOnlySpan<byte> payload)
     {
         var bytes = (int)(FrameReader.Number(header, payload) & int.MaxValue);
-        Require(bytes > 0, "a window update of 0 bytes");
         if (header.StreamId == 0)
         {
+            Require(bytes > 0, "a window update of 0 bytes");
             _output.Grant(bytes);
+        }
+        else if (bytes == 0)
+        {
+            _errors.Reset(header.StreamId, Http2Error.Protocol);
         }
         else if (_calls.Find(header.StreamId) is { } call)
         {
             call.Granted += bytes;
+            if (_kestrel.StreamWindowBytes + call.Granted > int.MaxValue)
+            {
+                _calls.Reset(call, Http2Error.FlowControl);
+            }
         }
-        else if (header.StreamId <= _lastKestrelStream)
+        else if (_kestrel.Responses.Contains(header.StreamId))
         {
-            ToKestrel.Frame(header, payload); // Kestrel ignores it if the stream is closed or was a direct call.
+            ToKestrel.Frame(header, payload);
         }
     }
 

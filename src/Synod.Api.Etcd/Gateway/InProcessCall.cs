@@ -12,7 +12,6 @@ namespace Synod.Api.Etcd.Gateway;
 internal sealed class InProcessCall : IHttpResponseBodyFeature, IHttpRequestLifetimeFeature, IRequestBodyPipeFeature,
     IHttpResponseTrailersFeature, IDisposable
 {
-    private const string Timeout = "grpc-timeout";
     private const string MetadataPrefix = "Grpc-Metadata-";
 
     private readonly CancellationTokenSource _aborted;
@@ -101,7 +100,7 @@ internal sealed class InProcessCall : IHttpResponseBodyFeature, IHttpRequestLife
     Task IHttpResponseBodyFeature.CompleteAsync() => _answers.Writer.CompleteAsync().AsTask();
 
     /// <summary>
-    /// Converts the HTTP headers that have a meaning in gRPC: timeout, and metadata with a prefix.
+    /// Converts the HTTP headers that have a meaning in gRPC: the need for a leader, and metadata with a prefix.
     /// </summary>
     private static HeaderDictionary HeadersOf(HttpRequest request)
     {
@@ -112,8 +111,7 @@ internal sealed class InProcessCall : IHttpResponseBodyFeature, IHttpRequestLife
             {
                 headers[name[MetadataPrefix.Length..]] = value;
             }
-            else if (string.Equals(name, Timeout, StringComparison.OrdinalIgnoreCase)
-                || string.Equals(name, LeaderRequirement.Header, StringComparison.OrdinalIgnoreCase))
+            else if (string.Equals(name, LeaderRequirement.Header, StringComparison.OrdinalIgnoreCase))
             {
                 headers[name] = value;
             }

@@ -82,7 +82,11 @@ internal sealed class JsonGateway
         using var call = new InProcessCall(
             http, route.Method!.Path, _requests.ValueBytesMax, route.Descriptor.IsServerStreaming);
         var connection = new HttpBodyConnection(http);
-        var first = await _requests.ForwardNextAsync(connection.Requests, route, call.Requests, connection.Aborted)
+        using var ends = context.Deadline.CanBeCanceled
+            ? CancellationTokenSource.CreateLinkedTokenSource(connection.Aborted, context.Deadline)
+            : null;
+        var first = await _requests
+            .ForwardNextAsync(connection.Requests, route, call.Requests, ends?.Token ?? connection.Aborted)
             .ConfigureAwait(false)
             ?? GatewayRequests.ForwardEmpty(call.Requests);
         if (!first.IsOk)

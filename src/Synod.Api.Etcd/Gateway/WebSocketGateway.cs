@@ -83,6 +83,12 @@ internal sealed class WebSocketGateway
             {
                 return await ServeConnectionAsync(route, http, context, connection).ConfigureAwait(false);
             }
+            catch (OperationCanceledException)
+                when (context.Deadline.IsCancellationRequested && !connection.Aborted.IsCancellationRequested)
+            {
+                await connection.SendErrorAsync(GrpcTimeout.Exceeded).ConfigureAwait(false);
+                return GrpcTimeout.Exceeded;
+            }
             catch (Exception e) when (connection.Aborted.IsCancellationRequested
                 && e is OperationCanceledException or WebSocketException or IOException)
             {
@@ -101,7 +107,7 @@ internal sealed class WebSocketGateway
         using var call = new InProcessCall(
             http, route.Method!.Path, _requests.ValueBytesMax, route.Descriptor.IsServerStreaming, connection.Aborted);
         GrpcStatus? first;
-        using (var deadline = CancellationTokenSource.CreateLinkedTokenSource(connection.Aborted))
+        using (var deadline = CancellationTokenSource.CreateLinkedTokenSource(connection.Aborted, context.Deadline))
         {
             deadline.CancelAfter(FirstRequestTimeout);
             try
@@ -109,7 +115,7 @@ internal sealed class WebSocketGateway
                 first = await _requests.ForwardNextAsync(connection.Requests, route, call.Requests, deadline.Token)
                     .ConfigureAwait(false);
             }
-            catch (OperationCanceledException)
+            catch (OperationCanceledException) when (!context.Deadline.IsCancellationRequested)
             {
                 return new GrpcStatus(GrpcCode.Cancelled, "the client disconnected, or sent no request in time");
             }

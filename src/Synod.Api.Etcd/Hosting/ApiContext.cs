@@ -16,6 +16,9 @@ internal sealed class ApiContext(AnswerBudget answers, AnswerBudget requests)
     /// <summary>The caller of the current call.</summary>
     public Caller Caller { get; set; } = Caller.Anonymous;
 
+    /// <summary>Cancelled when the time of the current call is over.</summary>
+    public CancellationToken Deadline { get; set; }
+
     /// <summary>Limits the memory of answers.</summary>
     public AnswerBudget Answers => answers;
 

@@ -72,6 +72,8 @@ public sealed class EtcdApi : IHttpApi
         var options = new EtcdApiOptions
         {
             OriginsAllowed = originsAllowed,
+            ServesJson = node.Options.ServesJson,
+            TransactionOperationsMax = node.Options.TransactionOperationsMax,
             StoreQuotaBytes = node.Memory.StoreBytesMax,
             OpenCallsMax = node.Clients.OpenCallsMax,
             // The node can take one election timeout to notice that the leader is gone. So a call ends about three

@@ -1,3 +1,5 @@
+using Synod.KeyValue.Commands;
+
 namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>
@@ -21,6 +23,9 @@ public sealed class EtcdApiOptions
     /// </summary>
     public IReadOnlyList<string> OriginsAllowed { get; init; } = [];
 
+    /// <summary>Whether the JSON gateway is served beside gRPC.</summary>
+    public bool ServesJson { get; init; } = true;
+
     /// <summary>The longest message from a client, in bytes. A longer one is refused before it is read.</summary>
     public int MessageBytesMax { get; init; } = 2 * 1024 * 1024;
 
@@ -37,7 +42,7 @@ public sealed class EtcdApiOptions
     /// A transaction may have this many comparisons, and each of its branches this many operations. A nested
     /// transaction may use only what the outer one leaves of this number.
     /// </summary>
-    public int TransactionOperationsMax { get; init; } = 128;
+    public int TransactionOperationsMax { get; init; } = CommandLimits.Default.TransactionOperationsMax;
 
     /// <summary>
     /// The maximum length of one answer in bytes. A longer answer is refused, so the client must read fewer keys at a

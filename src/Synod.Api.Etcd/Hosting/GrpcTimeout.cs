@@ -3,6 +3,9 @@ namespace Synod.Api.Etcd.Hosting;
 /// <summary>The <c>grpc-timeout</c> header: at most eight digits and a unit.</summary>
 internal static class GrpcTimeout
 {
+    /// <summary>The name of the header.</summary>
+    public const string Header = "grpc-timeout";
+
     /// <summary>The most characters of a valid value.</summary>
     public const int LengthMax = 9;
 
@@ -11,6 +14,9 @@ internal static class GrpcTimeout
 
     /// <summary>The status of a call whose time is over.</summary>
     public static GrpcStatus Exceeded => new(GrpcCode.DeadlineExceeded, "context deadline exceeded");
+
+    /// <summary>The status of a call whose header is malformed.</summary>
+    public static GrpcStatus Malformed => new(GrpcCode.Internal, "grpc: malformed grpc-timeout");
 
     /// <summary>Reads the value of the header.</summary>
     /// <returns>False if it is malformed.</returns>

@@ -6,9 +6,9 @@ using Synod.Paxos;
 namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>
-/// Implements the metadata <c>hasleader: true</c>. A call with it is refused if no leader is known. An open call ends
-/// when there has been no leader for <see cref="EtcdApiOptions.LeaderLossGrace"/>, even with a request in progress, so
-/// that the client continues at another member.
+/// Implements the metadata <c>hasleader: true</c>. An open call with it ends when there has been no leader for
+/// <see cref="EtcdApiOptions.LeaderLossGrace"/>, even with a request in progress, so that the client continues at
+/// another member.
 /// </summary>
 internal sealed class LeaderRequirement : IDisposable
 {
@@ -37,8 +37,14 @@ internal sealed class LeaderRequirement : IDisposable
     /// <summary>The status of a call that ends because there is no leader.</summary>
     public static GrpcStatus Refusal => EtcdErrors.NoLeader;
 
-    /// <summary>Whether the request requires no leader, or the node knows one.</summary>
+    /// <summary>Whether a short call may begin. Without a leader it is refused, so that its client can retry.</summary>
     public bool IsMet(HttpRequest request) => _node.Status.Leader != NodeId.None || !IsRequired(request);
+
+    /// <summary>
+    /// Whether a stream or a waiting call may begin. It gets the grace of the open ones, because the clients of a dead
+    /// leader arrive during the election, and etcd's clients do not open a refused stream again.
+    /// </summary>
+    public bool MayStayOpen(HttpRequest request) => !LossFor(request).IsCancellationRequested;
 
     /// <summary>
     /// A token that is cancelled when the request requires a leader and there has been none for too long.

@@ -16,17 +16,21 @@ internal sealed class RequestDispatcher
     private readonly JsonGateway _gateway;
     private readonly RequestLimits _limits;
     private readonly CallAdmission _admission;
+    private readonly EtcdApiOptions _options;
+    private readonly TimeProvider _time;
     private readonly ILogger _logger;
 
     public RequestDispatcher(
         IReadOnlyList<GrpcMethod> methods, JsonGateway gateway, RequestLimits limits, CallAdmission admission,
-        ILogger logger)
+        EtcdApiOptions options, TimeProvider time, ILogger logger)
     {
         _methods = methods.ToFrozenDictionary(method => method.Path, StringComparer.Ordinal);
         _services = methods.Select(method => method.Service).ToFrozenSet(StringComparer.Ordinal);
         _gateway = gateway;
         _limits = limits;
         _admission = admission;
+        _options = options;
+        _time = time;
         _logger = logger;
     }
 
@@ -49,7 +53,7 @@ internal sealed class RequestDispatcher
             GrpcResponse.End(http.Response, Unimplemented(path), bodyBegun: false);
             return Task.CompletedTask;
         }
-        if (!_gateway.TryFind(path, out var route))
+        if (!_options.ServesJson || !_gateway.TryFind(path, out var route))
         {
             return null;
         }
@@ -73,12 +77,15 @@ internal sealed class RequestDispatcher
         var started = Stopwatch.GetTimestamp();
         var code = GrpcCode.Internal;
         var isEntered = _limits.Calls.TryEnter(method.WaitsForOthers);
+        var isTimeoutValid = TryBeginDeadline(http, out var deadline);
+        context.Deadline = deadline?.Token ?? CancellationToken.None;
         try
         {
-            if (!isEntered)
+            if (!isEntered || !isTimeoutValid)
             {
-                code = OpenCalls.Refusal.Code;
-                await RefuseAsync(http, route, OpenCalls.Refusal).ConfigureAwait(false);
+                var refusal = isEntered ? GrpcTimeout.Malformed : OpenCalls.Refusal;
+                code = refusal.Code;
+                await RefuseAsync(http, route, refusal).ConfigureAwait(false);
                 return;
             }
             var login = await _admission.AdmitAsync(method.Audience, http, route is not null).ConfigureAwait(false);
@@ -91,6 +98,12 @@ internal sealed class RequestDispatcher
             context.Caller = login.Caller;
             var serving = route is null ? method.ServeAsync(http, context) : _gateway.ServeAsync(route, http, context);
             code = (await serving.ConfigureAwait(false)).Code;
+        }
+        catch (OperationCanceledException)
+            when (context.Deadline.IsCancellationRequested && !http.RequestAborted.IsCancellationRequested)
+        {
+            code = GrpcTimeout.Exceeded.Code;
+            await RefuseAsync(http, route, GrpcTimeout.Exceeded).ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // An exception ends only this call. It is logged if it is a bug.
         catch (Exception e)
@@ -112,7 +125,17 @@ internal sealed class RequestDispatcher
                 _limits.Calls.Leave(method.WaitsForOthers);
             }
             method.CountEnd(code, Stopwatch.GetElapsedTime(started));
+            await (deadline?.DisposeAsync() ?? default).ConfigureAwait(false);
         }
+    }
+
+    private bool TryBeginDeadline(HttpContext http, out CallDeadline? deadline)
+    {
+        var isGiven = http.Request.Headers.TryGetValue(GrpcTimeout.Header, out var text);
+        deadline = isGiven && GrpcTimeout.TryParse(text.ToString(), out var timeout)
+            ? new CallDeadline(http, timeout, _options.ClientReadMax, _time)
+            : null;
+        return !isGiven || deadline is not null;
     }
 
     private static Task RefuseAsync(HttpContext http, GatewayRoute? route, GrpcStatus status)

@@ -18,12 +18,10 @@ internal delegate IUnaryCall? BeginUnary(ReadOnlySpan<byte> message, PooledBuffe
 
 /// <summary>A method with one request and one answer.</summary>
 internal sealed class UnaryMethod(
-    string service, string name, INode node, LeaderRequirement leader, EtcdApiOptions options, TimeProvider time,
-    BeginUnary begin, bool waitsForOthers = false)
+    string service, string name, INode node, LeaderRequirement leader, EtcdApiOptions options, BeginUnary begin,
+    bool waitsForOthers = false)
     : GrpcMethod(service, name)
 {
-    private const string TimeoutHeader = "grpc-timeout";
-
     private static readonly Action<object?> OnDeadline = static call =>
         ((IUnaryCall)call!).TryAbandon(GrpcTimeout.Exceeded);
 
@@ -33,22 +31,17 @@ internal sealed class UnaryMethod(
     private static readonly Action<object?> OnLeaderLost = static call =>
         ((IUnaryCall)call!).TryAbandon(LeaderRequirement.Refusal);
 
+    /// <summary>Clients take "no leader" as proof that nothing was changed, but this call may still take effect.</summary>
+    private static readonly Action<object?> OnLeaderLostDuringChange = static call =>
+        ((IUnaryCall)call!).TryAbandon(EtcdErrors.TimedOut);
+
     /// <inheritdoc/>
     public override bool WaitsForOthers => waitsForOthers;
 
     /// <inheritdoc/>
     public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
     {
-        TimeSpan? timeout = null;
-        if (http.Request.Headers.TryGetValue(TimeoutHeader, out var text))
-        {
-            if (!GrpcTimeout.TryParse(text.ToString(), out var parsed))
-            {
-                return Refuse(http, new(GrpcCode.Internal, "grpc: malformed grpc-timeout"));
-            }
-            timeout = parsed;
-        }
-        if (http.Request.Headers.ContainsKey(LeaderRequirement.Header) && !leader.IsMet(http.Request))
+        if (!(waitsForOthers ? leader.MayStayOpen(http.Request) : leader.IsMet(http.Request)))
         {
             return Refuse(http, LeaderRequirement.Refusal);
         }
@@ -58,7 +51,7 @@ internal sealed class UnaryMethod(
         GrpcStatus status;
         while (true)
         {
-            var read = await reader.ReadAsync().ConfigureAwait(false);
+            var read = await reader.ReadAsync(context.Deadline).ConfigureAwait(false);
             if (TryBegin(read, context.Answer, out var consumed, out call, out status))
             {
                 reader.AdvanceTo(consumed);
@@ -84,11 +77,10 @@ internal sealed class UnaryMethod(
             ? http.RequestAborted.UnsafeRegister(OnClientGone, call)
             : default;
         await using var lost = call.MayWaitLong
-            ? leader.LossFor(http.Request).UnsafeRegister(OnLeaderLost, call)
+            ? leader.LossFor(http.Request).UnsafeRegister(waitsForOthers ? OnLeaderLost : OnLeaderLostDuringChange, call)
             : default;
-        status = timeout is null
-            ? await call.Ended.ConfigureAwait(false)
-            : await EndedWithinAsync(call, timeout.Value).ConfigureAwait(false);
+        await using var late = context.Deadline.UnsafeRegister(OnDeadline, call);
+        status = await call.Ended.ConfigureAwait(false);
         if (status.IsOk)
         {
             GrpcResponse.Begin(http.Response);
@@ -143,13 +135,6 @@ internal sealed class UnaryMethod(
         call = begin(flat.AsSpan(0, (int)message.Length), answer, out status);
         ArrayPool<byte>.Shared.Return(flat);
         return true;
-    }
-
-    private async ValueTask<GrpcStatus> EndedWithinAsync(IUnaryCall call, TimeSpan timeout)
-    {
-        using var deadline = new CancellationTokenSource(timeout, time);
-        await using var registration = deadline.Token.UnsafeRegister(OnDeadline, call).ConfigureAwait(false);
-        return await call.Ended.ConfigureAwait(false);
     }
 
     private static GrpcStatus Refuse(HttpContext http, GrpcStatus status)

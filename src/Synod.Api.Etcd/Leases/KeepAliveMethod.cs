@@ -24,19 +24,18 @@ internal sealed class KeepAliveMethod(
     /// <inheritdoc/>
     public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
     {
-        if (!leader.IsMet(http.Request))
+        if (!leader.MayStayOpen(http.Request))
         {
             GrpcResponse.End(http.Response, LeaderRequirement.Refusal, bodyBegun: false);
             return LeaderRequirement.Refusal;
         }
-        var lost = leader.LossFor(http.Request);
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, closing, lost);
+        using var ends = new StreamEnd(http, context, leader, closing);
         GrpcResponse.Begin(http.Response);
         // Some clients wait for the response headers before they send a request.
-        await http.Response.BodyWriter.FlushAsync(ends.Token).ConfigureAwait(false);
+        await http.Response.BodyWriter.FlushAsync(http.RequestAborted).ConfigureAwait(false);
         var pending = Channel.CreateBounded<PendingRenewal>(
             new BoundedChannelOptions(PendingMax) { SingleReader = true, SingleWriter = true });
-        var writing = WriteAllAsync(pending.Reader, http.Response.BodyWriter, context.Answer, ends, lost);
+        var writing = WriteAllAsync(pending.Reader, http.Response.BodyWriter, context.Answer, ends);
         var status = GrpcStatus.Ok;
         try
         {
@@ -45,9 +44,7 @@ internal sealed class KeepAliveMethod(
         }
         catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
         {
-            // The API stops, the leader is lost, or the writer cancelled the call. The writer returns its reason below.
-            status = closing.IsCancellationRequested ? EtcdErrors.ServerStopped
-                : lost.IsCancellationRequested ? LeaderRequirement.Refusal : GrpcStatus.Ok;
+            status = ends.Status; // If the writer has cancelled the call, it returns its reason below.
         }
         finally
         {
@@ -112,8 +109,7 @@ internal sealed class KeepAliveMethod(
     }
 
     private async Task<GrpcStatus> WriteAllAsync(
-        ChannelReader<PendingRenewal> pending, PipeWriter output, PooledBuffer frames, CancellationTokenSource ends,
-        CancellationToken lost)
+        ChannelReader<PendingRenewal> pending, PipeWriter output, PooledBuffer frames, StreamEnd ends)
     {
         while (await pending.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
         {
@@ -124,7 +120,7 @@ internal sealed class KeepAliveMethod(
                 long seconds;
                 try
                 {
-                    renewal = await next.Renewal.WaitAsync(lost).ConfigureAwait(false);
+                    renewal = await next.Renewal.WaitAsync(ends.Token).ConfigureAwait(false);
                     var isInTime = renewals.TryGetSecondsLeft(renewal, out seconds);
                     if (!isInTime && frames.Length > 0)
                     {
@@ -132,14 +128,14 @@ internal sealed class KeepAliveMethod(
                     }
                     while (!isInTime)
                     {
-                        renewal = await renewals.RenewAsync(next.Id).WaitAsync(lost).ConfigureAwait(false);
+                        renewal = await renewals.RenewAsync(next.Id).WaitAsync(ends.Token).ConfigureAwait(false);
                         isInTime = renewals.TryGetSecondsLeft(renewal, out seconds);
                     }
                 }
                 catch (OperationCanceledException)
                 {
                     // Without a leader, a renewal ends only after its own timeout, which can exceed the time to live.
-                    return LeaderRequirement.Refusal;
+                    return ends.Status;
                 }
                 pending.TryRead(out _);
                 if (!renewal.Status.IsOk)

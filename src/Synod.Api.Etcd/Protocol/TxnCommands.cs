@@ -35,7 +35,7 @@ internal static class TxnCommands
     {
         if (depth > CommandLimits.TransactionDepthMax)
         {
-            // Each level uses one operation of its parent, so a deeper transaction exceeds the limit on operations.
+            // Replicas refuse a deeper transaction, however many operations this member allows.
             return StoreError.TooManyOperations;
         }
         writer.Txn(new TxnShape(request.Compare.Count, request.Success.Count, request.Failure.Count));

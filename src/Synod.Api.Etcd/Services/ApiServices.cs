@@ -74,13 +74,13 @@ internal sealed class ApiServices : IDisposable
         var gateway = new JsonGateway(methods, options, answers, requests, _closing.Token);
         var limits = new RequestLimits(_calls, answers, requests);
         var admission = new CallAdmission(node, authenticator);
-        Requests = new RequestDispatcher(methods, gateway, limits, admission, logger);
+        Requests = new RequestDispatcher(methods, gateway, limits, admission, options, time, logger);
         Direct = new DirectService(direct, node, admission, limits, options, time, logger);
 
         DirectMethod Store(string name, BeginStoreCall begin) => new(Unary(KvService.Name, name, begin.Invoke), begin);
 
         UnaryMethod Unary(string service, string name, BeginUnary begin) =>
-            new(service, name, node, _leader, options, time, begin);
+            new(service, name, node, _leader, options, begin);
     }
 
     /// <summary>The methods of all services.</summary>

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.KeyValue;
+using Synod.Paxos;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Services;
@@ -22,13 +23,12 @@ internal sealed class SnapshotMethod(
     /// <inheritdoc/>
     public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
     {
-        if (!leader.IsMet(http.Request))
+        if (!leader.MayStayOpen(http.Request))
         {
             GrpcResponse.End(http.Response, LeaderRequirement.Refusal, bodyBegun: false);
             return LeaderRequirement.Refusal;
         }
-        var lost = leader.LossFor(http.Request);
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, closing, lost);
+        using var ends = new StreamEnd(http, context, leader, closing);
         GrpcResponse.Begin(http.Response);
         var snapshot = new SnapshotQueue { Caller = context.Caller };
         var status = GrpcStatus.Ok;
@@ -37,13 +37,14 @@ internal sealed class SnapshotMethod(
             status = await ReadRequestAsync(http, context.Incoming, ends.Token).ConfigureAwait(false);
             if (status.IsOk)
             {
+                await CatchUpAsync(ends.Token).ConfigureAwait(false);
                 node.Submit(snapshot);
                 status = await SendAsync(snapshot, http, context.Answer, ends.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
         {
-            status = lost.IsCancellationRequested ? LeaderRequirement.Refusal : EtcdErrors.ServerStopped;
+            status = ends.Status;
         }
         finally
         {
@@ -53,6 +54,14 @@ internal sealed class SnapshotMethod(
         GrpcResponse.End(http.Response, status, bodyBegun: true);
         return status;
     }
+
+    /// <summary>
+    /// A member can be behind, and its backup would then lack acknowledged writes. A failed read does not stop the
+    /// snapshot, because the last member of a cluster must be able to save one.
+    /// </summary>
+    private Task CatchUpAsync(CancellationToken ends) => node.Status.Leader == NodeId.None
+        ? Task.CompletedTask
+        : NodeRead.RunAsync(node, linearizable: true, static _ => { }).WaitAsync(ends);
 
     private async Task<GrpcStatus> SendAsync(
         SnapshotQueue snapshot, HttpContext http, PooledBuffer answer, CancellationToken ends)

@@ -14,19 +14,23 @@ internal sealed class WatchMethod(LeaderRequirement leader, WatchStreams streams
     private static readonly Action<object?> OnLeaderLost = static stream =>
         ((GrpcWatchStream)stream!).End(LeaderRequirement.Refusal);
 
+    private static readonly Action<object?> OnDeadline = static stream =>
+        ((GrpcWatchStream)stream!).End(GrpcTimeout.Exceeded);
+
     /// <inheritdoc/>
     public override bool WaitsForOthers => true;
 
     /// <inheritdoc/>
     public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
     {
-        if (!leader.IsMet(http.Request))
+        if (!leader.MayStayOpen(http.Request))
         {
             GrpcResponse.End(http.Response, LeaderRequirement.Refusal, bodyBegun: false);
             return LeaderRequirement.Refusal;
         }
         var stream = streams.Open(context.Caller);
         await using var lost = leader.LossFor(http.Request).UnsafeRegister(OnLeaderLost, stream);
+        await using var late = context.Deadline.UnsafeRegister(OnDeadline, stream);
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stream.Ending);
         GrpcResponse.Begin(http.Response);
         var writing = Task.CompletedTask;

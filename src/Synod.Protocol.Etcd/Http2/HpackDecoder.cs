@@ -14,8 +14,11 @@ internal sealed class HpackDecoder(int tableBytesLimit = HpackDecoder.TableBytes
 {
     public const int TableBytesDefault = 4096;
 
-    /// <summary>The maximum length of a name or value.</summary>
-    public const int StringBytesMax = 32_768;
+    /// <summary>A longer name or value in Huffman code needs an allocation. The caller limits the block.</summary>
+    private const int ScratchBytes = 32_768;
+
+    /// <summary>The length of the shortest Huffman code.</summary>
+    private const int CodeBitsMin = 5;
 
     // Room for a decoded name and value. It belongs to the thread, because a server has thousands of decoders.
     [ThreadStatic]
@@ -107,9 +110,9 @@ internal sealed class HpackDecoder(int tableBytesLimit = HpackDecoder.TableBytes
         ref ReadOnlySpan<byte> block, int prefixBits, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> value)
     {
         var index = ReadInteger(ref block, prefixBits);
-        var scratch = _scratch ??= new byte[2 * StringBytesMax];
-        name = index == 0 ? ReadString(ref block, scratch.AsSpan(0, StringBytesMax)) : Lookup(index).Name;
-        value = ReadString(ref block, scratch.AsSpan(StringBytesMax));
+        var scratch = _scratch ??= new byte[2 * ScratchBytes];
+        name = index == 0 ? ReadString(ref block, scratch.AsSpan(0, ScratchBytes)) : Lookup(index).Name;
+        value = ReadString(ref block, scratch.AsSpan(ScratchBytes));
     }
 
     private static ReadOnlySpan<byte> ReadString(ref ReadOnlySpan<byte> block, Span<byte> scratch)
@@ -122,16 +125,13 @@ internal sealed class HpackDecoder(int tableBytesLimit = HpackDecoder.TableBytes
         }
         var raw = block[..length];
         block = block[length..];
-        if (huffman)
+        if (!huffman)
         {
-            return scratch[..HuffmanCode.Decode(raw, scratch)];
+            return raw;
         }
-        if (length > StringBytesMax)
-        {
-            throw new Http2ProtocolException(
-                $"a header string of {length} bytes; at most {StringBytesMax} are accepted");
-        }
-        return raw;
+        var decodedMax = (int)(length * 8L / CodeBitsMin);
+        var target = decodedMax <= scratch.Length ? scratch : new byte[decodedMax];
+        return target[..HuffmanCode.Decode(raw, target)];
     }
 
     private HeaderField Lookup(int index)

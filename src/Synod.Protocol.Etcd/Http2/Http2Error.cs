@@ -10,6 +10,7 @@ internal static class Http2Error
     public const uint Internal = 2;
     public const uint FlowControl = 3;
     public const uint FrameSize = 6;
+    public const uint RefusedStream = 7;
     public const uint Cancel = 8;
     public const uint Compression = 9;
     public const uint EnhanceYourCalm = 11;

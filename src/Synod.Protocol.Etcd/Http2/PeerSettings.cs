@@ -44,7 +44,9 @@ internal struct PeerSettings
                 case SettingId.MaxFrameSize when value is >= FrameReader.FrameBytesMax and <= FrameHeader.LengthMax:
                     FrameBytesMax = (int)value;
                     break;
-                case SettingId.InitialWindowSize or SettingId.MaxFrameSize:
+                case SettingId.InitialWindowSize:
+                    throw new Http2ProtocolException("a window setting that is out of range", Http2Error.FlowControl);
+                case SettingId.MaxFrameSize:
                     throw new Http2ProtocolException("a setting that is out of range");
                 default:
                     break;

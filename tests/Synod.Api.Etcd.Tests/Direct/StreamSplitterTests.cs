@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Hosting;
@@ -17,6 +18,7 @@ public sealed class StreamSplitterTests : IAsyncLifetime, IDisposable, IConnecti
     private readonly StandingTime _time = new();
     private readonly RequestFrames _frames = new();
     private readonly AutoResetEvent _ended = new(false);
+    private readonly ConcurrentQueue<Action> _actions = new();
     private readonly EtcdApiOptions _options = new();
     private readonly HttpHost _host;
     private readonly ApiServices _services;
@@ -48,21 +50,43 @@ public sealed class StreamSplitterTests : IAsyncLifetime, IDisposable, IConnecti
     [InlineData("grpc-timeout", "1234567890S")]
     [InlineData("token", "not.valid")]
     [InlineData("authorization", "Bearer not.valid")]
-    [InlineData(":path", RangePath)]
     [InlineData("hasleader", "true")]
+    [InlineData("content-length", "1")]
+    public void Kestrel_decides_about_a_call_that_might_be_refused(string name, string value)
+    {
+        _node.LoseLeader();
+        Assert.False(IsDirect(1, _frames.Block(PutPath, more: (name, value))));
+        Assert.True(IsDirect(3, _frames.Block(PutPath)));
+    }
+
+    [Theory]
+    [InlineData(":path", RangePath)]
     [InlineData(":authority", "after a regular field")]
     [InlineData(":unknown", "x")]
     [InlineData("Upper-Case", "x")]
     [InlineData("", "x")]
     [InlineData("name", "two\r\nlines")]
     [InlineData("connection", "close")]
-    [InlineData("content-length", "1")]
     [InlineData("te", "gzip")]
-    public void Kestrel_decides_about_a_call_that_might_be_refused(string name, string value)
+    public void A_malformed_call_reaches_neither_the_node_nor_Kestrel(string name, string value)
     {
-        _node.LoseLeader();
-        Assert.False(IsDirect(1, _frames.Block(PutPath, more: (name, value))));
-        Assert.True(IsDirect(3, _frames.Block(PutPath)));
+        _frames.Call(1, _frames.Block(PutPath, more: (name, value)), PutOf("k", []));
+        _splitter.FromClient(_frames.Take());
+        WaitForCalls();
+        Assert.Equal(FrameType.RstStream, Parse(_splitter.ToClient.Written).Single().Header.Type);
+        Assert.Equal((0, 0), (_splitter.ToKestrel.Length, _node.Writes));
+    }
+
+    [Fact]
+    public void Refused_headers_are_decoded_in_limited_parts()
+    {
+        _frames.Bytes.Headers(1, LongField(), endsStream: true);
+        for (var stream = 3; stream < 200; stream += 2)
+        {
+            _frames.Bytes.Headers(stream, LatestField(20), endsStream: true);
+        }
+        _splitter.FromClient(_frames.Take());
+        Assert.InRange(Parse(_splitter.ToClient.Written).Count, 1, 2);
     }
 
     [Fact]
@@ -282,7 +306,7 @@ public sealed class StreamSplitterTests : IAsyncLifetime, IDisposable, IConnecti
 
     void IConnectionOwner.CallsEnded(bool isWrite) => _ended.Set();
 
-    void IConnectionOwner.Run(Action action) => throw new NotSupportedException("No answer is large.");
+    void IConnectionOwner.Run(Action action) => _actions.Enqueue(action);
 
     /// <summary>Kestrel must be able to decode all headers alone, and must get data only for its own streams.</summary>
     private static void AssertValidForKestrel(List<(FrameHeader Header, byte[] Payload)> frames)
@@ -360,6 +384,10 @@ public sealed class StreamSplitterTests : IAsyncLifetime, IDisposable, IConnecti
         for (_splitter.Fill(); _services.Direct.Methods.Any(method => method.Method.Running > 0); _splitter.Fill())
         {
             Assert.True(_ended.WaitOne(Deadlines.Call));
+        }
+        while (_actions.TryDequeue(out var action))
+        {
+            action(); // The timer of a call has fired.
         }
     }
 

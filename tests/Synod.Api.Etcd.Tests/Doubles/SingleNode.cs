@@ -29,6 +29,7 @@ public sealed class SingleNode : INode, IDisposable
     private readonly OrderedStore _store = new();
     private ulong _slot;
     private long _skipped;
+    private byte[]? _missed;
 
     public SingleNode(WatchLimits? limits = null, string clientUrl = "http://127.0.0.1:0")
     {
@@ -70,6 +71,11 @@ public sealed class SingleNode : INode, IDisposable
 
     /// <summary>Lets this time pass at once for watchers that have no room.</summary>
     public void SkipTime(TimeSpan time) => Interlocked.Add(ref _skipped, (long)time.TotalNanoseconds);
+
+    /// <summary>Acts as if the other members had chosen a put. The next linearizable read applies it.</summary>
+    public void MissPut(string key) =>
+        _missed = Command(writer => writer.Put(new PutOperation { Key = System.Text.Encoding.UTF8.GetBytes(key) }))
+            .ToArray();
 
     public void LoseLeader() => Status = StatusWith(NodeId.None);
 
@@ -194,6 +200,10 @@ public sealed class SingleNode : INode, IDisposable
                 Status = StatusWith(Status.Leader);
                 break;
             case ReadRequest read:
+                if (read.Linearizable && Interlocked.Exchange(ref _missed, null) is { } missed)
+                {
+                    _store.Apply(new Slot(++_slot), missed, wantOutcome: false);
+                }
                 read.Run(_store);
                 break;
             case Pass pass:

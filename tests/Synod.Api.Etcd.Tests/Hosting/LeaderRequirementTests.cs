@@ -99,6 +99,47 @@ public sealed class LeaderRequirementTests : IAsyncLifetime
         Assert.Single((await watch.NextAsync()).Events);
     }
 
+    [Fact]
+    public async Task Calls_that_begin_during_an_election_stay_open()
+    {
+        await using var api = await RunningApi.OpenAsync(time: new StandingTime());
+        api.Node.LoseLeader();
+        using var watch = await api.Client.OpenAsync("/etcdserverpb.Watch/Watch", s_hasLeader);
+        using var renewals = await api.Client.OpenAsync("/etcdserverpb.Lease/LeaseKeepAlive", s_hasLeader);
+        var request = new LockRequest { Name = ByteString.CopyFromUtf8("l") };
+        var (ending, _) = await api.Client.SendAsync(LockPath, GrpcClient.Frame(request.ToByteArray()), s_hasLeader);
+        Assert.Equal(0, ending.Code);
+        api.Node.TransferLeadership(new Synod.Paxos.NodeId(1));
+        await watch.SendAsync(WatchStreamTests.CreateOf("a"));
+        Assert.True((await watch.NextAsync()).Created);
+        await renewals.SendAsync(new LeaseKeepAliveRequest { ID = 7 });
+        Assert.NotNull(await renewals.NextAsync(LeaseKeepAliveResponse.Parser));
+    }
+
+    [Fact]
+    public async Task A_new_stream_is_refused_after_the_open_ones_have_ended()
+    {
+        using var open = await _api.Client.OpenAsync("/etcdserverpb.Watch/Watch", s_hasLeader);
+        _api.Node.LoseLeader();
+        await ExpectNoLeaderAsync(open, WatchResponse.Parser);
+        Assert.Equal(
+            new GrpcEnding(14, "etcdserver: no leader", true),
+            await _api.Client.FailAsync("/etcdserverpb.Watch/Watch", WatchStreamTests.CreateOf("a"), s_hasLeader));
+    }
+
+    [Fact]
+    public async Task A_change_in_progress_ends_with_an_unknown_outcome()
+    {
+        _api.Node.Open.Reset();
+        var unlock = _api.Client.FailAsync(
+            "/v3lockpb.Lock/Unlock", new UnlockRequest { Key = ByteString.CopyFromUtf8("l/1") }, s_hasLeader);
+        await Eventually.HoldsAsync(() => Task.FromResult(_api.Node.WasLastWriteFromPool));
+        _api.Node.LoseLeader();
+        Assert.Equal(new GrpcEnding(14, "etcdserver: request timed out", true), await unlock);
+        _api.Node.Open.Set();
+        await Eventually.HoldsAsync(() => Task.FromResult(_api.Node.Writes == 1));
+    }
+
     private static async Task ExpectNoLeaderAsync<T>(GrpcDuplex stream, MessageParser<T> parser)
         where T : class, IMessage<T>
     {
