@@ -17,6 +17,10 @@ internal static class HostSettings
         {
             throw new NodeStartException("the node has no name: set Name");
         }
+        if (options.DataDirectory is { } given && string.IsNullOrWhiteSpace(given))
+        {
+            throw new NodeStartException("DataDirectory is empty: name a directory, or remove it for NAME.synod");
+        }
         if (options.StoreBytesMax < 0)
         {
             throw new NodeStartException("StoreBytesMax is negative: set a number of bytes, or 0 for the default");
@@ -31,7 +35,7 @@ internal static class HostSettings
         var self = members.Find(member => member.Name == options.Name) ?? throw new NodeStartException(
             (options.Name == SynodNodeOptions.NameDefault
                 ? "the Name of this instance is not set (Synod:Name). It must be one of the Members: "
-                : $"{options.Name} is not among the Members: ")
+                : $"{Shown(options.Name)} is not among the Members: ")
             + string.Join(", ", members.Select(member => member.Name)));
         var sameUrl = members.GroupBy(static member => member.PeerUrl).FirstOrDefault(static same => same.Count() > 1);
         if (sameUrl is not null)
@@ -44,7 +48,7 @@ internal static class HostSettings
         var host = new NodeHostOptions
         {
             Name = options.Name,
-            DataDirectory = options.DataDirectory ?? $"{options.Name}.synod",
+            DataDirectory = options.DataDirectory is { } path ? UserPath.Resolve(path) : $"{options.Name}.synod",
             ListenClientUrls = clients,
             AdvertiseClientUrls = clients,
             ListenPeerUrl = ListenUrlOf(options, self.PeerUrl),
@@ -63,11 +67,13 @@ internal static class HostSettings
             : host;
     }
 
+    private static string Shown(string name) => name == name.Trim() ? name : $"\"{name}\", with its white space,";
+
     private static TlsSettings? TlsOf(SynodNodeOptions options, List<NodeUrl> urls)
     {
         if (options.CertificatesDirectory is { Length: > 0 } directory)
         {
-            return new CertificateAuthority(directory).SettingsOf(options.Name);
+            return new CertificateAuthority(UserPath.Resolve(directory)).SettingsOf(options.Name);
         }
         return urls.Find(static url => url.IsTls) is { } secured
             ? throw new NodeStartException($"{secured} uses TLS: set CertificatesDirectory")
@@ -97,7 +103,8 @@ internal static class HostSettings
             : url;
     }
 
-    private static NodeUrl Parse(string setting, string text) => NodeUrl.TryParse(text, out var url, out var problem)
-        ? url
-        : throw new NodeStartException($"{setting}: {problem}");
+    private static NodeUrl Parse(string setting, string text) =>
+        NodeUrl.TryParse(text.Trim(), out var url, out var problem)
+            ? url
+            : throw new NodeStartException($"{setting}: {problem}");
 }

@@ -111,11 +111,24 @@ public sealed class HostedServiceTests : IDisposable
     [InlineData("RequestTimeout", "00:00:00", "RequestTimeout")]
     [InlineData("TimeToLive", "10", "00:00:10")] // .NET reads this as ten days.
     [InlineData("StoreBytesMax", "-1", "StoreBytesMax")]
+    [InlineData("DataDirectory", "", "DataDirectory is empty")]
+    [InlineData("DataDirectory", " ", "DataDirectory is empty")]
+    [InlineData("Members", "n1=http://127.0.0.1:1,n2=http://127.0.0.1:2", "Members")]
+    [InlineData("Members:0", "n1=http://127.0.0.1:1", "Members")]
     public async Task A_wrong_setting_is_named_at_the_start(string name, string value, string expected)
     {
         _builder.Configuration["Synod:" + name] = value;
         var error = await Assert.ThrowsAnyAsync<Exception>(StartAsync);
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Paths_and_urls_are_read_as_people_write_them()
+    {
+        var host = HostSettings.Of(new SynodNodeOptions { DataDirectory = "~/shop ", ClientUrl = "http://127.0.0.1:1 " });
+        Assert.Equal(
+            Path.Join(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), "shop"), host.DataDirectory);
+        Assert.Equal("http://127.0.0.1:1", host.ListenClientUrls.Single().ToString());
     }
 
     [Fact]
