@@ -26,8 +26,8 @@ public sealed partial class EtcdUnitTests : IDisposable
             $"ETCD_LISTEN_CLIENT_URLS={_client}", $"ETCD_ADVERTISE_CLIENT_URLS={_client}",
             $"ETCD_INITIAL_ADVERTISE_PEER_URLS={_peer}", $"ETCD_INITIAL_CLUSTER=host1={_peer}",
             "ETCD_INITIAL_CLUSTER_STATE=new", "ETCD_INITIAL_CLUSTER_TOKEN=etcd-cluster", "ETCD_ENABLE_V2=true");
-        var log = await ServeAsync(environment, "--logger=zap --log-outputs=stderr");
-        Assert.Contains("have no effect: ETCD_ENABLE_V2, --log-outputs, --logger", log, StringComparison.Ordinal);
+        var log = await ServeAsync(environment, "--logger=zap --log-outputs=stderr", "ETCD_ENABLE_V2: it has no effect");
+        Assert.Contains("have no effect: ETCD_ENABLE_V2, --logger", log, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed partial class EtcdUnitTests : IDisposable
             .Append($"--listen-peer-urls={_peer}")));
     }
 
-    private async Task<string> ServeAsync(string environment, string flags)
+    private async Task<string> ServeAsync(string environment, string flags, params string[] warnings)
     {
         using var node = new ShellLine($"{environment} exec {await SynodExecutable.PathAsync()} serve {flags} 2>&1");
         await TestCluster.WaitAsync("the node takes a write", async () =>
@@ -64,7 +64,9 @@ public sealed partial class EtcdUnitTests : IDisposable
             Assert.True(node.IsRunning, node.Said);
             return (await RunningCommand.EtcdctlAsync(_client, "put", "a", "1")).Output == "OK\n";
         });
-        Assert.DoesNotContain(" WARN ", node.Said, StringComparison.Ordinal);
+        var warned = node.Said.Split('\n').Where(line => line.Contains(" WARN ", StringComparison.Ordinal)).ToList();
+        Assert.True(warned.Count == warnings.Length, node.Said);
+        Assert.All(warnings.Zip(warned), pair => Assert.Contains(pair.First, pair.Second, StringComparison.Ordinal));
         return node.Said;
     }
 

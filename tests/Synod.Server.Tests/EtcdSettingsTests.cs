@@ -83,7 +83,7 @@ public sealed class EtcdSettingsTests
         Assert.Equal(("n1", "/var/lib/etcd", 2), (
             options!.Node.Name, options.Node.DataDirectory, options.Node.ListenClientUrls.Count));
         Assert.Equal(TimeSpan.FromMilliseconds(200), options.Node.HeartbeatInterval);
-        Assert.Equal(["x: log-outputs", "x: strict-reconfig-check"], options.SettingsWithoutEffect);
+        Assert.Equal(["x: strict-reconfig-check"], options.SettingsWithoutEffect);
     }
 
     [Theory]
@@ -139,6 +139,39 @@ public sealed class EtcdSettingsTests
     {
         var options = Read(new() { ["log-level"] = "panic", ["log-format"] = "console" }, []);
         Assert.Equal((LogLevel.Critical, LogFormat.Text), (options.LogLevel, options.LogFormat));
+    }
+
+    [Theory]
+    [InlineData("wal-dir", "/fast", "", "the journal is in --data-dir")]
+    [InlineData("enable-v2", "", "False", "version 2")]
+    [InlineData("experimental-memory-mlock", "true", "0", "memory is not locked")]
+    [InlineData("strict-reconfig-check", "false", "", "always refused")]
+    [InlineData("log-outputs", "stderr,/var/log/etcd.log", "default", "/var/log/etcd.log is not written")]
+    [InlineData("max-txn-ops", "many", "128", "write a whole number")]
+    [InlineData("grpc-keepalive-timeout", "20", "20s", "a time such as 20s")]
+    public void A_promise_that_is_not_kept_is_a_warning(string name, string value, string harmless, string text)
+    {
+        var line = Assert.Single(Read(new() { [name] = value }, []).Warnings);
+        Assert.StartsWith($"--{name}: ", line, StringComparison.Ordinal);
+        Assert.Contains(text, line, StringComparison.Ordinal);
+        Assert.Empty(Read(new() { [name] = harmless }, []).Warnings);
+    }
+
+    [Theory]
+    [InlineData("2h0m0s", 7_200_000)]
+    [InlineData("7200000000000", 7_200_000)]
+    [InlineData("500ms", 1_000)]
+    [InlineData("0", Timeout.Infinite)]
+    [InlineData("0s", Timeout.Infinite)]
+    public void Times_for_pings_are_read_as_etcd_reads_them(string text, int milliseconds) => Assert.Equal(
+        TimeSpan.FromMilliseconds(milliseconds),
+        Read(new() { ["grpc-keepalive-interval"] = text }, []).Node.ClientPingAfter);
+
+    [Fact]
+    public void Etcds_settings_for_the_log_have_their_effect()
+    {
+        var options = Read(new() { ["debug"] = "", ["log-outputs"] = "stdout" }, []);
+        Assert.Equal((LogLevel.Debug, true), (options.LogLevel, options.LogsToStandardOutput));
     }
 
     private static ServeOptions Read(Dictionary<string, string> flags, Dictionary<string, string> variables)

@@ -180,7 +180,7 @@ public sealed class ServeOptionsTests
     }
 
     [Theory]
-    [InlineData("""{"nme": "x"}""", "x.json: nme is not a setting; see synod serve --help")]
+    [InlineData("""{"nme": "x"}""", "x.json: nme is not a setting; did you mean name?")]
     [InlineData("""{"name": null}""", "x.json: name must be a text, a number or a list of texts")]
     [InlineData("[]", "--config-file: x.json is not a JSON object: write {\"name\": \"n1\", ...}")]
     [InlineData("{\n\"name\" n1}", "--config-file: x.json is not JSON (line 2): write {\"name\": \"n1\", ...}")]

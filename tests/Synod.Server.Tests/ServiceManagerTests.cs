@@ -58,6 +58,24 @@ public sealed class ServiceManagerTests : IDisposable
         Assert.Contains(path, gone.Trouble, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_status_follows_the_node_after_it_was_reported_ready()
+    {
+        using var manager = new ServiceManager(Variables((ServiceManager.SocketVariable, Listen(false))));
+        using var ends = new CancellationTokenSource();
+        _systemd.ReceiveTimeout = 60_000;
+        var hasLeader = false;
+        var reports = new ServiceReports(manager, () => Volatile.Read(ref hasLeader), () => TimeSpan.Zero, new FastTime())
+            .RunAsync(ends.Token);
+        Assert.Equal("READY=1\nSTATUS=waiting for other members\n", Receive());
+        Volatile.Write(ref hasLeader, true);
+        Assert.Equal("STATUS=serving\n", Receive());
+        Volatile.Write(ref hasLeader, false);
+        Assert.Equal("STATUS=waiting for other members\n", Receive());
+        await ends.CancelAsync();
+        await reports;
+    }
+
     private string Listen(bool isAbstract)
     {
         var name = isAbstract ? "synod-test-" + Guid.NewGuid() : Path.Combine(_directory, "notify");
@@ -73,4 +91,10 @@ public sealed class ServiceManagerTests : IDisposable
 
     private static Func<string, string?> Variables(params (string Name, string Value)[] all) =>
         name => all.FirstOrDefault(variable => variable.Name == name).Value;
+
+    /// <summary>Its timestamps advance a thousand times too fast.</summary>
+    private sealed class FastTime : TimeProvider
+    {
+        public override long TimestampFrequency => base.TimestampFrequency / 1000;
+    }
 }

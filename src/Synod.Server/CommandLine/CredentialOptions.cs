@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Synod.Client;
 using Synod.Client.Etcd;
+using Synod.Hosting;
 
 namespace Synod.Server.CommandLine;
 
@@ -32,9 +33,9 @@ internal sealed class CredentialOptions
         {
             return new ClientCredentials(new SynodClientOptions
             {
-                AuthorityFile = Text(_authority),
-                CertificateFile = Text(_certificate),
-                KeyFile = Text(_key),
+                AuthorityFile = PathOf(_authority),
+                CertificateFile = PathOf(_certificate),
+                KeyFile = PathOf(_key),
                 User = login?[0],
                 Password = login?.ElementAtOrDefault(1),
             });
@@ -43,6 +44,8 @@ internal sealed class CredentialOptions
         {
             throw new UserErrorException(e.Message, SynodCommandLine.ExitCodeUsage);
         }
+
+        string? PathOf(Option<string> option) => Text(option) is { } text ? UserPath.Resolve(text) : null;
 
         // A variable is not a default value of its option, because the help would print the password.
         string? Text(Option<string> option) =>

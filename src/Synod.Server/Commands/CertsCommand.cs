@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using Synod.Hosting;
 using Synod.Server.CommandLine;
 using Synod.Transport.Tls;
 
@@ -95,7 +96,7 @@ internal sealed class CertsCommand
         }
         command.SetAction(parsed =>
         {
-            var authority = new CertificateAuthority(parsed.GetRequiredValue(_directory));
+            var authority = new CertificateAuthority(UserPath.Resolve(parsed.GetRequiredValue(_directory)));
             try
             {
                 foreach (var name in names is null ? [""] : parsed.GetRequiredValue(subjects))

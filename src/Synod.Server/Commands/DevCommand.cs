@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Synod.Hosting;
 using Synod.Server.CommandLine;
 using Synod.Server.Development;
 using Synod.Server.Development.Live;
@@ -61,7 +62,7 @@ internal static class DevCommand
         };
         command.SetAction((parsed, _) => DevSupervisor.RunAsync(
             new DevOptions(
-                parsed.GetValue(nodes), parsed.GetValue(fresh), parsed.GetValue(directory)!,
+                parsed.GetValue(nodes), parsed.GetValue(fresh), UserPath.Resolve(parsed.GetValue(directory)!),
                 !parsed.GetValue(noRestart))
             {
                 IsLive = !parsed.GetValue(plain) && LiveView.IsPossible,

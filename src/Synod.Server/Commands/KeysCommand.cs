@@ -33,7 +33,8 @@ internal static class KeysCommand
             names, directory,
         };
         command.SetAction(parsed => Run(
-            parsed.GetRequiredValue(directory), parsed.GetRequiredValue(names), parsed.InvocationConfiguration.Output));
+            UserPath.Resolve(parsed.GetRequiredValue(directory)), parsed.GetRequiredValue(names),
+            parsed.InvocationConfiguration.Output));
         HelpWithExamples.AddTo(command, Examples);
         return command;
     }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Synod.Engine.Membership;
+using Synod.Hosting;
 using Synod.Hosting.Cluster;
 using Synod.Server.CommandLine;
 using Synod.Storage.Disks;
@@ -51,7 +52,7 @@ internal static class RecoverCommand
         };
         HelpWithExamples.AddTo(command, Examples);
         command.SetAction(p => Run(
-            p.GetValue(from)!, p.GetValue(peerUrl), p.GetValue(yes), p.GetValue(incomplete),
+            UserPath.Resolve(p.GetValue(from)!), p.GetValue(peerUrl), p.GetValue(yes), p.GetValue(incomplete),
             p.InvocationConfiguration.Output));
         return command;
     }

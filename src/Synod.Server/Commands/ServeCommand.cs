@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using Synod.Server.CommandLine;
 using Synod.Server.Running;
 using Synod.Server.Serving;
@@ -33,19 +32,10 @@ internal static class ServeCommand
     public static Command Build()
     {
         var command = new Command(Name, "Run one node of a cluster.");
-        var options = ServeSettings.All.Append(ServeSettings.ConfigFile)
-            .ToDictionary(setting => setting.Name, MakeOption, StringComparer.Ordinal);
-        foreach (var name in EtcdSettings.Names)
-        {
-            options[name] = new Option<string>("--" + name) { Hidden = true, Arity = ArgumentArity.ZeroOrOne };
-        }
-        foreach (var option in options.Values)
-        {
-            command.Add(option);
-        }
+        var options = new SettingOptions(command);
         var watchesInput = new Option<bool>("--stop-with-stdin") { Hidden = true };
         command.Add(watchesInput);
-        command.SetAction((parsed, _) => RunAsync(parsed, options, parsed.GetValue(watchesInput)));
+        command.SetAction((parsed, _) => RunAsync(options.Gather(parsed), parsed.GetValue(watchesInput)));
         HelpWithExamples.AddTo(command, Examples);
         return command;
     }
@@ -73,28 +63,8 @@ internal static class ServeCommand
             || ServeSettings.Find(name) is not null || name == ServeSettings.ConfigFile.Name;
     }
 
-    private static Option<string> MakeOption(ServeSetting setting) => new(
-        "--" + setting.Name, setting.OlderName is null ? [] : ["--" + setting.OlderName])
+    private static Task<int> RunAsync(SettingSources sources, bool stopsWithStandardInput)
     {
-        Description = setting.Description,
-        HelpName = setting.ValueName,
-        Arity = setting.ValueName == ServeSetting.Switch ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
-    };
-
-    private static Task<int> RunAsync(
-        ParseResult parsed, Dictionary<string, Option<string>> options, bool stopsWithStandardInput)
-    {
-        var flags = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (name, option) in options)
-        {
-            // A boolean flag of etcd can be given without a value.
-            if (parsed.GetResult(option) is OptionResult { Implicit: false }
-                && (parsed.GetValue(option) ?? (EtcdSettings.Names.Contains(name) ? "" : "true")) is { } text)
-            {
-                flags[name] = text;
-            }
-        }
-        var sources = SettingSources.Gather(flags);
         var read = ServeOptionsReader.Read(sources, out var errors) ?? throw new UserErrorException(errors);
         return NodeProcess.RunAsync(
             read with { StopsWithStandardInput = stopsWithStandardInput }, sources.UnknownVariables);

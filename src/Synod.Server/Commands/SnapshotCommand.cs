@@ -21,7 +21,7 @@ internal static class SnapshotCommand
           It has keys, leases and users. Registers, ZODB databases and S3 objects need other backups (docs/backup.md).
 
           To create a cluster from a snapshot, run restore on every member with the same file. Use the settings of synod
-          serve: restore reads its variables (SYNOD_NAME or ETCD_NAME), its --config-file, and some of its flags:
+          serve: restore reads its variables (SYNOD_NAME or ETCD_NAME), its --config-file, and its flags:
             synod snapshot restore backup.db --name n1 --data-dir /var/lib/synod \
               --initial-cluster n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380
         """;
@@ -86,14 +86,6 @@ internal static class SnapshotCommand
             ServeSettings.InitialCluster,
             ServeSettings.InitialClusterToken, ServeSettings.ConfigFile.Name,
         ];
-        var options = ServeSettings.All.Append(ServeSettings.ConfigFile)
-            .Where(setting => names.Contains(setting.Name)).ToDictionary(
-            setting => setting.Name,
-            setting => new Option<string>("--" + setting.Name)
-            {
-                Description = setting.Description,
-                HelpName = setting.ValueName,
-            });
         var skip = new Option<long>("--bump-revision")
         {
             Description = "Start the new cluster this far above the saved revision. It must be more than the number of"
@@ -107,27 +99,36 @@ internal static class SnapshotCommand
         {
             Description = "Accept an etcd database whose hash is missing or wrong, such as a copy of member/snap/db.",
         };
-        var command = new Command(
-            "restore", "Create the data directory of one member of a new cluster.") { file, skip, ignoreHash };
-        foreach (var option in options.Values)
+        var markCompacted = new Option<bool>("--mark-compacted")
         {
-            command.Add(option);
-        }
+            Description = "As for etcdutl. The revisions that --bump-revision skips always count as compacted.",
+        };
+        var command = new Command("restore", "Create the data directory of one member of a new cluster.")
+        {
+            file, skip, markCompacted, ignoreHash,
+        };
+        var options = new SettingOptions(command, names);
         command.SetAction(parsed =>
         {
-            var flags = options.Where(pair => parsed.GetValue(pair.Value) is not null)
-                .ToDictionary(pair => pair.Key, pair => parsed.GetValue(pair.Value)!, StringComparer.Ordinal);
+            if (parsed.GetValue(markCompacted) && parsed.GetValue(skip) == 0)
+            {
+                throw new UserErrorException(["--mark-compacted needs a --bump-revision above 0"]);
+            }
             // The same sources as synod serve. Otherwise a unit that sets ETCD_DATA_DIR would restore to another
             // directory than synod serve uses, and the cluster would start empty.
-            var serve = ServeOptionsReader.Read(SettingSources.Gather(flags), out var errors)
+            var node = ServeOptionsReader.ReadIdentity(options.Gather(parsed), out var errors, out var warnings)
                 ?? throw new UserErrorException(errors);
+            foreach (var warning in warnings)
+            {
+                parsed.InvocationConfiguration.Error.WriteLine($"synod: {warning}");
+            }
             var snapshot = ArchiveFile.Read(
                 parsed.GetRequiredValue(file), parsed.GetValue(ignoreHash) ? HashRule.Ignored : HashRule.Required);
             var revision = snapshot.State.Revision + parsed.GetValue(skip);
-            ArchiveRestore.Run(snapshot.State, serve.Node, parsed.GetValue(skip));
+            ArchiveRestore.Run(snapshot.State, node, parsed.GetValue(skip));
             parsed.InvocationConfiguration.Output.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{serve.Node.DataDirectory} is member {serve.Node.Name} of a new cluster, at revision {revision}, ")
+                $"{node.DataDirectory} is member {node.Name} of a new cluster, at revision {revision}, ")
                 + string.Create(
                     CultureInfo.InvariantCulture,
                     $"with {snapshot.State.Keys} keys and {snapshot.State.Leases} leases. ")

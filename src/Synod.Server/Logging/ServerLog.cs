@@ -19,6 +19,9 @@ internal static partial class ServerLog
     [LoggerMessage(LogLevel.Warning, "the service manager cannot be notified; check NOTIFY_SOCKET: {Trouble}")]
     public static partial void ServiceManagerUnreachable(this ILogger log, string trouble);
 
+    [LoggerMessage(LogLevel.Warning, "check this setting: {Problem}")]
+    public static partial void SettingDoubtful(this ILogger log, string problem);
+
     [LoggerMessage(LogLevel.Information, "these settings of etcd are accepted and have no effect: {Settings}")]
     public static partial void SettingsWithoutEffect(this ILogger log, string settings);
 

@@ -28,12 +28,16 @@ internal static class NodeProcess
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(ServeOptions options, IReadOnlyList<string> unknownVariables)
     {
-        using var writer = new LogWriter(Console.Error);
+        using var writer = new LogWriter(options.LogsToStandardOutput ? Console.Out : Console.Error);
         using var loggers = NodeLoggerProvider.CreateFactory(options, writer);
         var log = loggers.CreateLogger("Synod.Server");
         foreach (var variable in unknownVariables)
         {
             log.UnknownVariable(variable);
+        }
+        foreach (var warning in options.Warnings)
+        {
+            log.SettingDoubtful(warning);
         }
         foreach (var variable in RuntimeVariables.Ignored())
         {
@@ -96,7 +100,8 @@ internal static class NodeProcess
         using var reportsEnd = new CancellationTokenSource();
         await using (node.ConfigureAwait(false))
         {
-            var reports = ServiceReports.RunAsync(manager, node, reportsEnd.Token);
+            var reports = new ServiceReports(manager, () => node.HasLeader, () => node.TimeSinceProgress, TimeProvider.System)
+                .RunAsync(reportsEnd.Token);
             var ended = await Task.WhenAny(stop.Task, node.Faulted).ConfigureAwait(false);
             await reportsEnd.CancelAsync().ConfigureAwait(false);
             await reports.ConfigureAwait(false);

@@ -54,6 +54,9 @@ internal sealed class ServiceManager : IDisposable
     /// <param name="status">A text that the service manager shows to an operator.</param>
     public void ReportReady(string status) => Send($"READY=1\nSTATUS={status}\n");
 
+    /// <summary>Replaces the text that the service manager shows to an operator.</summary>
+    public void ReportStatus(string status) => Send($"STATUS={status}\n");
+
     /// <summary>Reports that the node stops.</summary>
     public void ReportStopping() => Send("STOPPING=1\n");
 

@@ -1,10 +1,12 @@
-using System.Diagnostics;
-using Synod.Hosting;
-
 namespace Synod.Server.Running;
 
 /// <summary>Reports the state of a node to the service manager until the node stops.</summary>
-internal static class ServiceReports
+/// <param name="manager">The service manager.</param>
+/// <param name="hasLeader">Whether the node serves and knows a leader.</param>
+/// <param name="timeSinceProgress">The time since the core of the node last worked.</param>
+/// <param name="time">The clock.</param>
+internal sealed class ServiceReports(
+    ServiceManager manager, Func<bool> hasLeader, Func<TimeSpan> timeSinceProgress, TimeProvider time)
 {
     /// <summary>
     /// After this time a node without a leader is reported as ready too. At its first start a member waits for the
@@ -14,9 +16,12 @@ internal static class ServiceReports
     private static readonly TimeSpan WaitForLeader = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan StatusInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Reports the node as ready when it serves, and then as alive for as long as its core works.</summary>
-    public static async Task RunAsync(ServiceManager manager, NodeHost node, CancellationToken ends)
+    private string Status => hasLeader() ? "serving" : "waiting for other members";
+
+    /// <summary>Reports the node as ready, then each change of its status, and as alive while its core works.</summary>
+    public async Task RunAsync(CancellationToken ends)
     {
         if (!manager.IsListening)
         {
@@ -24,24 +29,42 @@ internal static class ServiceReports
         }
         try
         {
-            var began = Stopwatch.GetTimestamp();
-            while (!node.HasLeader && Stopwatch.GetElapsedTime(began) < WaitForLeader)
+            var began = time.GetTimestamp();
+            while (!hasLeader() && time.GetElapsedTime(began) < WaitForLeader)
             {
-                await Task.Delay(CheckInterval, ends).ConfigureAwait(false);
+                await Task.Delay(CheckInterval, time, ends).ConfigureAwait(false);
             }
-            manager.ReportReady(node.HasLeader ? "serving" : "waiting for other members");
-            while (manager.WatchdogInterval is { } interval)
-            {
-                if (node.TimeSinceProgress < interval)
-                {
-                    manager.ReportAlive();
-                }
-                await Task.Delay(interval, ends).ConfigureAwait(false);
-            }
+            var status = Status;
+            manager.ReportReady(status);
+            await Task.WhenAll(FollowStatusAsync(status, ends), FeedWatchdogAsync(ends)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (ends.IsCancellationRequested)
         {
             // The node stops, and NodeProcess reports that.
+        }
+    }
+
+    private async Task FollowStatusAsync(string reported, CancellationToken ends)
+    {
+        while (true)
+        {
+            await Task.Delay(StatusInterval, time, ends).ConfigureAwait(false);
+            if (Status is var status && status != reported)
+            {
+                manager.ReportStatus(reported = status);
+            }
+        }
+    }
+
+    private async Task FeedWatchdogAsync(CancellationToken ends)
+    {
+        while (manager.WatchdogInterval is { } interval)
+        {
+            if (timeSinceProgress() < interval)
+            {
+                manager.ReportAlive();
+            }
+            await Task.Delay(interval, time, ends).ConfigureAwait(false);
         }
     }
 }

@@ -4,12 +4,18 @@ using System.Text.RegularExpressions;
 namespace Synod.Server.Serving;
 
 /// <summary>Reads a time in etcd's format: <c>500ms</c>, <c>30s</c>, <c>10m</c>, <c>1h30m</c>.</summary>
+/// <remarks>A number without a unit means nanoseconds, because programs write etcd's file in this way.</remarks>
 internal static partial class DurationSetting
 {
     /// <summary>Reads a time.</summary>
     public static bool TryRead(string text, out TimeSpan time)
     {
         time = TimeSpan.Zero;
+        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var nanoseconds))
+        {
+            time = TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick);
+            return true;
+        }
         if (Duration().Match(text) is not { Success: true } match)
         {
             return false;

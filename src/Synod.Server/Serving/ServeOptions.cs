@@ -52,6 +52,12 @@ internal sealed record ServeOptions
     /// <summary>The format of log lines.</summary>
     public required LogFormat LogFormat { get; init; }
 
+    /// <summary>Whether the log goes to standard output instead of standard error.</summary>
+    public bool LogsToStandardOutput { get; init; }
+
+    /// <summary>One line for each setting that is accepted, but probably does not do what the operator expects.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     /// <summary>
     /// Settings of etcd that were given and have no effect, by the flag, variable or place in the file.
     /// </summary>

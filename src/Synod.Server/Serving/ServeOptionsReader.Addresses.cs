@@ -195,12 +195,6 @@ internal sealed partial class ServeOptionsReader
                 $"{name} has the peer URL {own}, but --initial-advertise-peer-urls says {given}");
         }
         var peer = given ?? own ?? listenPeer;
-        if (!MayMixTransports && cluster?.Append(new ClusterMember(name, peer)).FirstOrDefault(
-            member => member.PeerUrl.IsZeroMq != listenPeer.IsZeroMq) is { } other)
-        {
-            Refuse(ServeSettings.ListenPeerUrls,
-                $"{listenPeer} and the peer URL {other.PeerUrl} of {other.Name} differ: all members use ZeroMQ, or none");
-        }
         if (peer.IsWildcard)
         {
             _errors.Add(given is null
@@ -208,6 +202,17 @@ internal sealed partial class ServeOptionsReader
                 : $"--initial-advertise-peer-urls: {given}: other nodes cannot reach a wildcard address");
         }
         return peer;
+    }
+
+    private void RequireOneTransport(NodeHostOptions node)
+    {
+        var listenPeer = node.ListenPeerUrl;
+        if (!MayMixTransports && _sources.Find(ServeSettings.InitialCluster) is not null
+            && node.InitialCluster.FirstOrDefault(member => member.PeerUrl.IsZeroMq != listenPeer.IsZeroMq) is { } other)
+        {
+            Refuse(ServeSettings.ListenPeerUrls,
+                $"{listenPeer} and the peer URL {other.PeerUrl} of {other.Name} differ: all members use ZeroMQ, or none");
+        }
     }
 
     /// <summary>A running cluster moves between TCP and ZeroMQ member by member. In a new one it is a mistake.</summary>

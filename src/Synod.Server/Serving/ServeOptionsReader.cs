@@ -29,11 +29,13 @@ internal sealed partial class ServeOptionsReader
 
     private readonly SettingSources _sources;
     private readonly List<string> _errors;
+    private readonly List<string> _warnings;
 
     private ServeOptionsReader(SettingSources sources)
     {
         _sources = sources;
         _errors = [.. sources.Errors];
+        _warnings = [.. sources.Warnings];
     }
 
     /// <summary>Reads and validates the settings.</summary>
@@ -44,18 +46,62 @@ internal sealed partial class ServeOptionsReader
     {
         var reader = new ServeOptionsReader(sources);
         var options = new SecurityReader(sources, reader.Refuse).AddTo(reader.Read());
+        options = new EtcdSettingsReader(sources, reader.Refuse, reader.Warn).AddTo(options);
         errors = reader._errors;
-        return errors.Count == 0 ? options : null;
+        return errors.Count == 0 ? options with { Warnings = reader._warnings } : null;
+    }
+
+    /// <summary>
+    /// Reads only the settings that the data directory depends on. A command that opens no port must not demand
+    /// certificates or addresses to listen on.
+    /// </summary>
+    /// <returns>The options, or null if there is an error.</returns>
+    public static NodeHostOptions? ReadIdentity(
+        SettingSources sources, out IReadOnlyList<string> errors, out IReadOnlyList<string> warnings)
+    {
+        var reader = new ServeOptionsReader(sources);
+        var node = reader.ReadIdentity();
+        (errors, warnings) = (reader._errors, reader._warnings);
+        return errors.Count == 0 ? node : null;
+    }
+
+    private NodeHostOptions ReadIdentity()
+    {
+        var name = ReadName();
+        var listenPeer = ReadSingle(ReadListenUrls(ServeSettings.ListenPeerUrls), ServeSettings.ListenPeerUrls)
+            ?? DefaultPeerUrl;
+        var cluster = ReadInitialCluster();
+        name = cluster?.Exists(member => member.Name == name) == false ? name.Trim() : name;
+        var token = _sources.Find(ServeSettings.InitialClusterToken)?.Text ?? "synod-cluster";
+        WarnOfWhiteSpace(ServeSettings.Name, name);
+        WarnOfWhiteSpace(ServeSettings.InitialClusterToken, token);
+        var advertisePeer = ReadAdvertisePeer(name, listenPeer, cluster);
+        return new NodeHostOptions
+        {
+            Name = name,
+            DataDirectory = ReadDataDirectory(name),
+            ListenClientUrls = [],
+            AdvertiseClientUrls = [],
+            ListenPeerUrl = listenPeer,
+            InitialCluster = cluster ?? [new ClusterMember(name, advertisePeer)],
+            InitialClusterToken = token,
+        };
+    }
+
+    /// <summary>The id of the cluster depends on the text, so a trimmed one would not open an existing directory.</summary>
+    private void WarnOfWhiteSpace(string setting, string text)
+    {
+        if (text != text.Trim())
+        {
+            Warn(setting, "the white space around the value is part of it; remove it, unless the cluster began with it");
+        }
     }
 
     private ServeOptions Read()
     {
-        var name = ReadName();
+        var identity = ReadIdentity();
+        RequireOneTransport(identity);
         var listenClients = ReadListenUrls(ServeSettings.ListenClientUrls) ?? [DefaultClientUrl];
-        var listenPeer = ReadSingle(ReadListenUrls(ServeSettings.ListenPeerUrls), ServeSettings.ListenPeerUrls)
-            ?? DefaultPeerUrl;
-        var cluster = ReadInitialCluster();
-        var advertisePeer = ReadAdvertisePeer(name, listenPeer, cluster);
         var heartbeat = ReadMilliseconds(ServeSettings.HeartbeatInterval, 100, HeartbeatMillisecondsMax);
         var election = ReadMilliseconds(ServeSettings.ElectionTimeout, 1000, ElectionMillisecondsMax);
         if (election < 5 * heartbeat)
@@ -65,18 +111,13 @@ internal sealed partial class ServeOptionsReader
         }
         return new ServeOptions
         {
-            Node = new NodeHostOptions
+            Node = identity with
             {
                 TurnsInline = true, // The server's loggers only post to a queue.
-                Name = name,
-                DataDirectory = ReadDataDirectory(name),
                 ListenClientUrls = listenClients,
                 ListenMetricsUrls = ReadListenUrls(ServeSettings.ListenMetricsUrls) ?? [],
                 AdvertiseClientUrls = ReadAdvertiseClients(listenClients),
-                ListenPeerUrl = listenPeer,
-                PeerKeysDirectory = ReadPeerKeys(listenPeer),
-                InitialCluster = cluster ?? [new ClusterMember(name, advertisePeer)],
-                InitialClusterToken = _sources.Find(ServeSettings.InitialClusterToken)?.Text ?? "synod-cluster",
+                PeerKeysDirectory = ReadPeerKeys(identity.ListenPeerUrl),
                 ExpectsExistingCluster = ReadInitialClusterState() == "existing",
                 HeartbeatInterval = TimeSpan.FromMilliseconds(heartbeat),
                 ElectionTimeout = TimeSpan.FromMilliseconds(election),
@@ -98,36 +139,12 @@ internal sealed partial class ServeOptionsReader
             OriginsAllowed = ReadOrigins(),
             LogLevel = ReadLogLevel(),
             LogFormat = ReadLogFormat(),
-            SettingsWithoutEffect = ReadSettingsOfEtcd(),
         };
-    }
-
-    /// <summary>Refuses the settings of etcd that are not safe to ignore.</summary>
-    /// <returns>The sources of the settings that are ignored.</returns>
-    private List<string> ReadSettingsOfEtcd()
-    {
-        List<string> ignored = [];
-        foreach (var name in EtcdSettings.Names.Order(StringComparer.Ordinal))
-        {
-            if (_sources.Find(name) is not { } value)
-            {
-                continue;
-            }
-            if (EtcdSettings.RefusalOf(name, value.Text) is { } remedy)
-            {
-                Refuse(name, remedy);
-            }
-            else if (EtcdSettings.IsWithoutEffect(name))
-            {
-                ignored.Add(value.Origin);
-            }
-        }
-        return ignored;
     }
 
     private string ReadName()
     {
-        var name = _sources.Find(ServeSettings.Name)?.Text ?? "default";
+        var name = _sources.Find(ServeSettings.Name)?.Text.TrimEnd('\r', '\n') ?? "default";
         if (NameProblem(name) is { } problem)
         {
             Refuse(ServeSettings.Name, problem);
@@ -329,6 +346,10 @@ internal sealed partial class ServeOptionsReader
         return text == "json" ? LogFormat.Json : LogFormat.Text;
     }
 
-    private void Refuse(string setting, string problem) =>
-        _errors.Add($"{_sources.Find(setting)?.Origin ?? "--" + setting}: {problem}");
+    private void Refuse(string setting, string problem) => _errors.Add(LineOf(setting, problem));
+
+    private void Warn(string setting, string problem) => _warnings.Add(LineOf(setting, problem));
+
+    private string LineOf(string setting, string problem) =>
+        $"{_sources.Find(setting)?.Origin ?? "--" + setting}: {problem}";
 }

@@ -50,6 +50,7 @@ internal static class ServeSettings
     public const string SnapshotCount = "snapshot-count";
     public const string QuotaBackendBytes = "quota-backend-bytes";
     public const string MaxRequestBytes = "max-request-bytes";
+    public const string MaxTxnOps = "max-txn-ops";
     public const string Cors = "cors";
     public const string MaxConcurrentStreams = "max-concurrent-streams";
     public const string WatchProgressInterval = "watch-progress-notify-interval";
@@ -117,12 +118,13 @@ internal static class ServeSettings
             "How much history to keep: a number of revisions, or hours or a time like 30m; 0 keeps all. "
             + "[default: 500000 revisions, or 1h]"),
         new(SnapshotCount, "N",
-            "Take a snapshot after this many writes, and delete the journal before the previous snapshot. "
-            + "[default: 100000, or more until the writes are twice as large as the last snapshot]"),
+            "Take a snapshot after this many writes. A snapshot above 1 MiB also waits until the writes are twice as "
+            + "large as the last one. [default: 100000]"),
         new(QuotaBackendBytes, "BYTES",
             "The store's quota, including history. Near it history is compacted; at the quota writes are refused. "
             + "It is never more than three tenths of the memory. [default: 0: as much as possible, up to 8 GiB]"),
         new(MaxRequestBytes, "BYTES", "The size limit of a write request. [default: 1572864]"),
+        new(MaxTxnOps, "N", "The most comparisons of a transaction, and operations of each branch. [default: 128]"),
         new(Cors, "ORIGINS",
             "Origins of other web sites that may use the JSON gateway, comma-separated, or * for all. [default: none]"),
         new(MaxConcurrentStreams, "N",

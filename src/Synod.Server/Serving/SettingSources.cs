@@ -1,4 +1,6 @@
 using System.Collections;
+using Synod.Hosting;
+using Synod.Server.CommandLine;
 
 namespace Synod.Server.Serving;
 
@@ -10,15 +12,9 @@ internal sealed record SettingValue(string Text, string Origin);
 /// <summary>The settings of all sources. A flag overrides a variable, and a variable overrides the file.</summary>
 internal sealed class SettingSources
 {
-    /// <summary>Variables of other commands.</summary>
-    private static readonly string[] OthersVariables =
-    [
-        "SYNOD_ENDPOINTS", "SYNOD_REDIS_ENDPOINTS", "SYNOD_ZEO_ENDPOINTS", "SYNOD_CACERT", "SYNOD_CERT", "SYNOD_KEY",
-        "SYNOD_USER",
-    ];
-
     private readonly Dictionary<string, SettingValue> _values = new(StringComparer.Ordinal);
     private readonly List<string> _errors = [];
+    private readonly List<string> _warnings = [];
 
     private SettingSources()
     {
@@ -26,6 +22,9 @@ internal sealed class SettingSources
 
     /// <summary>Errors in the file.</summary>
     public IReadOnlyList<string> Errors => _errors;
+
+    /// <summary>Probable mistakes in the file and in paths. They do not stop the start.</summary>
+    public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>
     /// Variables that begin with SYNOD_ or ETCD_ and are no setting, probably because of a typing error.
@@ -67,12 +66,9 @@ internal sealed class SettingSources
             {
                 sources._values[name] = new SettingValue(flag, "--" + name);
             }
+            sources.Clean(name);
         }
-        sources.UnknownVariables =
-        [
-            .. variables.Keys.Where(key => !OthersVariables.Contains(key) && IsUnknown(key))
-                .Order(StringComparer.Ordinal),
-        ];
+        sources.UnknownVariables = SettingVariables.UnknownAmong([.. variables.Keys]);
         return sources;
     }
 
@@ -92,14 +88,22 @@ internal sealed class SettingSources
             .Select(variable => new SettingValue(variables[variable], variable)).FirstOrDefault();
     }
 
-    private static bool IsUnknown(string variable)
+    /// <summary>Removes white space around a value, and resolves a path.</summary>
+    private void Clean(string name)
     {
-        var settings = ServeSettings.All.Append(ServeSettings.ConfigFile)
-            .SelectMany(setting => new[] { setting.Name, setting.OlderName ?? setting.Name });
-        return variable.StartsWith(ServeSetting.VariablePrefix, StringComparison.Ordinal)
-            ? !settings.Any(name => ServeSetting.VariableOf(name) == variable)
-            : variable.StartsWith(EtcdSettings.VariablePrefix, StringComparison.Ordinal)
-                && !settings.Concat(EtcdSettings.Names).Any(name => EtcdSettings.VariableOf(name) == variable);
+        // The reader decides about the name and the token, because the id of the cluster depends on them.
+        if (Find(name) is not { } value || name is ServeSettings.Name or ServeSettings.InitialClusterToken)
+        {
+            return;
+        }
+        var isPath = ServeSettings.Find(name)?.ValueName is "DIR" or "FILE";
+        var text = isPath ? UserPath.Resolve(value.Text) : value.Text.Trim();
+        _values[name] = value with { Text = text };
+        if (isPath && (text is ['~' or '"' or '\'', ..] || text != text.Trim() || text.AsSpan().ContainsAny('$', '\uFFFD')))
+        {
+            _warnings.Add($"{value.Origin}: the path [{text.ReplaceLineEndings(" ")}] is used as written, with any ~, $, "
+                + "quotes, white space and bytes that are not UTF-8; to change it, stop the node and move its files");
+        }
     }
 
     private void TakeFile(
@@ -109,15 +113,21 @@ internal sealed class SettingSources
     {
         var file = flags.GetValueOrDefault(ServeSettings.ConfigFile.Name)
             ?? Variable(variables, ServeSettings.ConfigFile.Name)?.Text;
-        if (string.IsNullOrEmpty(file))
+        if (string.IsNullOrWhiteSpace(file))
         {
             return;
         }
+        file = UserPath.Resolve(file);
         try
         {
-            foreach (var (name, text) in SettingsFile.Read(readFile(file)))
+            var settings = SettingsFile.Read(readFile(file), out var warning);
+            if (warning is not null)
             {
-                Take(name, text, $"{file}: {name}");
+                _warnings.Add($"--config-file: {file} {warning}");
+            }
+            foreach (var setting in settings)
+            {
+                Take(setting, $"{file}: {setting.Name}");
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -130,23 +140,31 @@ internal sealed class SettingSources
         }
     }
 
-    private void Take(string name, string? text, string origin)
+    private void Take(FileSetting setting, string origin)
     {
+        var (name, text) = (setting.Name, setting.Text);
+        var line = setting.Line is { } number ? $" (line {number})" : "";
         var known = EtcdSettings.Names.Contains(name) ? name : ServeSettings.Find(name)?.Name;
         if (known is null)
         {
-            _errors.Add($"{origin} is not a setting; see synod serve --help");
+            var similar = NearestNames.To(name, ServeSettings.All.Select(static each => each.Name));
+            _errors.Add($"{origin} is not a setting{line}; "
+                + (similar is [var nearest, ..] ? $"did you mean {nearest}?" : "see synod serve --help"));
         }
         else if (text is null)
         {
-            _errors.Add($"{origin} must be a text, a number or a list of texts");
+            _errors.Add($"{origin} must be a text, a number or a list of texts{line}");
         }
         else if (text.Contains('\0', StringComparison.Ordinal))
         {
-            _errors.Add($"{origin} has a null character");
+            _errors.Add($"{origin} has a null character{line}");
         }
         else
         {
+            if (Find(known) is { } before && before.Text != text)
+            {
+                _warnings.Add($"{origin} is set twice, and the last value is used{line}; remove one");
+            }
             _values[known] = new SettingValue(text, origin);
         }
     }

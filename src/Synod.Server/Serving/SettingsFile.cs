@@ -4,6 +4,12 @@ using YamlDotNet.RepresentationModel;
 
 namespace Synod.Server.Serving;
 
+/// <summary>One entry of a settings file.</summary>
+/// <param name="Name">The name of its flag.</param>
+/// <param name="Text">The value; null if it is neither a text, a number nor a list of texts.</param>
+/// <param name="Line">Its line; null in JSON, whose parser does not keep lines.</param>
+internal sealed record FileSetting(string Name, string? Text, long? Line = null);
+
 /// <summary>Reads the settings in a file: a JSON object, or YAML as for etcd.</summary>
 internal static class SettingsFile
 {
@@ -25,14 +31,20 @@ internal static class SettingsFile
     };
 
     /// <summary>Reads the text of a file.</summary>
-    /// <returns>Names and values. A value is null if it is neither a text, a number nor a list of texts.</returns>
+    /// <param name="text">The text.</param>
+    /// <param name="warning">A probable mistake, or null. The caller writes the name of the file before it.</param>
     /// <exception cref="FormatException">
     /// The file is malformed. The caller writes the name of the file before the message.
     /// </exception>
-    public static IReadOnlyList<(string Name, string? Text)> Read(string text) =>
-        text.AsSpan().TrimStart() is ['{' or '[' or '/', ..] ? [.. ReadJson(text)] : [.. ReadYaml(text)];
+    public static IReadOnlyList<FileSetting> Read(string text, out string? warning)
+    {
+        warning = null;
+        var settings = text.AsSpan().TrimStart() is ['{' or '[' or '/', ..] ? ReadJson(text) : ReadYaml(text, out warning);
+        warning ??= settings.Count == 0 ? "has no settings, so the defaults are used" : null;
+        return settings;
+    }
 
-    private static List<(string Name, string? Text)> ReadJson(string text)
+    private static List<FileSetting> ReadJson(string text)
     {
         try
         {
@@ -43,7 +55,7 @@ internal static class SettingsFile
             });
             return document.RootElement.ValueKind == JsonValueKind.Object
                 ? [.. document.RootElement.EnumerateObject()
-                    .Select(property => (property.Name, TextOf(property.Value)))]
+                    .Select(property => new FileSetting(property.Name, TextOf(property.Value)))]
                 : throw new FormatException($"is not a JSON object: {Example}");
         }
         catch (InvalidOperationException)
@@ -65,7 +77,7 @@ internal static class SettingsFile
         _ => null,
     };
 
-    private static List<(string Name, string? Text)> ReadYaml(string text)
+    private static List<FileSetting> ReadYaml(string text, out string? warning)
     {
         var yaml = new YamlStream();
         try
@@ -74,14 +86,31 @@ internal static class SettingsFile
         }
         catch (YamlException e)
         {
-            throw new FormatException($"is neither JSON nor YAML (line {e.Start.Line}): write name: n1");
+            throw new FormatException(ProblemOf(e, text));
         }
+        warning = yaml.Documents.Skip(1).Select(static document => document.RootNode).OfType<YamlMappingNode>()
+            .Select(static ignored => $"has settings after a second ---, which are ignored (line {ignored.Start.Line})")
+            .FirstOrDefault();
         return yaml.Documents.Count == 0 ? []
             : yaml.Documents[0].RootNode is YamlMappingNode root ? [.. SettingsIn(root, "")]
             : throw new FormatException("has no settings: write name: n1");
     }
 
-    private static IEnumerable<(string Name, string? Text)> SettingsIn(
+    private static string ProblemOf(YamlException error, string text)
+    {
+        const string Duplicate = "Duplicate key ";
+        if (error.Message.StartsWith(Duplicate, StringComparison.Ordinal))
+        {
+            return $"sets {error.Message[Duplicate.Length..]} a second time (line {error.Start.Line}): remove one";
+        }
+        // For a tab, the parser reports an earlier line.
+        var tabbed = Array.FindIndex(text.Split('\n'), static line => line.TrimStart(' ').StartsWith('\t'));
+        return tabbed >= 0
+            ? $"is neither JSON nor YAML (line {tabbed + 1}): indent with spaces, not with tabs"
+            : $"is neither JSON nor YAML (line {error.Start.Line}): {error.Message.TrimEnd('.')}; write name: n1";
+    }
+
+    private static IEnumerable<FileSetting> SettingsIn(
         YamlMappingNode mapping, string prefix, bool isSection = false)
     {
         foreach (var (key, value) in mapping.Children)
@@ -98,7 +127,7 @@ internal static class SettingsFile
             else if (value is not YamlScalarNode { Value: null or "" or "~" or "null" })
             {
                 // Settings without a value are ignored; etcd's example file has many.
-                yield return (name, TextOf(value));
+                yield return new FileSetting(name, TextOf(value), key.Start.Line);
             }
         }
     }

@@ -1,0 +1,42 @@
+namespace Synod.Server.Serving;
+
+/// <summary>Finds environment variables that look like settings but are none, probably because of a typing error.</summary>
+internal static class SettingVariables
+{
+    private const string ServiceHost = "_SERVICE_HOST";
+
+    /// <summary>Variables of other commands.</summary>
+    private static readonly string[] OthersVariables =
+    [
+        "SYNOD_ENDPOINTS", "SYNOD_REDIS_ENDPOINTS", "SYNOD_ZEO_ENDPOINTS", "SYNOD_CACERT", "SYNOD_CERT", "SYNOD_KEY",
+        "SYNOD_USER",
+    ];
+
+    /// <summary>Returns those variables that begin with SYNOD_ or ETCD_ and have no meaning, in order.</summary>
+    public static IReadOnlyList<string> UnknownAmong(IReadOnlyCollection<string> variables)
+    {
+        var services = variables.Where(static name => name.EndsWith(ServiceHost, StringComparison.Ordinal))
+            .Select(static name => name[..^ServiceHost.Length]).ToList();
+        return
+        [
+            .. variables.Where(name => IsUnknown(name) && !OthersVariables.Contains(name)
+                && !services.Exists(service => IsOfService(name, service))).Order(StringComparer.Ordinal),
+        ];
+    }
+
+    /// <summary>Kubernetes sets such variables for each service of the namespace, also for one named synod or etcd.</summary>
+    private static bool IsOfService(string variable, string service) =>
+        variable == service + ServiceHost || variable == service + "_PORT"
+        || variable.StartsWith(service + "_PORT_", StringComparison.Ordinal)
+        || variable.StartsWith(service + "_SERVICE_PORT", StringComparison.Ordinal);
+
+    private static bool IsUnknown(string variable)
+    {
+        var settings = ServeSettings.All.Append(ServeSettings.ConfigFile)
+            .SelectMany(setting => new[] { setting.Name, setting.OlderName ?? setting.Name }).Concat(EtcdSettings.Names);
+        return variable.StartsWith(ServeSetting.VariablePrefix, StringComparison.Ordinal)
+            ? !settings.Any(name => ServeSetting.VariableOf(name) == variable)
+            : variable.StartsWith(EtcdSettings.VariablePrefix, StringComparison.Ordinal)
+                && !settings.Any(name => EtcdSettings.VariableOf(name) == variable);
+    }
+}

@@ -1,0 +1,152 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.Extensions.Logging.Abstractions;
+using Synod.Api.Etcd.Hosting;
+using Synod.Api.Zeo.Tests;
+using Synod.Hosting;
+using Synod.Hosting.Cluster;
+using Synod.Server.CommandLine;
+using Synod.Server.Serving;
+
+namespace Synod.Server.Tests;
+
+/// <summary>What flags do to a node in this process, and restores of its snapshot.</summary>
+public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
+{
+    private readonly string _directory = Directory.CreateTempSubdirectory("synod-test-").FullName;
+    private readonly CancellationTokenSource _deadline = new(TimeSpan.FromSeconds(60));
+    private readonly NodeUrl _url = ServerUnderTest.FreeUrl();
+    private readonly HttpClient _http = new();
+    private NodeHost? _node;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await (_node?.DisposeAsync() ?? default);
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _deadline.Dispose();
+    }
+
+    [Fact]
+    public async Task A_transaction_can_have_as_many_operations_as_the_flag_allows()
+    {
+        await StartAsync(("max-txn-ops", "1024"));
+        Assert.Equal(HttpStatusCode.OK, await PostAsync("txn", TxnOf(1024)));
+        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("txn", TxnOf(1025)));
+
+        static string TxnOf(int puts) => """{"success":[""" + string.Join(',', Enumerable.Range(0, puts).Select(
+            static i => $$$"""{"request_put":{"key":"{{{i:d4}}}"}}""")) + "]}";
+    }
+
+    [Fact]
+    public async Task A_snapshot_count_does_not_rewrite_a_large_store_for_a_few_small_writes()
+    {
+        await StartAsync(("snapshot-count", "100"));
+        var snapshots = _node!.Store.Snapshots!;
+        await PutAsync("AAAA", new string('A', 1_600_000));
+        await PutSmallAsync(100);
+        await UntilAsync(() => snapshots.Taken == 1);
+        await PutSmallAsync(300);
+        Assert.Equal(1, snapshots.Taken);
+        for (var count = 0; count < 3; count++)
+        {
+            await PutAsync("AAAA", new string('A', 1_600_000));
+        }
+        await PutSmallAsync(100);
+        await UntilAsync(() => snapshots.Taken == 2);
+    }
+
+    [Fact]
+    public async Task The_gateway_can_be_switched_off()
+    {
+        await StartAsync(("enable-grpc-gateway", "false"));
+        Assert.Equal(HttpStatusCode.NotFound, await PostAsync("put", """{"key":"AAAA"}"""));
+        Assert.Contains("true", await _http.GetStringAsync($"{_url}/health"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_client_that_answers_no_ping_is_disconnected()
+    {
+        await StartAsync(("grpc-keepalive-interval", "1s"), ("grpc-keepalive-timeout", "1s"));
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, _url.Port);
+        // The preface and an empty SETTINGS frame.
+        await client.GetStream().WriteAsync("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\u0004\0\0\0\0\0"u8.ToArray());
+        var error = await Record.ExceptionAsync(() => client.GetStream().CopyToAsync(Stream.Null, _deadline.Token));
+        Assert.True(error is null or IOException, $"The connection was neither closed nor reset: {error}");
+    }
+
+    [Fact]
+    public async Task A_restore_needs_no_certificates_and_accepts_the_flags_of_serve_and_of_etcdutl()
+    {
+        await StartAsync();
+        var file = Path.Combine(_directory, "saved");
+        Assert.Equal((0, ""), await RunAsync("snapshot", "save", file, "--endpoints", _url.ToString()));
+        string[][] flags =
+        [
+            ["--initial-cluster", "default=https://127.0.0.1:1", "--initial-advertise-peer-urls", "https://127.0.0.1:1"],
+            ["--initial-cluster", "default=zmq+tcp://127.0.0.1:1"],
+            ["--certs", "missing", "--listen-peer-urls", "https://127.0.0.1:1", "--listen-client-urls", "https://0.0.0.0:2"],
+            ["--bump-revision", "1000", "--mark-compacted"],
+        ];
+        foreach (var (place, more) in flags.Index())
+        {
+            var target = Path.Combine(_directory, $"restored-{place}");
+            Assert.Equal((0, ""), await RunAsync(["snapshot", "restore", file, "--data-dir", target, .. more]));
+            Assert.True(File.Exists(Path.Combine(target, "identity")));
+        }
+        Assert.Equal(
+            (2, "synod: --mark-compacted needs a --bump-revision above 0\n"),
+            await RunAsync("snapshot", "restore", file, "--bump-revision", "0", "--mark-compacted"));
+    }
+
+    private static async Task<(int ExitCode, string Error)> RunAsync(params string[] args)
+    {
+        using var error = new StringWriter { NewLine = "\n" };
+        return (await SynodCommandLine.RunAsync(args, TextWriter.Null, error), error.ToString());
+    }
+
+    private async Task StartAsync(params (string Name, string Value)[] more)
+    {
+        var flags = more.ToDictionary();
+        flags["data-dir"] = Path.Combine(_directory, "data");
+        flags["listen-client-urls"] = _url.ToString();
+        flags["listen-peer-urls"] = ServerUnderTest.FreeUrl().ToString();
+        var options = ServeOptionsReader.Read(SettingSources.Gather(flags, new Dictionary<string, string>(), _ => ""), out _);
+        _node = await NodeHost.StartAsync(
+            options!.Node with { HttpApis = [static hosted => EtcdApi.For(hosted, [])] }, NullLoggerFactory.Instance);
+        await UntilAsync(() => _node.HasLeader);
+    }
+
+    private async Task UntilAsync(Func<bool> condition)
+    {
+        while (!condition())
+        {
+            await Task.Delay(10, _deadline.Token);
+        }
+    }
+
+    private async Task PutSmallAsync(int count)
+    {
+        for (; count > 0; count--)
+        {
+            await PutAsync("BBBB", "");
+        }
+    }
+
+    private async Task PutAsync(string key, string value) =>
+        Assert.Equal(HttpStatusCode.OK, await PostAsync("put", $$"""{"key":"{{key}}","value":"{{value}}"}"""));
+
+    private async Task<HttpStatusCode> PostAsync(string method, string json)
+    {
+        using var content = new StringContent(json);
+        using var response = await _http.PostAsync($"{_url}/v3/kv/{method}", content, _deadline.Token);
+        return response.StatusCode;
+    }
+}

@@ -1,0 +1,96 @@
+using Synod.Server.Serving;
+
+namespace Synod.Server.Tests;
+
+/// <summary>Files and variables as people write them give the clean result, or a line that names the cause.</summary>
+public sealed class WrittenSettingsTests
+{
+    private static readonly string Home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
+
+    [Fact]
+    public void A_tilde_is_the_home_directory()
+    {
+        var options = Good("data-dir: ~/shop");
+        Assert.Equal(Path.Join(Home, "shop"), options.Node.DataDirectory);
+        Assert.Empty(options.Warnings);
+        Assert.Equal(Path.Join(Home, "shop"), Good("name: a", ("SYNOD_DATA_DIR", "~/shop")).Node.DataDirectory);
+    }
+
+    [Theory]
+    [InlineData(" ")]
+    [InlineData("\r")]
+    public void White_space_after_the_value_of_a_variable_is_ignored(string space)
+    {
+        var options = Good(
+            "log-format: text", ("SYNOD_NAME", "n1" + space), ("SYNOD_DATA_DIR", "/data/shop" + space),
+            ("SYNOD_INITIAL_CLUSTER", "n1=http://127.0.0.1:1" + space), ("SYNOD_ELECTION_TIMEOUT", "2000" + space),
+            ("SYNOD_INITIAL_CLUSTER_STATE", "existing" + space));
+        Assert.Equal(
+            ("n1", "/data/shop", TimeSpan.FromSeconds(2), true),
+            (options.Node.Name, options.Node.DataDirectory, options.Node.ElectionTimeout,
+                options.Node.ExpectsExistingCluster));
+        Assert.Empty(options.Warnings);
+    }
+
+    [Fact]
+    public void A_node_keeps_the_directory_and_the_identity_with_which_it_has_run()
+    {
+        var parent = Directory.CreateTempSubdirectory("synod-test-");
+        try
+        {
+            var written = Directory.CreateDirectory(Path.Join(parent.FullName, "shop ")).FullName;
+            var options = Good(
+                "log-format: text", ("SYNOD_DATA_DIR", written), ("SYNOD_NAME", "n1 "),
+                ("SYNOD_INITIAL_CLUSTER_TOKEN", "shop "));
+            Assert.Equal(
+                (written, "n1 ", "shop "),
+                (options.Node.DataDirectory, options.Node.Name, options.Node.InitialClusterToken));
+            Assert.Equal(3, options.Warnings.Count(line => line.Contains("white space", StringComparison.Ordinal)));
+        }
+        finally
+        {
+            parent.Delete(recursive: true);
+        }
+    }
+
+    [Theory]
+    [InlineData("name: a\ndata-dir: d\nname: b", "--config-file: x sets name a second time (line 3): remove one")]
+    [InlineData("name: a\ndata_dir: d", "x: data_dir is not a setting (line 2); did you mean data-dir?")]
+    [InlineData("peer-transport-security:\n\tcert-file: a",
+        "--config-file: x is neither JSON nor YAML (line 2): indent with spaces, not with tabs")]
+    public void A_mistake_names_its_cause_and_its_line(string file, string line)
+    {
+        Assert.Null(ServeOptionsReader.Read(Sources(file), out var errors));
+        Assert.Equal([line], errors);
+    }
+
+    [Theory]
+    [InlineData("""{"name": "a", "name": "b"}""", "x: name is set twice")]
+    [InlineData("name: a\n---\ndata-dir: d", "which are ignored (line 3)")]
+    [InlineData("# name: a", "x has no settings")]
+    [InlineData("data-dir: $HOME/shop", "[$HOME/shop] is used as written")]
+    [InlineData("data-dir: '\"/data\"'", "[\"/data\"] is used as written")]
+    public void A_probable_mistake_that_starts_a_node_is_a_warning(string file, string text) =>
+        Assert.Contains(text, Assert.Single(Good(file).Warnings), StringComparison.Ordinal);
+
+    [Fact]
+    public void Variables_that_Kubernetes_sets_for_services_are_no_misspelt_settings()
+    {
+        string[] services = ["SYNOD", "SYNOD_PEERS", "ETCD"];
+        string[] endings =
+            ["SERVICE_HOST", "SERVICE_PORT", "SERVICE_PORT_CLIENT", "PORT", "PORT_2379_TCP", "PORT_2379_TCP_ADDR"];
+        var variables = services.SelectMany(service => endings.Select(ending => $"{service}_{ending}"))
+            .Concat(["SYNOD_DATADIR", "SYNOD_REDIS_PORT"]).Select(name => (name, "1"));
+        Assert.Equal(["SYNOD_DATADIR", "SYNOD_REDIS_PORT"], Sources("", [.. variables]).UnknownVariables);
+    }
+
+    private static SettingSources Sources(string file, params (string Name, string Value)[] variables) =>
+        SettingSources.Gather(new Dictionary<string, string> { ["config-file"] = "x" }, variables.ToDictionary(), _ => file);
+
+    private static ServeOptions Good(string file, params (string Name, string Value)[] variables)
+    {
+        var options = ServeOptionsReader.Read(Sources(file, variables), out var errors);
+        Assert.Empty(errors);
+        return options!;
+    }
+}
