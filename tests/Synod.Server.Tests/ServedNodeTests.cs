@@ -23,7 +23,7 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
 
     public async Task DisposeAsync()
     {
-        await (_node?.DisposeAsync() ?? default);
+        await (_node?.StopAsync() ?? Task.CompletedTask);
         Directory.Delete(_directory, recursive: true);
     }
 

@@ -58,6 +58,9 @@ public sealed class WrittenSettingsTests
     [InlineData("name: a\ndata_dir: d", "x: data_dir is not a setting (line 2); did you mean data-dir?")]
     [InlineData("peer-transport-security:\n\tcert-file: a",
         "--config-file: x is neither JSON nor YAML (line 2): indent with spaces, not with tabs")]
+    [InlineData("```yaml\nname: a\n```", "--config-file: x is neither JSON nor YAML (line 1): remove the lines with ```")]
+    [InlineData("name:\u00A0a\ndata-dir: d",
+        "--config-file: x is neither JSON nor YAML (line 1): replace the no-break space after the colon by a space")]
     public void A_mistake_names_its_cause_and_its_line(string file, string line)
     {
         Assert.Null(ServeOptionsReader.Read(Sources(file), out var errors));

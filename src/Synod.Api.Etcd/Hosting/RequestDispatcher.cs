@@ -125,7 +125,10 @@ internal sealed class RequestDispatcher
                 _limits.Calls.Leave(method.WaitsForOthers);
             }
             method.CountEnd(code, Stopwatch.GetElapsedTime(started));
-            await (deadline?.DisposeAsync() ?? default).ConfigureAwait(false);
+            if (deadline is not null)
+            {
+                await deadline.DisposeAsync().ConfigureAwait(false);
+            }
         }
     }
 

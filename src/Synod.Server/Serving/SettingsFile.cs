@@ -103,12 +103,22 @@ internal static class SettingsFile
         {
             return $"sets {error.Message[Duplicate.Length..]} a second time (line {error.Start.Line}): remove one";
         }
-        // For a tab, the parser reports an earlier line.
-        var tabbed = Array.FindIndex(text.Split('\n'), static line => line.TrimStart(' ').StartsWith('\t'));
-        return tabbed >= 0
-            ? $"is neither JSON nor YAML (line {tabbed + 1}): indent with spaces, not with tabs"
-            : $"is neither JSON nor YAML (line {error.Start.Line}): {error.Message.TrimEnd('.')}; write name: n1";
+        // For these causes the parser reports another line, or does not name the character.
+        foreach (var (index, line) in text.Split('\n').Index())
+        {
+            if (CauseIn(line) is { } cause)
+            {
+                return $"is neither JSON nor YAML (line {index + 1}): {cause}";
+            }
+        }
+        return $"is neither JSON nor YAML (line {error.Start.Line}): {error.Message.TrimEnd('.')}; write name: n1";
     }
+
+    private static string? CauseIn(string line) =>
+        line.TrimStart(' ').StartsWith('\t') ? "indent with spaces, not with tabs"
+        : line.StartsWith("```", StringComparison.Ordinal) ? "remove the lines with ```"
+        : line.Contains(":\u00A0", StringComparison.Ordinal) ? "replace the no-break space after the colon by a space"
+        : null;
 
     private static IEnumerable<FileSetting> SettingsIn(
         YamlMappingNode mapping, string prefix, bool isSection = false)

@@ -77,7 +77,7 @@ public sealed class DeadlineTests
 
     [Theory]
     [InlineData("/v3/kv/put", 10, "")]
-    [InlineData("/v3/watch", 33, """{"create_request":{"key":"YQ=="}}""")]
+    [InlineData("/v3/watch", 40, """{"create_request":{"key":"YQ=="}}""")]
     public async Task A_call_of_the_gateway_ends(string path, int length, string body)
     {
         await using var api = await RunningApi.OpenAsync();
@@ -86,11 +86,20 @@ public sealed class DeadlineTests
         await client.ConnectAsync("127.0.0.1", new Uri(api.Address).Port);
         await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(
             $"POST {path} HTTP/1.1\r\nHost: localhost\r\nGrpc-Timeout: 100m\r\nContent-Length: {length}\r\n\r\n{body}"));
-        var (answer, buffer) = ("", new byte[1024]);
-        while (!answer.Contains("context deadline exceeded", StringComparison.Ordinal))
+        await ReadUntilAsync("context deadline exceeded");
+        // The connection is still usable.
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(
+            new string(' ', length - body.Length) + "GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n"));
+        await ReadUntilAsync("etcdserver\":");
+
+        async Task ReadUntilAsync(string text)
         {
-            var count = await client.GetStream().ReadAtLeastAsync(buffer, 1, cancellationToken: deadline.Token);
-            answer += Encoding.ASCII.GetString(buffer, 0, count);
+            var (answer, buffer) = ("", new byte[1024]);
+            while (!answer.Contains(text, StringComparison.Ordinal))
+            {
+                var count = await client.GetStream().ReadAtLeastAsync(buffer, 1, cancellationToken: deadline.Token);
+                answer += Encoding.ASCII.GetString(buffer, 0, count);
+            }
         }
     }
 
