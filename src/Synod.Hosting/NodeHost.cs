@@ -430,7 +430,8 @@ public sealed class NodeHost : IAsyncDisposable
                 ProgressInterval = _options.WatchProgressInterval,
             },
             Compaction = _options.Compaction,
-            // etcd's snapshots cost almost nothing, so its operators set counts that would rewrite a large store all day.
+            // etcd's snapshots cost almost nothing, so its operators set counts that would rewrite a large
+            // store all day.
             Snapshots = _options.SnapshotCount is { } count
                 ? new SnapshotOptions { EveryDecrees = count, SmallBytesMax = SmallSnapshotBytes, TriesFirst = false }
                 : new SnapshotOptions { TriesFirst = false }, // The store's snapshots are tested.

@@ -107,7 +107,9 @@ public sealed record NodeHostOptions
     /// <summary>The longest request that writes, in bytes.</summary>
     public int RequestBytesMax { get; init; } = RequestBytesDefault;
 
-    /// <summary>The most comparisons of a transaction, and operations of each branch. Members can differ in it.</summary>
+    /// <summary>
+    /// The most comparisons of a transaction, and operations of each branch. Members can differ in it.
+    /// </summary>
     public int TransactionOperationsMax { get; init; } = CommandLimits.Default.TransactionOperationsMax;
 
     /// <summary>Whether the API for keys is also served as JSON.</summary>

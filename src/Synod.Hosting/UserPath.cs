@@ -11,7 +11,8 @@ public static class UserPath
     {
         ArgumentNullException.ThrowIfNull(text);
         var path = text.Trim();
-        var isInHome = path == "~" || (path is ['~', var next, ..] && (next == '/' || next == Path.DirectorySeparatorChar));
+        var isInHome = path == "~"
+            || (path is ['~', var next, ..] && (next == '/' || next == Path.DirectorySeparatorChar));
         if (isInHome && Environment.GetFolderPath(
             Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify) is { Length: > 0 } home)
         {

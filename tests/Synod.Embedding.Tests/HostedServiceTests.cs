@@ -125,7 +125,11 @@ public sealed class HostedServiceTests : IDisposable
     [Fact]
     public void Paths_and_urls_are_read_as_people_write_them()
     {
-        var host = HostSettings.Of(new SynodNodeOptions { DataDirectory = "~/shop ", ClientUrl = "http://127.0.0.1:1 " });
+        var host = HostSettings.Of(new SynodNodeOptions
+        {
+            DataDirectory = "~/shop ",
+            ClientUrl = "http://127.0.0.1:1 "
+        });
         Assert.Equal(
             Path.Join(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), "shop"), host.DataDirectory);
         Assert.Equal("http://127.0.0.1:1", host.ListenClientUrls.Single().ToString());

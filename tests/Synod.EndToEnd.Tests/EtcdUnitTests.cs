@@ -26,7 +26,8 @@ public sealed partial class EtcdUnitTests : IDisposable
             $"ETCD_LISTEN_CLIENT_URLS={_client}", $"ETCD_ADVERTISE_CLIENT_URLS={_client}",
             $"ETCD_INITIAL_ADVERTISE_PEER_URLS={_peer}", $"ETCD_INITIAL_CLUSTER=host1={_peer}",
             "ETCD_INITIAL_CLUSTER_STATE=new", "ETCD_INITIAL_CLUSTER_TOKEN=etcd-cluster", "ETCD_ENABLE_V2=true");
-        var log = await ServeAsync(environment, "--logger=zap --log-outputs=stderr", "ETCD_ENABLE_V2: it has no effect");
+        var log = await ServeAsync(environment, "--logger=zap --log-outputs=stderr",
+            "ETCD_ENABLE_V2: it has no effect");
         Assert.Contains("have no effect: ETCD_ENABLE_V2, --logger", log, StringComparison.Ordinal);
     }
 

@@ -90,9 +90,11 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
         Assert.Equal((0, ""), await RunAsync("snapshot", "save", file, "--endpoints", _url.ToString()));
         string[][] flags =
         [
-            ["--initial-cluster", "default=https://127.0.0.1:1", "--initial-advertise-peer-urls", "https://127.0.0.1:1"],
+            ["--initial-cluster", "default=https://127.0.0.1:1",
+                "--initial-advertise-peer-urls", "https://127.0.0.1:1"],
             ["--initial-cluster", "default=zmq+tcp://127.0.0.1:1"],
-            ["--certs", "missing", "--listen-peer-urls", "https://127.0.0.1:1", "--listen-client-urls", "https://0.0.0.0:2"],
+            ["--certs", "missing", "--listen-peer-urls", "https://127.0.0.1:1",
+                "--listen-client-urls", "https://0.0.0.0:2"],
             ["--bump-revision", "1000", "--mark-compacted"],
         ];
         foreach (var (place, more) in flags.Index())
@@ -118,7 +120,8 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
         flags["data-dir"] = Path.Combine(_directory, "data");
         flags["listen-client-urls"] = _url.ToString();
         flags["listen-peer-urls"] = ServerUnderTest.FreeUrl().ToString();
-        var options = ServeOptionsReader.Read(SettingSources.Gather(flags, new Dictionary<string, string>(), _ => ""), out _);
+        var options = ServeOptionsReader.Read(SettingSources.Gather(flags,
+            new Dictionary<string, string>(), _ => ""), out _);
         _node = await NodeHost.StartAsync(
             options!.Node with { HttpApis = [static hosted => EtcdApi.For(hosted, [])] }, NullLoggerFactory.Instance);
         await UntilAsync(() => _node.HasLeader);

@@ -65,7 +65,8 @@ public sealed class ServiceManagerTests : IDisposable
         using var ends = new CancellationTokenSource();
         _systemd.ReceiveTimeout = 60_000;
         var hasLeader = false;
-        var reports = new ServiceReports(manager, () => Volatile.Read(ref hasLeader), () => TimeSpan.Zero, new FastTime())
+        var reports = new ServiceReports(manager,
+            () => Volatile.Read(ref hasLeader), () => TimeSpan.Zero, new FastTime())
             .RunAsync(ends.Token);
         Assert.Equal("READY=1\nSTATUS=waiting for other members\n", Receive());
         Volatile.Write(ref hasLeader, true);

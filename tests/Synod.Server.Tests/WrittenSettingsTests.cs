@@ -58,7 +58,8 @@ public sealed class WrittenSettingsTests
     [InlineData("name: a\ndata_dir: d", "x: data_dir is not a setting (line 2); did you mean data-dir?")]
     [InlineData("peer-transport-security:\n\tcert-file: a",
         "--config-file: x is neither JSON nor YAML (line 2): indent with spaces, not with tabs")]
-    [InlineData("```yaml\nname: a\n```", "--config-file: x is neither JSON nor YAML (line 1): remove the lines with ```")]
+    [InlineData("```yaml\nname: a\n```",
+        "--config-file: x is neither JSON nor YAML (line 1): remove the lines with ```")]
     [InlineData("name:\u00A0a\ndata-dir: d",
         "--config-file: x is neither JSON nor YAML (line 1): replace the no-break space after the colon by a space")]
     public void A_mistake_names_its_cause_and_its_line(string file, string line)
@@ -88,7 +89,8 @@ public sealed class WrittenSettingsTests
     }
 
     private static SettingSources Sources(string file, params (string Name, string Value)[] variables) =>
-        SettingSources.Gather(new Dictionary<string, string> { ["config-file"] = "x" }, variables.ToDictionary(), _ => file);
+        SettingSources.Gather(new Dictionary<string, string> { ["config-file"] = "x" },
+            variables.ToDictionary(), _ => file);
 
     private static ServeOptions Good(string file, params (string Name, string Value)[] variables)
     {

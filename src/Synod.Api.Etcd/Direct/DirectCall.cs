@@ -36,13 +36,17 @@ internal sealed class DirectCall(DirectService service, AdmittedCall admitted, i
     /// <summary>Whether the stream is reset, so that nothing more is sent.</summary>
     public bool IsCancelled { get; private set; }
 
-    /// <summary>The window of the stream minus the initial window: what the client has added, less what was sent.</summary>
+    /// <summary>
+    /// The window of the stream minus the initial window: what the client has added, less what was sent.
+    /// </summary>
     public long Granted { get; set; }
 
     /// <summary>The next call in the owner's list of ended calls.</summary>
     public DirectCall? Next { get; set; }
 
-    /// <summary>Starts the time limit of the call, if it has one. It includes the time until the request arrives.</summary>
+    /// <summary>
+    /// Starts the time limit of the call, if it has one. It includes the time until the request arrives.
+    /// </summary>
     public void StartDeadline()
     {
         if (admitted.Timeout is { } timeout)

@@ -69,7 +69,8 @@ internal struct FieldRules
         : UniqueField.None;
 
     private static bool IsValidRegular(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, UniqueField unique) =>
-        unique == UniqueField.ContentLength ? long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out _)
+        unique == UniqueField.ContentLength
+            ? long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out _)
         : name.SequenceEqual("te"u8) ? value.SequenceEqual("trailers"u8)
         : !name.IsEmpty && !name.ContainsAnyExcept(s_nameBytes) && !name.SequenceEqual("connection"u8);
 

@@ -11,7 +11,8 @@ internal sealed class RequestHead : IHeaderSink
 {
     /// <summary>
     /// The most bytes of a header block, encoded or decoded; one byte can refer to a field of 4 KiB. A longer block
-    /// closes the connection (RFC 9113, §10.5.1). Between <see cref="FieldRules.BytesMax"/> and this, only its call fails.
+    /// closes the connection (RFC 9113, §10.5.1). Between <see cref="FieldRules.BytesMax"/> and this, only
+    /// its call fails.
     /// </summary>
     public const int BytesMax = 128 * 1024;
 

@@ -53,7 +53,9 @@ internal sealed class StreamSplitter
     private bool _hasKestrelEnded;
     private int _unreturned;
 
-    /// <summary>The decoded bytes of headers that Kestrel did not get, since <see cref="FromClient"/> was called.</summary>
+    /// <summary>
+    /// The decoded bytes of headers that Kestrel did not get, since <see cref="FromClient"/> was called.
+    /// </summary>
     private int _discardedBytes;
 
     /// <param name="service">Admits and executes direct calls.</param>

@@ -91,11 +91,14 @@ internal sealed class GatewayRequests(int valueBytesMax, AnswerBudget budget)
         return GrpcStatus.Ok;
     }
 
-    /// <summary>Kestrel logs an error if a token has cancelled a read of an HTTP/1.1 body, so it gets no token.</summary>
+    /// <summary>
+    /// Kestrel logs an error if a token has cancelled a read of an HTTP/1.1 body, so it gets no token.
+    /// </summary>
     private static async ValueTask<ReadResult> ReadAsync(PipeReader reader, CancellationToken aborted)
     {
         aborted.ThrowIfCancellationRequested();
-        await using var cancel = aborted.UnsafeRegister(static state => ((PipeReader)state!).CancelPendingRead(), reader)
+        await using var cancel = aborted
+            .UnsafeRegister(static state => ((PipeReader)state!).CancelPendingRead(), reader)
             .ConfigureAwait(false);
         var read = await reader.ReadAsync(CancellationToken.None).ConfigureAwait(false);
         if (read.IsCanceled)

@@ -31,7 +31,9 @@ internal sealed class UnaryMethod(
     private static readonly Action<object?> OnLeaderLost = static call =>
         ((IUnaryCall)call!).TryAbandon(LeaderRequirement.Refusal);
 
-    /// <summary>Clients take "no leader" as proof that nothing was changed, but this call may still take effect.</summary>
+    /// <summary>
+    /// Clients take "no leader" as proof that nothing was changed, but this call may still take effect.
+    /// </summary>
     private static readonly Action<object?> OnLeaderLostDuringChange = static call =>
         ((IUnaryCall)call!).TryAbandon(EtcdErrors.TimedOut);
 
@@ -77,7 +79,8 @@ internal sealed class UnaryMethod(
             ? http.RequestAborted.UnsafeRegister(OnClientGone, call)
             : default;
         await using var lost = call.MayWaitLong
-            ? leader.LossFor(http.Request).UnsafeRegister(waitsForOthers ? OnLeaderLost : OnLeaderLostDuringChange, call)
+            ? leader.LossFor(http.Request)
+                .UnsafeRegister(waitsForOthers ? OnLeaderLost : OnLeaderLostDuringChange, call)
             : default;
         await using var late = context.Deadline.UnsafeRegister(OnDeadline, call);
         status = await call.Ended.ConfigureAwait(false);

@@ -50,7 +50,8 @@ public sealed class ZeoDatabase(string name, TimeProvider? time = null)
         Name = GroupName,
         Files = files,
         Create = directory => Open(files is null ? new MemoryMap() : RocksDbMap.Open(directory, Math.Clamp(
-            GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MemoryParts, MemoryBytesMin, MemoryBytesMax), files.Granted)),
+            GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MemoryParts, MemoryBytesMin, MemoryBytesMax),
+                files.Granted)),
         Snapshots = new() { TailDecrees = TailDecrees },
         OutstandingBytesMax = CommandWindow.NodeBytesMax,
         CreateService = () => Hub,

@@ -49,7 +49,8 @@ internal sealed class SnapshotTaker(
         var factor = state.Stored is null ? options.Snapshots.JournalPerSnapshotMin
             : board.Copy.IsInUse ? JournalPerCopyMax
             : 0;
-        if (_bytesSince >= _lastBytes * factor || (state.Stored is null && _lastBytes <= options.Snapshots.SmallBytesMax))
+        if (_bytesSince >= _lastBytes * factor
+            || (state.Stored is null && _lastBytes <= options.Snapshots.SmallBytesMax))
         {
             Begin(state);
         }

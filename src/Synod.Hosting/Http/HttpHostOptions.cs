@@ -47,7 +47,9 @@ public sealed record HttpHostOptions
     /// <summary>A silent HTTP/2 client gets a ping after this time. It is at least a second, or infinite.</summary>
     public TimeSpan PingAfter { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>A connection is closed if a ping has no answer in this time. It is at least a second, or infinite.</summary>
+    /// <summary>
+    /// A connection is closed if a ping has no answer in this time. It is at least a second, or infinite.
+    /// </summary>
     public TimeSpan PingTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>How long open requests may continue after the host has begun to stop.</summary>

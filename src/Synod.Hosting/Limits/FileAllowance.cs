@@ -1,6 +1,8 @@
 namespace Synod.Hosting.Limits;
 
-/// <summary>The files that a state machine may keep open. The node does not give their descriptors to clients.</summary>
+/// <summary>
+/// The files that a state machine may keep open. The node does not give their descriptors to clients.
+/// </summary>
 /// <param name="wanted">The most files that the state machine can use.</param>
 public sealed class FileAllowance(int wanted)
 {
@@ -10,7 +12,9 @@ public sealed class FileAllowance(int wanted)
     /// <summary>The files that it may keep open. The node sets this before it creates the state machine.</summary>
     public int Granted { get; private set; } = wanted;
 
-    /// <summary>Divides at most half of the spare descriptors among the allowances, and returns how many they got.</summary>
+    /// <summary>
+    /// Divides at most half of the spare descriptors among the allowances, and returns how many they got.
+    /// </summary>
     internal static int Grant(IReadOnlyList<FileAllowance> allowances, int spareFiles)
     {
         foreach (var allowance in allowances)

@@ -100,7 +100,8 @@ internal static class NodeProcess
         using var reportsEnd = new CancellationTokenSource();
         await using (node.ConfigureAwait(false))
         {
-            var reports = new ServiceReports(manager, () => node.HasLeader, () => node.TimeSinceProgress, TimeProvider.System)
+            var reports = new ServiceReports(manager,
+                () => node.HasLeader, () => node.TimeSinceProgress, TimeProvider.System)
                 .RunAsync(reportsEnd.Token);
             var ended = await Task.WhenAny(stop.Task, node.Faulted).ConfigureAwait(false);
             await reportsEnd.CancelAsync().ConfigureAwait(false);

@@ -23,7 +23,8 @@ internal sealed class EtcdSettingsReader(
     public ServeOptions AddTo(ServeOptions options)
     {
         var node = options.Node;
-        foreach (var name in EtcdSettings.SkipAddressCheck.Where(name => node.PeerTls is not null && IsOn(name) == false))
+        foreach (var name in EtcdSettings.SkipAddressCheck
+            .Where(name => node.PeerTls is not null && IsOn(name) == false))
         {
             warn(name, "the address of a peer is never compared with its certificate; set --peer-cert-allowed-cn");
         }
@@ -97,7 +98,8 @@ internal sealed class EtcdSettingsReader(
         var isOutput = targets.Contains("stdout") && !targets.Contains("stderr");
         foreach (var file in targets.Except(["default", "stdout", "stderr", "systemd/journal"], StringComparer.Ordinal))
         {
-            warn(EtcdSettings.LogOutputs, $"{file} is not written; redirect standard {(isOutput ? "output" : "error")}");
+            warn(EtcdSettings.LogOutputs,
+                $"{file} is not written; redirect standard {(isOutput ? "output" : "error")}");
         }
         return isOutput;
     }

@@ -55,7 +55,9 @@ internal sealed record ServeOptions
     /// <summary>Whether the log goes to standard output instead of standard error.</summary>
     public bool LogsToStandardOutput { get; init; }
 
-    /// <summary>One line for each setting that is accepted, but probably does not do what the operator expects.</summary>
+    /// <summary>
+    /// One line for each setting that is accepted, but probably does not do what the operator expects.
+    /// </summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>

@@ -88,12 +88,15 @@ internal sealed partial class ServeOptionsReader
         };
     }
 
-    /// <summary>The id of the cluster depends on the text, so a trimmed one would not open an existing directory.</summary>
+    /// <summary>
+    /// The id of the cluster depends on the text, so a trimmed one would not open an existing directory.
+    /// </summary>
     private void WarnOfWhiteSpace(string setting, string text)
     {
         if (text != text.Trim())
         {
-            Warn(setting, "the white space around the value is part of it; remove it, unless the cluster began with it");
+            Warn(setting,
+                "the white space around the value is part of it; remove it, unless the cluster began with it");
         }
     }
 

@@ -99,9 +99,11 @@ internal sealed class SettingSources
         var isPath = ServeSettings.Find(name)?.ValueName is "DIR" or "FILE";
         var text = isPath ? UserPath.Resolve(value.Text) : value.Text.Trim();
         _values[name] = value with { Text = text };
-        if (isPath && (text is ['~' or '"' or '\'', ..] || text != text.Trim() || text.AsSpan().ContainsAny('$', '\uFFFD')))
+        if (isPath && (text is ['~' or '"' or '\'', ..]
+            || text != text.Trim() || text.AsSpan().ContainsAny('$', '\uFFFD')))
         {
-            _warnings.Add($"{value.Origin}: the path [{text.ReplaceLineEndings(" ")}] is used as written, with any ~, $, "
+            _warnings.Add(
+                $"{value.Origin}: the path [{text.ReplaceLineEndings(" ")}] is used as written, with any ~, $, "
                 + "quotes, white space and bytes that are not UTF-8; to change it, stop the node and move its files");
         }
     }

@@ -1,6 +1,8 @@
 namespace Synod.Server.Serving;
 
-/// <summary>Finds environment variables that look like settings but are none, probably because of a typing error.</summary>
+/// <summary>
+/// Finds environment variables that look like settings but are none, probably because of a typing error.
+/// </summary>
 internal static class SettingVariables
 {
     private const string ServiceHost = "_SERVICE_HOST";
@@ -24,7 +26,9 @@ internal static class SettingVariables
         ];
     }
 
-    /// <summary>Kubernetes sets such variables for each service of the namespace, also for one named synod or etcd.</summary>
+    /// <summary>
+    /// Kubernetes sets such variables for each service of the namespace, also for one named synod or etcd.
+    /// </summary>
     private static bool IsOfService(string variable, string service) =>
         variable == service + ServiceHost || variable == service + "_PORT"
         || variable.StartsWith(service + "_PORT_", StringComparison.Ordinal)
@@ -33,7 +37,8 @@ internal static class SettingVariables
     private static bool IsUnknown(string variable)
     {
         var settings = ServeSettings.All.Append(ServeSettings.ConfigFile)
-            .SelectMany(setting => new[] { setting.Name, setting.OlderName ?? setting.Name }).Concat(EtcdSettings.Names);
+            .SelectMany(setting => new[] { setting.Name, setting.OlderName ?? setting.Name })
+                .Concat(EtcdSettings.Names);
         return variable.StartsWith(ServeSetting.VariablePrefix, StringComparison.Ordinal)
             ? !settings.Any(name => ServeSetting.VariableOf(name) == variable)
             : variable.StartsWith(EtcdSettings.VariablePrefix, StringComparison.Ordinal)

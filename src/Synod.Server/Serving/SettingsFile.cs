@@ -39,7 +39,8 @@ internal static class SettingsFile
     public static IReadOnlyList<FileSetting> Read(string text, out string? warning)
     {
         warning = null;
-        var settings = text.AsSpan().TrimStart() is ['{' or '[' or '/', ..] ? ReadJson(text) : ReadYaml(text, out warning);
+        var settings = text.AsSpan().TrimStart() is ['{' or '[' or '/', ..]
+            ? ReadJson(text) : ReadYaml(text, out warning);
         warning ??= settings.Count == 0 ? "has no settings, so the defaults are used" : null;
         return settings;
     }
