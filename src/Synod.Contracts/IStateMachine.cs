@@ -74,7 +74,9 @@ public interface ISnapshotCursor
 
     /// <summary>Writes the next slice.</summary>
     /// <param name="into">Receives the slice.</param>
-    /// <param name="bytesMax">The slice ends with the record that reaches this length.</param>
+    /// <param name="bytesMax">
+    /// The slice should end with the record that reaches this length. An empty or longer one, up to 2 GB, works too.
+    /// </param>
     /// <returns>False after the last slice.</returns>
     bool WriteSlice(ByteWriter into, int bytesMax);
 

@@ -263,8 +263,11 @@ public sealed class StateMachineNode : IServiceHost
     /// <returns>When the next turn is due if no input comes.</returns>
     public Instant ApplyTurn(Instant now) => Guarded(_applyTurn, now);
 
-    bool IServiceHost.TryProposeAsLeader(Ballot leader, ReadOnlyMemory<byte> command) =>
-        _node.Leadership.Commands.TryPost(new LeaderQueries.LeaderCommand(leader, command));
+    bool IServiceHost.TryProposeAsLeader(Ballot leader, ReadOnlyMemory<byte> command)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(command.Length, _host!.CommandBytesMax - CommandEnvelope.Length);
+        return _node.Leadership.Commands.TryPost(new LeaderQueries.LeaderCommand(leader, command));
+    }
 
     void IServiceHost.RoomChanged() => _node.Wakes.Core();
 

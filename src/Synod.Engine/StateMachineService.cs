@@ -44,6 +44,7 @@ public interface IServiceHost
     /// harm.
     /// </summary>
     /// <returns>False if too many wait already.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">The command does not fit into a decree.</exception>
     bool TryProposeAsLeader(Ballot leader, ReadOnlyMemory<byte> command);
 
     /// <summary>Wakes the core actor, because <see cref="StateMachineService.Room"/> has changed.</summary>
@@ -118,6 +119,7 @@ public class StateMachineService
 
     /// <summary>
     /// Answers a <see cref="LeaderQuery"/>. This node leads, and a quorum has confirmed it after the question came.
+    /// The answer has at most <see cref="LeaderQuery.BytesMax"/> bytes, which must not change afterwards.
     /// </summary>
     public virtual ReadOnlyMemory<byte> Answer(ReadOnlyMemory<byte> question) => default;
 

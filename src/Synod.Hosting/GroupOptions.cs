@@ -58,6 +58,14 @@ public sealed record GroupOptions
             {
                 throw new NodeStartException($"OutstandingBytesMax of group {group.Name} must be positive or null");
             }
+            try
+            {
+                group.Snapshots.Validate();
+            }
+            catch (ArgumentException e)
+            {
+                throw new NodeStartException($"the snapshots of group {group.Name}: {e.Message}", e);
+            }
             if (groups.FirstOrDefault(other => other != group
                 && (other.Number == group.Number || other.Name == group.Name)) is { } other)
             {

@@ -11,4 +11,13 @@ public sealed class GroupOptionsTests
             () => GroupOptions.Validate([group with { OutstandingBytesMax = 0 }]));
         Assert.Contains("OutstandingBytesMax", error.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Impossible_settings_for_snapshots_are_refused_with_the_name_of_the_group()
+    {
+        var group = new GroupOptions { Number = 1, Name = "a", Create = static _ => throw new NotSupportedException() };
+        var error = Assert.Throws<NodeStartException>(
+            () => GroupOptions.Validate([group with { Snapshots = new() { PieceBytes = 16 << 20 } }]));
+        Assert.Contains("group a: PieceBytes", error.Message, StringComparison.Ordinal);
+    }
 }

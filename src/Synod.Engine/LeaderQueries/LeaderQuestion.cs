@@ -34,7 +34,10 @@ internal sealed class LeaderQuestion(
     {
         if (leader == leadership.Leader) // Otherwise the asker learns of the new leader and asks there.
         {
-            leadership.Replies.TryPost((via, new LeaderReply(id, service.Answer(question))));
+            var answer = service.Answer(question);
+            // The exception fails only this question. A peer would close the connection after a longer answer.
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(answer.Length, LeaderQuery.BytesMax);
+            leadership.Replies.TryPost((via, new LeaderReply(id, answer)));
         }
     }
 

@@ -19,6 +19,9 @@ public enum SnapshotChunkKind : byte
 
     /// <summary>The end, with the number of chunks before it.</summary>
     End = 4,
+
+    /// <summary>The first bytes of a payload that is too long for one chunk. The next chunk continues it.</summary>
+    Part = 5,
 }
 
 /// <summary>

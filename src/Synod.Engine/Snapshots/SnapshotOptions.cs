@@ -45,9 +45,23 @@ public sealed record SnapshotOptions
     public bool TriesFirst { get; init; } = true;
 
     /// <summary>Throws if the limits are impossible.</summary>
+    /// <exception cref="ArgumentException">The message names the setting and its range.</exception>
     public void Validate()
     {
-        Paxos.Check.That(EveryDecrees > 0 && JournalPerSnapshotMin >= 0 && VerifyEvery > TimeSpan.Zero && SliceBytes > 0
-            && FlushEveryBytes > 0 && PieceBytes is > 0 and <= SnapshotPacket.PieceBytesMax);
+        var problem = this switch
+        {
+            { EveryDecrees: 0 } => $"{nameof(EveryDecrees)} must be positive",
+            { FlushEveryBytes: <= 0 } => $"{nameof(FlushEveryBytes)} must be positive",
+            { JournalPerSnapshotMin: < 0 } => $"{nameof(JournalPerSnapshotMin)} must not be negative",
+            { VerifyEvery.Ticks: <= 0 } => $"{nameof(VerifyEvery)} must be positive",
+            { SliceBytes: <= 0 } => $"{nameof(SliceBytes)} must be positive",
+            { PieceBytes: <= 0 or > SnapshotPacket.PieceBytesMax } =>
+                $"{nameof(PieceBytes)} must be from 1 to {SnapshotPacket.PieceBytesMax}",
+            _ => null,
+        };
+        if (problem is not null)
+        {
+            throw new ArgumentException(problem);
+        }
     }
 }

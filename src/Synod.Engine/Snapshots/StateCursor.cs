@@ -12,6 +12,9 @@ namespace Synod.Engine.Snapshots;
 /// </summary>
 internal sealed class StateCursor
 {
+    /// <summary>The payload of a <see cref="SnapshotChunkKind.Part"/>. Several of them wait for the disk.</summary>
+    private const int PartBytes = 1 << 20;
+
     private readonly ISnapshotCursor? _machine;
     private readonly byte _machineFormat;
     private readonly ByteWriter _scratch = new();
@@ -19,6 +22,9 @@ internal sealed class StateCursor
     private uint _chain = SnapshotChunk.FirstChain;
     private ulong _chunks;
     private bool _machineIsWritten;
+
+    /// <summary>The rest of a payload whose first parts were handed out.</summary>
+    private (SnapshotChunkKind Kind, ReadOnlyMemory<byte> Payload)? _rest;
 
     public StateCursor(ReplicatedState state, SnapshotHeader header, bool isWhole)
     {
@@ -47,15 +53,19 @@ internal sealed class StateCursor
     public byte[] Next(int bytesMax)
     {
         Check.That(!IsAtEnd);
+        if (_rest is { } rest)
+        {
+            return SealStart(rest.Kind, rest.Payload);
+        }
         if (_first.TryDequeue(out var first))
         {
-            return Seal(first.Kind, first.Payload);
+            return SealStart(first.Kind, first.Payload);
         }
         _scratch.Clear();
         if (_machine is not null && !_machineIsWritten)
         {
             _machineIsWritten = !_machine.WriteSlice(_scratch, bytesMax);
-            return Seal(SnapshotChunkKind.State, _scratch.Span);
+            return SealStart(SnapshotChunkKind.State, _scratch.Memory);
         }
         _scratch.U64(_chunks);
         _scratch.U64((ulong)(_machine?.Written ?? 0));
@@ -77,6 +87,18 @@ internal sealed class StateCursor
     {
         _first.Enqueue((kind, _scratch.Span.ToArray()));
         _scratch.Clear();
+    }
+
+    /// <summary>Splits only what exceeds a chunk, because earlier releases cannot read parts.</summary>
+    private byte[] SealStart(SnapshotChunkKind kind, ReadOnlyMemory<byte> payload)
+    {
+        if (payload.Length <= (_rest is null ? SnapshotChunk.PayloadBytesMax : PartBytes))
+        {
+            _rest = null;
+            return Seal(kind, payload.Span);
+        }
+        _rest = (kind, payload[PartBytes..]);
+        return Seal(SnapshotChunkKind.Part, payload.Span[..PartBytes]);
     }
 
     private byte[] Seal(SnapshotChunkKind kind, ReadOnlySpan<byte> payload)

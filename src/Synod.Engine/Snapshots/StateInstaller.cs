@@ -18,6 +18,7 @@ namespace Synod.Engine.Snapshots;
 public sealed class StateInstaller(IStateMachine present, bool isPadded = false, bool readsMachine = true)
 {
     private readonly ByteWriter _waiting = new();
+    private ByteWriter? _parts;
     private ISnapshotBuilder? _builder;
     private SessionTable? _sessions;
     private uint _chain = SnapshotChunk.FirstChain;
@@ -112,10 +113,9 @@ public sealed class StateInstaller(IStateMachine present, bool isPadded = false,
             Refuse("it does not begin with its header");
             return;
         }
-        var reader = new ByteReader(chunk[SnapshotChunk.HeaderBytes..]);
         try
         {
-            Take(kind, ref reader, chunk[SnapshotChunk.HeaderBytes..]);
+            Join(kind, chunk[SnapshotChunk.HeaderBytes..]);
         }
 #pragma warning disable CA1031 // The state that is being built is discarded, and the error is reported.
         catch (Exception e) when (e is not StateStorageException)
@@ -142,11 +142,28 @@ public sealed class StateInstaller(IStateMachine present, bool isPadded = false,
         }
         _version = _chunks == 0 ? version : _version;
         return version is SnapshotHeader.FormatVersion or SnapshotHeader.FirstFormatVersion
-            && version == _version && kind is >= SnapshotChunkKind.Header and <= SnapshotChunkKind.End;
+            && version == _version && kind is >= SnapshotChunkKind.Header and <= SnapshotChunkKind.Part;
     }
 
-    private void Take(SnapshotChunkKind kind, ref ByteReader reader, ReadOnlyMemory<byte> payload)
+    /// <summary>Collects parts, so that the state machine gets each slice as its cursor wrote it.</summary>
+    private void Join(SnapshotChunkKind kind, ReadOnlyMemory<byte> payload)
     {
+        _parts ??= kind == SnapshotChunkKind.Part ? new ByteWriter() : null;
+        if (_parts is not null)
+        {
+            payload.Span.CopyTo(_parts.Take(payload.Length));
+            payload = _parts.Memory;
+        }
+        if (kind != SnapshotChunkKind.Part)
+        {
+            _parts = null;
+            Take(kind, payload);
+        }
+    }
+
+    private void Take(SnapshotChunkKind kind, ReadOnlyMemory<byte> payload)
+    {
+        var reader = new ByteReader(payload);
         switch (kind)
         {
             case SnapshotChunkKind.Header:
