@@ -269,21 +269,29 @@ MEMBER_BUGS = [
 FIRST_MEMBER_BUG = len(BUGS) + 1
 BUGS += MEMBER_BUGS
 
+CATCH_UP_BUGS = [
+    ("waits for a frozen peer", "a node that is behind waits for a frozen peer as long as for a slow one", [
+        (PAXOS + "CatchUpRequests.cs", "var isReplaced = CanReplaceSilentPeer();",
+         "var isReplaced = CanReplaceSilentPeer() && !BUG;")]),
+]
+FIRST_CATCH_UP_BUG = len(BUGS) + 1
+BUGS += CATCH_UP_BUGS
+
 
 def kind_of(number):
-    """The worlds in which a bug can be found: 0 with the log, 1 with registers, 2 with objects, 3 with changes of members."""
-    return (number >= FIRST_REGISTER_BUG) + (number >= FIRST_OBJECT_BUG) + (number >= FIRST_MEMBER_BUG)
+    """The worlds in which a bug can be found: 0 the log, 1 registers, 2 objects, 3 changes of members, 4 catch-up."""
+    firsts = (FIRST_REGISTER_BUG, FIRST_OBJECT_BUG, FIRST_MEMBER_BUG, FIRST_CATCH_UP_BUG)
+    return sum(number >= first for first in firsts)
 
 
-# Random worlds need luck for these bugs, so it is no failure if none finds them. The named test checks the same rule;
-# None: there is no such test yet.
+# Random worlds need luck for these bugs, so it is no failure if none finds them. The named test checks the same rule.
 RARE = {
     "earlier round counts": "A_relayed_question_confirms_nothing_and_waits_for_a_round_sent_after_it",
     "votes survive the ballot": "Votes_under_an_earlier_ballot_of_the_same_leader_do_not_count",
     "leads on after an install": "A_leader_with_an_open_decree_below_the_slot_states_nothing_as_chosen_any_more",
     "carry without promises": "Every_durable_promise_is_found_after_a_crash_at_any_time",
     "journal shows too early": "No_decree_leaves_memory_before_the_journal_holds_it",
-    "journal shows below a snapshot": None,
+    "journal shows below a snapshot": "A_peer_that_asks_for_slots_below_an_installed_snapshot_gets_the_snapshot",
     "jump taken for a prefix":
         "Acceptances_from_before_a_jump_to_a_snapshot_are_never_taken_for_chosen_when_that_snapshot_is_damaged",
     "one slot too many trimmed": "A_power_failure_at_any_request_loses_no_record_above_the_trimmed_ones",
@@ -341,7 +349,8 @@ while (Console.ReadLine() is { } line)
             0 => RandomWorld.Run(RandomWorld.OptionsOf(numbers[0])).Violations,
             1 => RandomRegisterWorld.Run(RandomRegisterWorld.OptionsOf(numbers[0])).Violations,
             2 => ObjectWorld.Run(numbers[0]).World.Violations,
-            _ => MembershipWorld.Run(numbers[0]).Violations,
+            3 => MembershipWorld.Run(numbers[0]).Violations,
+            _ => CatchUpWorld.Run(numbers[0]).Violations,
         };
         violation = violations.Count > 0 ? violations[0].ReplaceLineEndings(" ") : "";
     }
@@ -399,7 +408,7 @@ def missing_tests():
     """The tests in RARE that do not exist."""
     texts = "".join(path.read_text() for path in (ROOT / "tests").glob("*/**/*.cs") if "obj" not in path.parts)
     return [f'"{name}": there is no test {test}' for name, test in RARE.items()
-            if test and f"void {test}(" not in texts]
+            if f"void {test}(" not in texts]
 
 
 def build():
@@ -499,7 +508,7 @@ def main():
         return 1
     if options.list:
         for _, (name, what, _) in wanted:
-            print(f"{name}: {what}")
+            print(f"{name}: {what}" + (f" (rare; the test is {RARE[name]})" if name in RARE else ""))
         return 0
     if not options.no_build:
         copy_source()

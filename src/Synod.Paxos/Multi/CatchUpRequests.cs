@@ -2,7 +2,7 @@ namespace Synod.Paxos.Multi;
 
 /// <summary>
 /// Asks peers for chosen decrees that this replica lacks. One request is open at a time. The next one is sent when the
-/// answer is complete, or when its next decree is overdue.
+/// answer is complete, when its next decree is overdue, or when its peer has fallen silent and another one can answer.
 /// </summary>
 internal sealed class CatchUpRequests(
     ReplicaContext context, LogLearner learner, Connectivity connectivity, PeersAhead ahead)
@@ -24,6 +24,9 @@ internal sealed class CatchUpRequests(
     private Slot _first;
     private Slot _last;
     private NodeId _peer;
+
+    /// <summary>The last peer that did not answer. Later requests prefer the others.</summary>
+    private NodeId _failed;
     private bool _isOpen;
     private bool _isAnswered;
     private uint _attempts;
@@ -47,10 +50,17 @@ internal sealed class CatchUpRequests(
         }
         if (_isOpen && learner.ChosenUpTo < _last)
         {
-            if (context.Now < _retryAt)
+            var isReplaced = CanReplaceSilentPeer();
+            if (context.Now < _retryAt && !isReplaced)
             {
                 return;
             }
+            if (isReplaced)
+            {
+                // The delays of the silent peer say nothing about the next one.
+                (_heardAt, _silence) = (context.Now, TimeSpan.Zero);
+            }
+            _failed = _peer;
             _attempts++;
         }
         else if (!_isAnswered && context.Now - learner.StalledSince < StallPatience)
@@ -58,8 +68,7 @@ internal sealed class CatchUpRequests(
             return;
         }
         _isOpen = false;
-        var peer = connectivity.PeerThatKnows(_attempts, learner.ChosenUpTo.Next);
-        peer = peer == NodeId.None ? ahead.Pick(_attempts) : peer;
+        var peer = NextPeer(_failed);
         if (peer == NodeId.None)
         {
             _noPeerSince = Instant.Min(_noPeerSince, context.Now);
@@ -118,6 +127,7 @@ internal sealed class CatchUpRequests(
         writer.WriteNumber(_attempts);
         writer.WriteNumber((ulong)_silence.Ticks);
         writer.WriteNumber((ulong)_repeatedInARow);
+        writer.Write(_failed);
         writer.Write(_isOpen);
         if (_isOpen)
         {
@@ -137,6 +147,7 @@ internal sealed class CatchUpRequests(
         _attempts = reader.ReadUInt32();
         _silence = TimeSpan.FromTicks(checked((long)reader.ReadNumber()));
         _repeatedInARow = reader.ReadCount();
+        _failed = reader.ReadNodeId();
         _isOpen = reader.ReadBool();
         if (_isOpen)
         {
@@ -147,6 +158,18 @@ internal sealed class CatchUpRequests(
             _retryAt = reader.ReadUntil(context.Now);
         }
     }
+
+    private NodeId NextPeer(NodeId last) =>
+        connectivity.PeerThatKnows(learner.ChosenUpTo.Next, last) is var peer && peer != NodeId.None
+            ? peer
+            : ahead.Pick(_attempts);
+
+    /// <summary>
+    /// A frozen peer closes no connection, but its heartbeats end. The patience can be much longer than an election
+    /// timeout, so it must not decide alone.
+    /// </summary>
+    private bool CanReplaceSilentPeer() =>
+        connectivity.LastHeartbeatOf(_peer) is null && !ahead.Contains(_peer) && NextPeer(_peer) != NodeId.None;
 
     private void Send(NodeId peer)
     {

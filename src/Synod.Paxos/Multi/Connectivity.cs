@@ -270,13 +270,15 @@ internal sealed partial class Connectivity(ReplicaContext context)
     }
 
     /// <summary>
-    /// A connected peer that knows <paramref name="slot"/> to be chosen. Each attempt begins with another peer.
+    /// A connected peer that knows <paramref name="slot"/> to be chosen. The search begins after
+    /// <paramref name="last"/>, so that peer is taken only if there is no other.
     /// </summary>
-    public NodeId PeerThatKnows(uint attempt, Slot slot)
+    public NodeId PeerThatKnows(Slot slot, NodeId last)
     {
+        var lastPlace = _configuration.MemberPlaceOf(last) is var found and >= 0 ? found : context.Place;
         for (var i = 0; i < _peers.Length; i++)
         {
-            var place = (int)((context.Place + 1 + (long)attempt + i) % _peers.Length);
+            var place = (lastPlace + 1 + i) % _peers.Length;
             if (place != context.Place && IsConnected(place) && _peers[place].Last.ChosenUpTo >= slot)
             {
                 return context.Members[place];

@@ -20,6 +20,12 @@ internal sealed class PeersAhead(ReplicaContext context)
         }
     }
 
+    public bool Contains(NodeId node)
+    {
+        _peers.RemoveAll(IsOutdated);
+        return _peers.Exists(peer => peer.Node == node);
+    }
+
     /// <summary>One of the nodes, or none. Each attempt gets another one.</summary>
     public NodeId Pick(uint attempt)
     {
