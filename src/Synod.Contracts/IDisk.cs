@@ -89,6 +89,12 @@ public interface IDisk
     /// </summary>
     int Read(string name, long offset, Span<byte> into);
 
+    /// <summary>
+    /// Whether the medium itself has these bytes at this position of a synced file. After a failed sync,
+    /// <see cref="Read"/> can return bytes that only a cache has. False if the disk cannot tell.
+    /// </summary>
+    bool IsOnMedium(string name, long offset, ReadOnlySpan<byte> bytes) => false;
+
     /// <summary>Starts a request.</summary>
     void Submit(in DiskRequest request);
 

@@ -176,6 +176,87 @@ public class CrashTests
         return opening.Step();
     }
 
+    [Fact]
+    public void After_a_crash_at_any_write_the_journal_opens_on_a_full_disk()
+    {
+        foreach (var (crashed, persisted, posted) in CrashesOnAFullDisk(Tears()))
+        {
+            var world = Opened(crashed, mustExist: true);
+            world.AssertRecovered(persisted, posted);
+            var recovered = world.LastNumber;
+            var withoutWrite = crashed.Clone();
+            End(withoutWrite, TornWrite.Nothing, 0, power: true);
+            var again = Opened(withoutWrite, mustExist: true);
+            again.AssertRecovered(recovered, recovered);
+            Assert.Equal(RecoveryDecision.Resume, again.Journal.Report.Decision);
+
+            crashed.CapacityBytes = long.MaxValue; // The current segment may have no room.
+            world.Post();
+            world.Turn();
+            Assert.Equal(recovered + 1, world.Persisted);
+            crashed.LosePower();
+            Opened(crashed).AssertRecovered(recovered + 1, recovered + 1);
+        }
+    }
+
+    [Fact]
+    public void After_a_crash_of_recovery_on_a_full_disk_nothing_is_lost()
+    {
+        (TornWrite Manner, int Sector)[] tears =
+            [(TornWrite.Everything, 0), (TornWrite.OneGarbage, 0), (TornWrite.OneGarbage, 1), (TornWrite.Random, 0)];
+        foreach (var (crashed, persisted, posted) in CrashesOnAFullDisk(tears))
+        {
+            var opened = false;
+            for (var requests = 0; !opened; requests++)
+            {
+                foreach (var (manner, sector) in tears)
+                {
+                    var medium = crashed.Clone();
+                    opened = RecoverInPart(medium, requests);
+                    End(medium, manner, sector, power: manner != TornWrite.Random);
+                    var world = Opened(medium, mustExist: true);
+                    world.AssertRecovered(persisted, posted);
+                    medium.LosePower();
+                    Opened(medium, mustExist: true).AssertRecovered(world.LastNumber, world.LastNumber);
+                }
+            }
+        }
+    }
+
+    [Fact]
+    public void Records_whose_sync_failed_are_durable_after_a_start_on_a_full_disk()
+    {
+        var medium = World.NewMedium();
+        var world = World.Opened(medium);
+        world.Disk.FaultOf = static _ => DiskFault.SyncFails;
+        world.Post(3, 300);
+        world.Turn();
+        medium.KillProcess();
+        medium.CapacityBytes = medium.UsedBytes;
+        World.Opened(medium).AssertRecovered(3, 3);
+        medium.LosePower();
+        World.Opened(medium).AssertRecovered(3, 3);
+    }
+
+    /// <summary>Every crash after the first record, by a power failure and by the end of the process.</summary>
+    private static IEnumerable<(SimulatedMedium Medium, ulong Persisted, ulong Posted)> CrashesOnAFullDisk(
+        IEnumerable<(TornWrite Manner, int Sector)> tears)
+    {
+        for (var crashAt = 0; RunUntil(crashAt) is { Ended: false } run; crashAt++)
+        {
+            foreach (var (manner, sector) in run.Posted > 0 ? tears : [])
+            {
+                foreach (var power in new[] { true, false })
+                {
+                    var medium = run.Medium.Clone();
+                    End(medium, manner, sector, power);
+                    medium.CapacityBytes = medium.UsedBytes;
+                    yield return (medium, run.Persisted, run.Posted);
+                }
+            }
+        }
+    }
+
     [Checklist("6")]
     [Fact]
     public void A_disk_that_skips_the_sync_is_caught()

@@ -182,4 +182,21 @@ public class DataDirectoryTests
         Assert.DoesNotContain('\n', e.Message);
         return e.Message;
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_full_disk_delays_the_repair_of_a_copy_only_if_the_node_could_vote_with_it(bool wasActive)
+    {
+        var medium = Saved(s_record with { Active = wasActive });
+        var disk = medium.Open();
+        disk.FaultOf = static request => request.Name == "identity-copy" ? DiskFault.NoSpace : DiskFault.None;
+        Refusal(() => new DataDirectory(disk).Save(s_record, () => { }));
+        var directory = new DataDirectory(disk);
+
+        var refusal = Record.Exception(() => directory.Repair(() => { }));
+
+        Assert.Equal(wasActive, refusal is null && directory.Fault is null);
+        Assert.True(directory.NeedsRepair);
+    }
 }

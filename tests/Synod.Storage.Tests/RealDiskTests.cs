@@ -228,4 +228,24 @@ public sealed class RealDiskTests : IDisposable
         }
         Assert.True(error is not null && DiskErrors.IsOutOfSpace(error), $"{error}");
     }
+
+    [Fact]
+    public void Only_bytes_that_a_file_has_are_on_the_medium()
+    {
+        using var directory = new LockedDirectory(_path);
+        var disk = directory.OpenDisk();
+        Assert.Null(Do(disk, DiskOperation.CreateZeroFilled, "a", 0, [], 8192).Error);
+        Assert.Null(Do(disk, DiskOperation.WriteAndSync, "a", 4095, [1, 2, 3], 0).Error);
+        Assert.Equal(OperatingSystem.IsLinux(), disk.IsOnMedium("a", 4095, [1, 2, 3]));
+        Assert.False(disk.IsOnMedium("a", 4095, [1, 2, 4]));
+        Assert.False(disk.IsOnMedium("a", 8191, [0, 0]));
+        Assert.Equal(1, disk.Read("a", 1, new byte[1])); // The handle uses the cache again.
+    }
+
+    [Fact]
+    public void A_failed_sync_of_a_directory_names_it()
+    {
+        var error = Assert.Throws<IOException>(() => DirectorySync.Run(_path));
+        Assert.Contains(_path, error.Message, StringComparison.Ordinal);
+    }
 }

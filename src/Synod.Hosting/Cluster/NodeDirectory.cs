@@ -52,10 +52,7 @@ internal sealed class NodeDirectory
             // No member accepts these files any more. The repair moves them aside, in any group.
             throw new DirectoryRefusedException($"The cluster has replaced {files.Path}.") { IsDamage = true };
         }
-        if (directory.Identity.NeedsRepair)
-        {
-            directory.Save(directory.Record);
-        }
+        directory.Identity.Repair(static () => Thread.Yield());
         return directory;
     }
 

@@ -13,7 +13,6 @@ internal sealed class DirectWriter
 {
     private const int BlockBytes = AlignedMemory.BlockBytes;
     private const int BufferBytesMax = 1 << 20;
-    private const int InvalidArgument = 22;
 
     private Memory<byte> _buffer;
     private volatile bool _isUnsupported;
@@ -81,7 +80,7 @@ internal sealed class DirectWriter
             RandomAccess.Write(file, blocks, offset);
             return true;
         }
-        catch (IOException e) when (e.HResult == InvalidArgument)
+        catch (IOException e) when (e.HResult == LinuxCalls.InvalidArgument)
         {
             _isUnsupported = true; // The file system needs larger blocks, and has written nothing.
             return false;

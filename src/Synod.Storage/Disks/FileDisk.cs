@@ -70,6 +70,10 @@ public abstract class FileDisk : IDisk, IDisposable
     }
 
     /// <inheritdoc/>
+    public bool IsOnMedium(string name, long offset, ReadOnlySpan<byte> bytes) =>
+        IsOnMedium(HandleOf(name), offset, bytes);
+
+    /// <inheritdoc/>
     public void Submit(in DiskRequest request)
     {
         Check.That(!_disposed);
@@ -120,11 +124,19 @@ public abstract class FileDisk : IDisk, IDisposable
     internal virtual void WriteAligned(SafeFileHandle handle, ReadOnlySpan<byte> bytes, long offset) =>
         RandomAccess.Write(handle, bytes, offset);
 
+    /// <summary>Compares bytes with the medium, past the cache. False if this disk cannot.</summary>
+    internal virtual bool IsOnMedium(SafeFileHandle handle, long offset, ReadOnlySpan<byte> bytes) => false;
+
+    /// <summary>Prepares an empty file, so that overwriting its bytes needs no space.</summary>
+    internal virtual void PrepareForOverwrites(SafeFileHandle handle)
+    {
+    }
+
     /// <summary>Makes all written bytes of the file durable, or throws.</summary>
     internal abstract void SyncData(SafeFileHandle handle);
 
     /// <summary>Makes all names in the directory durable, or throws.</summary>
-    internal abstract void SyncDirectory(string path);
+    internal virtual void SyncDirectory(string path) => DirectorySync.Run(path);
 
     internal string PathOf(string name)
     {
@@ -199,6 +211,7 @@ public abstract class FileDisk : IDisk, IDisposable
 
     private void CreateZeroFilled(string name, long length) => Create(name, file =>
     {
+        PrepareForOverwrites(file);
         var writtenBefore = Volatile.Read(ref _writtenBytes);
         for (var at = 0L; at < length;)
         {

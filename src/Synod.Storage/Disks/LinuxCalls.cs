@@ -4,10 +4,12 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Synod.Storage.Disks;
 
-/// <summary>System calls that .NET does not provide: data-only sync, directory sync, file modes, locks.</summary>
+/// <summary>System calls that .NET does not provide: data-only sync, file modes and flags, locks.</summary>
 [SupportedOSPlatform("linux")]
 internal static partial class LinuxCalls
 {
+    internal const int InvalidArgument = 22;
+
     private const string C = "libc";
     private const int ReadWrite = 0x2;
     private const int Create = 0x40;
@@ -18,6 +20,15 @@ internal static partial class LinuxCalls
     private const int LockWithoutWaiting = 4;
     private const int WouldBlock = 11;
     private const int SetStatusFlags = 4;
+    private const uint Btrfs = 0x9123683E;
+    private const int NoCopyOnWrite = 0x800000;
+    private const int CompressionFlags = 0x4 | 0x400;
+    private const int NotPermitted = 1;
+    private const int NotSupported = 95;
+
+    // FS_IOC_GETFLAGS and FS_IOC_SETFLAGS contain the size of a C long.
+    private static readonly nuint s_getFileFlags = 0x80006601 | ((nuint)nint.Size << 16);
+    private static readonly nuint s_setFileFlags = 0x40006602 | ((nuint)nint.Size << 16);
 
     /// <summary>O_DIRECT, whose value depends on the processor; 0 if it is not known.</summary>
     private static readonly int s_direct = RuntimeInformation.ProcessArchitecture switch
@@ -53,12 +64,26 @@ internal static partial class LinuxCalls
         }
     }
 
-    internal static void SyncDirectory(string path)
+    /// <summary>Whether a file is on btrfs, and is not excluded from copy-on-write.</summary>
+    internal static bool IsCopiedOnWrite(SafeFileHandle handle)
     {
-        using var handle = Opened(path, open(path, CloseOnExec, 0)); // Directories are opened read-only.
-        if (fsync(handle) != 0)
+        Span<uint> fields = stackalloc uint[64]; // The structure has 120 bytes, and begins with the type.
+        return fstatfs(handle, fields) == 0 && fields[0] == Btrfs && (FlagsOf(handle) & NoCopyOnWrite) == 0;
+    }
+
+    /// <summary>Excludes an empty file from copy-on-write, if it is on btrfs.</summary>
+    internal static void OverwriteInPlace(SafeFileHandle handle)
+    {
+        if (!IsCopiedOnWrite(handle))
         {
-            throw Failed($"fsync of directory {path}");
+            return;
+        }
+        // Compressed files are always copied. A file inherits the flags of compression from its directory.
+        var flags = (FlagsOf(handle) & ~CompressionFlags) | NoCopyOnWrite;
+        if (ioctl(handle, s_setFileFlags, ref flags) != 0 && Marshal.GetLastPInvokeError() is not (InvalidArgument
+            or NotPermitted or NotSupported)) // Zoned devices refuse the flag. They work while they have space.
+        {
+            throw Failed("FS_IOC_SETFLAGS");
         }
     }
 
@@ -77,6 +102,12 @@ internal static partial class LinuxCalls
     {
         Span<ulong> fields = stackalloc ulong[32]; // The structure has 14 such fields.
         return statvfs(path, fields) == 0 ? (fields[5], fields[7]) : throw Failed($"statvfs of {path}");
+    }
+
+    private static int FlagsOf(SafeFileHandle handle)
+    {
+        var flags = 0;
+        return ioctl(handle, s_getFileFlags, ref flags) == 0 ? flags : throw Failed("FS_IOC_GETFLAGS");
     }
 
     private static SafeFileHandle Opened(string path, int descriptor) =>
@@ -99,7 +130,10 @@ internal static partial class LinuxCalls
     private static partial int fcntl(SafeFileHandle handle, int command, int argument);
 
     [LibraryImport(C, SetLastError = true)]
-    private static partial int fsync(SafeFileHandle handle);
+    private static partial int fstatfs(SafeFileHandle handle, Span<uint> fields);
+
+    [LibraryImport(C, SetLastError = true)]
+    private static partial int ioctl(SafeFileHandle handle, nuint request, ref int flags);
 
     [LibraryImport(C, SetLastError = true)]
     private static partial int flock(SafeFileHandle handle, int operation);

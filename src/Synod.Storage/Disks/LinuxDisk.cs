@@ -31,7 +31,31 @@ internal sealed class LinuxDisk(string directory) : FileDisk(directory)
         }
     }
 
-    internal override void SyncData(SafeFileHandle handle) => LinuxCalls.SyncData(handle);
+    internal override bool IsOnMedium(SafeFileHandle handle, long offset, ReadOnlySpan<byte> bytes)
+    {
+        var before = (int)(offset % AlignedMemory.BlockBytes);
+        var end = before + bytes.Length;
+        var blocks = AlignedMemory.Allocate(end + (-end & (AlignedMemory.BlockBytes - 1))).Span;
+        if (!LinuxCalls.TryBypassCache(handle))
+        {
+            return false;
+        }
+        try
+        {
+            return RandomAccess.Read(handle, blocks, offset - before) >= end
+                && blocks[before..end].SequenceEqual(bytes);
+        }
+        catch (IOException e) when (e.HResult == LinuxCalls.InvalidArgument)
+        {
+            return false; // The file system needs larger blocks.
+        }
+        finally
+        {
+            LinuxCalls.UseCache(handle);
+        }
+    }
 
-    internal override void SyncDirectory(string path) => LinuxCalls.SyncDirectory(path);
+    internal override void PrepareForOverwrites(SafeFileHandle handle) => LinuxCalls.OverwriteInPlace(handle);
+
+    internal override void SyncData(SafeFileHandle handle) => LinuxCalls.SyncData(handle);
 }

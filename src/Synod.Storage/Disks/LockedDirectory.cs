@@ -1,5 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 using Synod.Contracts;
+using Synod.Storage.Format;
 using Synod.Storage.Identity;
 
 namespace Synod.Storage.Disks;
@@ -35,7 +36,12 @@ public sealed class LockedDirectory : IDataFiles
             {
                 File.Delete(temporary);
             }
-            SyncNames(Path); // The files that are listed from now on still exist after a crash.
+            if (!_portable && OperatingSystem.IsLinux())
+            {
+                // A mark of an earlier release, or a copied one, lacks the flag. Unlike segments, it is never replaced.
+                CopyOnWrite.Exclude(System.IO.Path.Combine(Path, SegmentName.MarkFile));
+            }
+            DirectorySync.Run(Path); // The files that are listed from now on still exist after a crash.
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -101,16 +107,22 @@ public sealed class LockedDirectory : IDataFiles
         {
             return;
         }
+        List<string> parents = [];
+        for (var path = Path; !Directory.Exists(path) && System.IO.Path.GetDirectoryName(path) is { } up; path = up)
+        {
+            parents.Add(up);
+        }
         if (OperatingSystem.IsWindows())
         {
             Directory.CreateDirectory(Path);
-            return;
+            // A user may create a directory in the root of a drive, but cannot open the root for a sync.
+            parents.Remove(System.IO.Path.GetPathRoot(Path)!);
         }
-        Directory.CreateDirectory(Path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        if (System.IO.Path.GetDirectoryName(Path) is { } parent)
+        else
         {
-            SyncNames(parent);
+            Directory.CreateDirectory(Path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         }
+        parents.ForEach(DirectorySync.Run); // Each of them has a new entry.
     }
 
     private SafeFileHandle Lock()
@@ -134,14 +146,6 @@ public sealed class LockedDirectory : IDataFiles
         catch (IOException) when (File.Exists(file))
         {
             throw new DirectoryRefusedException(inUse);
-        }
-    }
-
-    private void SyncNames(string path)
-    {
-        if (!_portable && OperatingSystem.IsLinux())
-        {
-            LinuxCalls.SyncDirectory(path);
         }
     }
 }

@@ -2,10 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Synod.Storage.Disks;
 
-/// <summary>
-/// The disk of Windows (FlushFileBuffers) and macOS (F_FULLFSYNC). Neither has a sync for directories; their file
-/// systems journal a rename.
-/// </summary>
+/// <summary>The disk of Windows (FlushFileBuffers) and macOS (F_FULLFSYNC).</summary>
 internal sealed class PortableDisk(string directory) : FileDisk(directory)
 {
     internal override SafeFileHandle OpenFile(string path, bool create)
@@ -21,8 +18,4 @@ internal sealed class PortableDisk(string directory) : FileDisk(directory)
     }
 
     internal override void SyncData(SafeFileHandle handle) => FileSync.Run(handle);
-
-    internal override void SyncDirectory(string path)
-    {
-    }
 }

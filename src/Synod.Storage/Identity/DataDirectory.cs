@@ -22,6 +22,10 @@ public sealed class DataDirectory
     private int _copiesToWrite;
     private byte[] _bytes = [];
     private DirectoryRecord? _next;
+    private bool _lacksSpace;
+
+    /// <summary>Whether the node could vote with each readable copy. They differ at most in the member list.</summary>
+    private readonly bool _isEachCopyEnough;
 
     /// <summary>Reads the identity of the directory.</summary>
     /// <exception cref="DirectoryRefusedException">
@@ -58,6 +62,8 @@ public sealed class DataDirectory
         }
         NeedsRepair = Record is not null
             && !found.All(copy => copy is { Verdict: DirectoryText.Verdict.Intact } && copy.Value.Serial == _serial);
+        _isEachCopyEnough = found.All(static copy => copy is null or { Verdict: DirectoryText.Verdict.Damaged }
+            or { Verdict: DirectoryText.Verdict.Intact, Record: { Active: true, JournalBegun: true } });
     }
 
     /// <summary>The identity; null in an empty directory.</summary>
@@ -119,7 +125,7 @@ public sealed class DataDirectory
             if (completion.Error is not null)
             {
                 Fault = $"The identity of the data directory could not be saved: {completion.Error}.";
-                _next = null;
+                (_next, _lacksSpace) = (null, completion.OutOfSpace);
                 return true;
             }
             _copiesToWrite--;
@@ -150,6 +156,26 @@ public sealed class DataDirectory
         if (Fault is not null)
         {
             throw new DirectoryRefusedException(Fault);
+        }
+    }
+
+    /// <summary>
+    /// Saves the identity again if it <see cref="NeedsRepair"/>. On a full disk, the repair of an established member
+    /// is left to a later start.
+    /// </summary>
+    /// <inheritdoc cref="Save"/>
+    public void Repair(Action wait)
+    {
+        try
+        {
+            if (NeedsRepair)
+            {
+                Save(Record!, wait);
+            }
+        }
+        catch (DirectoryRefusedException) when (_lacksSpace && _isEachCopyEnough)
+        {
+            Fault = null;
         }
     }
 

@@ -14,6 +14,7 @@ namespace Synod.Storage.Recovery;
 /// Records above the mark may come from a cache whose sync failed or never happened (Rebello et al., Can Applications
 /// Recover from fsync Failures?, ATC'20). So they are copied into a new segment. The copies are synced before the
 /// opening of that segment is written, and are valid only with it. The old records stay valid until then.
+/// Without space for that segment, <see cref="InPlaceRepair"/> is used instead.
 /// </remarks>
 public sealed class JournalOpening
 {
@@ -35,6 +36,7 @@ public sealed class JournalOpening
     private uint _hostChain;
     private ulong _requestId;
     private ulong _awaited;
+    private bool _lacksSpace;
 
     /// <summary>Prepares the recovery. Nothing is read before the first step.</summary>
     public JournalOpening(IDisk disk, JournalOptions options, IRecordVisitor visitor)
@@ -88,7 +90,10 @@ public sealed class JournalOpening
         }
         Check.That(completion.Id == _awaited);
         _awaited = 0;
-        return completion.Error is null
+        var isSkipped = completion.OutOfSpace && _requests.Current.Operation == DiskOperation.CreateZeroFilled
+            && _survey.Opened.Count > 0;
+        _lacksSpace |= isSkipped;
+        return completion.Error is null || isSkipped
             ? true
             : throw RefusalMessage.Failed(
                 $"{_requests.Current.Operation} of {_requests.Current.Name}", completion.Error);
@@ -115,10 +120,7 @@ public sealed class JournalOpening
         }
         if (decision == RecoveryDecision.Resume)
         {
-            var youngest = _survey.Opened[^1];
-            _current = new SegmentPlace(youngest.Number, youngest.Length, _walk.End, _walk.Alignment);
-            _currentRange = _walk.Ranges[^1];
-            _older = [.. _walk.Ranges.SkipLast(1)];
+            ContinueYoungest(_walk.End);
         }
         else
         {
@@ -126,6 +128,15 @@ public sealed class JournalOpening
             {
                 yield return request;
             }
+            foreach (var request in _lacksSpace ? RepairInPlace() : [])
+            {
+                yield return request;
+            }
+            // The mark contains the current segment, so that a later recovery would detect its loss.
+            _mark = new MarkSector(_mark.Sequence + 1, _walk.LastNumber, _current.Number);
+            var sector = new byte[MarkSector.SectorBytes];
+            _mark.WriteTo(sector);
+            yield return Request(DiskOperation.WriteAndSync, SegmentName.MarkFile, _mark.Offset, sector, 0);
         }
         var spare = default(SegmentPlace);
         foreach (var leftover in _survey.Unopened)
@@ -158,6 +169,26 @@ public sealed class JournalOpening
         _walk.ScanTail(new TailScan(_reader, _options.Salt));
     }
 
+    private void ContinueYoungest(long position)
+    {
+        var youngest = _survey.Opened[^1];
+        _current = new SegmentPlace(youngest.Number, youngest.Length, position, _walk.Alignment);
+        _currentRange = _walk.Ranges[^1];
+        _older = [.. _walk.Ranges.SkipLast(1)];
+    }
+
+    private IEnumerable<DiskRequest> RepairInPlace()
+    {
+        var repair = new InPlaceRepair(_disk, _cursor, _survey, _walk, _options.Salt);
+        foreach (var write in repair.Writes())
+        {
+            yield return Request(DiskOperation.WriteAndSync, write.Name, write.Offset, write.Bytes, 0);
+        }
+        (_chain, _hostChain) = (repair.Chain, repair.HostChain);
+        ContinueYoungest(repair.End);
+    }
+
+    /// <summary>It changes nothing if the disk has no space for the segment.</summary>
     private IEnumerable<DiskRequest> WriteFreshSegment(ReadOnlyMemory<byte> carry)
     {
         if (_markCopies == MarkCopies.Absent)
@@ -177,6 +208,10 @@ public sealed class JournalOpening
         {
             yield return Request(DiskOperation.CreateZeroFilled, name, 0, default, _current.Length);
         }
+        if (_lacksSpace)
+        {
+            yield break;
+        }
         if (copies.Length > 0)
         {
             yield return Request(DiskOperation.WriteAndSync, name, opening.Length, copies, 0);
@@ -188,11 +223,6 @@ public sealed class JournalOpening
         buffer.MoveInto(_index);
         _chain = buffer.Chain;
         _hostChain = buffer.HostChain;
-        // The mark contains the new segment, so that a later recovery would detect its loss.
-        _mark = new MarkSector(_mark.Sequence + 1, _walk.LastNumber, number);
-        var sector = new byte[MarkSector.SectorBytes];
-        _mark.WriteTo(sector);
-        yield return Request(DiskOperation.WriteAndSync, SegmentName.MarkFile, _mark.Offset, sector, 0);
     }
 
     /// <summary>Creates the opening of the new segment, and copies of the records above the mark.</summary>
@@ -228,7 +258,8 @@ public sealed class JournalOpening
     private ulong OldestNeeded => _survey.Opened.Count > 0 ? _survey.Opened[^1].Header.Key : 1;
 
     private bool IsSpare(SegmentFound segment) =>
-        segment.Number != _current.Number && segment.Length == _options.SegmentBytes && _walk.IsBlank(segment.Number);
+        segment.Number != _current.Number && segment.Length == _options.SegmentBytes
+        && (_lacksSpace ? segment.Number > _current.Number : _walk.IsBlank(segment.Number));
 
     private DiskRequest Request(
         DiskOperation operation, string name, long offset, ReadOnlyMemory<byte> bytes, long length) =>

@@ -166,4 +166,26 @@ public sealed class DiskTests
         Scenario.AssertPut(world, leader, TimeSpan.FromSeconds(5));
         Scenario.AssertGoodEnd(world);
     }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Nodes_that_lose_power_under_load_start_on_full_disks_and_serve(ulong seed)
+    {
+        var world = Scenario.Formed(3, seed, o => o with
+        {
+            Journal = o.Journal with { SegmentBytes = 4 << 20 },
+            ThinkMost = TimeSpan.FromMilliseconds(2),
+        });
+        world.StartClients();
+        world.Run(TimeSpan.FromMilliseconds(300));
+        foreach (var machine in world.Machines)
+        {
+            machine.LosePower();
+            machine.Medium.CapacityBytes = machine.Medium.UsedBytes;
+            machine.Boot();
+        }
+        Assert.All(world.Machines, machine => Scenario.AssertGet(world, machine, TimeSpan.FromSeconds(5)));
+        Assert.Contains(world.Machines, m => m.Life!.Recovered is { Rewritten: > 0 } or { TailWasCut: true });
+        Scenario.AssertGoodEnd(world);
+    }
 }

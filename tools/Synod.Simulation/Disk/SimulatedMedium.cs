@@ -168,6 +168,8 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
     internal FileImage Cache(string name) =>
         _files.TryGetValue(name, out var image) ? image.Cache : throw new FileNotFoundException($"No file {name}");
 
+    internal FileImage Durable(string name) => _files[name].Medium;
+
     internal void WriteCache(string name, long offset, ReadOnlySpan<byte> bytes)
     {
         var range = new Range(name, offset, bytes.ToArray());

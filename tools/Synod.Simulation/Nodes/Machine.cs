@@ -59,6 +59,9 @@ internal sealed class Machine
     /// <summary>How many processes were started.</summary>
     public ulong Lives { get; private set; }
 
+    /// <summary>Whether an earlier process has completed its recovery on the present disk.</summary>
+    public bool HasRun { get; private set; }
+
     /// <summary>The process has no turns.</summary>
     public bool IsPaused { get; private set; }
 
@@ -170,6 +173,7 @@ internal sealed class Machine
         World.Judges.DiskChanges(this);
         Medium = NewMedium();
         WasWiped = true;
+        HasRun = false;
         World.Judges.Wiped(this);
     }
 
@@ -258,6 +262,7 @@ internal sealed class Machine
         IsUnresponsive = false;
         if (life is not null)
         {
+            HasRun |= life.IsRunning;
             life.Die(tellsOthers);
             World.Died(life);
         }

@@ -251,8 +251,9 @@ internal sealed partial class World
 
     internal void RefusedToStart(Machine machine, string why)
     {
+        // Only the first start needs space.
         if (!machine.WasWiped && !machine.HasRotten && machine.Life is not { HadDiskFault: true }
-            && machine.Medium.CapacityBytes == long.MaxValue)
+            && (machine.HasRun || machine.Medium.CapacityBytes == long.MaxValue))
         {
             Judges.Refused(machine, why);
         }
