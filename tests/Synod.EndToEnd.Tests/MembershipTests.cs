@@ -61,6 +61,8 @@ public sealed class MembershipTests(ITestOutputHelper output) : IDisposable
         await cluster.PutEventuallyAsync("through a learner", "x", second);
         Assert.Contains($"n2, {second.PeerUrl}, {second.ClientUrl}, true", await EtcdctlAsync("list"));
         await TestCluster.WaitAsync("n2 is promoted", async () => (await EtcdctlAsync("promote", id)).Contains("promoted"));
+        var move = await SynodAsync(["member", "update", "n2", "http://127.0.0.1:1", "--endpoints", first.ClientUrl]);
+        Assert.Contains("First add a third member", move.Everything);
         await MemberAsync(cluster, "remove", "n1");
         await first.ExitAsync();
         await RedisAsync(second, "x", "get", "kept");

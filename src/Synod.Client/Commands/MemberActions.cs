@@ -11,6 +11,12 @@ namespace Synod.Client.Commands;
 /// <param name="cancellation">Ends a wait. The cluster completes a change that it has begun.</param>
 internal sealed class MemberActions(EtcdClient client, TextWriter output, CancellationToken cancellation)
 {
+    private const string QuorumAdvice = "refused, because the other running voters would be no majority. First start "
+        + "or remove the members that are down (see synod status), or add one";
+
+    private const string TwoVotersAdvice = "refused, because the other of two voters could not correct a wrong address "
+        + "alone. First add a third member, or remove this one and add it with the new address";
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     private string? _progress;
@@ -77,8 +83,10 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
     public async Task UpdateAsync(string member, string peerUrl)
     {
         var id = (await FindAsync(member).ConfigureAwait(false)).ID;
-        await ChangeAsync((c, o) => c.MemberUpdateAsync(new MemberUpdateRequest { ID = id, PeerURLs = { peerUrl } }, o))
-            .ConfigureAwait(false);
+        var request = new MemberUpdateRequest { ID = id, PeerURLs = { peerUrl } };
+        var voters = (await CurrentAsync().ConfigureAwait(false)).Where(static m => !m.IsLearner).ToList();
+        var advice = voters.Count == 2 && voters.Exists(voter => voter.ID == id) ? TwoVotersAdvice : QuorumAdvice;
+        await ChangeAsync((c, o) => c.MemberUpdateAsync(request, o), advice).ConfigureAwait(false);
         output.WriteLine($"{member} has the peer URL {peerUrl}. Restart it so that it listens there.");
     }
 
@@ -135,7 +143,8 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
             .FirstOrDefault(m => m.Name == member || IdOf(m) == member || m.PeerURLs.Contains(member))
         ?? throw Refusal($"the cluster has no member {member}; synod member list shows the members");
 
-    private async Task<T> ChangeAsync<T>(Func<Cluster.ClusterClient, CallOptions, AsyncUnaryCall<T>> call)
+    private async Task<T> ChangeAsync<T>(
+        Func<Cluster.ClusterClient, CallOptions, AsyncUnaryCall<T>> call, string withoutQuorum = QuorumAdvice)
     {
         while (true)
         {
@@ -150,8 +159,7 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
             }
             catch (EtcdException e) when (e.Message.Contains("not enough started", StringComparison.Ordinal))
             {
-                throw Refusal("refused, because the other running voters would be no majority. First start or remove "
-                    + "the members that are down (see synod status), or add one");
+                throw Refusal(withoutQuorum);
             }
         }
     }
