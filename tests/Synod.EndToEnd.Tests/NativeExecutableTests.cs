@@ -66,6 +66,7 @@ public sealed class NativeExecutableTests(ITestOutputHelper output)
             Assert.Equal(1, result.ExitCode);
             Assert.Contains("Redis scripts will fail", result.Everything, StringComparison.Ordinal);
             Assert.Contains("cannot start: a library cannot be loaded", result.Everything, StringComparison.Ordinal);
+            Assert.Contains("glibc 2.34", result.Everything, StringComparison.Ordinal);
         }
         finally
         {

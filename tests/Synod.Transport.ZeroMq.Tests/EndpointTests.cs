@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Transport.Tests.World;
@@ -14,6 +15,14 @@ public sealed class EndpointTests
         var problem = Assert.Throws<ZeroMqException>(() => LibZmq.Load(["libno-such-file.so.5"]));
         Assert.Contains("install the package libzmq5", problem.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', problem.Message);
+    }
+
+    [Fact]
+    public void On_macOS_the_library_of_Homebrew_is_tried_and_on_Windows_none()
+    {
+        Assert.Contains("/opt/homebrew/lib/libzmq.5.dylib", LibZmq.FilesOn(OSPlatform.OSX));
+        var problem = Assert.Throws<ZeroMqException>(() => LibZmq.FilesOn(OSPlatform.Windows));
+        Assert.Contains("use peer URLs with http:", problem.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -134,8 +134,20 @@ internal static unsafe partial class LibRocksDb
     [LibraryImport(Library, EntryPoint = "rocksdb_free")]
     private static partial void Free(nint memory);
 
-    /// <summary>The package has a second file for Linux with musl. After zero, the runtime throws.</summary>
-    private static nint Resolve(string name, Assembly assembly, DllImportSearchPath? path) =>
-        NativeLibrary.TryLoad(name, assembly, path, out var library)
-        || NativeLibrary.TryLoad($"{name}-musl", assembly, path, out library) ? library : 0;
+    /// <summary>The package has a second file for Linux with musl.</summary>
+    private static nint Resolve(string name, Assembly assembly, DllImportSearchPath? path)
+    {
+        try
+        {
+            return NativeLibrary.Load(name, assembly, path);
+        }
+        catch (DllNotFoundException e)
+        {
+            return NativeLibrary.TryLoad($"{name}-musl", assembly, path, out var library)
+                ? library
+                : throw new DllNotFoundException(
+                    "RocksDB needs its library beside the program, and on Linux libgcc and either musl or glibc 2.34 "
+                    + $"(Debian 12, Ubuntu 22.04, RHEL 9) or later. {e.Message}");
+        }
+    }
 }

@@ -13,7 +13,8 @@ internal static partial class ServerLog
     public static partial void RuntimeVariableIgnored(this ILogger log, string variable);
 
     [LoggerMessage(
-        LogLevel.Warning, "Redis scripts will fail, because lua54 cannot be loaded; copy the whole folder")]
+        LogLevel.Warning,
+        "Redis scripts will fail, because lua54 cannot be loaded; copy the whole folder, and on Linux use glibc")]
     public static partial void LuaMissing(this ILogger log);
 
     [LoggerMessage(LogLevel.Warning, "the service manager cannot be notified; check NOTIFY_SOCKET: {Trouble}")]

@@ -15,11 +15,11 @@ internal static unsafe partial class LibZmq
 
     private const string Library = "libzmq";
 
-    /// <summary>
-    /// The possible file names of the library. Runtime packages have the names with a version. The last name is from
-    /// development packages.
-    /// </summary>
-    private static readonly string[] Files = ["libzmq.so.5", "libzmq.5.dylib", "libzmq"];
+    private const string MacFile = "libzmq.5.dylib";
+    private const string Alternative = "use peer URLs with http: instead of zmq+tcp: and zmq+ipc:";
+
+    /// <summary>Homebrew on Apple's and on Intel's processors, and MacPorts. macOS does not search them.</summary>
+    private static readonly string[] MacFolders = ["/opt/homebrew/lib", "/usr/local/lib", "/opt/local/lib"];
 
     static LibZmq() => NativeLibrary.SetDllImportResolver(typeof(LibZmq).Assembly, Resolve);
 
@@ -95,6 +95,16 @@ internal static unsafe partial class LibZmq
     [LibraryImport(Library, EntryPoint = "zmq_strerror")]
     public static partial byte* ErrorText(int error);
 
+    /// <summary>
+    /// The possible files of the library. Runtime packages have the names with a version. The last name is from
+    /// development packages.
+    /// </summary>
+    /// <exception cref="ZeroMqException">The system is Windows, where <see cref="ZmqPollItem"/> differs.</exception>
+    internal static string[] FilesOn(OSPlatform system) =>
+        system == OSPlatform.Windows ? throw new ZeroMqException($"On Windows, members cannot use ZeroMQ: {Alternative}")
+        : system == OSPlatform.OSX ? [MacFile, .. MacFolders.Select(static folder => $"{folder}/{MacFile}"), Library]
+        : ["libzmq.so.5", Library];
+
     /// <summary>Loads the first of these files that exists.</summary>
     /// <exception cref="ZeroMqException">
     /// None of the files exists; the message names the package to install.
@@ -109,12 +119,15 @@ internal static unsafe partial class LibZmq
             }
         }
         throw new ZeroMqException(
-            "ZeroMQ is not installed on this machine: install the package libzmq5 (Debian, Ubuntu) or zeromq (Fedora, "
-            + "Homebrew), or use peer URLs with http: instead of zmq+tcp: and zmq+ipc:");
+            "ZeroMQ is not installed on this machine: install the package libzmq5 (Debian, Ubuntu), libzmq (Alpine) "
+            + $"or zeromq (Fedora, Homebrew), or {Alternative}");
     }
 
     private static nint Resolve(string name, Assembly assembly, DllImportSearchPath? path) =>
-        name == Library ? Load(Files) : 0;
+        name != Library ? 0 : Load(FilesOn(
+            OperatingSystem.IsWindows() ? OSPlatform.Windows
+            : OperatingSystem.IsMacOS() ? OSPlatform.OSX
+            : OSPlatform.Linux));
 }
 
 /// <summary>A <c>zmq_msg_t</c>: 64 opaque bytes.</summary>
