@@ -48,6 +48,9 @@ run_long_tests() {
     run_long "Worlds of objects of ten times the length $first to $((first + 99)) of $((seeds / 20))" \
       random_worlds Objects_show_nothing_wrong SYNOD_FIRST="$first" SYNOD_SEEDS=100 SYNOD_LENGTH=10
   done
+  run_long "$((seeds / 20)) worlds with freezing peers" \
+    random_worlds CatchUpWorldTests SYNOD_SEEDS="$((seeds / 20))"
+  run_long "A power failure on full disks of ext4, xfs and btrfs" eng/full-disks.py
   run_long "A rolling upgrade from the previous version" eng/rolling-upgrade.py
   echo "Bugs planted in a copy of the source, and the seed that finds each:"
   if eng/source-bugs.py | tee "$long_log"; then

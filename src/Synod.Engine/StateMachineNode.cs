@@ -192,6 +192,9 @@ public sealed class StateMachineNode : IServiceHost
         _node.Wakes.Apply();
     }
 
+    /// <summary>Ends a node whose recovery cannot be completed. It refuses all requests, and needs no turns.</summary>
+    public void Abort(Exception cause) => SetFault(cause.Message, cause);
+
     /// <summary>Submits a command.</summary>
     public void Submit(CommandRequest request)
     {

@@ -56,7 +56,10 @@ internal sealed class GroupHost : IAsyncDisposable
 
     private Exception? TemporaryCause => Node.FaultCause is StateStorageException { IsTemporary: true } e ? e : null;
 
-    /// <summary>Opens the directory of a group and recovers its state.</summary>
+    /// <summary>
+    /// Opens the directory of a group and recovers its state. If the state machine of a group that has run before
+    /// reports a temporary fault, the returned group is <see cref="Faulted"/>. So a full disk stops only this group.
+    /// </summary>
     /// <param name="group">The group.</param>
     /// <param name="host">The settings of the whole node.</param>
     /// <param name="node">The options of group 0, from which this group takes cluster, members and limits.</param>
@@ -94,11 +97,14 @@ internal sealed class GroupHost : IAsyncDisposable
     public static ILogger LogOf(GroupOptions group, ILoggerFactory loggers) =>
         loggers.CreateLogger($"Synod.Group.{group.Name}");
 
-    /// <summary>Starts the threads.</summary>
+    /// <summary>Starts the threads, unless the group has stopped during its recovery.</summary>
     public void Start()
     {
-        _isRunning = true;
-        _threads.Start(Node);
+        _isRunning = !Faulted.IsCompleted;
+        if (_isRunning)
+        {
+            _threads.Start(Node);
+        }
     }
 
     /// <summary>Ends waiting requests, writes what is in memory to the journal, and closes the directory.</summary>
@@ -163,7 +169,7 @@ internal sealed class GroupHost : IAsyncDisposable
         });
         var state = Directory.CreateDirectory(Path.Combine(_files.Path, "state")).FullName;
         var service = _group.CreateService?.Invoke() ?? new StateMachineService();
-        var machine = _group.Create(state);
+        var machine = CreateMachine(state, directory.Record.JournalBegun);
         if (machine.DurableUpTo > Slot.Zero && !directory.Record.JournalBegun)
         {
             (machine as IDisposable)?.Dispose();
@@ -181,7 +187,36 @@ internal sealed class GroupHost : IAsyncDisposable
                 _links.Open(_group.Number, directory.Record.Identity, _threads.WakeCore, name),
                 new LogObserver(_log, node.Members, Fault) { IsFaultFinal = () => TemporaryCause is null },
                 BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)), _threads.Wakes));
-        await NodeFiles.RecoverAsync(Node, directory, _log, cancellationToken).ConfigureAwait(false);
+        await RecoverAsync(directory, cancellationToken).ConfigureAwait(false);
+    }
+
+    private IStateMachine CreateMachine(string state, bool hasRun)
+    {
+        try
+        {
+            return _group.Create(state);
+        }
+        catch (StateStorageException e) when (e.IsTemporary && hasRun)
+        {
+            return new UnavailableState(e);
+        }
+    }
+
+    private async Task RecoverAsync(NodeDirectory directory, CancellationToken cancellationToken)
+    {
+        if (Node.State.Machine is UnavailableState unavailable)
+        {
+            Node.Abort(unavailable.Cause);
+            return;
+        }
+        try
+        {
+            await NodeFiles.RecoverAsync(Node, directory, _log, cancellationToken).ConfigureAwait(false);
+        }
+        catch (StateStorageException e) when (e.IsTemporary && directory.Record.JournalBegun)
+        {
+            Node.Abort(e);
+        }
     }
 
     private void Fault(string why)

@@ -62,7 +62,10 @@ internal sealed class GroupSupervisor(GroupHost first, Func<CancellationToken, T
                 _current = await OpenAgainAsync(stopping).ConfigureAwait(false);
                 _current.Start();
                 started = Stopwatch.GetTimestamp();
-                log.GroupRunsAgain(_current.Name);
+                if (!_current.Faulted.IsCompleted)
+                {
+                    log.GroupRunsAgain(_current.Name);
+                }
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)

@@ -53,4 +53,8 @@ public interface IChangeFunction
     /// <param name="current">The state before the change.</param>
     /// <param name="change">The bytes of the change, as the client gave them.</param>
     ChangeResult Apply(in RegisterView current, ReadOnlySpan<byte> change);
+
+    /// <summary>Whether a change can add content. The others, such as deletions, are accepted on a full disk.</summary>
+    /// <param name="change">The bytes of the change, as the client gave them.</param>
+    bool TakesSpace(ReadOnlySpan<byte> change) => true;
 }

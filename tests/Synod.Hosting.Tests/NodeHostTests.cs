@@ -141,6 +141,26 @@ public sealed class NodeHostTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_that_has_run_starts_although_a_group_has_no_space_and_opens_it_later()
+    {
+        var isFull = false;
+        var group = Group("paused", 1) with
+        {
+            Create = _ => Volatile.Read(ref isFull) ? throw new StateStorageException("full", true) : new OrderedStore(),
+        };
+        var options = Options("node") with { Groups = [group] };
+        await (await NodeHost.StartAsync(options, NullLoggerFactory.Instance)).StopAsync();
+        isFull = true;
+
+        await using var node = await NodeHost.StartAsync(options, NullLoggerFactory.Instance);
+        await LeaderAsync(node);
+        Assert.Equal("full", node.Group("paused").Fault);
+
+        Volatile.Write(ref isFull, false);
+        await UntilAsync(() => node.Group("paused").Status is { Serving: true, Leader.Number: > 0 });
+    }
+
+    [Fact]
     public async Task A_snapshot_stays_valid_if_the_state_machine_has_no_space_for_it()
     {
         var group = Group("kept", 1) with { Snapshots = new() { EveryDecrees = 1, JournalPerSnapshotMin = 0 } };
@@ -151,7 +171,10 @@ public sealed class NodeHostTests : IDisposable
         }
         var full = options with { Groups = [group with { Create = static _ => new StateWithoutSpace() }] };
 
-        await Assert.ThrowsAsync<StateStorageException>(() => NodeHost.StartAsync(full, NullLoggerFactory.Instance));
+        await using (var node = await NodeHost.StartAsync(full, NullLoggerFactory.Instance))
+        {
+            Assert.IsType<StateStorageException>(node.Group("kept").FaultCause);
+        }
 
         await using var next = await NodeHost.StartAsync(options, NullLoggerFactory.Instance);
         Assert.NotEqual(Slot.Zero, next.Group("kept").Snapshots!.Newest.Slot);

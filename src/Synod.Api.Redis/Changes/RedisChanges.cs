@@ -51,6 +51,10 @@ public sealed class RedisChanges : IChangeFunction
         return register.Result(outcome.SequenceEqual(Ok) ? Ok : outcome.ToArray());
     }
 
+    /// <inheritdoc/>
+    public bool TakesSpace(ReadOnlySpan<byte> change) => !Arguments.AreValid(change)
+        || CommandTable.Find(new Arguments(change)[0])?.Name is not ("del" or "unlink" or "getdel" or "unlock");
+
     /// <summary>Executes one command on a register.</summary>
     internal static void Execute(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {

@@ -24,6 +24,9 @@ public sealed class CompareAndSet : IChangeFunction
         return change.Length == sizeof(ulong) ? result : result with { Payload = change[sizeof(ulong)..].ToArray() };
     }
 
+    /// <inheritdoc/>
+    public bool TakesSpace(ReadOnlySpan<byte> change) => change.Length > sizeof(ulong);
+
     internal static ulong VersionOf(in RegisterView view) => view.Payload is null ? 0 : view.Version;
 
     internal static byte[] Encode(ulong expected, ReadOnlySpan<byte> payload)

@@ -73,12 +73,9 @@ public sealed class LockedDirectory : IDataFiles
                 ? LinuxCalls.OpenFile(path, create: true, truncate: false)
                 : File.OpenHandle(
                     path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
-            if (RandomAccess.GetLength(handle) < bytes)
-            {
-                RandomAccess.Write(handle, new byte[bytes], 0);
-            }
             var file = new UnsyncedFile(handle);
             _unsynced.Add(file);
+            file.Reserve(bytes);
             return file;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

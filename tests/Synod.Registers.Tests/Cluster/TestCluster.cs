@@ -102,6 +102,8 @@ internal sealed class TestCluster
         _nodes[number - 1] = null;
     }
 
+    public void FillDisk(int number) => _media[number - 1].CapacityBytes = 0;
+
     public void Restart(int number)
     {
         Start(number);

@@ -81,6 +81,8 @@ internal sealed class TextFunction : IChangeFunction
         };
     }
 
+    public bool TakesSpace(ReadOnlySpan<byte> change) => !change.SequenceEqual("delete"u8);
+
     private static ChangeResult Written(string text, ExpiryChange expiry) => new()
     {
         Writes = true,
