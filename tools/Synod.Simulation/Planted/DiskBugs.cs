@@ -64,7 +64,8 @@ internal static class DiskBugs
         {
             machine.OnDiskRequest = request =>
             {
-                if (request.Operation == DiskOperation.WriteAndSync && request.Offset == 0 && IsSegment(request.Name))
+                if (request is { Operation: DiskOperation.WriteAndSync, Offset: 0, Bytes.IsEmpty: false }
+                    && IsSegment(request.Name))
                 {
                     TrimBefore(machine.Medium, request);
                     if (++openings % 8 == 0)
