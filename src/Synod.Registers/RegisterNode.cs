@@ -258,7 +258,8 @@ public sealed class RegisterNode : IRegisterNode
             {
                 _inbox.Fail(request, RegisterFailure.NotServing);
             }
-            else if (_noSpace is not null && request is ChangeRequest change && _function.TakesSpace(change.Change.Span))
+            else if (_noSpace is not null && request is ChangeRequest change
+                && _function.TakesSpace(change.Change.Span))
             {
                 _inbox.Fail(request, RegisterFailure.NoSpace);
             }

@@ -146,7 +146,8 @@ public sealed class NodeHostTests : IDisposable
         var isFull = false;
         var group = Group("paused", 1) with
         {
-            Create = _ => Volatile.Read(ref isFull) ? throw new StateStorageException("full", true) : new OrderedStore(),
+            Create = _ =>
+                Volatile.Read(ref isFull) ? throw new StateStorageException("full", true) : new OrderedStore(),
         };
         var options = Options("node") with { Groups = [group] };
         await (await NodeHost.StartAsync(options, NullLoggerFactory.Instance)).StopAsync();

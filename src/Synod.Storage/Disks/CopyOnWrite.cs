@@ -9,7 +9,7 @@ namespace Synod.Storage.Disks;
 [SupportedOSPlatform("linux")]
 internal static class CopyOnWrite
 {
-    /// <summary>Replaces a small file that is copied on write by one that is not. A full disk keeps the old one.</summary>
+    /// <summary>Replaces a small file by one without copy-on-write. A full disk keeps the old one.</summary>
     /// <exception cref="IOException">The file cannot be read or replaced.</exception>
     public static void Exclude(string path)
     {

@@ -60,7 +60,7 @@ internal sealed class InPlaceRepair(IDisk disk, RecordCursor cursor, SegmentSurv
         }
     }
 
-    /// <summary>Ends an incomplete write with the current record, so that the next write begins in a new sector.</summary>
+    /// <summary>Ends an incomplete write with the current record, so that the next one is aligned.</summary>
     private RepairWrite CloseWrite(long start)
     {
         var bytes = Read(start, End);

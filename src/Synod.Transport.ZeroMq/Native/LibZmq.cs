@@ -101,7 +101,7 @@ internal static unsafe partial class LibZmq
     /// </summary>
     /// <exception cref="ZeroMqException">The system is Windows, where <see cref="ZmqPollItem"/> differs.</exception>
     internal static string[] FilesOn(OSPlatform system) =>
-        system == OSPlatform.Windows ? throw new ZeroMqException($"On Windows, members cannot use ZeroMQ: {Alternative}")
+        system == OSPlatform.Windows ? throw new ZeroMqException($"ZeroMQ needs Linux or macOS: {Alternative}")
         : system == OSPlatform.OSX ? [MacFile, .. MacFolders.Select(static folder => $"{folder}/{MacFile}"), Library]
         : ["libzmq.so.5", Library];
 
