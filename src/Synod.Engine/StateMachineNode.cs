@@ -192,6 +192,9 @@ public sealed class StateMachineNode : IServiceHost
         _node.Wakes.Apply();
     }
 
+    /// <summary>Ends a node whose recovery cannot be completed. It refuses all requests, and needs no turns.</summary>
+    public void Abort(Exception cause) => SetFault(cause.Message, cause);
+
     /// <summary>Submits a command.</summary>
     public void Submit(CommandRequest request)
     {
@@ -263,8 +266,11 @@ public sealed class StateMachineNode : IServiceHost
     /// <returns>When the next turn is due if no input comes.</returns>
     public Instant ApplyTurn(Instant now) => Guarded(_applyTurn, now);
 
-    bool IServiceHost.TryProposeAsLeader(Ballot leader, ReadOnlyMemory<byte> command) =>
-        _node.Leadership.Commands.TryPost(new LeaderQueries.LeaderCommand(leader, command));
+    bool IServiceHost.TryProposeAsLeader(Ballot leader, ReadOnlyMemory<byte> command)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(command.Length, _host!.CommandBytesMax - CommandEnvelope.Length);
+        return _node.Leadership.Commands.TryPost(new LeaderQueries.LeaderCommand(leader, command));
+    }
 
     void IServiceHost.RoomChanged() => _node.Wakes.Core();
 

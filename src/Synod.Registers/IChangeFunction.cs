@@ -60,4 +60,8 @@ public interface IChangeFunction
     /// </summary>
     /// <param name="change">The bytes of the change, as the client gave them.</param>
     bool ReadsTimeToLive(ReadOnlySpan<byte> change) => true;
+
+    /// <summary>Whether a change can add content. The others, such as deletions, are accepted on a full disk.</summary>
+    /// <param name="change">The bytes of the change, as the client gave them.</param>
+    bool TakesSpace(ReadOnlySpan<byte> change) => true;
 }

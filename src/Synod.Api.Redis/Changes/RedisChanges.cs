@@ -78,6 +78,10 @@ public sealed class RedisChanges : IChangeFunction
             Arguments.AreValid(bytes) ? CommandTable.Find(new Arguments(bytes)[0]) : null;
     }
 
+    /// <inheritdoc/>
+    public bool TakesSpace(ReadOnlySpan<byte> change) => !Arguments.AreValid(change)
+        || CommandTable.Find(new Arguments(change)[0])?.Name is not ("del" or "unlink" or "getdel" or "unlock");
+
     /// <summary>Executes one command on a register.</summary>
     internal static void Execute(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
