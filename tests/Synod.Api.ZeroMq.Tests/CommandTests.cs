@@ -178,6 +178,17 @@ public sealed class CommandTests(ServerUnderTest server) : IClassFixture<ServerU
         Assert.Equal("conflict", (await RefusalAsync(client, "lock", "upgrade", leases[0], "shared")).Reason);
     }
 
+    [Fact]
+    public async Task A_leader_does_not_own_a_name_together_with_a_shared_holder()
+    {
+        await using var client = server.Client();
+        var leases = await GrantAsync(client, 2);
+        await client.CallAsync("lock", ["chair", leases[0], "shared"]);
+        await client.CallAsync("lock", ["chair", leases[1], "shared"]);
+        Assert.Equal("conflict", (await RefusalAsync(client, "campaign", "chair", leases[0], "anna")).Reason);
+        Assert.Equal("bad-request", (await RefusalAsync(client, "campaign", "free", leases[0], "shared")).Reason);
+    }
+
     /// <summary>Applications keep settings and members below the name of a lock.</summary>
     [Fact]
     public async Task Other_keys_below_the_name_of_a_lock_are_not_in_its_queue()

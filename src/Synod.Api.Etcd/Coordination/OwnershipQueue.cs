@@ -1,9 +1,8 @@
-using System.Globalization;
-using System.Text;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Leases;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
+using Synod.KeyValue.Coordination;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Reads;
@@ -83,7 +82,17 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
         {
             writer.Txn(new TxnShape(1, 1, 0));
             writer.Compare(Fence(entry.Key.Span, entry.CreateRevision));
-            writer.Put(new PutOperation { Key = entry.Key.Span, Value = value.Span, Lease = entry.Lease });
+            // With no lease, or an unrelated one, other clients would take the key for data and elect a second leader.
+            var key = entry.Key.Span;
+            var keepsLease = entry.CreateRevision != 0
+                && !QueueKeys.IsCandidate(key[(key.LastIndexOf((byte)'/') + 1)..], entry.Lease);
+            writer.Put(new PutOperation
+            {
+                Key = key,
+                Value = value.Span,
+                Lease = keepsLease ? 0 : entry.Lease,
+                KeepLease = keepsLease,
+            });
         });
 
     /// <summary>Deletes a key, unless it was deleted and created again.</summary>
@@ -103,11 +112,7 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
 
     private async Task<QueueEntry> EnqueueAsync(ReadOnlyMemory<byte> name, long lease, ReadOnlyMemory<byte> value)
     {
-        byte[] key =
-        [
-            .. PrefixOf(name.Span),
-            .. Encoding.ASCII.GetBytes(LeaseDigits(lease)),
-        ];
+        var key = QueueKeys.KeyOf(name.Span, lease);
         var outcome = await access.WriteAsync<TxnOutcome>(writer =>
         {
             writer.Txn(new TxnShape(1, 1, 1));
@@ -244,9 +249,4 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
     {
         public void Take(in KeyValueView keyValue) => All.Add(new StoredKeyValue(in keyValue));
     }
-
-    /// <summary>Formats a lease like etcd's client libraries: negative ids have a sign, not two's complement.</summary>
-    private static string LeaseDigits(long lease) => lease >= 0
-        ? lease.ToString("x", CultureInfo.InvariantCulture)
-        : "-" + unchecked((ulong)-lease).ToString("x", CultureInfo.InvariantCulture);
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
+using Synod.KeyValue.Coordination;
 using Synod.KeyValue.Outcomes;
 
 namespace Synod.Api.ZeroMq.Requests;
@@ -39,14 +40,20 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
         Start(request, lease => AcquireAsync(request, lease, mode, mode.Value, changesValue: false));
     }
 
-    private void Campaign(Request request) =>
-        Start(
-            request, lease => AcquireAsync(request, lease, LockMode.Exclusive, request[2], changesValue: true));
+    private void Campaign(Request request)
+    {
+        if (request[2].Span.SequenceEqual(QueueKeys.SharedValue))
+        {
+            request.NotDone(Reasons.BadRequest, "the value 'shared' marks a shared lock; choose another one");
+            return;
+        }
+        Start(request, lease => AcquireAsync(request, lease, LockMode.Exclusive, request[2], changesValue: true));
+    }
 
     private void Unlock(Request request) => Start(request, lease =>
     {
         calls.Change(request, writer => writer.DeleteRange(
-            new DeleteOperation { Key = QueuePlace.KeyOf(request[0].Span, lease) }));
+            new DeleteOperation { Key = QueueKeys.KeyOf(request[0].Span, lease) }));
         return Task.CompletedTask;
     });
 
@@ -97,7 +104,8 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
                 request, QueuePlace.RangeOf(request[0].Span),
                 store => (QueuePlace.Read(store, request[0], lease, mode, value), store.CurrentRevision))
                 .ConfigureAwait(false);
-            if (place is { Token: > 0, HasValue: false } && !changesValue)
+            // A shared holder that became the leader would own the name beside the later shared holders.
+            if (place is { Token: > 0, HasValue: false } && (!changesValue || place.IsShared))
             {
                 request.NotDone(Reasons.Conflict, "the lease has the lock in another mode; unlock it first");
                 return;

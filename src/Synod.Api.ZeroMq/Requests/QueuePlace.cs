@@ -1,7 +1,5 @@
-using System.Buffers;
-using System.Globalization;
-using System.Text;
 using Synod.KeyValue;
+using Synod.KeyValue.Coordination;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Watches;
 
@@ -15,12 +13,7 @@ internal readonly record struct LockMode(int HoldersMax)
 
     public static LockMode Shared => new(0);
 
-    /// <summary>
-    /// The value of the key of a shared holder. Clients of etcd leave the value empty, so they are exclusive.
-    /// </summary>
-    public static ReadOnlySpan<byte> SharedValue => "shared"u8;
-
-    public ReadOnlyMemory<byte> Value => this == Shared ? SharedValue.ToArray() : default;
+    public ReadOnlyMemory<byte> Value => this == Shared ? QueueKeys.SharedValue.ToArray() : default;
 }
 
 /// <summary>
@@ -36,11 +29,8 @@ internal readonly record struct LockMode(int HoldersMax)
 internal readonly record struct QueuePlace(
     ReadOnlyMemory<byte> Key, long Token, bool IsOwner, bool HasValue, WatchRange Blocker)
 {
-    /// <summary>The key of a client in a queue. Negative leases have a sign, as in etcd's client libraries.</summary>
-    public static byte[] KeyOf(ReadOnlySpan<byte> name, long lease) =>
-        [.. name, (byte)'/', .. Encoding.ASCII.GetBytes(lease.ToString("x", CultureInfo.InvariantCulture))];
-
-    private static readonly SearchValues<byte> Digits = SearchValues.Create("0123456789abcdef"u8);
+    /// <summary>Whether the key is that of a shared holder.</summary>
+    public bool IsShared { get; private init; }
 
     /// <summary>The keys of a queue.</summary>
     public static WatchRange RangeOf(ReadOnlySpan<byte> name) =>
@@ -49,7 +39,7 @@ internal readonly record struct QueuePlace(
     public static QueuePlace Read(
         OrderedStore store, ReadOnlyMemory<byte> name, long lease, LockMode mode, ReadOnlyMemory<byte> value)
     {
-        var key = KeyOf(name.Span, lease);
+        var key = QueueKeys.KeyOf(name.Span, lease);
         var queue = RangeOf(name.Span);
         var mine = new First([]);
         store.Range(new RangeQuery { Key = key }, ref mine);
@@ -61,7 +51,10 @@ internal readonly record struct QueuePlace(
         store.Range(new RangeQuery { Key = queue.First.Span, RangeEnd = queue.End.Span }, ref older);
         return new QueuePlace(
             key, own.CreateRevision, older.Count < Math.Max(1, mode.HoldersMax), own.Value.Span.SequenceEqual(value.Span),
-            mode.HoldersMax <= 1 && older.Newest is { } blocker ? WatchRange.Single(blocker) : queue);
+            mode.HoldersMax <= 1 && older.Newest is { } blocker ? WatchRange.Single(blocker) : queue)
+        {
+            IsShared = QueueKeys.IsShared(key.AsSpan(name.Length + 1), lease, own.Value.Span),
+        };
     }
 
     /// <summary>The oldest key of a queue, which belongs to the owner; null if the queue is empty.</summary>
@@ -71,15 +64,9 @@ internal readonly record struct QueuePlace(
         var all = new First([]);
         store.Range(new RangeQuery { Key = queue.First.Span, RangeEnd = queue.End.Span }, ref all);
         var prefix = name.Length + 1;
-        return all.All.Where(key => IsPlace(key.Key.Span[prefix..], key.Lease)).MinBy(static key => key.CreateRevision);
+        return all.All.Where(key => QueueKeys.IsCandidate(key.Key.Span[prefix..], key.Lease))
+            .MinBy(static key => key.CreateRevision);
     }
-
-    /// <summary>
-    /// Whether a key below the name is that of a client. Others can belong to a lock with a longer name, or have nothing
-    /// to do with locks.
-    /// </summary>
-    private static bool IsPlace(ReadOnlySpan<byte> rest, long lease) =>
-        lease != 0 && !rest.IsEmpty && rest.TrimStart((byte)'-').IndexOfAnyExcept(Digits) < 0;
 
     private readonly struct First(List<StoredKeyValue> all) : IKeyValueSink
     {
@@ -99,8 +86,9 @@ internal readonly record struct QueuePlace(
 
         public void Take(in KeyValueView keyValue)
         {
-            if (keyValue.CreateRevision >= createRevision || !IsPlace(keyValue.Key[prefix..], keyValue.Lease)
-                || (isShared && keyValue.Value.SequenceEqual(LockMode.SharedValue)))
+            var ending = keyValue.Key[prefix..];
+            if (keyValue.CreateRevision >= createRevision || !QueueKeys.IsCandidate(ending, keyValue.Lease)
+                || (isShared && QueueKeys.IsShared(ending, keyValue.Lease, keyValue.Value)))
             {
                 return;
             }

@@ -5,17 +5,9 @@ namespace Synod.Client.Coordination;
 /// <param name="IsReader">Whether readers do not count each other.</param>
 internal readonly record struct OwnershipMode(int Holders, bool IsReader = false)
 {
-    private const string ReaderEnding = "r";
-
     /// <summary>One owner: a lock, an election, or the writer of a reader-writer lock.</summary>
     public static readonly OwnershipMode Exclusive = new(1);
 
     /// <summary>A reader, which waits only for older writers.</summary>
     public static readonly OwnershipMode Reader = new(1, IsReader: true);
-
-    /// <summary>The ending of the candidate's key, by which others recognize a reader.</summary>
-    public string Ending => IsReader ? ReaderEnding : "";
-
-    /// <summary>Whether this candidate ignores the one with this key.</summary>
-    public bool SharesWith(string key) => IsReader && key.EndsWith(ReaderEnding, StringComparison.Ordinal);
 }

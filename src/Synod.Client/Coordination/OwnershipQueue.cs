@@ -37,7 +37,7 @@ internal sealed class OwnershipQueue(Requests requests, KeyStore keys, Places pl
         }
         while (true)
         {
-            var place = await places.AddAsync(name, mode.Ending, value, cancellation).ConfigureAwait(false);
+            var place = await places.AddAsync(name, mode.IsReader, value, cancellation).ConfigureAwait(false);
             try
             {
                 if (await IsOwnerAsync(place, mode, expired.Token, cancellation).ConfigureAwait(false))
@@ -87,7 +87,7 @@ internal sealed class OwnershipQueue(Requests requests, KeyStore keys, Places pl
             {
                 return false;
             }
-            var others = found.Skip(1).Where(other => !mode.SharesWith(other.Key)).ToList();
+            var others = found.Skip(1).Where(other => !(mode.IsReader && Places.IsShared(place.Name, other))).ToList();
             if (others.Count < mode.Holders)
             {
                 return true;

@@ -1,0 +1,80 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+
+namespace Synod.KeyValue.Coordination;
+
+/// <summary>
+/// The keys in the queue of a lock or an election. Each candidate has a key <c>NAME/ENDING</c> with a lease, and the
+/// oldest one owns the name. A client that overlooks the key of another kind of client becomes a second owner. So the
+/// client library and the APIs all compile this file.
+/// </summary>
+/// <remarks>
+/// The clients and services of etcd wait for every key below the name, also for data. That includes all candidates.
+/// </remarks>
+internal static class QueueKeys
+{
+    /// <summary>Servers choose lease ids with this many hexadecimal digits. Shorter endings are ordinary words.</summary>
+    private const int LeaseDigitsMin = 13;
+    private const int LeaseDigitsMax = 16;
+
+    private const char ReaderMark = 'r';
+
+    private static readonly SearchValues<byte> Digits = SearchValues.Create("0123456789abcdef"u8);
+
+    /// <summary>The value of a shared holder with the ending <see cref="EndingOf(long)"/>.</summary>
+    public static ReadOnlySpan<byte> SharedValue => "shared"u8;
+
+    /// <summary>The ending that etcd's clients use. A negative lease has a sign, not two's complement.</summary>
+    public static string EndingOf(long lease) => lease >= 0
+        ? lease.ToString("x", CultureInfo.InvariantCulture)
+        : "-" + unchecked((ulong)-lease).ToString("x", CultureInfo.InvariantCulture);
+
+    /// <summary>The ending for a client that has several candidates with one lease.</summary>
+    public static string EndingOf(long lease, long number, bool isShared) =>
+        NumberedStart(lease) + number.ToString(CultureInfo.InvariantCulture) + (isShared ? $"{ReaderMark}" : "");
+
+    /// <summary>The key of a candidate in the form of etcd's clients.</summary>
+    public static byte[] KeyOf(ReadOnlySpan<byte> name, long lease) =>
+        [.. name, (byte)'/', .. Encoding.ASCII.GetBytes(EndingOf(lease))];
+
+    /// <summary>Whether a key below a name holds that name or waits for it.</summary>
+    /// <param name="ending">The key without the name and its slash.</param>
+    /// <param name="lease">The lease of the key.</param>
+    public static bool IsCandidate(ReadOnlySpan<byte> ending, long lease) => IsNamedAfterLease(ending, lease)
+        // A leader that resumes its election in a new session keeps the key that is named after the old lease.
+        || (lease != 0 && ending.Length is >= LeaseDigitsMin and <= LeaseDigitsMax && !ending.ContainsAnyExcept(Digits));
+
+    /// <summary>Whether a key is a candidate that still has its first lease. Data has such a key only by chance.</summary>
+    public static bool IsNamedAfterLease(ReadOnlySpan<byte> ending, long lease)
+    {
+        if (!IsLeasedChild(ending, lease))
+        {
+            return false;
+        }
+        var text = Encoding.Latin1.GetString(ending);
+        // Clients differ in how they write a negative lease.
+        return lease < 0 || text.Contains(EndingOf(lease), StringComparison.OrdinalIgnoreCase)
+            || text.Contains(lease.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
+    }
+
+    /// <summary>Whether a candidate shares the name with other shared ones.</summary>
+    public static bool IsShared(ReadOnlySpan<byte> ending, long lease, ReadOnlySpan<byte> value) =>
+        IsNumbered(ending, lease) ? ending[^1] == ReaderMark : value.SequenceEqual(SharedValue);
+
+    /// <summary>Whether a key below the name of a group is a member. Members choose their endings.</summary>
+    public static bool IsMember(ReadOnlySpan<byte> ending, long lease) =>
+        IsLeasedChild(ending, lease) && !IsNumbered(ending, lease);
+
+    /// <summary>
+    /// A key without a lease is data of the application. A key with a further slash belongs to another name:
+    /// <c>orders/42</c> is below <c>orders</c>.
+    /// </summary>
+    private static bool IsLeasedChild(ReadOnlySpan<byte> ending, long lease) =>
+        lease != 0 && !ending.Contains((byte)'/');
+
+    private static bool IsNumbered(ReadOnlySpan<byte> ending, long lease) =>
+        ending.StartsWith(Encoding.ASCII.GetBytes(NumberedStart(lease)));
+
+    private static string NumberedStart(long lease) => lease.ToString("x", CultureInfo.InvariantCulture) + "-";
+}
