@@ -11,7 +11,7 @@ using Synod.Hosting.Http;
 
 namespace Synod.Api.S3;
 
-/// <summary>Serves S3 clients. The bucket is the first segment of the path.</summary>
+/// <summary>Serves S3 clients. The bucket is the start of the host name, or the first segment of the path.</summary>
 public sealed class S3Api : IDedicatedHttpApi
 {
     /// <summary>The memory of one large upload or download.</summary>
@@ -35,6 +35,8 @@ public sealed class S3Api : IDedicatedHttpApi
     private readonly ConcurrencyLimiter _transfers;
     private readonly ConcurrencyLimiter _batches;
     private readonly AnswerBudget _answers;
+    private readonly string[] _advertisedNames;
+    private readonly BucketHosts _hosts;
 
     /// <summary>Creates the API for a node that has an object store.</summary>
     public S3Api(
@@ -43,6 +45,8 @@ public sealed class S3Api : IDedicatedHttpApi
         _store = node.Blobs ?? throw new ArgumentException("The node has no object store.", nameof(node));
         (_time, ListenUrls, WaivesCertificates) = (node.Http.Time, listenUrls, waivesCertificates);
         _authenticator = new RequestAuthenticator(node.Authenticator, needsUsers: waivesCertificates);
+        _advertisedNames = [.. node.Options.AdvertiseClientUrls.Select(static url => url.Host)];
+        _hosts = new BucketHosts(_advertisedNames);
         _log = loggers.CreateLogger("Synod.Api.S3");
         _answers = new AnswerBudget(node.Memory.RequestsBytesMax);
         _transfers = new ConcurrencyLimiter(new ConcurrencyLimiterOptions
@@ -63,6 +67,16 @@ public sealed class S3Api : IDedicatedHttpApi
     /// <inheritdoc/>
     public bool WaivesCertificates { get; }
 
+    /// <summary>
+    /// The host names that clients use for this API, beside <c>localhost</c> and those of the advertised client URLs.
+    /// A request to <c>BUCKET.NAME</c> has only the key in its path; one to <c>NAME</c> has the bucket there too.
+    /// </summary>
+    public IReadOnlyList<string> Domains
+    {
+        get;
+        init => (field, _hosts) = (value, new BucketHosts([.. _advertisedNames, .. value]));
+    } = [];
+
     /// <inheritdoc/>
     public async Task ServeAsync(HttpContext http)
     {
@@ -80,6 +94,7 @@ public sealed class S3Api : IDedicatedHttpApi
                 return;
             }
             await _authenticator.IdentifyAsync(call);
+            await _hosts.ResolveAsync(call);
             QueryHeaders.Restore(call);
             await Router.RunAsync(call);
         }

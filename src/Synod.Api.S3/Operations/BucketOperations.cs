@@ -31,10 +31,10 @@ internal static partial class BucketOperations
         if (await CarriesObjectAsync(call))
         {
             throw S3Exception.Request(
-                "The path of an object is /BUCKET/KEY. Set the client to path style, without the bucket in the host.");
+                $"The request has content, but no key. Is the bucket in the host name? {BucketHosts.Remedy}");
         }
         var name = call.Target.Bucket;
-        if (!ValidName().IsMatch(name))
+        if (!IsValidName(name))
         {
             throw new S3Exception(
                 400, "InvalidBucketName", "The name of a bucket has 3 to 63 small letters, digits, dots and hyphens.");
@@ -48,6 +48,8 @@ internal static partial class BucketOperations
             return new Bucket(name, call.Store.NewId(), call.Now);
         }
     }
+
+    public static bool IsValidName(string name) => ValidName().IsMatch(name);
 
     public static async Task DeleteAsync(S3Call call, Bucket bucket)
     {
@@ -88,8 +90,8 @@ internal static partial class BucketOperations
     }
 
     /// <summary>
-    /// A client with the bucket in the host name puts an object to <c>/KEY</c>. It would take the creation of a bucket
-    /// for the acknowledgement of its object.
+    /// A client with the bucket in an unknown host name puts an object to <c>/KEY</c>. It would take the creation of a
+    /// bucket for the acknowledgement of its object.
     /// </summary>
     private static async Task<bool> CarriesObjectAsync(S3Call call)
     {

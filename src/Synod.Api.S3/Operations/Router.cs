@@ -11,7 +11,7 @@ internal static class Router
     {
         ObjectHeaders.RefuseUnsupported(call);
         Conditions.RefuseUnsupported(call);
-        if (call is { Method: "GET" or "HEAD", Target.Path: "/" })
+        if (call is { Method: "GET" or "HEAD", Target: { Path: "/", Bucket: "" } })
         {
             await BucketOperations.ListAsync(call);
             return;

@@ -47,9 +47,14 @@ internal sealed class RequestTarget
 
     public string Path { get; }
 
-    public string Bucket { get; }
+    /// <summary>The host of a target in absolute form, which replaces the header (RFC 9112 §3.2.2).</summary>
+    public string? Authority { get; private init; }
 
-    public string Key { get; }
+    public string Bucket { get; private set; }
+
+    public string Key { get; private set; }
+
+    public bool HasBucketOfHost { get; private set; }
 
     public Dictionary<string, string> Query { get; } = new(StringComparer.Ordinal);
 
@@ -63,6 +68,24 @@ internal sealed class RequestTarget
             && !QueryHeaders.IsHeader(parameter.Key)).Key;
 
     public string? this[string name] => Query.GetValueOrDefault(name);
+
+    /// <summary>Reads the target of a request line, which has the absolute form if the client expects a proxy.</summary>
+    public static RequestTarget OfRequest(string raw)
+    {
+        if (raw.StartsWith('/') || raw.Split("://", 2) is not [_, var rest])
+        {
+            return new RequestTarget(raw);
+        }
+        var end = rest.AsSpan().IndexOfAny('/', '?') is >= 0 and var at ? at : rest.Length;
+        return new RequestTarget(rest[end..] is ['/', ..] ? rest[end..] : "/" + rest[end..]) { Authority = rest[..end] };
+    }
+
+    /// <summary>Makes the whole path the key. The signature still covers the path as it was sent.</summary>
+    public void UseBucketOfHost(string bucket)
+    {
+        (Bucket, Key, HasBucketOfHost) = (bucket, Path.StartsWith('/') ? Path[1..] : Path, true);
+        CheckKey(Key);
+    }
 
     public static (string Before, string After) Split(string text, char separator) =>
         text.IndexOf(separator, StringComparison.Ordinal) is >= 0 and var at

@@ -50,7 +50,8 @@ internal sealed class S3Call(
 
     public IHeaderDictionary Answer => http.Response.Headers;
 
-    public RequestTarget Target { get; } = new(http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
+    public RequestTarget Target { get; } =
+        RequestTarget.OfRequest(http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
 
     public Rights Rights { get; set; } = null!;
 
@@ -87,7 +88,9 @@ internal sealed class S3Call(
     }
 
     public async Task<Bucket> BucketAsync(string name) =>
-        await Catalog.ReadBucketAsync(name) ?? throw S3Exception.NoSuchBucket();
+        await Catalog.ReadBucketAsync(name) ?? throw (Target.HasBucketOfHost && name == Target.Bucket
+            ? S3Exception.NoSuchBucket($" The host name begins with {name}. Is the bucket in the path? {BucketHosts.Remedy}")
+            : S3Exception.NoSuchBucket());
 
     /// <summary>Waits until the node has memory for a transfer.</summary>
     public async Task ReserveAsync(long bytes)

@@ -16,7 +16,8 @@ internal sealed class S3Exception(int status, string code, string message) : Exc
 
     public string? ContentRange { get; init; }
 
-    public static S3Exception NoSuchBucket() => new(404, "NoSuchBucket", "The bucket does not exist.");
+    public static S3Exception NoSuchBucket(string advice = "") =>
+        new(404, "NoSuchBucket", "The bucket does not exist." + advice);
 
     public static S3Exception NoSuchKey() => new(404, "NoSuchKey", "The key does not exist.");
 
