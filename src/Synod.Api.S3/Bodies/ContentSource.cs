@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Synod.Blobs.Metadata;
 
 namespace Synod.Api.S3.Bodies;
 
@@ -12,12 +13,19 @@ internal abstract class ContentSource : IDisposable
 
     public string ETag => Convert.ToHexStringLower(_md5.GetCurrentHash());
 
+    /// <summary>A further checksum of the content. Set it before the first read; it is disposed with the content.</summary>
+    public Checksum? Checksum { get; set; }
+
+    /// <summary>That checksum as a header, after the last read.</summary>
+    public IReadOnlyList<Field> Checksums => Checksum is null ? [] : [new(Checksum.Header, Checksum.ToBase64())];
+
     public async Task FillAsync(Memory<byte> buffer)
     {
         while (!buffer.IsEmpty)
         {
             var count = await ReadAsync(buffer);
             _md5.AppendData(buffer.Span[..count]);
+            Checksum?.Append(buffer.Span[..count]);
             buffer = buffer[count..];
         }
     }
@@ -25,7 +33,11 @@ internal abstract class ContentSource : IDisposable
     /// <summary>Verifies the content after its last byte. Nothing may be committed before.</summary>
     public virtual Task FinishAsync() => Task.CompletedTask;
 
-    public virtual void Dispose() => _md5.Dispose();
+    public virtual void Dispose()
+    {
+        _md5.Dispose();
+        Checksum?.Dispose();
+    }
 
     /// <summary>Reads at least one byte, or throws.</summary>
     protected abstract ValueTask<int> ReadAsync(Memory<byte> buffer);

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Synod.Api.S3.Protocol;
-using Synod.Blobs.Metadata;
 
 namespace Synod.Api.S3.Bodies;
 
@@ -12,7 +11,6 @@ internal sealed class RequestBody : ContentSource
     private readonly string? _expectedETag;
     private readonly StreamedPayload? _streamed;
     private readonly IncrementalHash? _sha256;
-    private readonly Checksum? _checksum;
 
     public RequestBody(S3Call call, bool checksumIsOfBody = true)
     {
@@ -32,6 +30,10 @@ internal sealed class RequestBody : ContentSource
         }
         Length = S3Call.Number(call.Header(_streamed is null ? "content-length" : "x-amz-decoded-content-length"))
             ?? throw new S3Exception(411, "MissingContentLength", "The request does not state its length.");
+        if (call.Header("x-amz-decoded-content-length") is { } decoded && S3Call.Number(decoded) != Length)
+        {
+            throw S3Exception.IncompleteBody();
+        }
         if (call.Header("content-md5") is { } text)
         {
             var md5 = new byte[MD5.HashSizeInBytes];
@@ -40,31 +42,31 @@ internal sealed class RequestBody : ContentSource
                 : throw new S3Exception(400, "InvalidDigest", "Content-MD5 must be 16 bytes in Base64.");
         }
         var names = call.Http.Request.Headers.Keys.Append(call.Header("x-amz-trailer") ?? "");
-        _checksum = names.Where(Checksum.IsHeader).Distinct(StringComparer.OrdinalIgnoreCase).ToList() switch
+        Checksum = names.Where(Checksum.IsHeader).Distinct(StringComparer.OrdinalIgnoreCase).ToList() switch
         {
             [_, _, ..] => throw S3Exception.Request("A request can have only one checksum x-amz-checksum-*."),
             [var name] when checksumIsOfBody => new(name),
+            [] when checksumIsOfBody && call.Header("x-amz-sdk-checksum-algorithm") is { Length: > 0 } =>
+                throw S3Exception.Request("x-amz-sdk-checksum-algorithm needs a checksum in a header or in the trailer."),
             _ => null,
         };
     }
 
-    /// <summary>The verified checksum as a header, if the client has sent one.</summary>
-    public IReadOnlyList<Field> Checksums { get; private set; } = [];
-
     public override async Task FinishAsync()
     {
-        var trailer = _streamed is null ? null : await _streamed.FinishAsync(_checksum?.Header);
+        var trailer = _streamed is null ? null : await _streamed.FinishAsync(Checksum?.Header);
         if (_sha256 is not null
             && !Convert.ToHexString(_sha256.GetCurrentHash()).Equals(_payload, StringComparison.OrdinalIgnoreCase))
         {
             throw new S3Exception(400, "XAmzContentSHA256Mismatch", "The body does not match its SHA-256.");
         }
-        if ((_expectedETag is not null && _expectedETag != ETag)
-            || (_checksum is not null && _checksum.ToBase64() != (trailer ?? _call.Header(_checksum.Header))))
+        if ((_expectedETag is not null && _expectedETag != ETag) || (Checksum is not null && !IsStated(Checksum)))
         {
             throw new S3Exception(400, "BadDigest", "The body does not match its checksum.");
         }
-        Checksums = _checksum is null ? [] : [new(_checksum.Header, _checksum.ToBase64())];
+
+        bool IsStated(Checksum checksum) => _call.Header(checksum.Header) is var header
+            && checksum.ToBase64() == (trailer ?? header) && checksum.ToBase64() == (header ?? trailer);
     }
 
     /// <summary>Confirms the stored content to the client.</summary>
@@ -81,7 +83,6 @@ internal sealed class RequestBody : ContentSource
     {
         _streamed?.Dispose();
         _sha256?.Dispose();
-        _checksum?.Dispose();
         base.Dispose();
     }
 
@@ -91,7 +92,6 @@ internal sealed class RequestBody : ContentSource
             ? await _call.ReadBodyAsync(buffer)
             : await _streamed.ReadAsync(buffer);
         _sha256?.AppendData(buffer.Span[..count]);
-        _checksum?.Append(buffer.Span[..count]);
         return count > 0 ? count : throw S3Exception.IncompleteBody();
     }
 }

@@ -28,7 +28,7 @@ internal static partial class BucketOperations
     /// <summary>Succeeds for an existing bucket too, so that a client can repeat it.</summary>
     public static async Task CreateAsync(S3Call call)
     {
-        if (await CarriesObjectAsync(call))
+        if (await ReadConfigurationAsync(call) is not { } configuration)
         {
             throw S3Exception.Request(
                 $"The request has content, but no key. Is the bucket in the host name? {BucketHosts.Remedy}");
@@ -39,13 +39,14 @@ internal static partial class BucketOperations
             throw new S3Exception(
                 400, "InvalidBucketName", "The name of a bucket has 3 to 63 small letters, digits, dots and hyphens.");
         }
+        var tags = TagOperations.OfNewBucket(configuration);
         await call.Catalog.UpdateBucketAsync(name, existing => existing ?? Create());
         call.Answer.Location = "/" + name;
 
         Bucket Create()
         {
             call.Demand(write: true, name, "", isPrefix: true);
-            return new Bucket(name, call.Store.NewId(), call.Now);
+            return new Bucket(name, call.Store.NewId(), call.Now) { Tags = tags };
         }
     }
 
@@ -93,21 +94,26 @@ internal static partial class BucketOperations
     /// A client with the bucket in an unknown host name puts an object to <c>/KEY</c>. It would take the creation of a
     /// bucket for the acknowledgement of its object.
     /// </summary>
-    private static async Task<bool> CarriesObjectAsync(S3Call call)
+    /// <returns>Null if the request carries an object.</returns>
+    private static async Task<XElement?> ReadConfigurationAsync(S3Call call)
     {
+        var empty = new XElement("CreateBucketConfiguration");
         try
         {
-            return CopySource.IsIn(call) || call.Http.Request.ContentLength switch
+            var configuration = CopySource.IsIn(call) ? null : call.Http.Request.ContentLength switch
             {
-                null => await call.ReadBodyAsync(new byte[1]) > 0,
-                0 => false,
-                > ConfigurationBytesMax => true,
-                _ => !(await Xml.ReadAsync(call)).Name.LocalName.StartsWith("CreateBucket", StringComparison.Ordinal),
+                null => await call.ReadBodyAsync(new byte[1]) > 0 ? null : empty,
+                0 => empty,
+                > ConfigurationBytesMax => null,
+                _ => await Xml.ReadAsync(call),
             };
+            return configuration?.Name.LocalName.StartsWith("CreateBucket", StringComparison.Ordinal) == true
+                ? configuration
+                : null;
         }
         catch (XmlException)
         {
-            return true;
+            return null;
         }
     }
 

@@ -83,8 +83,10 @@ internal static class DeleteOperations
                     BlobFailure.NoSpace, "The memory for metadata is full. Delete versions by their ids.");
             }
             found = record.Versions.FirstOrDefault(version => id is null || version.Id == id);
-            return etag is not null && found is not null && !Conditions.Matches(etag, found)
-                ? throw S3Exception.ConditionFailed()
+            // A missing object does not match. Otherwise two clients could both believe that they have deleted it.
+            return etag is not null && (found is null || (found.IsDeleteMarker && id is null))
+                ? throw S3Exception.NoSuchKey()
+                : etag is not null && !Conditions.Matches(etag, found!) ? throw S3Exception.ConditionFailed()
                 : marker is null ? record.WithoutVersion(id ?? ObjectVersion.NullId) : record.With(marker);
         });
         return marker ?? found;

@@ -16,6 +16,7 @@ internal static class MultipartOperations
 
     public static async Task CreateAsync(S3Call call, ObjectKey key)
     {
+        Checksum.Requested(call)?.Dispose(); // An unknown algorithm is refused before the client sends its parts.
         var draft = new ObjectVersion(ObjectVersion.NullId, call.Now)
         {
             // Uploads are listed in the order of their ids, and clients expect the oldest first.
@@ -39,7 +40,10 @@ internal static class MultipartOperations
             ? await (await CopySource.FindAsync(call)).OpenAsync(call, call.Header("x-amz-copy-source-range"))
             : new RequestBody(call);
         using var upload = call.Store.NewUpload(key);
-        var part = new Part(number, await PutOperations.UploadAsync(call, upload, content), content.ETag, call.Now);
+        var part = new Part(number, await PutOperations.UploadAsync(call, upload, content), content.ETag, call.Now)
+        {
+            ChecksumFingerprint = content.Checksums is [var checksum] ? MultipartChecksums.FingerprintOf(checksum) : 0,
+        };
         await upload.CommitAsync(record =>
         {
             var (draft, parts) = Find(call, record);
@@ -58,27 +62,40 @@ internal static class MultipartOperations
     {
         var request = await Xml.ReadAsync(call, checksumIsOfBody: false);
         var etag = ETagOf(request);
+        var checksums = new MultipartChecksums(call, key, request);
+        // A part that is replaced after this check no longer has the listed entity tag.
+        var verified = checksums.AreStated ? await checksums.VerifyAsync(PartsIn(await call.Catalog.ReadAsync(key))) : [];
         var after = await call.Catalog.UpdateAsync(key, record =>
         {
-            if (record.Versions.Any(IsResult))
+            if (record.Versions.FirstOrDefault(IsResult) is { } completed)
             {
+                CheckSize(call, completed);
                 return record; // The client has missed the first answer.
             }
             var upload = Find(call, record);
             Conditions.CheckWrite(call, record.Current);
-            var result = Assemble(upload, request, etag) with { Id = PutOperations.NewVersion(call, bucket).Id };
-            return call.Header("x-amz-mp-object-size") is { } size && S3Call.Number(size) != result.Size
-                ? throw S3Exception.Request($"The parts have {result.Size} bytes, but another size is stated.")
-                : record.WithoutMultipart(upload.Id).With(result);
+            var result = upload.Draft with
+            {
+                Id = PutOperations.NewVersion(call, bucket).Id,
+                ETag = etag,
+                Extents = [.. ListedParts(upload, request).Select(static part => part.Extent)],
+                Headers = [.. upload.Draft.Headers, .. verified],
+            };
+            CheckSize(call, result);
+            return record.WithoutMultipart(upload.Id).With(result);
         });
         var version = after.Versions.First(IsResult);
         await PutOperations.AcknowledgeAsync(call, bucket, version);
         await call.SendAsync(
-            "CompleteMultipartUploadResult", Names(key), Xml.Of("ETag", Xml.Quote(version.ETag)),
+            "CompleteMultipartUploadResult", Names(key), Xml.Of("ETag", Xml.Quote(version.ETag)), Xml.Checksums(version),
             Xml.Of("Location", $"{call.Http.Request.Scheme}://{call.Header("host")}{call.Target.RawPath}"));
 
         bool IsResult(ObjectVersion v) => v.UploadId.Length > 0 && v.UploadId == call.Target["uploadId"]
             && v.ETag == etag;
+
+        List<Part> PartsIn(ObjectRecord record) => record.Versions.FirstOrDefault(IsResult) is { } completed
+            ? [.. completed.Extents.Select((extent, index) => new Part(index + 1, extent, "", completed.Modified))]
+            : ListedParts(Find(call, record), request);
     }
 
     public static Task AbortAsync(S3Call call, ObjectKey key) =>
@@ -117,7 +134,15 @@ internal static class MultipartOperations
         return $"{Convert.ToHexStringLower(hash)}-{tags.Count}";
     }
 
-    private static ObjectVersion Assemble(Multipart upload, XElement request, string etag)
+    private static void CheckSize(S3Call call, ObjectVersion result)
+    {
+        if (call.Header("x-amz-mp-object-size") is { } size && S3Call.Number(size) != result.Size)
+        {
+            throw S3Exception.Request($"The parts have {result.Size} bytes, but another size is stated.");
+        }
+    }
+
+    private static List<Part> ListedParts(Multipart upload, XElement request)
     {
         var stored = upload.Parts.ToDictionary(static part => (long)part.Number);
         var parts = request.All("Part").Select(named =>
@@ -133,10 +158,6 @@ internal static class MultipartOperations
         {
             throw new S3Exception(400, "EntityTooSmall", "Every part but the last needs at least 5 MiB.");
         }
-        return parts.Count == 0 ? throw S3Exception.MalformedXml() : upload.Draft with
-        {
-            ETag = etag,
-            Extents = [.. parts.Select(static part => part.Extent)],
-        };
+        return parts.Count == 0 ? throw S3Exception.MalformedXml() : parts;
     }
 }

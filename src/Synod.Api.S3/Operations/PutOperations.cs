@@ -31,7 +31,7 @@ internal static class PutOperations
     public static async Task CopyAsync(S3Call call, Bucket bucket, ObjectKey key)
     {
         var source = await CopySource.FindAsync(call);
-        var (old, replaces) = (source.Version, call.Header("x-amz-metadata-directive") == "REPLACE");
+        var (old, replaces) = (source.Version, Replaces(call, "x-amz-metadata-directive"));
         if (source.Key == key && !replaces && !source.NamesVersion)
         {
             throw S3Exception.Request("A copy of an object onto itself must replace the metadata.");
@@ -39,11 +39,12 @@ internal static class PutOperations
         var version = NewVersion(call, bucket) with
         {
             Headers = replaces ? ObjectHeaders.Read(call) : old.Headers,
-            Tags = call.Header("x-amz-tagging-directive") == "REPLACE" ? TagOperations.Read(call) : old.Tags,
+            Tags = Replaces(call, "x-amz-tagging-directive") ? TagOperations.Read(call) : old.Tags,
         };
         using var content = await source.OpenAsync(call);
+        content.Checksum = Checksum.Requested(call);
         using var upload = call.Store.NewUpload(key);
-        if (old is { UploadId: "", Extents: [{ Size: > 0 } extent] })
+        if (content.Checksum is null && old is { UploadId: "", Extents: [{ Size: > 0 } extent] })
         {
             await upload.ShareAsync(await call.Store.ChunksOfAsync(source.Key, extent.Blob));
             version = version with { ETag = old.ETag, Extents = [extent with { Blob = upload.Blob }] };
@@ -52,9 +53,14 @@ internal static class PutOperations
         {
             version = await StoreAsync(call, upload, version, content);
         }
+        if (content.Checksums is [var checksum])
+        {
+            version = version with { Headers = [.. version.Headers.Where(h => !Checksum.IsHeader(h.Name)), checksum] };
+        }
         await CommitAsync(call, bucket, upload, version, source.Key == key ? source : null);
         await call.SendAsync(
-            "CopyObjectResult", Xml.Of("ETag", Xml.Quote(version.ETag)), Xml.Of("LastModified", call.Now));
+            "CopyObjectResult", Xml.Of("ETag", Xml.Quote(version.ETag)), Xml.Of("LastModified", call.Now),
+            Xml.Checksums(version));
     }
 
     public static ObjectVersion NewVersion(S3Call call, Bucket bucket) =>
@@ -92,6 +98,13 @@ internal static class PutOperations
             throw new BlobException(BlobFailure.Unknown, $"The object may be stored. {e.Message}");
         }
     }
+
+    private static bool Replaces(S3Call call, string directive) => call.Header(directive) switch
+    {
+        "REPLACE" => true,
+        null or "" or "COPY" => false,
+        _ => throw S3Exception.Argument($"{directive} must be COPY or REPLACE."),
+    };
 
     private static async Task<ObjectVersion> StoreAsync(
         S3Call call, BlobUpload upload, ObjectVersion draft, ContentSource content)

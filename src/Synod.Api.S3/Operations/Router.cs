@@ -9,8 +9,7 @@ internal static class Router
 {
     public static async Task RunAsync(S3Call call)
     {
-        ObjectHeaders.RefuseUnsupported(call);
-        Conditions.RefuseUnsupported(call);
+        RequestedChecks.Screen(call);
         if (call is { Method: "GET" or "HEAD", Target: { Path: "/", Bucket: "" } })
         {
             await BucketOperations.ListAsync(call);

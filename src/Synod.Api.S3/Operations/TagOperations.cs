@@ -17,6 +17,9 @@ internal static class TagOperations
             new RequestTarget("?" + text).Query.Select(static tag => new Field(tag.Key, tag.Value)), ObjectTagsMax)
         : [];
 
+    public static IReadOnlyList<Field> OfNewBucket(XElement configuration) =>
+        Checked(configuration.All("Tags").SelectMany(TagsIn), BucketTagsMax);
+
     public static async Task OnBucketAsync(S3Call call, Bucket bucket)
     {
         if (call.Method == "GET")
@@ -52,10 +55,11 @@ internal static class TagOperations
     private static async Task<List<Field>> ReadBodyAsync(S3Call call, int countMax) => call.Method == "DELETE"
         ? []
         : Checked(
-            (await Xml.ReadAsync(call)).All("TagSet").FirstOrDefault()?.All("Tag")
-                .Select(static tag => new Field(tag.Text("Key") ?? "", tag.Text("Value") ?? ""))
-                ?? throw S3Exception.MalformedXml(),
+            TagsIn((await Xml.ReadAsync(call)).All("TagSet").FirstOrDefault() ?? throw S3Exception.MalformedXml()),
             countMax);
+
+    private static IEnumerable<Field> TagsIn(XElement set) =>
+        set.All("Tag").Select(static tag => new Field(tag.Text("Key") ?? "", tag.Text("Value") ?? ""));
 
     private static List<Field> Checked(IEnumerable<Field> given, int countMax)
     {

@@ -13,13 +13,13 @@ internal static class Conditions
     {
         if (call.Header(prefix + "if-match") is { } required
             ? !Matches(required, version)
-            : IsModifiedSince(call.Header(prefix + "if-unmodified-since"), version) == true)
+            : IsModifiedSince(call, prefix + "if-unmodified-since", version) == true)
         {
             throw S3Exception.ConditionFailed();
         }
         return call.Header(prefix + "if-none-match") is { } known
             ? !MatchesWeakly(known, version)
-            : IsModifiedSince(call.Header(prefix + "if-modified-since"), version) != false;
+            : IsModifiedSince(call, prefix + "if-modified-since", version) != false;
     }
 
     /// <summary>
@@ -34,20 +34,6 @@ internal static class Conditions
         }
     }
 
-    /// <summary>Ignoring a condition would replace or delete an object that the client wants to keep.</summary>
-    public static void RefuseUnsupported(S3Call call)
-    {
-        if (call.Method is not ("GET" or "HEAD")
-            && call.Header("if-unmodified-since") is not null && call.Header("if-match") is null)
-        {
-            throw S3Exception.Unsupported("If-Unmodified-Since for a change");
-        }
-        if (call.Method == "DELETE" && call.Header("if-none-match") is not null)
-        {
-            throw S3Exception.Unsupported("If-None-Match for a deletion");
-        }
-    }
-
     public static bool Matches(string tags, ObjectVersion version) =>
         tags.Split(',', StringSplitOptions.TrimEntries).Any(tag => tag == "*" || tag.Trim('"') == version.ETag);
 
@@ -55,8 +41,11 @@ internal static class Conditions
     private static bool MatchesWeakly(string tags, ObjectVersion version) =>
         Matches(tags.Replace("W/", "", StringComparison.Ordinal), version);
 
-    private static bool? IsModifiedSince(string? date, ObjectVersion version) =>
-        HeaderUtilities.TryParseDate(date, out var time)
+    /// <summary>Browsers send invalid dates in <c>If-Modified-Since</c>, which then only costs a download.</summary>
+    private static bool? IsModifiedSince(S3Call call, string header, ObjectVersion version) =>
+        call.Header(header) is not { Length: > 0 } date ? null
+        : HeaderUtilities.TryParseDate(date, out var time)
             ? version.Modified.ToUnixTimeSeconds() > time.ToUnixTimeSeconds()
-            : null;
+        : header == "if-modified-since" ? null
+        : throw S3Exception.Argument($"{header} must be a date such as Sat, 01 Jan 2000 00:00:00 GMT.");
 }

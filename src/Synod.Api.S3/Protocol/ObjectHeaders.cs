@@ -16,28 +16,6 @@ internal static class ObjectHeaders
 
     private static readonly string[] Freshness = ["cache-control", "expires"];
 
-    /// <summary>
-    /// Ignoring one of these would let a client trust in a protection or a behaviour that does not exist.
-    /// </summary>
-    private static readonly string[] UnsupportedPrefixes =
-    [
-        "x-amz-server-side-encryption", "x-amz-object-lock-", "x-amz-bucket-object-lock-", "x-amz-grant-", "x-amz-acl",
-        "x-amz-write-offset-bytes", "x-amz-if-match-",
-    ];
-
-    public static void RefuseUnsupported(S3Call call)
-    {
-        foreach (var (name, value) in call.Http.Request.Headers)
-        {
-            if (UnsupportedPrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase))
-                && value.ToString().ToLowerInvariant()
-                    is not ("" or "private" or "bucket-owner-full-control" or "false"))
-            {
-                throw S3Exception.Unsupported($"the header {name}");
-            }
-        }
-    }
-
     public static IReadOnlyList<Field> Read(S3Call call)
     {
         List<Field> fields = [];

@@ -1,4 +1,5 @@
 using Synod.Api.S3.Bodies;
+using Synod.Api.S3.Signatures;
 
 namespace Synod.Api.S3.Protocol;
 
@@ -12,7 +13,7 @@ internal static class QueryHeaders
     {
         foreach (var (name, value) in call.Target.Query)
         {
-            if (IsHeader(name) && !IsDigest(name))
+            if (IsHeader(name) && !IsPlaceholder(name.ToLowerInvariant(), value))
             {
                 call.Http.Request.Headers.TryAdd(name, value);
             }
@@ -20,6 +21,10 @@ internal static class QueryHeaders
     }
 
     /// <summary>An SDK that does not know the body yet puts the digest of an empty one into the URL.</summary>
-    private static bool IsDigest(string name) =>
-        Checksum.IsHeader(name) || name.Equals("x-amz-content-sha256", StringComparison.OrdinalIgnoreCase);
+    private static bool IsPlaceholder(string name, string value) => name switch
+    {
+        "x-amz-sdk-checksum-algorithm" => true,
+        "x-amz-content-sha256" => value.Length != SignatureChain.EmptyHash.Length || value == SignatureChain.EmptyHash,
+        _ => Checksum.IsHeader(name) && Checksum.IsOfNothing(name, value),
+    };
 }

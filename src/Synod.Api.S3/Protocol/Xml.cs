@@ -4,6 +4,7 @@ using System.Text.Unicode;
 using System.Xml;
 using System.Xml.Linq;
 using Synod.Api.S3.Bodies;
+using Synod.Blobs.Metadata;
 
 namespace Synod.Api.S3.Protocol;
 
@@ -11,6 +12,7 @@ namespace Synod.Api.S3.Protocol;
 internal static class Xml
 {
     public const string ContentType = "application/xml";
+    public const string OwnerId = "synod";
 
     private const int BytesMax = 3 << 20;
     private const int DepthMax = 8;
@@ -42,7 +44,11 @@ internal static class Xml
     public static string Quote(string etag) => $"\"{etag}\"";
 
     /// <summary>Everything has the same owner, because roles decide the access.</summary>
-    public static XElement Owner(string name = "Owner") => new(name, Of("ID", "synod"), Of("DisplayName", "synod"));
+    public static XElement Owner(string name = "Owner") => new(name, Of("ID", OwnerId), Of("DisplayName", OwnerId));
+
+    public static IEnumerable<XElement> Checksums(ObjectVersion version) => version.Headers
+        .Where(static header => Checksum.IsHeader(header.Name))
+        .Select(static header => new XElement(Checksum.ElementOf(header.Name), header.Value));
 
     public static IEnumerable<XElement> All(this XElement parent, string name) =>
         parent.Elements().Where(element => element.Name.LocalName == name);

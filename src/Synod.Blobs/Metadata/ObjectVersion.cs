@@ -35,7 +35,11 @@ public sealed record ObjectVersion(string Id, DateTimeOffset Modified)
 }
 
 /// <summary>An acknowledged part of a multipart upload.</summary>
-public sealed record Part(int Number, Extent Extent, string ETag, DateTimeOffset Modified);
+public sealed record Part(int Number, Extent Extent, string ETag, DateTimeOffset Modified)
+{
+    /// <summary>Stands for the checksum that was verified with the upload of this part; 0 if none is known.</summary>
+    public ulong ChecksumFingerprint { get; init; }
+}
 
 /// <summary>
 /// An open multipart upload: the future version without content, and the parts in order of their numbers.

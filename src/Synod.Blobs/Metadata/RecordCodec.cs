@@ -46,11 +46,7 @@ internal static class RecordCodec
         record is { Versions: [], Multiparts: [], Running: [] } ? default : Payload(w =>
         {
             Many(w, record.Versions, version => Write(w, version));
-            Many(w, record.Multiparts, upload =>
-            {
-                Write(w, upload.Draft);
-                Many(w, upload.Parts, part => Write(w, part));
-            });
+            Many(w, record.Multiparts, upload => Write(w, upload));
             Many(w, record.Running, upload =>
             {
                 w.U64(upload.Blob);
@@ -64,7 +60,7 @@ internal static class RecordCodec
         : Read(bytes, static (ref r) => new ObjectRecord
         {
             Versions = Many(ref r, ReadVersion),
-            Multiparts = Many(ref r, static (ref r) => new Multipart(ReadVersion(ref r), Many(ref r, ReadPart))),
+            Multiparts = Many(ref r, ReadMultipart),
             Running = Many(ref r, static (ref r) => new RunningUpload(r.U64(), new NodeId(r.U32()), r.U64())),
         });
 
@@ -89,6 +85,27 @@ internal static class RecordCodec
         Tags = Fields(ref r),
         UploadId = Text(ref r),
     };
+
+    /// <summary>
+    /// A draft has no content, so its list of extents holds the fingerprints, each with the blob of its part. A node
+    /// that does not know them keeps the list, and replaces it at the completion.
+    /// </summary>
+    private static void Write(ByteWriter w, Multipart upload)
+    {
+        var fingerprints = upload.Parts.Where(static part => part.ChecksumFingerprint != 0)
+            .Select(static part => new Extent(part.Extent.Blob, unchecked((long)part.ChecksumFingerprint)));
+        Write(w, upload.Draft with { Extents = [.. fingerprints] });
+        Many(w, upload.Parts, part => Write(w, part));
+    }
+
+    private static Multipart ReadMultipart(ref ByteReader r)
+    {
+        var draft = ReadVersion(ref r);
+        var fingerprints = draft.Extents.ToLookup(static entry => entry.Blob, static entry => unchecked((ulong)entry.Size));
+        var parts = Many(ref r, ReadPart)
+            .Select(part => part with { ChecksumFingerprint = fingerprints[part.Extent.Blob].FirstOrDefault() });
+        return new Multipart(draft with { Extents = [] }, [.. parts]);
+    }
 
     private static void Write(ByteWriter w, Part part)
     {
