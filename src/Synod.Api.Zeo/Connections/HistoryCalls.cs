@@ -43,7 +43,7 @@ internal sealed class HistoryCalls(ZeoConnection connection)
                     found.Add((revision.Data.GetValueOrDefault().Length, transaction with { Oids = [] }));
                 }
             }
-            return found.Count == 0 ? ZeoErrors.Missing(request.Id, oid)
+            return found.Count == 0 || tables.IsForgotten(oid) ? ZeoErrors.Missing(request.Id, oid)
                 : ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
                 {
                     writer.WriteArrayHeader(found.Count);

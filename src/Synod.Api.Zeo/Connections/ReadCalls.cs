@@ -80,9 +80,9 @@ internal sealed class ReadCalls(ZeoConnection connection)
         if (before == NewestTid || !connection.TryAnswerNow(tables => LoadNewest(request, tables, oid, before)))
         {
             connection.Query(request, linearizable: before == NewestTid, database =>
-                database.Tables.TryGetBefore(oid, before, out var revision, out var end)
+                database.Tables.IsForgotten(oid) ? ZeoErrors.Missing(request.Id, oid)
+                : database.Tables.TryGetBefore(oid, before, out var revision, out var end)
                     ? Loaded(request, database.Tables, oid, revision, end)
-                : database.Tables.NewestOf(oid, out _) == 0 ? ZeoErrors.Missing(request.Id, oid)
                 : Nil(request),
                 recordBytes: tables => tables.TryGetBefore(oid, before, out var found, out _) ? BytesOf(found) : 0);
         }
@@ -111,7 +111,8 @@ internal sealed class ReadCalls(ZeoConnection connection)
         var reader = request.Read();
         var (oid, tid) = (reader.ReadId(), reader.ReadId());
         connection.Query(request, linearizable: false, database =>
-            database.Tables.TryGet(oid, tid, out var revision) && revision.Data is { } data
+            !database.Tables.IsForgotten(oid)
+            && database.Tables.TryGet(oid, tid, out var revision) && revision.Data is { } data
                 ? ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) => writer.Write(data.Span))
                 : ZeoErrors.Missing(request.Id, oid),
             recordBytes: tables => tables.TryGet(oid, tid, out var found) ? BytesOf(found) : 0);

@@ -66,6 +66,13 @@ public readonly struct ObjectTables(IMapReader map)
         return map.TryGet(Keys.Sealed(reader.U64()), out _) && NewestOf(oid, out _) <= reader.U64();
     }
 
+    /// <summary>
+    /// Whether an object has no history: it never existed, a pack has removed it, or it was deleted before a pack.
+    /// </summary>
+    public bool IsForgotten(ulong oid) =>
+        (NewestOf(oid, out var hasData) is var newest && !hasData && newest <= Progress.Read(map).PackedUpTo)
+        || IsRemoved(oid);
+
     /// <summary>Finds a committed transaction.</summary>
     public bool TryGetTransaction(ulong tid, out CommittedTransaction transaction)
     {
@@ -91,10 +98,14 @@ public readonly struct ObjectTables(IMapReader map)
     /// <summary>Lists the objects that were written after a transaction.</summary>
     /// <param name="tid">The transaction.</param>
     /// <param name="most">The most objects, and the most transactions.</param>
-    /// <returns>Null if there are more, or if packing may have removed some of the transactions.</returns>
+    /// <returns>
+    /// Null if there are more, if packing may have removed some of the transactions, or if the transaction is unknown.
+    /// </returns>
     public IReadOnlyCollection<ulong>? WrittenSince(ulong tid, int most)
     {
-        if (tid < Progress.Read(map).PackedUpTo)
+        // After a restore, the caller can know transactions that are lost. Their objects are not known here.
+        if (tid < Progress.Read(map).PackedUpTo
+            || (tid != 0 && (!TryGetTransaction(tid, out var known) || known.Info.IsPacked)))
         {
             return null;
         }
