@@ -10,7 +10,7 @@ app.MapPut("/greeting/{text}", async (string text, IKeys keys, CancellationToken
 app.MapGet("/greeting", async (IKeys keys, CancellationToken ct) => $"{(await keys.GetAsync("greeting", ct))?.Value}");
 app.MapPost("/orders/{id}/ship", async (string id, ILocks locks, CancellationToken ct) =>
 {
-    await using var held = await locks.AcquireAsync($"orders/{id}", ct);
+    await using var held = await locks.AcquireAsync($"locks/orders/{id}", ct);
     return $"Only this instance ships order {id} now. Its fencing token is {held.FencingToken}.";
 });
 app.Run();

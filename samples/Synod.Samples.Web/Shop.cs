@@ -21,7 +21,7 @@ internal static class Shop
                 options.Members[$"shop{member}"] = $"http://127.0.0.1:{port + 10 + member}";
             }
         });
-        builder.Services.AddLeaderElected<Report>("report");
+        builder.Services.AddLeaderElected<Report>("elections/report");
         builder.Services.AddSingleton(new Warehouse(Path.Combine(directory, "stock")));
         var app = builder.Build();
 
@@ -31,7 +31,7 @@ internal static class Shop
             Instance = $"shop{number}",
             Environment.ProcessId,
             Greeting = app.Configuration["greeting"],
-            Leader = (await elections.GetLeaderAsync("report", ct))?.Value.ToString(),
+            Leader = (await elections.GetLeaderAsync("elections/report", ct))?.Value.ToString(),
             Report = (await keys.GetAsync("report", ct))?.Value.ToString(),
         });
         app.MapPut("/greeting", async (HttpRequest request, IKeys keys, CancellationToken ct) =>
@@ -40,7 +40,7 @@ internal static class Shop
                 : Results.StatusCode(StatusCodes.Status503ServiceUnavailable));
         app.MapPost("/buy", async (ILocks locks, Warehouse warehouse, CancellationToken ct) =>
         {
-            await using var held = await locks.AcquireAsync("stock", ct);
+            await using var held = await locks.AcquireAsync("locks/stock", ct);
             return warehouse.Take(held.FencingToken) is { } left ? Results.Ok(left) : Results.Conflict();
         });
 

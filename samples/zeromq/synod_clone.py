@@ -11,7 +11,8 @@ from synod_keys import Synod
 
 class Clone:
     def __init__(self, servers, prefix):
-        self.synod, self.servers, self.prefix = Synod(servers), servers.split(","), prefix.encode()
+        self.synod, self.servers = Synod(servers), servers.split(",")
+        self.prefix = prefix if isinstance(prefix, bytes) else prefix.encode()
         self.keys, self.revision = self.synod.list(self.prefix)
 
     def changes(self):

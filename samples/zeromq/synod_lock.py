@@ -1,6 +1,6 @@
 """Runs a command while holding a lock.
 
-    python3 synod_lock.py tcp://127.0.0.1:5555,tcp://127.0.0.1:25555 report sh -c 'echo token $SYNOD_TOKEN'
+    python3 synod_lock.py tcp://127.0.0.1:5555,tcp://127.0.0.1:25555 locks/report sh -c 'echo token $SYNOD_TOKEN'
 """
 import os
 import signal
@@ -9,6 +9,7 @@ import sys
 import threading
 import time
 
+from synod_clone import Clone
 from synod_keys import Refused, Synod
 
 
@@ -17,6 +18,7 @@ class Lease:
 
     def __init__(self, servers, seconds=10):
         self.synod, self.keeper, self.seconds = Synod(servers), Synod(servers), seconds
+        self.servers = servers
         self.lost, self.ended = threading.Event(), threading.Event()
 
     def __enter__(self):
@@ -32,6 +34,24 @@ class Lease:
                 self.synod.call("revoke", self.lease)
         except (Refused, TimeoutError):
             pass  # The lease has ended already, or ends by itself.
+
+    def put(self, key: str, value: str) -> None:
+        """Writes a key that ends with the lease. Its deletion sets `lost`."""
+        self.synod.call("put", key, value, self.lease)
+        self.watch(key.encode())
+
+    def watch(self, key: bytes) -> None:
+        """Another client can delete a key while its lease goes on. The thread ends with the key."""
+        def follow() -> None:
+            try:
+                clone = Clone(self.servers, key)
+                changes = clone.changes()
+                while key in clone.keys:
+                    next(changes)
+            finally:  # Also after a failure, because a deletion would then go unnoticed.
+                if not self.ended.is_set():
+                    self.lost.set()
+        threading.Thread(target=follow, daemon=True).start()
 
     def keep(self, asked):
         """The lease can begin when it is asked for, long before the answer. A tenth of it is left to stop the work."""
@@ -67,7 +87,9 @@ class Lock(Lease):
     def enter(self):
         command, name, argument = self.request
         try:
-            self.token = int(self.synod.call(command, name, self.lease, argument)[0])
+            token, key = self.synod.call(command, name, self.lease, argument)
+            self.token = int(token)
+            self.watch(key)
             return True
         except Refused as refused:
             if refused.args[1] != "waiting":

@@ -21,15 +21,19 @@ public static class SubtreeFollower
     /// <param name="prefix">The prefix.</param>
     /// <param name="cancellationToken">Ends the sequence.</param>
     /// <exception cref="TimeoutException">No server has answered at the beginning.</exception>
-    public static async IAsyncEnumerable<KeyUpdate> FollowAsync(
-        this ZeroMqClient client, Frame prefix, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public static IAsyncEnumerable<KeyUpdate> FollowAsync(
+        this ZeroMqClient client, Frame prefix, CancellationToken cancellationToken = default) =>
+        ContinueAsync(client, prefix, new SubtreeCopy(), cancellationToken);
+
+    /// <summary>Returns the changes after the revision of a copy.</summary>
+    internal static async IAsyncEnumerable<KeyUpdate> ContinueAsync(
+        ZeroMqClient client, Frame prefix, SubtreeCopy copy, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(client);
-        var copy = new SubtreeCopy();
         List<KeyUpdate> changes = [];
         var servers = new Queue<string>(client.Servers);
         var silence = new SilenceLimit(ZeroMqClient.SilenceMax, servers.Count);
-        var hasGap = true;
+        var hasGap = copy.Revision == 0;
         while (true)
         {
             if (hasGap)

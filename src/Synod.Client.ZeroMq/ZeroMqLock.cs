@@ -25,6 +25,7 @@ public sealed class ZeroMqLock : IAsyncDisposable
     private readonly CancellationTokenSource _ended = new();
     private readonly CancellationTokenRegistration _reportsLoss;
     private Task _renewing = Task.CompletedTask;
+    private Task _watching = Task.CompletedTask;
 
     private ZeroMqLock(ZeroMqClient client, Frame lease, TimeSpan timeToLive)
     {
@@ -39,7 +40,10 @@ public sealed class ZeroMqLock : IAsyncDisposable
     /// </summary>
     public long FencingToken { get; private set; }
 
-    /// <summary>Cancelled when another client can have the lock, because its lease could not be renewed.</summary>
+    /// <summary>
+    /// Cancelled before another client can have the lock, because its lease could not be renewed. If a client deletes
+    /// the key of the lock or revokes its lease, it is cancelled as soon as a server reports that.
+    /// </summary>
     public CancellationToken Lost => _lost.Token;
 
     /// <summary>Waits until this process has a lock.</summary>
@@ -66,6 +70,7 @@ public sealed class ZeroMqLock : IAsyncDisposable
                     var place = await client.CallAsync("lock", [name, held._lease, mode], cancellationToken)
                         .ConfigureAwait(false);
                     held.FencingToken = (long)place[0];
+                    held._watching = held.WatchAsync(key: place[1]);
                 }
                 catch (RefusedException e) when (e.Reason == "waiting")
                 {
@@ -86,7 +91,7 @@ public sealed class ZeroMqLock : IAsyncDisposable
     {
         _reportsLoss.Unregister();
         await _ended.CancelAsync().ConfigureAwait(false);
-        await _renewing.ConfigureAwait(false);
+        await Task.WhenAll(_renewing, _watching).ConfigureAwait(false);
         try
         {
             await _client.CallAsync("revoke", [_lease]).ConfigureAwait(false);
@@ -119,6 +124,32 @@ public sealed class ZeroMqLock : IAsyncDisposable
             e is OperationCanceledException or RefusedException or TimeoutException or ObjectDisposedException)
         {
             // The lock was released, or the lease cannot be renewed.
+        }
+        finally
+        {
+            MarkLost();
+        }
+    }
+
+    /// <summary>Another client can delete the key while the lease goes on.</summary>
+    private async Task WatchAsync(Frame key)
+    {
+        var copy = new SubtreeCopy();
+        copy.Replace(FencingToken, [new(key, new VersionedValue("", FencingToken))], []);
+        try
+        {
+            await foreach (var update in SubtreeFollower.ContinueAsync(_client, key, copy, _ended.Token)
+                .ConfigureAwait(false))
+            {
+                if (update.Value is null && update.Key.Bytes.Span.SequenceEqual(key.Bytes.Span))
+                {
+                    return;
+                }
+            }
+        }
+        catch (Exception e) when (e is OperationCanceledException or RefusedException or ObjectDisposedException)
+        {
+            // The lock was released, or its deletion would go unnoticed.
         }
         finally
         {

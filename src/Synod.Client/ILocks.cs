@@ -7,7 +7,9 @@ public interface ILocks
     /// Waits for a lock. It survives the death of any minority of the servers. It is not reentrant: a second call of
     /// the holder waits too.
     /// </summary>
-    /// <param name="name">The name of the lock, for example <c>orders/42</c>.</param>
+    /// <param name="name">
+    /// The name of the lock, for example <c>locks/orders/42</c>. Its keys lie below the name, so keep it apart from data.
+    /// </param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The lock. Dispose it to unlock.</returns>
     /// <exception cref="SynodException">No server answered in time.</exception>
@@ -27,8 +29,9 @@ public interface IHeldLock : IAsyncDisposable
 
     /// <summary>
     /// Cancelled when the lock is lost, for example because no server was reachable for too long. Stop working then. It
-    /// is cancelled before another client gets the lock, unless this process was suspended. If a client deletes the
-    /// key of the lock, it is cancelled shortly afterwards. Unlocking cancels it too.
+    /// is cancelled before another client gets the lock, unless this process was suspended, or a client deletes the key
+    /// of the lock or revokes its lease. After a deletion, it is cancelled as soon as a server reports it; the next
+    /// holder can be faster. Unlocking cancels it too.
     /// </summary>
     CancellationToken Lost { get; }
 

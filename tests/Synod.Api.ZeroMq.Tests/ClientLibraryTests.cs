@@ -26,6 +26,19 @@ public sealed class ClientLibraryTests(ServerUnderTest server) : IClassFixture<S
             () => Task.Delay(Timeout.Infinite, held.Lost).WaitAsync(RawClient.Patience));
     }
 
+    [Theory]
+    [InlineData("1")]
+    [InlineData("2")]
+    [InlineData("shared")]
+    public async Task A_lock_is_lost_if_its_key_is_deleted(string mode)
+    {
+        await using var client = server.Client();
+        await using var held = await ZeroMqLock.AcquireAsync(client, $"deleted-{mode}", secondsToLive: 600, mode);
+        await client.DeleteAsync(Assert.Single((await client.ListAsync($"deleted-{mode}/")).Keys).Key);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => Task.Delay(Timeout.Infinite, held.Lost).WaitAsync(RawClient.Patience));
+    }
+
     [Fact]
     public async Task A_lock_can_be_released_twice()
     {

@@ -61,7 +61,10 @@ public sealed class LostServerTests
                 case "grant":
                     await send(Done(request, 1, SecondsToLive));
                     break;
-                case "keep":
+                case "keep" or "\u00011 late/1":
+                    break;
+                case "lock":
+                    await send(Done(request, 1, "late/1"));
                     break;
                 default:
                     await send(Done(request, 1));

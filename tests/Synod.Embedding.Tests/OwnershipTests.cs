@@ -17,6 +17,39 @@ public sealed class OwnershipTests : FaultyClientTests
         Assert.False(other.Lost.IsCancellationRequested);
     }
 
+    [Theory]
+    [InlineData("lock")]
+    [InlineData("reader")]
+    [InlineData("semaphore")]
+    [InlineData("leadership")]
+    [InlineData("membership")]
+    public async Task A_holder_learns_of_a_deletion_before_it_first_asks(string kind)
+    {
+        var held = kind switch
+        {
+            "lock" => await Healthy.Locks.AcquireAsync("job"),
+            "leadership" => await Healthy.Elections.CampaignAsync("job", "n1"),
+            "membership" => await Healthy.Groups.JoinAsync("job", "n1", ""),
+            _ => (await Healthy.Queue.TryEnterAsync(
+                "job", default, kind == "reader" ? OwnershipMode.Reader : new(2), TimeSpan.Zero, default))!,
+        };
+        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("job/"))).EnsureDone();
+        await Waiting.UntilAsync(() => Task.FromResult(((Ownership)held).Place.Lost.IsCancellationRequested));
+        Assert.True(held.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task A_holder_learns_of_a_deletion_that_the_history_no_longer_has()
+    {
+        var compacted = new TaskCompletionSource();
+        var client = Connect(call => call.Method == "Watch" ? call.PassAfterAsync(compacted.Task) : call.PassAsync());
+        var lost = (await client.Locks.AcquireAsync("job")).Lost;
+        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("job/"))).EnsureDone();
+        await CompactAsync();
+        compacted.SetResult();
+        await Waiting.UntilAsync(() => Task.FromResult(lost.IsCancellationRequested));
+    }
+
     [Fact]
     public async Task Unlocking_cancels_the_token_of_the_lock()
     {

@@ -107,7 +107,7 @@ public sealed partial class RecipeTests(ITestOutputHelper output) : IDisposable
         await using var cluster = await StartAsync();
         await using var etcd = SampleProgram.Start(
             "-c", "import os, sys; os.environ['ETCDCTL_API'] = '3'; os.execvp('etcdctl', sys.argv[1:])", "etcdctl",
-            "--endpoints", cluster.Endpoints, "lock", "--ttl=10", "report", "--", "sh", "-c", "echo \"working with token $ETCD_LOCK_REV\"; sleep 1000");
+            "--endpoints", cluster.Endpoints, "lock", "--ttl=10", "locks/report", "--", "sh", "-c", "echo \"working with token $ETCD_LOCK_REV\"; sleep 1000");
         await etcd.WaitForLinesAsync(1);
         var waiting = Run("lock");
         await TestCluster.WaitAsync("both wait", async () => await CountEntriesAsync(cluster) == 2);

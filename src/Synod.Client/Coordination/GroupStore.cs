@@ -14,7 +14,7 @@ internal sealed class GroupStore(KeyStore keys, Places places) : IGroups
             throw new ArgumentException($"The name of the member {member} contains a slash.", nameof(member));
         }
         var place = await places.ReplaceAsync(group, member, value, cancellationToken).ConfigureAwait(false);
-        return new Ownership(keys, place);
+        return Ownership.Begin(keys, place, place.Revision);
     }
 
     public async Task<IReadOnlyList<KeyEntry>> ListAsync(string group, CancellationToken cancellationToken = default) =>

@@ -7,29 +7,31 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private bool _isWatched;
-
     public Place Place => place;
 
     /// <inheritdoc/>
     public string Name => place.Name;
 
     /// <inheritdoc/>
-    public CancellationToken Lost
-    {
-        get
-        {
-            // Only a holder that uses the token pays for the watch.
-            if (!Interlocked.Exchange(ref _isWatched, true))
-            {
-                _ = WatchKeyAsync();
-            }
-            return place.Lost;
-        }
-    }
+    public CancellationToken Lost => place.Lost;
 
     /// <inheritdoc/>
     public long FencingToken => place.Revision;
+
+    /// <summary>Begins to watch the key, so that <see cref="Lost"/> is right also when it is read for the first time.</summary>
+    /// <param name="keys">The keys.</param>
+    /// <param name="place">The key of the owner.</param>
+    /// <param name="revision">A revision at which the key existed.</param>
+    public static Ownership Begin(KeyStore keys, Place place, long revision)
+    {
+        var ownership = new Ownership(keys, place);
+        // The watch outlives the caller, so it must not keep its trace and its other ambient state.
+        using (ExecutionContext.SuppressFlow())
+        {
+            _ = Task.Run(() => ownership.WatchKeyAsync(revision));
+        }
+        return ownership;
+    }
 
     /// <inheritdoc/>
     public async Task<ChangeResult> ProclaimAsync(StoredValue value, CancellationToken cancellationToken = default)
@@ -52,21 +54,37 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
     public ValueTask DisposeAsync() => place.DisposeAsync();
 
     /// <summary>Another client can delete or replace the key while the lease goes on.</summary>
-    private async Task WatchKeyAsync()
+    private async Task WatchKeyAsync(long revision)
     {
-        while (!place.Lost.IsCancellationRequested)
+        for (var isFirst = true; !place.Lost.IsCancellationRequested; isFirst = false)
         {
             try
             {
-                await keys.FollowAsync(place.Key, showsEachRevision: true, place.Lost)
-                    .UntilAsync(snapshot => !place.Is(snapshot.Entries.SingleOrDefault())).ConfigureAwait(false);
-                place.MarkLost();
+                if (!isFirst) // The history has a gap, or the watch has failed.
+                {
+                    var present = await keys.ListAsync(place.Key, place.Lost).ConfigureAwait(false);
+                    MarkLostUnlessOwned(present.Entries.SingleOrDefault());
+                    revision = present.Revision;
+                }
+                var changes = keys.WatchUntilCompactedAsync(place.Key, revision + 1, place.Lost);
+                await foreach (var change in changes.ConfigureAwait(false))
+                {
+                    MarkLostUnlessOwned(change.Entry);
+                }
             }
             catch (Exception e) when (e is SynodException || place.Lost.IsCancellationRequested)
             {
                 // If the servers stay unreachable, the lease ends.
                 await Task.Delay(RetryDelay, place.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
+        }
+    }
+
+    private void MarkLostUnlessOwned(KeyEntry? entry)
+    {
+        if (!place.Is(entry))
+        {
+            place.MarkLost();
         }
     }
 }

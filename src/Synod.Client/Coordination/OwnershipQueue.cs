@@ -40,9 +40,9 @@ internal sealed class OwnershipQueue(Requests requests, KeyStore keys, Places pl
             var place = await places.AddAsync(name, mode.IsReader, value, cancellation).ConfigureAwait(false);
             try
             {
-                if (await IsOwnerAsync(place, mode, expired.Token, cancellation).ConfigureAwait(false))
+                if (await WaitAsync(place, mode, expired.Token, cancellation).ConfigureAwait(false) is { } revision)
                 {
-                    return new Ownership(keys, place);
+                    return Ownership.Begin(keys, place, revision);
                 }
             }
             catch
@@ -68,8 +68,8 @@ internal sealed class OwnershipQueue(Requests requests, KeyStore keys, Places pl
     }
 
     /// <summary>Waits until few enough older keys are left.</summary>
-    /// <returns>False if the place is lost or the time has expired.</returns>
-    private async Task<bool> IsOwnerAsync(
+    /// <returns>The revision that showed it; null if the place is lost or the time has expired.</returns>
+    private async Task<long?> WaitAsync(
         Place place, OwnershipMode mode, CancellationToken expired, CancellationToken cancellation)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, expired, place.Lost);
@@ -85,12 +85,12 @@ internal sealed class OwnershipQueue(Requests requests, KeyStore keys, Places pl
             var (revision, found) = await ReadAsync(place.Name, older, wanted, cancellation).ConfigureAwait(false);
             if (found.Count == 0 || found[0].Key != place.Key || place.Lost.IsCancellationRequested)
             {
-                return false;
+                return null;
             }
             var others = found.Skip(1).Where(other => !(mode.IsReader && Places.IsShared(place.Name, other))).ToList();
             if (others.Count < mode.Holders)
             {
-                return true;
+                return revision;
             }
             var awaited = mode.Holders == 1 ? others[0].Key : Places.RangeOf(place.Name);
             try
@@ -101,7 +101,7 @@ internal sealed class OwnershipQueue(Requests requests, KeyStore keys, Places pl
             catch (OperationCanceledException)
             {
                 cancellation.ThrowIfCancellationRequested();
-                return false;
+                return null;
             }
         }
     }
