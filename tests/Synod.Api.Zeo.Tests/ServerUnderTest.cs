@@ -23,14 +23,16 @@ public sealed class ServerUnderTest : IAsyncLifetime
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
+    internal Func<string, ZeoDatabase> Create { get; init; } =
+        static name => new ZeoDatabase(name) { RemovesUnreachable = name != KeepingDatabase };
+
     internal ZeoApi Api { get; private set; } = null!;
 
     internal CommandWindow Window => Api.WindowOf(new ZeoDatabase(Names[0]));
 
     public async Task InitializeAsync()
     {
-        var databases = Names.Take(Databases)
-            .Select(static name => new ZeoDatabase(name) { RemovesUnreachable = name != KeepingDatabase }).ToArray();
+        var databases = Names.Take(Databases).Select(Create).ToArray();
         var (client, peer) = (FreeUrl(), FreeUrl());
         _host = await NodeHost.StartAsync(
             new NodeHostOptions

@@ -32,7 +32,7 @@ internal sealed class DatabaseAccess(Authenticator? authenticator, Caller? ofCer
         || await authenticator.CatchUpAsync().ConfigureAwait(false) is null;
 
     /// <summary>Returns null, or the answer that refuses the registration.</summary>
-    public byte[]? Register(ReadOnlyMemory<byte> id, string database, bool isReadOnly)
+    public byte[]? Register(ReadOnlyMemory<byte> id, string database, bool isReadOnly, bool isWritable)
     {
         var key = Encoding.UTF8.GetBytes(KeyPrefix + database);
         if (!Rights.MayRead(key))
@@ -41,7 +41,7 @@ internal sealed class DatabaseAccess(Authenticator? authenticator, Caller? ofCer
                 id, "ZODB.POSException.StorageError",
                 $"permission denied: connect with the certificate of a user that may read {KeyPrefix}{database}");
         }
-        if (!isReadOnly && !Rights.MayWrite(key))
+        if (!isReadOnly && !(isWritable && Rights.MayWrite(key)))
         {
             return ZeoErrors.ReadOnly(id);
         }

@@ -307,8 +307,9 @@ internal sealed class ZeoConnection
         var reader = request.Read();
         var name = reader.ReadString() ?? "";
         var isReadOnly = request.Count > 1 && reader.ReadTruth();
-        var refusal = Access.Register(request.Id, name, isReadOnly);
-        if (refusal is not null || !_api.TryFind(name, out var database, out var node))
+        var exists = _api.TryFind(name, out var database, out var node);
+        var refusal = Access.Register(request.Id, name, isReadOnly, isWritable: !exists || !database.IsReadOnly);
+        if (refusal is not null || !exists)
         {
             Send(refusal ?? ZeoErrors.WithText(request.Id, "builtins.ValueError", $"unknown storage: {name}"));
             RequestEnded();

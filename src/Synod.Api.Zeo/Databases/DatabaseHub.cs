@@ -41,6 +41,9 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
 
     public ClusterClock Clock { get; } = new(time);
 
+    /// <summary>Set it before the start.</summary>
+    public TransactionLimits Limits { get; set; } = new();
+
     /// <summary>The last transaction that is in the outboxes of all connections. Any thread may read it.</summary>
     public ulong ReportedTid => Volatile.Read(ref _reportedTid);
 
@@ -56,7 +59,7 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
         _host = host;
         _watch = new TransactionWatch(
             host.Status.Self.Number, BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint))),
-            new TransactionLimits());
+            Limits);
         Installed(state);
     }
 

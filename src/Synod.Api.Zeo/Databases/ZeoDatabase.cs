@@ -23,6 +23,23 @@ public sealed class ZeoDatabase(string name, TimeProvider? time = null)
     /// </summary>
     public bool RemovesUnreachable { get; init; } = true;
 
+    /// <summary>
+    /// Whether this node serves only clients that register for reading. They can still pack, as with ZEO's server.
+    /// </summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>A client of this node loses its transaction if it does not finish within this time after its vote.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The time is not positive.</exception>
+    public TimeSpan TransactionTimeout
+    {
+        get => Hub.Limits.VotedMax;
+        init
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, TimeSpan.Zero);
+            Hub.Limits = Hub.Limits with { VotedMax = value };
+        }
+    }
+
     /// <summary>A database uses this part of the memory for new objects, and as much for those that were read.</summary>
     private const int MemoryParts = 32;
 

@@ -1,0 +1,45 @@
+using Synod.Api.Zeo.Databases;
+
+namespace Synod.Api.Zeo.Tests;
+
+public sealed class DatabaseSettingTests : IAsyncLifetime
+{
+    private const string ReadOnly = "t1";
+    private const string Impatient = "t2";
+    private const string ReadOnlyError = "error [ZODB.POSException.ReadOnlyError, []]";
+
+    private readonly ServerUnderTest _server = new()
+    {
+        Databases = 2,
+        Create = static name => new ZeoDatabase(name)
+        {
+            IsReadOnly = name == ReadOnly,
+            TransactionTimeout = TimeSpan.FromMilliseconds(100),
+        },
+    };
+
+    public Task InitializeAsync() => _server.InitializeAsync();
+
+    public Task DisposeAsync() => _server.DisposeAsync();
+
+    [Fact]
+    public void A_read_only_database_serves_a_client_that_falls_back_to_reading()
+    {
+        using var client = new TestClient(_server);
+        client.Write("M5"u8);
+        Assert.Equal(ReadOnlyError, client.Ask("register", ReadOnly, false));
+        Assert.Equal("#0", client.Ask("register", ReadOnly, true));
+        Assert.Equal(ReadOnlyError, client.Ask("new_oids"));
+    }
+
+    [Fact]
+    public void A_client_that_stops_after_its_vote_loses_its_transaction_after_the_chosen_time()
+    {
+        using TestClient stopped = new(_server, Impatient), waiting = new(_server, Impatient);
+        stopped.Store(1, (5, 0, "a"));
+        Assert.Equal("[]", stopped.Ask("vote", 1));
+        waiting.Store(1, (5, 0, "b"));
+        Assert.Equal("[]", waiting.Ask("vote", 1));
+        stopped.ReadToEnd();
+    }
+}
