@@ -152,8 +152,12 @@ internal static class NodeProcess
         }
         var databases = options.ListenZeoUrls.Count == 0
             ? []
-            : options.ZeoStorages.Select(name => new ZeoDatabase(name) { RemovesUnreachable = options.ZeoPackGc })
-                .ToArray();
+            : options.ZeoStorages.Select(name => new ZeoDatabase(name)
+            {
+                RemovesUnreachable = options.ZeoPackGc,
+                IsReadOnly = options.ZeoReadOnly,
+                TransactionTimeout = options.ZeoTransactionTimeout,
+            }).ToArray();
         if (databases.Length > 0)
         {
             connectionApis.Add(hosted => new ZeoApi(hosted, databases, options.ListenZeoUrls, loggers));
@@ -169,7 +173,10 @@ internal static class NodeProcess
             ConnectionApis = connectionApis,
             DedicatedHttpApis = options.ListenS3Urls is []
                 ? []
-                : [hosted => new S3Api(hosted, options.ListenS3Urls, loggers, options.S3KeysOnly)],
+                : [hosted => new S3Api(hosted, options.ListenS3Urls, loggers, options.S3KeysOnly)
+                {
+                    Domains = options.S3Domains,
+                }],
             Blobs = options.ListenS3Urls is [] ? null : new BlobOptions { CollectInterval = options.S3CollectInterval },
             Registers = options.ListenRedisUrls.Count == 0
                 ? null

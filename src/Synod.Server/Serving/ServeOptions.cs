@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Synod.Hosting;
+using Synod.Objects;
 
 namespace Synod.Server.Serving;
 
@@ -33,6 +34,15 @@ internal sealed record ServeOptions
 
     /// <summary>Whether packing removes objects that the root does not reach.</summary>
     public bool ZeoPackGc { get; init; } = true;
+
+    /// <summary>Whether ZEO clients can only read through this node.</summary>
+    public bool ZeoReadOnly { get; init; }
+
+    /// <summary>The time between the vote of a ZEO client and its finish.</summary>
+    public TimeSpan ZeoTransactionTimeout { get; init; } = new TransactionLimits().VotedMax;
+
+    /// <summary>Host names before which S3 clients can put a bucket.</summary>
+    public IReadOnlyList<string> S3Domains { get; init; } = [];
 
     /// <summary>Where to listen for S3 clients; empty for a node without an object store.</summary>
     public required IReadOnlyList<string> ListenS3Urls { get; init; }

@@ -94,6 +94,17 @@ internal sealed partial class ServeOptionsReader
         return names;
     }
 
+    private string[] ReadS3Domains()
+    {
+        var names = (_sources.Find(ServeSettings.S3Domains)?.Text ?? "")
+            .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        if (names.FirstOrDefault(static name => Uri.CheckHostName(name) != UriHostNameType.Dns) is { } wrong)
+        {
+            Refuse(ServeSettings.S3Domains, $"\"{wrong}\" is not a host name such as s3.example.com, without a port");
+        }
+        return names;
+    }
+
     private NodeUrl? ReadSingle(List<NodeUrl>? urls, string setting)
     {
         if (urls is { Count: > 1 })

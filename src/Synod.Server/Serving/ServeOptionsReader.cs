@@ -7,6 +7,7 @@ using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Watches;
+using Synod.Objects;
 
 namespace Synod.Server.Serving;
 
@@ -92,7 +93,10 @@ internal sealed partial class ServeOptionsReader
             ListenZeroMqUrls = [.. ReadConnectionUrls(ServeSettings.ListenZeroMqUrls, "tcp://", "127.0.0.1:5555")],
             ListenZeoUrls = ReadConnectionUrls(ServeSettings.ListenZeoUrls, "zeo://", "127.0.0.1:8100"),
             ZeoStorages = ReadStorageNames(),
-            ZeoPackGc = ReadZeoPackGc(),
+            ZeoPackGc = ReadTruth(ServeSettings.ZeoPackGc, "true"),
+            ZeoReadOnly = ReadTruth(ServeSettings.ZeoReadOnly, "false"),
+            ZeoTransactionTimeout = ReadInterval(ServeSettings.ZeoTransactionTimeout, new TransactionLimits().VotedMax),
+            S3Domains = ReadS3Domains(),
             ListenS3Urls = ReadConnectionUrls(ServeSettings.ListenS3Urls, "http://", "127.0.0.1:9000"),
             S3CollectInterval = ReadInterval(ServeSettings.S3CollectInterval, new BlobOptions().CollectInterval),
             OriginsAllowed = ReadOrigins(),
@@ -167,12 +171,12 @@ internal sealed partial class ServeOptionsReader
         return state;
     }
 
-    private bool ReadZeoPackGc()
+    private bool ReadTruth(string setting, string defaultText)
     {
-        var text = _sources.Find(ServeSettings.ZeoPackGc)?.Text ?? "true";
+        var text = _sources.Find(setting)?.Text ?? defaultText;
         if (!bool.TryParse(text, out var isOn))
         {
-            Refuse(ServeSettings.ZeoPackGc, $"\"{text}\" is neither true nor false");
+            Refuse(setting, $"\"{text}\" is neither true nor false");
         }
         return isOn;
     }

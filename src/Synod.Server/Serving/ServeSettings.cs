@@ -37,7 +37,10 @@ internal static class ServeSettings
     public const string ListenZeoUrls = "listen-zeo-urls";
     public const string ZeoStorages = "zeo-storages";
     public const string ZeoPackGc = "zeo-pack-gc";
+    public const string ZeoReadOnly = "zeo-read-only";
+    public const string ZeoTransactionTimeout = "zeo-transaction-timeout";
     public const string ListenS3Urls = "listen-s3-urls";
+    public const string S3Domains = "s3-domains";
     public const string S3CollectInterval = "s3-collect-interval";
     public const string InitialAdvertisePeerUrls = "initial-advertise-peer-urls";
     public const string InitialCluster = "initial-cluster";
@@ -89,6 +92,9 @@ internal static class ServeSettings
         new(ListenS3Urls, "URLS",
             "Addresses to listen on for S3 clients, comma-separated, e.g. http://127.0.0.1:9000. Set it on all "
             + "members or on none."),
+        new(S3Domains, "NAMES",
+            "The host names of the endpoints that S3 clients use, comma-separated, e.g. s3.example.com. A request to "
+            + "BUCKET.NAME goes to that bucket. localhost and the hosts of advertise-client-urls always count."),
         new(S3CollectInterval, "TIME",
             "How often the object store repairs and collects chunks. Deleted content stays at least this long. "
             + "[default: 10m]"),
@@ -100,6 +106,10 @@ internal static class ServeSettings
         new(ZeoPackGc, "true|false",
             "Whether packing removes objects that the root does not reach; the same on every node. Use false if "
             + "databases refer to each other. [default: true]"),
+        new(ZeoReadOnly, ServeSetting.Switch, "This node serves only ZEO clients that register for reading."),
+        new(ZeoTransactionTimeout, "TIME",
+            "A ZEO client of this node loses its transaction if it does not finish in this time after its vote. "
+            + "[default: 5m]"),
         new(InitialAdvertisePeerUrls, "URL",
             "The address under which other nodes reach this one. "
             + "[default: its entry in initial-cluster, or listen-peer-urls]"),
