@@ -36,7 +36,13 @@ internal sealed class SampleProgram : IAsyncDisposable
     public static SampleProgram Start(params IEnumerable<string> arguments)
     {
         RunningCommand.Need("python3", "python3-zmq");
-        var start = new ProcessStartInfo("/usr/bin/python3", ["-u", .. arguments])
+        return StartOther("/usr/bin/python3", ["-u", .. arguments]);
+    }
+
+    /// <summary>Starts any program.</summary>
+    public static SampleProgram StartOther(string program, IEnumerable<string> arguments)
+    {
+        var start = new ProcessStartInfo(program, arguments)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

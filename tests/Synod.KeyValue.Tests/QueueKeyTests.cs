@@ -1,5 +1,5 @@
 using System.Text;
-using Synod.KeyValue.Coordination;
+using Synod.Coordination;
 
 namespace Synod.KeyValue.Tests;
 

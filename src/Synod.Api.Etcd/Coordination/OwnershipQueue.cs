@@ -1,8 +1,8 @@
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Leases;
+using Synod.Coordination;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
-using Synod.KeyValue.Coordination;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Reads;

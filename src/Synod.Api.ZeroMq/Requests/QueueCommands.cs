@@ -1,7 +1,7 @@
 using System.Text;
+using Synod.Coordination;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
-using Synod.KeyValue.Coordination;
 using Synod.KeyValue.Outcomes;
 
 namespace Synod.Api.ZeroMq.Requests;

@@ -1,5 +1,5 @@
+using Synod.Coordination;
 using Synod.KeyValue;
-using Synod.KeyValue.Coordination;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Watches;
 

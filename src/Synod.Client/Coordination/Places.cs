@@ -1,6 +1,6 @@
 using System.Text;
 using Synod.Client.Leases;
-using Synod.KeyValue.Coordination;
+using Synod.Coordination;
 
 namespace Synod.Client.Coordination;
 

@@ -2,7 +2,10 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 
-namespace Synod.KeyValue.Coordination;
+// In the client library, a namespace Synod.KeyValue would hide etcd's message KeyValue.
+#pragma warning disable IDE0130
+namespace Synod.Coordination;
+#pragma warning restore IDE0130
 
 /// <summary>
 /// The keys in the queue of a lock or an election. Each candidate has a key <c>NAME/ENDING</c> with a lease, and the
