@@ -61,6 +61,7 @@ public sealed class PersistentSet<T> : IAsyncEnumerable<T>, IStoredReference<Per
             return false;
         }
         member.Memberships.Remove(membership);
+        content.DropIndexesUnknownTo(member);
         await TreeOf(content).RemoveAsync(membership.Id, cancellationToken).ConfigureAwait(false);
         await membership.RemoveAsync(content, member, cancellationToken).ConfigureAwait(false);
         return true;

@@ -10,6 +10,18 @@ internal sealed class SetContent
 
     /// <summary>The trees of the indexes by the names of the properties.</summary>
     public required Dictionary<string, Tracked> Indexes { get; set; }
+
+    /// <summary>
+    /// Drops the indexes that the class of a changed member does not have, because this program cannot keep them up to
+    /// date. Otherwise the queries of a newer program would miss the change.
+    /// </summary>
+    /// <returns>Whether there were any.</returns>
+    public bool DropIndexesUnknownTo(Tracked member)
+    {
+        var unknown = Indexes.Keys.Except(PropertyIndex.Of(member.Value!.GetType()).Keys).ToList();
+        unknown.ForEach(name => Indexes.Remove(name));
+        return unknown.Count > 0;
+    }
 }
 
 /// <summary>An object is in a set. Its record says so, because its properties can be changed without the set.</summary>

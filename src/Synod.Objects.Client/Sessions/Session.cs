@@ -123,7 +123,9 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
         {
             changes = FindChanges();
         }
-        while (await RefreshIndexesAsync(cancellationToken).ConfigureAwait(false));
+        while (await RefreshIndexesAsync(cancellationToken).ConfigureAwait(false)
+            || await DropUnknownIndexesAsync(changes.Select(static change => change.Object), cancellationToken)
+                .ConfigureAwait(false));
 
         if (changes.Count > 0)
         {
@@ -153,6 +155,21 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
             }
         }
         IsCommitted = true;
+    }
+
+    /// <returns>Whether a set has changed.</returns>
+    private static async Task<bool> DropUnknownIndexesAsync(IEnumerable<Tracked> changed, CancellationToken cancellationToken)
+    {
+        var hasChanged = false;
+        foreach (var member in changed)
+        {
+            foreach (var membership in member.Memberships)
+            {
+                var set = await membership.Set.TryLoadAsync(typeof(SetContent), cancellationToken).ConfigureAwait(false);
+                hasChanged |= set is SetContent content && content.DropIndexesUnknownTo(member);
+            }
+        }
+        return hasChanged;
     }
 
     /// <summary>Stores records. If others have changed the same parts of collections, the changes are merged.</summary>
