@@ -1,5 +1,6 @@
 using System.Text;
 using Synod.Api.S3.Bodies;
+using Synod.Blobs.Metadata;
 
 namespace Synod.Api.S3.Tests;
 
@@ -51,6 +52,30 @@ public sealed class MultipartChecksumTests(RunningStore store) : IClassFixture<R
         var swapped = upload.List.Replace(SumOf("crc32", Parts[1]), SumOf("crc32", Parts[0]), StringComparison.Ordinal);
         Assert.Equal("400 InvalidPart", await CompleteAsync(upload with { List = swapped }));
         Assert.Equal("200", await CompleteAsync(upload));
+    }
+
+    [Theory]
+    [InlineData(true, "200")]
+    [InlineData(false, "503 ServiceUnavailable")]
+    public async Task A_part_is_read_again_only_if_its_upload_has_not_verified_the_checksum(bool isKnown, string outcome)
+    {
+        var upload = await UploadAsync("crc32");
+        var catalog = store.Blobs.Catalog;
+        var key = (await catalog.ReadBucketAsync(upload.Path.Split('/')[1]))!.KeyOf("k");
+        // Each part gets a blob that does not exist, so that a read fails.
+        await catalog.UpdateAsync(key, record => record.With(record.Multiparts[0] with
+        {
+            Parts =
+            [
+                .. record.Multiparts[0].Parts.Select(part => part with
+                {
+                    Extent = new Extent((ulong)part.Number, part.Extent.Size),
+                    ChecksumFingerprint = isKnown ? part.ChecksumFingerprint : 0,
+                }),
+            ],
+        }));
+        var whole = $"x-amz-checksum-crc32: {SumOf("crc32", string.Concat(Parts))}";
+        Assert.Equal(outcome, await CompleteAsync(upload, whole));
     }
 
     private static string SumOf(string algorithm, string content) => SumOf(algorithm, Encoding.ASCII.GetBytes(content));

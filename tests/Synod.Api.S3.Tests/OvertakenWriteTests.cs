@@ -68,6 +68,20 @@ public sealed class OvertakenWriteTests
             (await other.ReadAsync(Key)).Versions.Select(version => version.Id));
     }
 
+    [Fact]
+    public async Task A_completion_keeps_the_old_version_if_versioning_is_enabled_meanwhile()
+    {
+        var other = await CreateAsync(Bucket with { Versioning = Versioning.Enabled });
+        var part = new Part(1, new Extent(1, 0), new string('0', 32), Bucket.Created);
+        await other.UpdateAsync(Key, record => record.With(new Multipart(Old with { UploadId = "u" }, [part])));
+        using var call = Calls.Of("POST", "/b/k?uploadId=u", store: NewNode());
+        using var body = new MemoryStream(
+            Encoding.UTF8.GetBytes($"<C><Part><PartNumber>1</PartNumber><ETag>{part.ETag}</ETag></Part></C>"));
+        (call.Http.Request.Body, call.Http.Request.ContentLength) = (body, body.Length);
+        await MultipartOperations.CompleteAsync(call, Bucket, Key);
+        Assert.Equal(2, (await other.ReadAsync(Key)).Versions.Count);
+    }
+
     private BlobNode NewNode(double metadataFill = 0) => new(
         new BlobOptions(),
         new(default, _registers, null!, null!, () => null, 1, () => { }) { MetadataFill = () => metadataFill });

@@ -65,6 +65,7 @@ internal static class MultipartOperations
         var checksums = new MultipartChecksums(call, key, request);
         // A part that is replaced after this check no longer has the listed entity tag.
         var verified = checksums.AreStated ? await checksums.VerifyAsync(PartsIn(await call.Catalog.ReadAsync(key))) : [];
+        bucket = await PutOperations.RefreshAsync(call, bucket);
         var after = await call.Catalog.UpdateAsync(key, record =>
         {
             if (record.Versions.FirstOrDefault(IsResult) is { } completed)

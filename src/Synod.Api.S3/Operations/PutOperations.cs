@@ -66,6 +66,12 @@ internal static class PutOperations
     public static ObjectVersion NewVersion(S3Call call, Bucket bucket) =>
         new(bucket.Versioning == Versioning.Enabled ? call.NewId() : ObjectVersion.NullId, call.Now);
 
+    /// <summary>
+    /// A request can take hours. If versioning was enabled meanwhile, it must not replace the old version.
+    /// </summary>
+    public static async Task<Bucket> RefreshAsync(S3Call call, Bucket bucket) =>
+        await call.Catalog.ReadBucketAsync(bucket.Name) is { } current && current.Id == bucket.Id ? current : bucket;
+
     /// <summary>Adds the whole content to an upload, and verifies it.</summary>
     public static async Task<Extent> UploadAsync(S3Call call, BlobUpload upload, ContentSource content)
     {
@@ -125,11 +131,9 @@ internal static class PutOperations
     private static async Task CommitAsync(
         S3Call call, Bucket bucket, BlobUpload upload, ObjectVersion version, CopySource? sourceInSameKey = null)
     {
-        // An upload can take hours. If versioning was enabled meanwhile, it must not replace the old version.
-        if (version is { Id: ObjectVersion.NullId, Extents.Count: > 0 }
-            && await call.Catalog.ReadBucketAsync(bucket.Name) is { } current && current.Id == bucket.Id)
+        if (version is { Id: ObjectVersion.NullId, Extents.Count: > 0 })
         {
-            version = version with { Id = NewVersion(call, current).Id };
+            version = version with { Id = NewVersion(call, await RefreshAsync(call, bucket)).Id };
         }
         await upload.CommitAsync(record =>
         {
