@@ -13,6 +13,10 @@ public sealed class DisposalTests
         TaskCompletionSource registered = new(), released = new();
         await using var server = new ScriptedServer(async (request, send) =>
         {
+            if (request is [_])
+            {
+                return true; // The subscription of the key gets no update.
+            }
             await (request[0] == "keep" ? registered.Task : Task.CompletedTask);
             await send(request[0] == "keep" ? Refusal(request, "not-done", "expired") : Done(request, 1, 2));
             return true;

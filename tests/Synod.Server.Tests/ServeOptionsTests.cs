@@ -332,6 +332,21 @@ public sealed class ServeOptionsTests
         Assert.Equal(written, url.ToString());
     }
 
+    [Fact]
+    public void The_settings_of_S3_and_ZEO_clients_are_read()
+    {
+        var options = ReadGood(new()
+        {
+            ["s3-domains"] = "s3.example.com, storage",
+            ["zeo-read-only"] = "true",
+            ["zeo-transaction-timeout"] = "30s",
+        });
+        Assert.Equal(["s3.example.com", "storage"], options.S3Domains);
+        Assert.Equal((true, TimeSpan.FromSeconds(30)), (options.ZeoReadOnly, options.ZeoTransactionTimeout));
+        Assert.Contains(
+            "without a port", Assert.Single(ReadBad(new() { ["s3-domains"] = "s3:9000" })), StringComparison.Ordinal);
+    }
+
     private static string Cluster(int count) =>
         string.Join(',', Enumerable.Range(1, count).Select(i => $"n{i}=http://10.0.0.{i}:2380"));
 

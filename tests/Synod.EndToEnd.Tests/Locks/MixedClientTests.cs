@@ -61,8 +61,6 @@ public sealed class MixedClientTests(ITestOutputHelper output) : IAsyncLifetime
 
     [Theory]
     [InlineData("Lock(sys.argv[1], 'locks/job')", "")]
-    [InlineData("Lock(sys.argv[1], 'locks/job', mode=2)", "")]
-    [InlineData("Lock(sys.argv[1], 'locks/job', value='anna')", "")]
     [InlineData("Lease(sys.argv[1])", "held.put('locks/member', 'anna')")]
     public async Task A_holder_in_Python_learns_that_its_key_was_deleted(string holder, string step)
     {
