@@ -27,7 +27,8 @@ public static class SubtreeFollower
 
     /// <summary>Returns the changes after the revision of a copy.</summary>
     internal static async IAsyncEnumerable<KeyUpdate> ContinueAsync(
-        ZeroMqClient client, Frame prefix, SubtreeCopy copy, [EnumeratorCancellation] CancellationToken cancellationToken)
+        ZeroMqClient client, Frame prefix, SubtreeCopy copy,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(client);
         List<KeyUpdate> changes = [];

@@ -8,7 +8,8 @@ public interface ILocks
     /// the holder waits too.
     /// </summary>
     /// <param name="name">
-    /// The name of the lock, for example <c>locks/orders/42</c>. Its keys lie below the name, so keep it apart from data.
+    /// The name of the lock, for example <c>locks/orders/42</c>. Its keys lie below the name, so keep it apart from
+    /// data.
     /// </param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The lock. Dispose it to unlock.</returns>

@@ -93,6 +93,7 @@ public sealed class HostNameTests(RunningStore store) : IClassFixture<RunningSto
         Assert.Equal("200", (await store.SendAsync($"PUT http://s3/{bucket}/a/../b%20c", "content")).Outcome);
         Assert.Equal("content", await store.ReadAsync($"/{bucket}/a/../b%20c"));
         var host = $"{bucket}.localhost:9000";
-        Assert.Equal("a/../b c", (await store.SendAsync($"GET http://{host}?prefix=a/", "", $"Host: {host}")).Element("Key"));
+        Assert.Equal(
+            "a/../b c", (await store.SendAsync($"GET http://{host}?prefix=a/", "", $"Host: {host}")).Element("Key"));
     }
 }

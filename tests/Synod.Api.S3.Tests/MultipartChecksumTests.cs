@@ -19,10 +19,12 @@ public sealed class MultipartChecksumTests(RunningStore store) : IClassFixture<R
         var (name, right) = ($"x-amz-checksum-{algorithm}", SumOf(algorithm, string.Concat(Parts)));
         var wrong = $"{name}: {SumOf(algorithm, "other")}";
         Assert.Equal("400 BadDigest", await CompleteAsync(upload, wrong));
-        Assert.Equal("400 BadDigest", await CompleteAsync(upload, $"{name}: {right}", "x-amz-checksum-type: COMPOSITE"));
+        Assert.Equal(
+            "400 BadDigest", await CompleteAsync(upload, $"{name}: {right}", "x-amz-checksum-type: COMPOSITE"));
         Assert.Equal("404 NoSuchKey", await store.ReadAsync(upload.Path));
         Assert.Equal("200", await CompleteAsync(upload, $"{name}: {right}", "x-amz-checksum-type: FULL_OBJECT"));
-        Assert.Equal(right, (await store.SendAsync($"HEAD {upload.Path}", "", "x-amz-checksum-mode: ENABLED")).Header(name));
+        Assert.Equal(
+            right, (await store.SendAsync($"HEAD {upload.Path}", "", "x-amz-checksum-mode: ENABLED")).Header(name));
 
         // A client repeats a completion whose answer it has missed.
         Assert.Equal("200", await CompleteAsync(upload, $"{name}: {right}"));
@@ -40,7 +42,8 @@ public sealed class MultipartChecksumTests(RunningStore store) : IClassFixture<R
         var name = $"x-amz-checksum-{algorithm}";
         Assert.Equal("400 BadDigest", await CompleteAsync(upload, $"{name}: {SumOf(algorithm, "other")}{count}"));
         Assert.Equal("400 BadDigest", await CompleteAsync(upload, $"{name}: {right}-3"));
-        Assert.Equal("400 BadDigest", await CompleteAsync(upload, $"{name}: {right}", "x-amz-checksum-type: FULL_OBJECT"));
+        Assert.Equal(
+            "400 BadDigest", await CompleteAsync(upload, $"{name}: {right}", "x-amz-checksum-type: FULL_OBJECT"));
         Assert.Equal("501 NotImplemented", await CompleteAsync(upload, "x-amz-checksum-xxhash3: AAAAAAAAAAA="));
         Assert.Equal("200", await CompleteAsync(upload, $"{name}: {right}{count}"));
     }
@@ -57,7 +60,8 @@ public sealed class MultipartChecksumTests(RunningStore store) : IClassFixture<R
     [Theory]
     [InlineData(true, "200")]
     [InlineData(false, "503 ServiceUnavailable")]
-    public async Task A_part_is_read_again_only_if_its_upload_has_not_verified_the_checksum(bool isKnown, string outcome)
+    public async Task A_part_is_read_again_only_if_its_upload_has_not_verified_the_checksum(
+        bool isKnown, string outcome)
     {
         var upload = await UploadAsync("crc32");
         var catalog = store.Blobs.Catalog;

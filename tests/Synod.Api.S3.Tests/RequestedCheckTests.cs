@@ -69,7 +69,8 @@ public sealed class RequestedCheckTests(RunningStore store) : IClassFixture<Runn
         string outcome, string query, string body, params string[] headers)
     {
         var line = $"PUT /{await store.NewBucketAsync()}/k{query}";
-        Assert.Equal(outcome, (await store.SendAsync(line, body, [.. headers, "x-amz-decoded-content-length: 9"])).Outcome);
+        Assert.Equal(
+            outcome, (await store.SendAsync(line, body, [.. headers, "x-amz-decoded-content-length: 9"])).Outcome);
     }
 
     [Fact]
@@ -94,7 +95,8 @@ public sealed class RequestedCheckTests(RunningStore store) : IClassFixture<Runn
         var copied = await store.SendAsync(
             $"PUT /{bucket}/k", "", $"x-amz-copy-source: {bucket}/source", "x-amz-checksum-algorithm: SHA256");
         var read = await store.SendAsync($"GET /{bucket}/k", "", "x-amz-checksum-mode: ENABLED");
-        Assert.Equal((sum, sum, content), (copied.Element("ChecksumSHA256"), read.Header("x-amz-checksum-sha256"), read.Body));
+        Assert.Equal(
+            (sum, sum, content), (copied.Element("ChecksumSHA256"), read.Header("x-amz-checksum-sha256"), read.Body));
     }
 
     [Fact]
@@ -102,7 +104,8 @@ public sealed class RequestedCheckTests(RunningStore store) : IClassFixture<Runn
     {
         await store.SendAsync(
             "PUT /tagged",
-            "<CreateBucketConfiguration><Tags><Tag><Key>a</Key><Value>b</Value></Tag></Tags></CreateBucketConfiguration>");
+            "<CreateBucketConfiguration><Tags><Tag><Key>a</Key><Value>b</Value></Tag></Tags>"
+            + "</CreateBucketConfiguration>");
         Assert.Equal("b", (await store.SendAsync("GET /tagged?tagging")).Element("Value"));
     }
 }

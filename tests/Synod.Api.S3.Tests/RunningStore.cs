@@ -9,7 +9,9 @@ using Synod.Hosting.Cluster;
 
 namespace Synod.Api.S3.Tests;
 
-/// <summary>A cluster of one node in this process, and a client that sends requests exactly as they are given.</summary>
+/// <summary>
+/// A cluster of one node in this process, and a client that sends requests exactly as they are given.
+/// </summary>
 public sealed class RunningStore : IAsyncLifetime
 {
     public const string AdvertisedName = "n1.synod.test";

@@ -24,7 +24,10 @@ public sealed class QueueKeyTests
     [Fact]
     public void The_written_forms_are_those_that_released_clients_recognize() => Assert.Equal(
         ["1f", "-1f", "1f-10", "1f-10r"],
-        [QueueKeys.EndingOf(31), QueueKeys.EndingOf(-31), QueueKeys.EndingOf(31, 10, false), QueueKeys.EndingOf(31, 10, true)]);
+        [
+            QueueKeys.EndingOf(31), QueueKeys.EndingOf(-31),
+            QueueKeys.EndingOf(31, 10, false), QueueKeys.EndingOf(31, 10, true),
+        ]);
 
     private static KeyRole RoleOf(string ending, long lease, string value) =>
         !QueueKeys.IsCandidate(Encoding.UTF8.GetBytes(ending), lease) ? KeyRole.Data

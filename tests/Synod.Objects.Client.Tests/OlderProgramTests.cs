@@ -9,7 +9,8 @@ public sealed class OlderProgramTests
     [InlineData("change", 0, 1)]
     [InlineData("add", 1, 1)]
     [InlineData("remove", 0, 0)]
-    public async Task A_query_sees_the_changes_of_a_program_that_does_not_know_its_index(string step, int oslo, int rome)
+    public async Task A_query_sees_the_changes_of_a_program_that_does_not_know_its_index(
+        string step, int oslo, int rome)
     {
         var newer = _database.Open<Shop<IndexedOrder>>();
         await newer.WriteAsync(shop => shop.Orders.AddAsync(new IndexedOrder { City = "Oslo" }));

@@ -13,7 +13,9 @@ internal abstract class ContentSource : IDisposable
 
     public string ETag => Convert.ToHexStringLower(_md5.GetCurrentHash());
 
-    /// <summary>A further checksum of the content. Set it before the first read; it is disposed with the content.</summary>
+    /// <summary>
+    /// A further checksum of the content. Set it before the first read; it is disposed with the content.
+    /// </summary>
     public Checksum? Checksum { get; set; }
 
     /// <summary>That checksum as a header, after the last read.</summary>

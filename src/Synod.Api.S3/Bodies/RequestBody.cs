@@ -47,7 +47,8 @@ internal sealed class RequestBody : ContentSource
             [_, _, ..] => throw S3Exception.Request("A request can have only one checksum x-amz-checksum-*."),
             [var name] when checksumIsOfBody => new(name),
             [] when checksumIsOfBody && call.Header("x-amz-sdk-checksum-algorithm") is { Length: > 0 } =>
-                throw S3Exception.Request("x-amz-sdk-checksum-algorithm needs a checksum in a header or in the trailer."),
+                throw S3Exception.Request(
+                    "x-amz-sdk-checksum-algorithm needs a checksum in a header or in the trailer."),
             _ => null,
         };
     }

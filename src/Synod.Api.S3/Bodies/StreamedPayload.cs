@@ -54,7 +54,8 @@ internal sealed class StreamedPayload(S3Call call, SignatureChain? signatures) :
             var (name, text) = RequestTarget.Split(await ReadLineAsync(), ':');
             trailer[name] = text.Trim();
         }
-        if (trailer.Keys.Any(name => Checksum.IsHeader(name) && !name.Equals(header, StringComparison.OrdinalIgnoreCase)))
+        if (trailer.Keys.Any(name => Checksum.IsHeader(name)
+            && !name.Equals(header, StringComparison.OrdinalIgnoreCase)))
         {
             throw S3Exception.Request("The trailer has a checksum that x-amz-trailer has not announced.");
         }

@@ -58,9 +58,12 @@ internal sealed class MultipartChecksums(S3Call call, ObjectKey key, XElement re
         .Where(static element => element.Value.Length > 0
             && element.Name.LocalName.StartsWith(Checksum.ElementPrefix, StringComparison.Ordinal))
         .Select(static element => new Field(
-            Checksum.Prefix + element.Name.LocalName[Checksum.ElementPrefix.Length..].ToLowerInvariant(), element.Value));
+            Checksum.Prefix + element.Name.LocalName[Checksum.ElementPrefix.Length..].ToLowerInvariant(),
+            element.Value));
 
-    /// <summary>A composite checksum is that of the parts' checksums. Only a CRC can cover the content itself.</summary>
+    /// <summary>
+    /// A composite checksum is that of the parts' checksums. Only a CRC can cover the content itself.
+    /// </summary>
     private Field[] Compare(Checksum composite, ulong whole, int count)
     {
         var (stated, type) = (call.Header(composite.Header), call.Header(Checksum.Prefix + "type"));

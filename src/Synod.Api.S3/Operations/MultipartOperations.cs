@@ -64,7 +64,9 @@ internal static class MultipartOperations
         var etag = ETagOf(request);
         var checksums = new MultipartChecksums(call, key, request);
         // A part that is replaced after this check no longer has the listed entity tag.
-        var verified = checksums.AreStated ? await checksums.VerifyAsync(PartsIn(await call.Catalog.ReadAsync(key))) : [];
+        var verified = checksums.AreStated
+            ? await checksums.VerifyAsync(PartsIn(await call.Catalog.ReadAsync(key)))
+            : [];
         bucket = await PutOperations.RefreshAsync(call, bucket);
         var after = await call.Catalog.UpdateAsync(key, record =>
         {
@@ -88,7 +90,8 @@ internal static class MultipartOperations
         var version = after.Versions.First(IsResult);
         await PutOperations.AcknowledgeAsync(call, bucket, version);
         await call.SendAsync(
-            "CompleteMultipartUploadResult", Names(key), Xml.Of("ETag", Xml.Quote(version.ETag)), Xml.Checksums(version),
+            "CompleteMultipartUploadResult", Names(key), Xml.Of("ETag", Xml.Quote(version.ETag)),
+            Xml.Checksums(version),
             Xml.Of("Location", $"{call.Http.Request.Scheme}://{call.Header("host")}{call.Target.RawPath}"));
 
         bool IsResult(ObjectVersion v) => v.UploadId.Length > 0 && v.UploadId == call.Target["uploadId"]

@@ -22,7 +22,9 @@ internal sealed class BucketHosts(IEnumerable<string> names)
     private readonly string[] _domains =
         [.. names.Append("localhost").Select(NameOf).Except([""]).OrderByDescending(static name => name.Length)];
 
-    /// <summary>Gives the target its bucket. Call it after authentication, because it shows which buckets exist.</summary>
+    /// <summary>
+    /// Gives the target its bucket. Call it after authentication, because it shows which buckets exist.
+    /// </summary>
     public async Task ResolveAsync(S3Call call)
     {
         var (host, target) = (call.Target.Authority ?? call.Header("host") ?? "", call.Target);

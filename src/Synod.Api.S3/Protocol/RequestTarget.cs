@@ -69,7 +69,9 @@ internal sealed class RequestTarget
 
     public string? this[string name] => Query.GetValueOrDefault(name);
 
-    /// <summary>Reads the target of a request line, which has the absolute form if the client expects a proxy.</summary>
+    /// <summary>
+    /// Reads the target of a request line, which has the absolute form if the client expects a proxy.
+    /// </summary>
     public static RequestTarget OfRequest(string raw)
     {
         if (raw.StartsWith('/') || raw.Split("://", 2) is not [_, var rest])
@@ -77,7 +79,10 @@ internal sealed class RequestTarget
             return new RequestTarget(raw);
         }
         var end = rest.AsSpan().IndexOfAny('/', '?') is >= 0 and var at ? at : rest.Length;
-        return new RequestTarget(rest[end..] is ['/', ..] ? rest[end..] : "/" + rest[end..]) { Authority = rest[..end] };
+        return new RequestTarget(rest[end..] is ['/', ..] ? rest[end..] : "/" + rest[end..])
+        {
+            Authority = rest[..end],
+        };
     }
 
     /// <summary>Makes the whole path the key. The signature still covers the path as it was sent.</summary>

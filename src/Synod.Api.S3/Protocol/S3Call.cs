@@ -89,7 +89,8 @@ internal sealed class S3Call(
 
     public async Task<Bucket> BucketAsync(string name) =>
         await Catalog.ReadBucketAsync(name) ?? throw (Target.HasBucketOfHost && name == Target.Bucket
-            ? S3Exception.NoSuchBucket($" The host name begins with {name}. Is the bucket in the path? {BucketHosts.Remedy}")
+            ? S3Exception.NoSuchBucket(
+                $" The host name begins with {name}. Is the bucket in the path? {BucketHosts.Remedy}")
             : S3Exception.NoSuchBucket());
 
     /// <summary>Waits until the node has memory for a transfer.</summary>

@@ -28,7 +28,9 @@ public sealed class ZeoDatabase(string name, TimeProvider? time = null)
     /// </summary>
     public bool IsReadOnly { get; init; }
 
-    /// <summary>A client of this node loses its transaction if it does not finish within this time after its vote.</summary>
+    /// <summary>
+    /// A client of this node loses its transaction if it does not finish within this time after its vote.
+    /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The time is not positive.</exception>
     public TimeSpan TransactionTimeout
     {

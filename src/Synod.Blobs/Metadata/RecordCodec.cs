@@ -101,7 +101,8 @@ internal static class RecordCodec
     private static Multipart ReadMultipart(ref ByteReader r)
     {
         var draft = ReadVersion(ref r);
-        var fingerprints = draft.Extents.ToLookup(static entry => entry.Blob, static entry => unchecked((ulong)entry.Size));
+        var fingerprints = draft.Extents
+            .ToLookup(static entry => entry.Blob, static entry => unchecked((ulong)entry.Size));
         var parts = Many(ref r, ReadPart)
             .Select(part => part with { ChecksumFingerprint = fingerprints[part.Extent.Blob].FirstOrDefault() });
         return new Multipart(draft with { Extents = [] }, [.. parts]);

@@ -18,7 +18,9 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
     /// <inheritdoc/>
     public long FencingToken => place.Revision;
 
-    /// <summary>Begins to watch the key, so that <see cref="Lost"/> is right also when it is read for the first time.</summary>
+    /// <summary>
+    /// Begins to watch the key, so that <see cref="Lost"/> is right also when it is read for the first time.
+    /// </summary>
     /// <param name="keys">The keys.</param>
     /// <param name="place">The key of the owner.</param>
     /// <param name="revision">A revision at which the key existed.</param>

@@ -44,7 +44,8 @@ internal sealed class Places(Requests requests, SharedLeases leases)
     public Task<Place> ReplaceAsync(string name, string member, StoredValue value, CancellationToken cancellation) =>
         CreateAsync(name, _ => member, isAlone: true, value, cancellation);
 
-    private static byte[] EndingOf(string name, KeyEntry entry) => Encoding.UTF8.GetBytes(entry.Key[(name.Length + 1)..]);
+    private static byte[] EndingOf(string name, KeyEntry entry) =>
+        Encoding.UTF8.GetBytes(entry.Key[(name.Length + 1)..]);
 
     private async Task<Place> CreateAsync(
         string name, Func<long, string> keyOf, bool isAlone, StoredValue value, CancellationToken cancellation)

@@ -17,7 +17,9 @@ namespace Synod.Coordination;
 /// </remarks>
 internal static class QueueKeys
 {
-    /// <summary>Servers choose lease ids with this many hexadecimal digits. Shorter endings are ordinary words.</summary>
+    /// <summary>
+    /// Servers choose lease ids with this many hexadecimal digits. Shorter endings are ordinary words.
+    /// </summary>
     private const int LeaseDigitsMin = 13;
     private const int LeaseDigitsMax = 16;
 
@@ -46,9 +48,12 @@ internal static class QueueKeys
     /// <param name="lease">The lease of the key.</param>
     public static bool IsCandidate(ReadOnlySpan<byte> ending, long lease) => IsNamedAfterLease(ending, lease)
         // A leader that resumes its election in a new session keeps the key that is named after the old lease.
-        || (lease != 0 && ending.Length is >= LeaseDigitsMin and <= LeaseDigitsMax && !ending.ContainsAnyExcept(Digits));
+        || (lease != 0 && ending.Length is >= LeaseDigitsMin and <= LeaseDigitsMax
+            && !ending.ContainsAnyExcept(Digits));
 
-    /// <summary>Whether a key is a candidate that still has its first lease. Data has such a key only by chance.</summary>
+    /// <summary>
+    /// Whether a key is a candidate that still has its first lease. Data has such a key only by chance.
+    /// </summary>
     public static bool IsNamedAfterLease(ReadOnlySpan<byte> ending, long lease)
     {
         if (!IsLeasedChild(ending, lease))

@@ -158,14 +158,16 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
     }
 
     /// <returns>Whether a set has changed.</returns>
-    private static async Task<bool> DropUnknownIndexesAsync(IEnumerable<Tracked> changed, CancellationToken cancellationToken)
+    private static async Task<bool> DropUnknownIndexesAsync(
+        IEnumerable<Tracked> changed, CancellationToken cancellationToken)
     {
         var hasChanged = false;
         foreach (var member in changed)
         {
             foreach (var membership in member.Memberships)
             {
-                var set = await membership.Set.TryLoadAsync(typeof(SetContent), cancellationToken).ConfigureAwait(false);
+                var set = await membership.Set.TryLoadAsync(typeof(SetContent), cancellationToken)
+                    .ConfigureAwait(false);
                 hasChanged |= set is SetContent content && content.DropIndexesUnknownTo(member);
             }
         }

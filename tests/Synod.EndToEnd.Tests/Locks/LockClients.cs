@@ -9,7 +9,9 @@ using Synod.Protocol.Etcd;
 
 namespace Synod.EndToEnd.Tests.Locks;
 
-/// <summary>One way to own a name. Its function waits for the name, and returns the function that releases it.</summary>
+/// <summary>
+/// One way to own a name. Its function waits for the name, and returns the function that releases it.
+/// </summary>
 internal sealed record LockClient(string Name, Func<string, Task<Func<ValueTask>>> AcquireAsync, bool IsShared = false);
 
 /// <summary>Every kind of client that takes locks or leads elections, connected to one node.</summary>
@@ -44,10 +46,14 @@ internal sealed class LockClients(NodeUnderTest node, string zeroMqUrl) : IAsync
         new("ZeroMQ campaign", CampaignOverZeroMqAsync),
     ];
 
-    public IReadOnlyList<LockClient> Services => [new("service Lock", LockAsync), new("service Election", CampaignAsync)];
+    public IReadOnlyList<LockClient> Services =>
+        [new("service Lock", LockAsync), new("service Election", CampaignAsync)];
 
     public IReadOnlyList<LockClient> Etcdctl =>
-        [new("etcdctl lock", name => RunAsync("lock", name)), new("etcdctl elect", name => RunAsync("elect", name, "ben"))];
+    [
+        new("etcdctl lock", name => RunAsync("lock", name)),
+        new("etcdctl elect", name => RunAsync("elect", name, "ben")),
+    ];
 
     private SynodSynchronizationProvider Provider => new(Client, prefix: "");
 
@@ -109,10 +115,11 @@ internal sealed class LockClients(NodeUnderTest node, string zeroMqUrl) : IAsync
     private async Task<Func<ValueTask>> CampaignAsync(string name)
     {
         var service = new Election.ElectionClient(_channel);
-        var won = await service.CampaignAsync(new() { Name = ByteString.CopyFromUtf8(name), Lease = await GrantAsync() });
+        var won = await service.CampaignAsync(
+            new() { Name = ByteString.CopyFromUtf8(name), Lease = await GrantAsync() });
         // Clients of the JSON API often name only the key and its revision.
         await service.ProclaimAsync(
-            new() { Leader = new() { Key = won.Leader.Key, Rev = won.Leader.Rev }, Value = ByteString.CopyFromUtf8("dora") });
+            new() { Leader = new() { Key = won.Leader.Key, Rev = won.Leader.Rev }, Value = won.Leader.Name });
         return async () => await service.ResignAsync(new() { Leader = won.Leader });
     }
 

@@ -53,7 +53,8 @@ public sealed class MixedClientTests(ITestOutputHelper output) : IAsyncLifetime
                 var name = $"{next.Name} after {key}".Replace('/', '|');
                 await _clients.PutAsync($"{name}/{key.Ending}", key.Value, key.Lease);
                 return await FollowAsync(
-                    name, next, mustWait: key.Role == KeyRole.Exclusive || (key.Role == KeyRole.Shared && !next.IsShared),
+                    name, next,
+                    mustWait: key.Role == KeyRole.Exclusive || (key.Role == KeyRole.Shared && !next.IsShared),
                     async () => (await _clients.Client.Keys.DeleteAsync($"{name}/{key.Ending}")).EnsureDone());
             });
         }));
