@@ -6,7 +6,9 @@ using Xunit.Abstractions;
 namespace Synod.EndToEnd.Tests.Locks;
 
 /// <summary>Clients of different kinds use the same lock.</summary>
+#pragma warning disable CA1001 // xUnit calls DisposeAsync.
 public sealed class MixedClientTests(ITestOutputHelper output) : IAsyncLifetime
+#pragma warning restore CA1001
 {
     private readonly string _sockets = Directory.CreateTempSubdirectory("synod-locks-").FullName;
     private TestCluster _cluster = null!;
