@@ -6,13 +6,14 @@ namespace Synod.EndToEnd.Tests;
 internal sealed class SampleProgram : IAsyncDisposable
 {
     private readonly Process _process;
+    private readonly bool _hasChildren;
     private readonly List<string> _lines = [];
     private readonly Task _reading;
     private readonly Task<string> _errors;
 
-    private SampleProgram(Process process)
+    private SampleProgram(Process process, bool hasChildren)
     {
-        _process = process;
+        (_process, _hasChildren) = (process, hasChildren);
         _reading = ReadAsync();
         _errors = process.StandardError.ReadToEndAsync();
     }
@@ -36,11 +37,11 @@ internal sealed class SampleProgram : IAsyncDisposable
     public static SampleProgram Start(params IEnumerable<string> arguments)
     {
         RunningCommand.Need("python3", "python3-zmq");
-        return StartOther("/usr/bin/python3", ["-u", .. arguments]);
+        return StartOther("/usr/bin/python3", ["-u", .. arguments], hasChildren: true);
     }
 
-    /// <summary>Starts any program.</summary>
-    public static SampleProgram StartOther(string program, IEnumerable<string> arguments)
+    /// <summary>Starts any program. The search for children makes its end slow.</summary>
+    public static SampleProgram StartOther(string program, IEnumerable<string> arguments, bool hasChildren = false)
     {
         var start = new ProcessStartInfo(program, arguments)
         {
@@ -49,7 +50,7 @@ internal sealed class SampleProgram : IAsyncDisposable
         };
         start.Environment["PYTHONPATH"] = Samples;
         start.Environment["PYTHONDONTWRITEBYTECODE"] = "1";
-        return new SampleProgram(Process.Start(start)!);
+        return new SampleProgram(Process.Start(start)!, hasChildren);
     }
 
     /// <summary>Waits until it has printed a number of lines.</summary>
@@ -71,7 +72,7 @@ internal sealed class SampleProgram : IAsyncDisposable
     /// <summary>kill -9.</summary>
     public async Task KillAsync()
     {
-        _process.Kill(entireProcessTree: true);
+        _process.Kill(entireProcessTree: _hasChildren);
         await _process.WaitForExitAsync();
     }
 
