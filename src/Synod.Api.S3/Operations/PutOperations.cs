@@ -31,7 +31,7 @@ internal static class PutOperations
     public static async Task CopyAsync(S3Call call, Bucket bucket, ObjectKey key)
     {
         var source = await CopySource.FindAsync(call);
-        var (old, replaces) = (source.Version, call.Header("x-amz-metadata-directive") == "REPLACE");
+        var (old, replaces) = (source.Version, Replaces(call, "x-amz-metadata-directive"));
         if (source.Key == key && !replaces && !source.NamesVersion)
         {
             throw S3Exception.Request("A copy of an object onto itself must replace the metadata.");
@@ -39,11 +39,12 @@ internal static class PutOperations
         var version = NewVersion(call, bucket) with
         {
             Headers = replaces ? ObjectHeaders.Read(call) : old.Headers,
-            Tags = call.Header("x-amz-tagging-directive") == "REPLACE" ? TagOperations.Read(call) : old.Tags,
+            Tags = Replaces(call, "x-amz-tagging-directive") ? TagOperations.Read(call) : old.Tags,
         };
         using var content = await source.OpenAsync(call);
+        content.Checksum = Checksum.Requested(call);
         using var upload = call.Store.NewUpload(key);
-        if (old is { UploadId: "", Extents: [{ Size: > 0 } extent] })
+        if (content.Checksum is null && old is { UploadId: "", Extents: [{ Size: > 0 } extent] })
         {
             await upload.ShareAsync(await call.Store.ChunksOfAsync(source.Key, extent.Blob));
             version = version with { ETag = old.ETag, Extents = [extent with { Blob = upload.Blob }] };
@@ -52,13 +53,24 @@ internal static class PutOperations
         {
             version = await StoreAsync(call, upload, version, content);
         }
+        if (content.Checksums is [var checksum])
+        {
+            version = version with { Headers = [.. version.Headers.Where(h => !Checksum.IsHeader(h.Name)), checksum] };
+        }
         await CommitAsync(call, bucket, upload, version, source.Key == key ? source : null);
         await call.SendAsync(
-            "CopyObjectResult", Xml.Of("ETag", Xml.Quote(version.ETag)), Xml.Of("LastModified", call.Now));
+            "CopyObjectResult", Xml.Of("ETag", Xml.Quote(version.ETag)), Xml.Of("LastModified", call.Now),
+            Xml.Checksums(version));
     }
 
     public static ObjectVersion NewVersion(S3Call call, Bucket bucket) =>
         new(bucket.Versioning == Versioning.Enabled ? call.NewId() : ObjectVersion.NullId, call.Now);
+
+    /// <summary>
+    /// A request can take hours. If versioning was enabled meanwhile, it must not replace the old version.
+    /// </summary>
+    public static async Task<Bucket> RefreshAsync(S3Call call, Bucket bucket) =>
+        await call.Catalog.ReadBucketAsync(bucket.Name) is { } current && current.Id == bucket.Id ? current : bucket;
 
     /// <summary>Adds the whole content to an upload, and verifies it.</summary>
     public static async Task<Extent> UploadAsync(S3Call call, BlobUpload upload, ContentSource content)
@@ -93,6 +105,13 @@ internal static class PutOperations
         }
     }
 
+    private static bool Replaces(S3Call call, string directive) => call.Header(directive) switch
+    {
+        "REPLACE" => true,
+        null or "" or "COPY" => false,
+        _ => throw S3Exception.Argument($"{directive} must be COPY or REPLACE."),
+    };
+
     private static async Task<ObjectVersion> StoreAsync(
         S3Call call, BlobUpload upload, ObjectVersion draft, ContentSource content)
     {
@@ -112,11 +131,9 @@ internal static class PutOperations
     private static async Task CommitAsync(
         S3Call call, Bucket bucket, BlobUpload upload, ObjectVersion version, CopySource? sourceInSameKey = null)
     {
-        // An upload can take hours. If versioning was enabled meanwhile, it must not replace the old version.
-        if (version is { Id: ObjectVersion.NullId, Extents.Count: > 0 }
-            && await call.Catalog.ReadBucketAsync(bucket.Name) is { } current && current.Id == bucket.Id)
+        if (version is { Id: ObjectVersion.NullId, Extents.Count: > 0 })
         {
-            version = version with { Id = NewVersion(call, current).Id };
+            version = version with { Id = NewVersion(call, await RefreshAsync(call, bucket)).Id };
         }
         await upload.CommitAsync(record =>
         {

@@ -9,9 +9,8 @@ internal static class Router
 {
     public static async Task RunAsync(S3Call call)
     {
-        ObjectHeaders.RefuseUnsupported(call);
-        Conditions.RefuseUnsupported(call);
-        if (call is { Method: "GET" or "HEAD", Target.Path: "/" })
+        RequestedChecks.Screen(call);
+        if (call is { Method: "GET" or "HEAD", Target: { Path: "/", Bucket: "" } })
         {
             await BucketOperations.ListAsync(call);
             return;
