@@ -1,0 +1,17 @@
+using Synod.Fuzz.Clients;
+using Synod.Fuzz.Files;
+using Synod.Fuzz.Peers;
+
+namespace Synod.Fuzz;
+
+internal static class FuzzTargets
+{
+    public static IReadOnlyList<FuzzTarget> All { get; } =
+    [
+        new Http2Target(), new GatewayTarget(), new RespTarget(), new ZmtpTarget(), new ZeoTarget(), new S3Target(),
+        new PickleTarget(), new FileStorageTarget(), new BoltTarget(),
+        new LinkTarget(), new LogTarget(), new RegistersTarget(), new ChunksTarget(),
+    ];
+
+    public static FuzzTarget? Find(string name) => All.FirstOrDefault(target => target.Name == name);
+}

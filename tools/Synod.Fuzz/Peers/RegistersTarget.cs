@@ -1,0 +1,82 @@
+using System.Text;
+using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Protocol;
+using Synod.Fuzz.Nodes;
+using Synod.Paxos;
+using Synod.Registers;
+using Synod.Registers.Requests;
+
+namespace Synod.Fuzz.Peers;
+
+/// <summary>The packets of registers, with the contents and the Redis commands in them.</summary>
+internal sealed class RegistersTarget : PeerTarget<RegistersNode>
+{
+    private static readonly string[] Requests =
+        ["set a 1", "incr a", "del a", "set b 2 px 100", "hset c f v", "read a", "read c", "scan ", "members"];
+
+    public override string Name => "registers";
+
+    public override string[] Assemblies => ["Synod.Paxos", "Synod.Contracts", "Synod.Registers"];
+
+    public override IEnumerable<byte[]> Seeds() =>
+    [
+        new Recording(this).Submit(1, 0, 1, 5, 7).ToInput(),
+        new Recording(this).Submit(2, 0, 1, 1, 5, 7).Submit(3, 1, 4).Submit(1, 1, 6).ToInput(),
+        new Recording(this).Submit(1, 0, 2).Submit(2, 3).Pass(4, times: 5).ToInput(),
+        new Recording(this).Connect(1, false).Submit(2, 0, 4).Connect(1, true).Submit(1, 5, 4).Pass(1).ToInput(),
+        new Recording(this).Submit(2, 0, 4).Submit(1, 8).Submit(2, 8).Submit(3, 8).Pass(4, times: 3).ToInput(),
+    ];
+
+    protected override RegistersNode Create(uint number, int members) => new(number, members, new RedisChanges());
+
+    protected override Task Submit(RegistersNode node, int request)
+    {
+        var text = Requests[request % Requests.Length];
+        var words = text.Split(' ').Select(static word => new ReadOnlyMemory<byte>(Encoding.ASCII.GetBytes(word))).ToList();
+        if (text == "members")
+        {
+            var first = Configuration.OfMajority(3);
+            node.Node.Configure(new Configuration(first.Number + 1, [.. first.Voters.Take(2)], QuorumSystem.Majority(2)), first);
+            return Task.CompletedTask;
+        }
+        node.Node.Submit(text.Split(' ')[0] switch
+        {
+            "read" => new Read(words[1]),
+            "scan" => new Scan(),
+            _ => new Change(words[1], Command.Of(2, 0, words).Bytes),
+        });
+        return Task.CompletedTask;
+    }
+
+    private sealed class Change(ReadOnlyMemory<byte> key, byte[] change) : ChangeRequest(key, change)
+    {
+        public override void Done(ReadOnlyMemory<byte> outcome)
+        {
+        }
+
+        public override void Fail(RegisterFailure failure)
+        {
+        }
+    }
+
+    private sealed class Read(ReadOnlyMemory<byte> key) : ReadRequest(key)
+    {
+        public override void Done(in RegisterView state)
+        {
+        }
+
+        public override void Fail(RegisterFailure failure)
+        {
+        }
+    }
+
+    private sealed class Scan() : ScanRequest(default, default, countMax: 2)
+    {
+        public override void Done(IReadOnlyList<ReadOnlyMemory<byte>> keys, ReadOnlyMemory<byte>? next) =>
+            Require(keys.Count <= CountMax, "a page has too many keys");
+
+        public override void Fail(RegisterFailure failure)
+        {
+        }
+    }
+}
