@@ -26,6 +26,7 @@ internal ref struct LongNumbers
     /// <param name="json">One complete and valid JSON value.</param>
     /// <param name="descriptor">The type of the message that the value encodes.</param>
     /// <param name="depthMax">A nesting limit that the value does not exceed.</param>
+    /// <exception cref="JsonException">The name of a field is not valid Unicode.</exception>
     public static string Quote(in ReadOnlySequence<byte> json, MessageDescriptor descriptor, int depthMax)
     {
         var numbers = new LongNumbers(json, depthMax);
@@ -69,12 +70,25 @@ internal ref struct LongNumbers
     {
         foreach (var field in message?.Fields.InDeclarationOrder() ?? [])
         {
-            if (_reader.ValueTextEquals(field.JsonName) || _reader.ValueTextEquals(field.Name))
+            if (NameIs(field.JsonName) || NameIs(field.Name))
             {
                 return field;
             }
         }
         return null;
+    }
+
+    private readonly bool NameIs(string name)
+    {
+        try
+        {
+            return _reader.ValueTextEquals(name);
+        }
+        catch (InvalidOperationException e)
+        {
+            // The reader notices half of a surrogate pair, such as \ud800, only when it decodes the name.
+            throw new JsonException(e.Message, e);
+        }
     }
 
     private static bool IsLong(FieldDescriptor? field) => field?.FieldType is

@@ -116,6 +116,8 @@ public sealed class GatewayTests : IAsyncLifetime
     [InlineData("""{"key":17}""")]
     [InlineData("""{"key":"YQ==","limit":"many"}""")]
     [InlineData("[]")]
+    [InlineData("""{"k\ud800ey":"YQ=="}""")]
+    [InlineData("""{"key":"YQ==","\udc00":1}""")]
     public async Task Invalid_messages_are_refused(string request)
     {
         using var response = await s_http.PostAsync(_api.Address + "/v3/kv/range", Body(request));
