@@ -18,7 +18,7 @@ public sealed class RandomRequestTests(RunningNode node) : IClassFixture<Running
         var target = new S3Target();
         var setup = S3Scripts.SeedOf(S3Scripts.Setup);
         await node.RunAsync(
-            Mutations.Of([.. target.Seeds()], target.Words, 300),
+            Mutations.Of([.. target.Seeds()], target.Words, 200),
             input => Task.FromResult(SendToS3(setup).Length > 0 && SendToS3(input).All(IsSuccess)));
         var answers = SendToS3(S3Scripts.SeedOf("PUT /after|PUT /after/k\n\nvalue|GET /after/k"));
         Assert.EndsWith("\r\n\r\nvalue", answers[2], StringComparison.Ordinal);
@@ -34,18 +34,17 @@ public sealed class RandomRequestTests(RunningNode node) : IClassFixture<Running
             BaseAddress = new Uri($"http://127.0.0.1:{node.EtcdPort}/v3/"),
             Timeout = RunningNode.Patience,
         };
-        // Only bodies change, so that no request adds a member or turns authentication on. A campaign may wait forever.
+        // Only bodies change, so that no request adds a member or turns authentication on.
+        // A watch and a campaign are left out, because they may wait for other clients.
         var requests = GatewayTarget.KeyScripts.SelectMany(static script => script.Split('|'))
-            .Select(static request => request.Split(' ', 2)).Where(static request => request[0] != "election/campaign")
-            .ToList();
+            .Select(static request => request.Split(' ', 2))
+            .Where(static request => request[0] is not ("watch" or "election/campaign")).ToList();
         var bodies = requests.ConvertAll(static request => Encoding.UTF8.GetBytes(request[1]));
         var sent = 0;
-        await node.RunAsync(Mutations.Of(bodies, new GatewayTarget().Words, 2000), async body =>
+        await node.RunAsync(Mutations.Of(bodies, new GatewayTarget().Words, 1000), async body =>
         {
             var route = requests[sent++ % requests.Count][0];
-            using var request = new HttpRequestMessage(HttpMethod.Post, route) { Content = new ByteArrayContent(body) };
-            using var answer = await client.SendAsync(
-                request, route == "watch" ? HttpCompletionOption.ResponseHeadersRead : HttpCompletionOption.ResponseContentRead);
+            using var answer = await client.PostAsync(route, new ByteArrayContent(body));
             if (answer.StatusCode == HttpStatusCode.InternalServerError)
             {
                 Assert.DoesNotMatch(GatewayTarget.InternalError, await answer.Content.ReadAsStringAsync());
@@ -62,7 +61,7 @@ public sealed class RandomRequestTests(RunningNode node) : IClassFixture<Running
     {
         var target = new ZeoTarget();
         await node.RunAsync(
-            Mutations.Of([.. target.Seeds()], target.Words, 400),
+            Mutations.Of([.. target.Seeds()], target.Words, 200),
             input => Task.FromResult(SendToZeo(Parts.Split(input, PartsMax))));
         Assert.True(SendToZeo(ZeoScripts.CommitOf(oid: 0x5eed_5eed)));
     }

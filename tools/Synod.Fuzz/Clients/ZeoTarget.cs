@@ -51,7 +51,7 @@ internal sealed class ZeoTarget : FuzzTarget
     /// <summary>Returns whether the server has neither sent an error nor closed the connection.</summary>
     private static bool Talk(LogNode node, ZeoApi api, List<byte[]> messages)
     {
-        using var client = new Client(node, api);
+        var client = new Client(node, api);
         client.Send(ZeoMessage.Greeting);
         foreach (var message in messages.Prepend(ZeoScripts.Register))
         {
@@ -73,19 +73,22 @@ internal sealed class ZeoTarget : FuzzTarget
 
     private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
-    private sealed class Client : DefaultConnectionContext, IDisposable
+    private sealed class Client : DefaultConnectionContext
     {
-        private static readonly PipeOptions Inline = new(null, PipeScheduler.Inline, PipeScheduler.Inline, 0, 0, useSynchronizationContext: false);
+        private static readonly PipeOptions Inline = new(
+            readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.Inline, pauseWriterThreshold: 0,
+            resumeWriterThreshold: 0, useSynchronizationContext: false);
 
         private readonly Pipe _requests = new(Inline);
         private readonly Pipe _answers = new(Inline);
+        private readonly CancellationTokenSource _closed = new();
         private readonly LogNode _node;
         private readonly Task _serving;
 
         public Client(LogNode node, ZeoApi api)
         {
-            Transport = new Duplex(_requests.Reader, _answers.Writer);
-            (_node, _serving) = (node, api.ServeAsync(this));
+            (Transport, ConnectionClosed, _node) = (new Duplex(_requests.Reader, _answers.Writer), _closed.Token, node);
+            _serving = api.ServeAsync(this);
         }
 
         public ZeoAnswers Answers { get; } = new();
@@ -124,6 +127,11 @@ internal sealed class ZeoTarget : FuzzTarget
             _node.Await(_serving, "the end of the connection");
         }
 
-        public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+        /// <summary>Like the HTTP server, it cancels the token on another thread.</summary>
+        public override void Abort(ConnectionAbortedException abortReason)
+        {
+            _ = _closed.CancelAsync();
+            _node.Wake();
+        }
     }
 }
