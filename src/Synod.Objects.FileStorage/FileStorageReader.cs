@@ -138,22 +138,29 @@ public sealed class FileStorageReader
         return true;
     }
 
+    /// <summary>Reads the place that a record without content refers to.</summary>
+    internal long ReadOlderPlace(long place)
+    {
+        Span<byte> bytes = stackalloc byte[RecordHeader.PlaceBytes];
+        return CheckOlder(place, BinaryPrimitives.ReadInt64BigEndian(ReadAt(place + RecordHeader.Bytes, bytes)));
+    }
+
+    /// <summary>
+    /// Returns the place that a record refers to, if it is 0 or before the record. So every chain of records ends.
+    /// </summary>
+    internal static long CheckOlder(long place, long older) =>
+        older == 0 || (older >= Signature.Length && older <= place - RecordHeader.Bytes) ? older : throw Damaged(place);
+
     /// <summary>Finds the content of a record that only has the place of an older one.</summary>
     private FileRecord ReadOlder(ulong oid, long place)
     {
         var dataTid = 0UL;
-        Span<byte> bytes = stackalloc byte[RecordHeader.PlaceBytes];
         while (true)
         {
-            var older = BinaryPrimitives.ReadInt64BigEndian(ReadAt(place + RecordHeader.Bytes, bytes));
+            var older = ReadOlderPlace(place);
             if (older == 0)
             {
                 return new FileRecord(oid, null, dataTid);
-            }
-            // An older record is always further ahead, so the search ends.
-            if (older < Signature.Length || older > place - RecordHeader.Bytes)
-            {
-                throw Damaged(place);
             }
             place = older;
             var header = ReadHeader(place);

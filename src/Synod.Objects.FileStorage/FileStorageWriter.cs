@@ -43,6 +43,11 @@ public sealed class FileStorageWriter
             LastTid = transaction.Tid;
             while (reader.TryReadHeader(out var header, out var place))
             {
+                FileStorageReader.CheckOlder(place, header.Previous);
+                if (header.DataBytes == 0)
+                {
+                    reader.ReadOlderPlace(place);
+                }
                 _newest[header.Oid] = place;
             }
         }
@@ -79,6 +84,7 @@ public sealed class FileStorageWriter
     }
 
     /// <summary>Adds a record to the transaction. The format has no empty contents: they count as deletions.</summary>
+    /// <exception cref="FileStorageException">An older record of the object is damaged.</exception>
     public void Add(in FileRecord record)
     {
         var data = record.Data.GetValueOrDefault();
@@ -143,7 +149,7 @@ public sealed class FileStorageWriter
             {
                 return header.Tid == record.DataTid && HasContent(place, header, record.Data) ? place : 0;
             }
-            place = header.Previous;
+            place = FileStorageReader.CheckOlder(place, header.Previous);
         }
         return 0;
     }
@@ -154,7 +160,8 @@ public sealed class FileStorageWriter
         Span<byte> older = stackalloc byte[RecordHeader.PlaceBytes];
         while (header.DataBytes == 0)
         {
-            place = BinaryPrimitives.ReadInt64BigEndian(ReadAt(place + RecordHeader.Bytes, older));
+            place = FileStorageReader.CheckOlder(
+                place, BinaryPrimitives.ReadInt64BigEndian(ReadAt(place + RecordHeader.Bytes, older)));
             if (place == 0)
             {
                 return expected is null;
@@ -162,6 +169,7 @@ public sealed class FileStorageWriter
             RecordHeader.TryRead(ReadAt(place, bytes), out header);
         }
         return expected is { } data && (ulong)data.Length == header.DataBytes
+            && place + RecordHeader.Bytes + data.Length <= Length
             && ReadAt(place + RecordHeader.Bytes, new byte[data.Length]).SequenceEqual(data.Span);
     }
 

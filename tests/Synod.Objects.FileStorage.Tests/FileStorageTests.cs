@@ -1,5 +1,7 @@
+using System.Buffers.Binary;
 using System.IO.Compression;
 using System.Text;
+using Synod.Objects.FileStorage.Format;
 
 namespace Synod.Objects.FileStorage.Tests;
 
@@ -108,6 +110,20 @@ public sealed class FileStorageTests
             }
         }
         Assert.True(refused > 1_000, $"{refused}");
+    }
+
+    [Theory]
+    [InlineData(16, 0)] // The previous record of the object.
+    [InlineData(16, long.MinValue)]
+    [InlineData(RecordHeader.Bytes, 0)] // The record that has the content.
+    [InlineData(RecordHeader.Bytes, 1000)]
+    public void A_file_with_a_record_that_refers_to_no_older_one_is_not_continued(int field, long distance)
+    {
+        var file = Write(Sample[..3]).ToArray();
+        var last = file.Length - sizeof(ulong) - RecordHeader.PlaceBytes - RecordHeader.Bytes;
+        Assert.Equal(3UL, new FileStorageWriter(new MemoryStream(file)).LastTid);
+        BinaryPrimitives.WriteInt64BigEndian(file.AsSpan(last + field), last + distance);
+        Assert.Throws<FileStorageException>(() => new FileStorageWriter(new MemoryStream(file)));
     }
 
     private static MemoryStream Write(FileRecord[][] transactions)

@@ -31,13 +31,9 @@ internal sealed class FileStorageTarget : FuzzTarget
 
     protected override bool Run(byte[] input)
     {
-        if (Read(input) is not { } tids)
-        {
-            Continue(input, null);
-            return false;
-        }
+        var tids = Read(input);
         Continue(input, tids);
-        return true;
+        return tids is not null;
     }
 
     /// <summary>The transactions of a file; null if the file is refused.</summary>
@@ -78,9 +74,9 @@ internal sealed class FileStorageTarget : FuzzTarget
             // The first record is an undo, for which the writer follows the chain of older records.
             Append(writer, ulong.MaxValue, [new(0, new byte[] { 1 }, DataTid: 1), new(1, new byte[] { 2 }, 0)]);
         }
-        catch (FileStorageException) when (tids is null)
+        catch (FileStorageException)
         {
-            return;
+            return; // The writer checks fields that the reader does not need.
         }
         Require(
             tids is null || Read(file.ToArray())?.SequenceEqual([.. tids, ulong.MaxValue]) == true,
