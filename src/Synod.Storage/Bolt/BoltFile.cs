@@ -175,9 +175,17 @@ public sealed class BoltFile
 
         public void VisitLeaf(BoltPage page, ElementVisitor visitor)
         {
+            var left = page.Bytes;
             for (var i = 0; i < page.Count; i++)
             {
                 var key = page.KeyAt(i);
+                var value = page.ValueAt(i);
+                // Otherwise a small file could have gigabytes of values.
+                left -= key.Length + value.Length;
+                if (left < 0)
+                {
+                    throw new BoltDamageException($"the elements of page {page.Id} overlap");
+                }
                 if (_lastKeyBytes >= 0 && key.SequenceCompareTo(_lastKey.AsSpan(0, _lastKeyBytes)) <= 0)
                 {
                     throw new BoltDamageException($"the keys of page {page.Id} are not in order");
@@ -188,7 +196,7 @@ public sealed class BoltFile
                 }
                 key.CopyTo(_lastKey);
                 _lastKeyBytes = key.Length;
-                visitor(page.FlagsAt(i), key, page.ValueAt(i));
+                visitor(page.FlagsAt(i), key, value);
             }
         }
 

@@ -31,6 +31,8 @@ internal readonly struct BoltPage
 
     public ulong Id { get; }
 
+    public int Bytes => _bytes.Length;
+
     /// <summary>Whether the elements are values; the elements of a branch are pages.</summary>
     public bool IsLeaf { get; }
 

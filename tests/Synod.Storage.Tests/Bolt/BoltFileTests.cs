@@ -95,6 +95,21 @@ public sealed class BoltFileTests
         Assert.Throws<BoltDamageException>(() => file.Visit(file.Buckets[0], (_, _) => { }));
     }
 
+    [Fact]
+    public void Elements_that_share_their_bytes_are_refused()
+    {
+        // A page of 2 MiB could otherwise hold 65,535 values of 1 MiB each.
+        var bytes = Write([BucketOf("b", 40, new byte[40])]);
+        var root = (int)new BoltFile(SourceOf(bytes), bytes.Length).Buckets[0].Root;
+        Assert.False(IsRefused(bytes, bytes.Length));
+        for (var i = 0; i < 40; i++)
+        {
+            var element = (root * PageBytes) + BoltFormat.PageHeaderBytes + (i * BoltFormat.ElementBytes);
+            BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(element + 12), 1000); // The length of the value.
+        }
+        Assert.True(IsRefused(bytes, bytes.Length));
+    }
+
     private static bool IsRefused(byte[] bytes, int length)
     {
         try
