@@ -7,7 +7,7 @@ using Synod.Fuzz.Clients;
 
 namespace Synod.Fuzz.Tests;
 
-/// <summary>Changed requests cause no internal error, no logged error and no hang, and the node serves afterwards.</summary>
+/// <summary>Changed requests cause no internal error, logged error or hang. The node serves afterwards.</summary>
 public sealed class RandomRequestTests(RunningNode node) : IClassFixture<RunningNode>
 {
     private const int PartsMax = 24;
@@ -89,7 +89,7 @@ public sealed class RandomRequestTests(RunningNode node) : IClassFixture<Running
         return [.. answers];
     }
 
-    /// <summary>Waits for the answer to each request. Returns false after an error or the end of the connection.</summary>
+    /// <summary>Waits for the answer to each request. Returns false after an error or a disconnection.</summary>
     private bool SendToZeo(IEnumerable<byte[]> messages)
     {
         using var connection = RunningNode.Connect(node.ZeoPort);

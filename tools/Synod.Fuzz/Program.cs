@@ -17,7 +17,8 @@ switch (args)
     case ["replay", var name, .. var files] when FuzzTargets.Find(name) is { } target:
         return files.Count(file => !Replay(target, file)) == 0 ? 0 : 1;
     default:
-        Console.Error.WriteLine("Usage: Synod.Fuzz list | prepare TARGET DIRECTORY | fuzz TARGET | replay TARGET FILE...");
+        Console.Error.WriteLine(
+            "Usage: Synod.Fuzz list | prepare TARGET DIRECTORY | fuzz TARGET | replay TARGET FILE...");
         return 2;
 }
 

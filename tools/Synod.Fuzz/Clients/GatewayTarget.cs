@@ -12,7 +12,7 @@ namespace Synod.Fuzz.Clients;
 /// <summary>Requests of the JSON gateway. Each part of the input is a route, a space and a body.</summary>
 internal sealed class GatewayTarget : FuzzTarget
 {
-    /// <summary>The status 500 alone is no finding: like etcd, the API also has it for refusals with the code 2.</summary>
+    /// <summary>The status 500 alone is no finding: as in etcd, refusals with the code 2 have it too.</summary>
     public const string InternalError = @"code"":13\b";
 
     private const int RequestsMax = 8;
@@ -24,15 +24,18 @@ internal sealed class GatewayTarget : FuzzTarget
     public static readonly string[] KeyScripts =
     [
         """kv/put {"key":"aw==","value":"dg==","prev_kv":true}|kv/compaction {"revision":2,"physical":true}""",
-        """kv/range {"key":"AA==","rangeEnd":"AA==","limit":"5","sort_order":"DESCEND","sort_target":3,"x":[1.5e3,null]}""",
-        """kv/txn {"compare":[{"key":"aw==","target":"MOD","mod_revision":9007199254740993}],"success":[{"request_put":"""
-            + """{"key":"\u0061w=="}}],"failure":[{"request_txn":{"success":[{"request_delete_range":{"key":"aw=="}}]}}]}""",
+        """kv/range {"key":"AA==","rangeEnd":"AA==","limit":"5","sort_order":"DESCEND","sort_target":3,"x":"""
+            + """[1.5e3,null]}""",
+        """kv/txn {"compare":[{"key":"aw==","target":"MOD","mod_revision":9007199254740993}],"success":"""
+            + """[{"request_put":{"key":"\u0061w=="}}],"failure":"""
+            + """[{"request_txn":{"success":[{"request_delete_range":{"key":"aw=="}}]}}]}""",
         """lease/grant {"TTL":60,"ID":7}|lease/keepalive {"ID":7} {"ID":"8"}|lease/timetolive {"ID":7,"keys":true}"""
             + """|lease/revoke {"ID":7}""",
         """watch {"create_request":{"key":"aw==","start_revision":1,"filters":["NOPUT",1],"watch_id":3}}"""
             + """{"progress_request":{}}{"cancel_request":{"watch_id":3}}""",
-        """lease/grant {"TTL":60,"ID":9}|election/campaign {"name":"ZQ==","lease":9,"value":"dg=="}|election/proclaim """
-            + """{"leader":{"name":"ZQ==","key":"ZS85","rev":2,"lease":9}}|lock/unlock {"key":"ZS85"}""",
+        """lease/grant {"TTL":60,"ID":9}|election/campaign {"name":"ZQ==","lease":9,"value":"dg=="}"""
+            + """|election/proclaim {"leader":{"name":"ZQ==","key":"ZS85","rev":2,"lease":9}}"""
+            + """|lock/unlock {"key":"ZS85"}""",
     ];
 
     private static readonly string[] ClusterScripts =
@@ -40,7 +43,8 @@ internal sealed class GatewayTarget : FuzzTarget
         """auth/role/add {"name":"r"}|auth/role/grant {"name":"r","perm":{"permType":"READ","key":"aw=="}}"""
             + """|auth/user/add {"name":"u","options":{"no_password":true}}|auth/user/grant {"user":"u","role":"r"}""",
         """maintenance/alarm {"action":"ACTIVATE","memberID":1,"alarm":"NOSPACE"}|maintenance/hashkv {"revision":1}""",
-        """cluster/member/update {"ID":"18446744073709551615","peerURLs":["http://n.invalid:1"]}|cluster/member/list """,
+        """cluster/member/update {"ID":"18446744073709551615","peerURLs":["http://n.invalid:1"]}"""
+            + """|cluster/member/list """,
     ];
 
     public override string Name => "gateway";

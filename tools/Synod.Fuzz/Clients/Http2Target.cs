@@ -11,8 +11,8 @@ using Synod.Protocol.Etcd.Http2;
 namespace Synod.Fuzz.Clients;
 
 /// <summary>
-/// The frames of a gRPC client, with HPACK and the protobuf messages of direct calls. Each part of the input is a frame,
-/// whose length is corrected unless its first byte is 0xFF.
+/// The frames of a gRPC client, with HPACK and the protobuf messages of direct calls. Each part of the input is a
+/// frame, whose length is corrected unless its first byte is 0xFF.
 /// </summary>
 internal sealed class Http2Target : FuzzTarget, IConnectionOwner
 {
@@ -46,7 +46,8 @@ internal sealed class Http2Target : FuzzTarget, IConnectionOwner
             Frame(FrameType.WindowUpdate, 0, 3, [0, 0, 1, 0]));
         yield return Parts.Join(settings, Frame(FrameType.Headers, Whole, 1, Head("Txn")), Data(1, txn));
         yield return Parts.Join(
-            settings, Frame(FrameType.Headers, FrameFlags.Padded | FrameFlags.Priority, 1, [1, 0, 0, 0, 0, 1, 0x3f, 9, 0]),
+            settings,
+            Frame(FrameType.Headers, FrameFlags.Padded | FrameFlags.Priority, 1, [1, 0, 0, 0, 0, 1, 0x3f, 9, 0]),
             // After the usual fields: one from the dynamic table, and an authority in Huffman code.
             Frame(FrameType.Continuation, Whole, 1, [.. Head("Compact"), 0xbe, 0x01, 0x84, 0x1c, 0x64, 0x89, 0x7f]),
             Frame(FrameType.Data, FrameFlags.Padded, 1, [1, 0, 0]), Frame(FrameType.RstStream, 0, 1, [0, 0, 0, 8]),
@@ -63,7 +64,7 @@ internal sealed class Http2Target : FuzzTarget, IConnectionOwner
     protected override bool Run(byte[] input)
     {
         var frames = Parts.Split(input, FramesMax);
-        foreach (var frame in frames.Where(static frame => frame is [not KeepsLength, ..] && frame.Length >= FrameHeader.Bytes))
+        foreach (var frame in frames.Where(static each => each.Length >= FrameHeader.Bytes && each[0] != KeepsLength))
         {
             (FrameHeader.Read(frame) with { Length = frame.Length - FrameHeader.Bytes }).Write(frame);
         }
@@ -109,7 +110,8 @@ internal sealed class Http2Target : FuzzTarget, IConnectionOwner
         return Convert.ToHexString(output);
     }
 
-    private (bool IsClosed, string ToKestrel) Serve(EtcdServer server, byte[] bytes, IEnumerable<ReadOnlyMemory<byte>> pieces)
+    private (bool IsClosed, string ToKestrel) Serve(
+        EtcdServer server, byte[] bytes, IEnumerable<ReadOnlyMemory<byte>> pieces)
     {
         var direct = server.Services.Direct;
         var splitter = new StreamSplitter(direct, Caller.Anonymous, this);
@@ -134,7 +136,7 @@ internal sealed class Http2Target : FuzzTarget, IConnectionOwner
             },
             "the end of the calls of a closed connection");
         CheckFrames(splitter.ToClient.Written);
-        Require(direct.Limits.Requests.FreeBytes == server.Options.RequestsBytesMax, "a closed connection holds memory");
+        Require(direct.Limits.Requests.FreeBytes == server.Options.RequestsBytesMax, "memory stays reserved");
         return result;
     }
 }

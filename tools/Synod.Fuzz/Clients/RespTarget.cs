@@ -5,7 +5,7 @@ using Synod.Registers;
 
 namespace Synod.Fuzz.Clients;
 
-/// <summary>The bytes of a Redis client. The commands on keys run on one register, so their options are parsed too.</summary>
+/// <summary>The bytes of a Redis client. Commands on keys run on one register, which parses their options.</summary>
 internal sealed class RespTarget : FuzzTarget
 {
     /// <summary>Each command can allocate a few MiB for a long value.</summary>
@@ -29,9 +29,9 @@ internal sealed class RespTarget : FuzzTarget
 
     public override IEnumerable<string> Words =>
     [
-        .. CommandTable.All.Where(static command => !command.IsInternal).Select(static command => $"\n{command.Name} k "),
-        " 9223372036854775807", " -9223372036854775808", " 2147483647", " -2147483648", " 1e308", " -inf", " nan", " -1",
-        " keepttl", " rev", " incr", " xx", "\r\n", "$-1\r\n",
+        .. CommandTable.All.Where(static each => !each.IsInternal).Select(static each => $"\n{each.Name} k "),
+        " 9223372036854775807", " -9223372036854775808", " 2147483647", " -2147483648", " 1e308", " -inf", " nan",
+        " -1", " keepttl", " rev", " incr", " xx", "\r\n", "$-1\r\n",
     ];
 
     public override IEnumerable<byte[]> Seeds() =>
@@ -93,7 +93,7 @@ internal sealed class RespTarget : FuzzTarget
         {
             return register;
         }
-        Require(result.Expiry != ExpiryChange.Set || result.TimeToLive > TimeSpan.Zero, "a time to live is not positive");
+        Require(result.Expiry != ExpiryChange.Set || result.TimeToLive > TimeSpan.Zero, "an expiry is not ahead");
         return new RegisterView(result.Payload, register.NextVersion, register.NextVersion + 1, result.Expiry switch
         {
             ExpiryChange.Set => result.TimeToLive,

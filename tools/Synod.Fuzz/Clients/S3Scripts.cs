@@ -21,8 +21,10 @@ internal static partial class S3Scripts
     public static string[] All { get; } =
     [
         "PUT /bkt/a%20b\ncontent-md5:kAFQmDzST7DWlj99KOF/cg==\nx-amz-meta-a:b\nx-amz-tagging:a=b&c=d\nif-none-match:*\n"
-            + "content-disposition:attachment; filename=\"\u00c3\u00a9\"\n\nabc|GET /bkt/a%20b?response-content-type=a/b",
-        "GET /bkt/old?partNumber=1\nif-modified-since:Tue, 01 Jan 2030 00:00:00 GMT|GET /bkt/old\nrange:bytes=2-5\nif-match:*",
+            + "content-disposition:attachment; filename=\"\u00c3\u00a9\"\n\nabc"
+            + "|GET /bkt/a%20b?response-content-type=a/b",
+        "GET /bkt/old?partNumber=1\nif-modified-since:Tue, 01 Jan 2030 00:00:00 GMT"
+            + "|GET /bkt/old\nrange:bytes=2-5\nif-match:*",
         Streamed + "UNSIGNED-PAYLOAD-TRAILER\n\n3\r\nabc\r\n0\r\nx-amz-checksum-crc32:NSRBwg==\r\n\r\n",
         Streamed + "AWS4-HMAC-SHA256-PAYLOAD-TRAILER\n\n3;chunk-signature=$SIG\r\nabc\r\n0;chunk-signature=$SIG\r\n"
             + "x-amz-checksum-crc32:NSRBwg==\r\nx-amz-trailer-signature:$SIG\r\n\r\n",
@@ -39,7 +41,8 @@ internal static partial class S3Scripts
             + "|GET /bkt?list-type=2&delimiter=/&prefix=&max-keys=1&encoding-type=url&start-after=a",
         "PUT /bkt?versioning\n\n<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
             + "|DELETE /bkt/old|GET /bkt?versions&key-marker=old&version-id-marker=$ID|DELETE /bkt/old?versionId=$ID",
-        "POST /bkt?delete\n\n<Delete><Quiet>false</Quiet><Object><Key>o&#108;d</Key><VersionId>null</VersionId></Object></Delete>",
+        "POST /bkt?delete\n\n<Delete><Quiet>false</Quiet>"
+            + "<Object><Key>o&#108;d</Key><VersionId>null</VersionId></Object></Delete>",
         $"PUT /bkt/old?tagging\n\n{Tags}|GET /bkt/old?tagging|PUT /bkt?tagging\n\n{Tags}|GET /",
     ];
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
@@ -18,7 +17,8 @@ internal sealed partial class S3Signer(string secret)
     private const string PayloadHeader = "x-amz-content-sha256";
 
     private readonly byte[] _key = Scope.Split('/').Aggregate(
-        Encoding.ASCII.GetBytes("AWS4" + secret), static (key, part) => HMACSHA256.HashData(key, Encoding.ASCII.GetBytes(part)));
+        Encoding.ASCII.GetBytes("AWS4" + secret),
+        static (key, part) => HMACSHA256.HashData(key, Encoding.ASCII.GetBytes(part)));
 
     [GeneratedRegex("SignedHeaders=([^,&]*)")]
     private static partial Regex SignedHeaders { get; }
@@ -33,28 +33,34 @@ internal sealed partial class S3Signer(string secret)
         {
             List<(string Name, string Value)> headers = [.. request.Headers, ("x-amz-date", Time)];
             headers.AddRange(request[PayloadHeader] is null ? [(PayloadHeader, "UNSIGNED-PAYLOAD")] : []);
-            var names = string.Join(';', headers.Select(static header => header.Name).Distinct().Order(StringComparer.Ordinal));
-            headers.Add(("authorization", $"{Algorithm} Credential=root/{Scope},SignedHeaders={names},Signature={Placeholder}"));
+            var names = string.Join(';', headers.Select(static header => header.Name)
+                .Distinct().Order(StringComparer.Ordinal));
+            headers.Add((
+                "authorization", $"{Algorithm} Credential=root/{Scope},SignedHeaders={names},Signature={Placeholder}"));
             request = request with { Headers = headers };
         }
         var signature = SignatureOf("", HashOf(Encoding.UTF8.GetBytes(Canonical(request))));
         return new S3Request(
-            request.Method, request.Target.Replace(Placeholder, signature, StringComparison.Ordinal),
-            [.. request.Headers.Select(h => (h.Name, h.Value.Replace(Placeholder, signature, StringComparison.Ordinal)))],
+            request.Method, Signed(request.Target),
+            [.. request.Headers.Select(header => (header.Name, Signed(header.Value)))],
             SignBody(request.Body, signature));
+
+        string Signed(string text) => text.Replace(Placeholder, signature, StringComparison.Ordinal);
     }
 
     private static string Canonical(S3Request request)
     {
         var target = request.Target.Split('?', 2);
-        var query = target.ElementAtOrDefault(1)?.Replace('+', ' ').Split('&', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        var query = target.ElementAtOrDefault(1)?.Replace('+', ' ')
+            .Split('&', StringSplitOptions.RemoveEmptyEntries) ?? [];
         var parameters = query.Select(static parameter => parameter.Split('=', 2).Append("")
                 .Select(static text => Uri.EscapeDataString(Uri.UnescapeDataString(text))).ToArray())
             .Where(static pair => pair[0] != "X-Amz-Signature").OrderBy(static pair => pair[0], StringComparer.Ordinal)
             .Select(static pair => $"{pair[0]}={pair[1]}");
         var names = SignedHeaders.Match(request["authorization"] ?? request.Target).Groups[1].Value;
-        var headers = names.Split(';').Select(name =>
-            $"{name}:{string.Join(' ', request[name]?.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries) ?? [])}\n");
+        var headers = from name in names.Split(';')
+                      let words = request[name]?.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)
+                      select $"{name}:{string.Join(' ', words ?? [])}\n";
         return string.Join(
             '\n', request.Method, target[0], string.Join('&', parameters), string.Concat(headers), names,
             request[PayloadHeader] ?? "UNSIGNED-PAYLOAD");
@@ -68,8 +74,9 @@ internal sealed partial class S3Signer(string secret)
             var rest = body.AsSpan(match.Index + match.Length);
             previous = match.Groups[1] is { Success: true, Value: var length }
                 ? SignatureOf("-PAYLOAD", $"{previous}\n{HashOf([])}\n" + HashOf(
-                    rest[..Math.Min(rest.Length, int.Parse(length, NumberStyles.HexNumber, CultureInfo.InvariantCulture))]))
-                : SignatureOf("-TRAILER", $"{previous}\n{HashOf(Encoding.Latin1.GetBytes(match.Groups[2].Value + "\n"))}");
+                    rest[..Math.Min(rest.Length, Convert.ToInt32(length, 16))]))
+                : SignatureOf(
+                    "-TRAILER", $"{previous}\n{HashOf(Encoding.Latin1.GetBytes(match.Groups[2].Value + "\n"))}");
             return match.Value.Replace(Placeholder, previous, StringComparison.Ordinal);
         }));
 

@@ -12,7 +12,7 @@ using Synod.KeyValue.Access;
 
 namespace Synod.Fuzz.Clients;
 
-/// <summary>Requests of S3 clients while authentication is on. Each part of the input is an <see cref="S3Request"/>.</summary>
+/// <summary>Requests of S3 clients while authentication is on. Each part of the input is a request.</summary>
 internal sealed class S3Target : FuzzTarget
 {
     private const int RequestsMax = 6;
@@ -25,10 +25,11 @@ internal sealed class S3Target : FuzzTarget
 
     public override IEnumerable<string> Words =>
     [
-        "%00", "%01", "%ff", "%ef%bf%bf", "%c3%a9", "&#1;", "9223372036854775807", "2147483648", "-1", "ffffffffffffffff",
-        "&continuation-token=", "&marker=", "&versionId=", "&part-number-marker=", "&response-expires=", "?acl",
-        "\nx-amz-checksum-sha256:", "\nx-amz-checksum-mode:ENABLED", "\nif-range:", "\nif-unmodified-since:", "\nexpires:",
-        "\nx-amz-copy-source-if-match:", "\nx-amz-storage-class:", "<![CDATA[", "<!DOCTYPE a>", "<?xml version=\"1.1\"?>",
+        "%00", "%01", "%ff", "%ef%bf%bf", "%c3%a9", "&#1;", "9223372036854775807", "2147483648", "-1",
+        "ffffffffffffffff", "&continuation-token=", "&marker=", "&versionId=", "&part-number-marker=",
+        "&response-expires=", "?acl", "\nexpires:", "<!DOCTYPE a>",
+        "\nx-amz-checksum-sha256:", "\nx-amz-checksum-mode:ENABLED", "\nif-range:", "\nif-unmodified-since:",
+        "\nx-amz-copy-source-if-match:", "\nx-amz-storage-class:", "<![CDATA[", "<?xml version=\"1.1\"?>",
     ];
 
     public override IEnumerable<byte[]> Seeds() => S3Scripts.All.Select(S3Scripts.SeedOf);
@@ -48,7 +49,8 @@ internal sealed class S3Target : FuzzTarget
             }
             var (status, answer) = Serve(store, api, users.Signer.Sign(request));
             Require(
-                status >= 400 || request["authorization"] is null || request.Target.Contains("access-key", StringComparison.Ordinal)
+                status >= 400 || request["authorization"] is null
+                    || request.Target.Contains("access-key", StringComparison.Ordinal)
                     || text.Contains(S3Signer.Placeholder, StringComparison.Ordinal),
                 "a request with a wrong signature is served");
             (id, isAccepted) = (S3Scripts.IdIn(answer) ?? id, isAccepted && status < 400);
@@ -68,13 +70,15 @@ internal sealed class S3Target : FuzzTarget
         var (response, body) = (http.Response, Encoding.UTF8.GetString(answer.ToArray()));
         Require(response.StatusCode != 500, body);
         // The HTTP server throws an exception for each of these.
-        Require(response.ContentLength is null || request.Method == "HEAD" || response.ContentLength == answer.Length, "a wrong length");
+        Require(
+            response.ContentLength is null || request.Method == "HEAD" || response.ContentLength == answer.Length,
+            "the body has another length than the stated one");
         Require(response.StatusCode is not (204 or 304) || answer.Length == 0, "a body with a status that allows none");
         var headers = string.Join('\t', response.Headers.Select(static header => $"{header.Key}:{header.Value}"));
         Require(!headers.Any(static c => c is (< ' ' and not '\t') or > '~'), $"a header cannot be sent: {headers}");
         if (response.StatusCode >= 400 && request.Method != "HEAD")
         {
-            using var reader = XmlReader.Create(new StringReader(body), new XmlReaderSettings { CheckCharacters = false });
+            using var reader = XmlReader.Create(new StringReader(body), new() { CheckCharacters = false });
             Require(reader.ReadToFollowing("Code"), "an error has no code");
         }
         return (response.StatusCode, $"{headers}\n{body}");
@@ -91,16 +95,19 @@ internal sealed class S3Target : FuzzTarget
             var options = new AuthenticationOptions { BcryptCost = AuthenticationOptions.BcryptCostMin };
             _authenticator = new Authenticator(Node.Store, options, StandingTime.Instance, _log);
             Host = new HttpHost(new HttpHostOptions { ListenUrls = [] }, _log, StandingTime.Instance);
+            var hash = _authenticator.Passwords.HashAsync("pw", default).GetAwaiter().GetResult();
             AccessChange[] changes =
             [
-                new(AccessAction.AddUser) { User = "root", Secret = _authenticator.Passwords.HashAsync("pw", default).Result },
-                new(AccessAction.AddRole) { Role = "root" }, new(AccessAction.GrantRole) { User = "root", Role = "root" },
+                new(AccessAction.AddUser) { User = "root", Secret = hash },
+                new(AccessAction.AddRole) { Role = "root" },
+                new(AccessAction.GrantRole) { User = "root", Role = "root" },
                 new(AccessAction.Enable),
             ];
             Array.ForEach(changes, change => Node.Await(Node.Submit(change.ToCommand()), "a change of users"));
             var store = new ObjectStoreNode { Beside = Node };
             using var api = ApiOf(store);
-            var login = S3Request.Parse($"POST /?access-key\nauthorization:Basic {Convert.ToBase64String("root:pw"u8)}");
+            var login = S3Request.Parse(
+                $"POST /?access-key\nauthorization:Basic {Convert.ToBase64String("root:pw"u8)}");
             Signer = new S3Signer(Serve(store, api, login!).Answer.Split('=')[^1].Trim());
         }
 

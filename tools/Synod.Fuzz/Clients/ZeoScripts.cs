@@ -26,11 +26,14 @@ internal static class ZeoScripts
             object[] restored = [OldTid, " ", "ann", "note", note, new object[] { new object[] { 0UL, record, 0UL } }];
             byte[][] commit = [begin, Tell("storea", 0UL, 0UL, record, 1), Tell("storea", 1UL, 0UL, record, 1), .. end];
             byte[][] restore =
-                [Tell("tpc_begin", 1, null, null, null, OldTid, " "), Tell("restorea", 0UL, OldTid, record, null, 1), .. end];
+            [
+                Tell("tpc_begin", 1, null, null, null, OldTid, " "), Tell("restorea", 0UL, OldTid, record, null, 1),
+                .. end,
+            ];
             var undoId = Convert.ToBase64String([(byte)(OldTid >> 56), 0, 0, 0, 0, 0, 0, 0]);
             return
             [
-                [.. commit, Call("loadBefore", 0UL, ulong.MaxValue), Call("loadSerial", 1UL, LastTid), Call("getTid", 0UL)],
+                [.. commit, Call("loadBefore", 0UL, ulong.MaxValue), Call("loadSerial", 1UL, LastTid)],
                 [.. commit, Call("history", 0UL, 2), Call("undoInfo", 0, -20, note), Call("getInvalidations", LastTid)],
                 [
                     .. commit, Call("iterator_start", null, null), Call("iterator_next", 0),
@@ -47,6 +50,7 @@ internal static class ZeoScripts
                     Tell("storeBlobEnd", 2UL, 0UL, record, 1), .. end, Call("sendBlob", 2UL, LastTid),
                 ],
                 [Call("new_oids", 2), Call("get_info"), Call("server_status"), begin, Call("tpc_abort", 1)],
+                [.. restore, Call("getTid", 0UL), Call("lastTransaction"), Call("ping")],
                 [Call("restoreTransactions", 0UL, new object[] { restored }), Call("copyTransactions", 0UL, 0)],
             ];
         }
@@ -55,11 +59,13 @@ internal static class ZeoScripts
     /// <summary>A transaction that creates an object.</summary>
     public static byte[][] CommitOf(ulong oid) =>
     [
-        Tell("tpc_begin", 1, null, null, null), Tell("storea", oid, 0UL, "N.N.", 1), Call("vote", 1), Call("tpc_finish", 1),
+        Tell("tpc_begin", 1, null, null, null), Tell("storea", oid, 0UL, "N.N.", 1),
+        Call("vote", 1), Call("tpc_finish", 1),
     ];
 
     /// <summary>Adds the length to a message.</summary>
-    public static byte[] Framed(byte[] message) => [0, 0, (byte)(message.Length >> 8), (byte)message.Length, .. message];
+    public static byte[] Framed(byte[] message) =>
+        [0, 0, (byte)(message.Length >> 8), (byte)message.Length, .. message];
 
     private static byte[] Call(string method, params object?[] arguments) => Encode([1, false, method, arguments]);
 

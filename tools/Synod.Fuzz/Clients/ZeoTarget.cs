@@ -25,7 +25,8 @@ internal sealed class ZeoTarget : FuzzTarget
     public override IEnumerable<string> Words =>
     [
         "LAST TID", "\u00a7undoLog", "\u00aerestoreBlobEnd", "\u00a6.reply", "\u00dd\u007f\u00ff\u00ff\u00ff",
-        "\u00cf" + new string('\u00ff', 8), "\u00d3\u0080\0\0\0\0\0\0\0", "\u00d2\u0080\0\0\0", "\u00ce\u007f\u00ff\u00ff\u00ff",
+        "\u00cf" + new string('\u00ff', 8), "\u00d3\u0080\0\0\0\0\0\0\0", "\u00d2\u0080\0\0\0",
+        "\u00ce\u007f\u00ff\u00ff\u00ff",
         "\u007f" + new string('\u00ff', 7), new string('\u00ff', 8),
     ];
 

@@ -1,9 +1,11 @@
+using System.Buffers;
 using System.Buffers.Binary;
-using System.Text;
+using Synod.Engine.Requests;
 using Synod.Fuzz.Nodes;
 using Synod.KeyValue;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Archives;
+using Synod.KeyValue.Commands;
 using Synod.KeyValue.Snapshots;
 using Synod.Paxos;
 using Synod.Storage.Bolt;
@@ -78,16 +80,41 @@ internal sealed class BoltTarget : FuzzTarget
     private static byte[] Seed(int keys, int valueBytes)
     {
         var import = new StoreImport(revision: keys + 3);
+        var value = Enumerable.Repeat((byte)'v', valueBytes).ToArray();
+        var grant = new KeyGrant(0, "a"u8.ToArray(), "c"u8.ToArray());
         import.AddLease(7, 60);
         for (var key = 0; key < keys; key++)
         {
-            import.Put(key + 2, 2, 1, key % 2 * 7, [(byte)('a' + key)], Encoding.ASCII.GetBytes(new string('v', valueBytes)));
+            import.Put(key + 2, 2, 1, key % 2 * 7, [(byte)('a' + key)], value);
         }
         import.Change(new(AccessAction.AddRole) { Role = "root" });
-        import.Change(new(AccessAction.GrantKeys) { Role = "root", Grant = new KeyGrant(0, "a"u8.ToArray(), "c"u8.ToArray()) });
+        import.Change(new(AccessAction.GrantKeys) { Role = "root", Grant = grant });
         import.Change(new(AccessAction.AddUser) { User = "root", Secret = "hash"u8.ToArray() });
         import.Change(new(AccessAction.GrantRole) { User = "root", Role = "root" });
         import.Change(new(AccessAction.Enable));
-        return Parts.Join(Save(import.Finish()).Chunk(PageBytes).Select(static page => page.AsSpan().TrimEnd((byte)0).ToArray()));
+        var store = import.Finish();
+        AddHistory(store);
+        return Parts.Join(Save(store).Chunk(PageBytes).Select(static page => page.AsSpan().TrimEnd((byte)0).ToArray()));
+    }
+
+    /// <summary>Changes a key, deletes it, and creates it again.</summary>
+    private static void AddHistory(OrderedStore store)
+    {
+        for (var slot = 1UL; slot <= 3; slot++)
+        {
+            var command = new ArrayBufferWriter<byte>();
+            var writer = new CommandWriter(command);
+            writer.Begin();
+            if (slot == 2)
+            {
+                writer.DeleteRange(new DeleteOperation { Key = "a"u8 });
+            }
+            else
+            {
+                writer.Put(new PutOperation { Key = "a"u8, Value = "w"u8 });
+            }
+            var caller = new Caller(AccessState.Root);
+            store.Apply(new Slot(slot), CommandWriter.WithCaller(command.WrittenSpan, caller).Span, wantOutcome: false);
+        }
     }
 }

@@ -9,9 +9,11 @@ internal sealed class PickleTarget : FuzzTarget
 {
     private static readonly string[] Records =
     [
-        "\u0080\u0003cshop\nOrder\nq\0.\u0080\u0003}q\u0001(X\u0001\0\0\0aC\u0008\0\0\0\0\0\0\0\u0007q\u0002h\0\u0086Qu.",
+        "\u0080\u0003cshop\nOrder\nq\0."
+            + "\u0080\u0003}q\u0001(X\u0001\0\0\0aC\u0008\0\0\0\0\0\0\0\u0007q\u0002h\0\u0086Qu.",
         "(cshop\nOrder\nNt.(lp1\nI5\naP12345678\na(U\u000812345678g1\ntQa.",
-        "\u0080\u0004\u0095\0\0\0\0\0\0\0\0\u008c\u0001a\u0094\u008c\u0001b\u0093.]\u0094(K\u0001M\u0001\0\u008a\u0001\u0005e.",
+        "\u0080\u0004\u0095\0\0\0\0\0\0\0\0\u008c\u0001a\u0094\u008c\u0001b\u0093."
+            + "]\u0094(K\u0001M\u0001\0\u008a\u0001\u0005e.",
         "\u0080\u0003}q\0(U\u0001aq\u0001J\0\0\0\u0080\u008c\u0001bh\u0001K\u0001\u0086u.",
     ];
 
@@ -41,7 +43,7 @@ internal sealed class PickleTarget : FuzzTarget
             return isRecord;
         }
         var written = ExtensionPickle.Write(entries);
-        Require(ExtensionPickle.TryRead(written, out var again), "an extension that was read and written is unreadable");
+        Require(ExtensionPickle.TryRead(written, out var again), "a copied extension is unreadable");
         Require(ExtensionPickle.Write(again).AsSpan().SequenceEqual(written), "an extension changes when it is copied");
         return true;
     }

@@ -14,7 +14,8 @@ internal sealed class EtcdServer : IDisposable
     {
         var options = new AuthenticationOptions { BcryptCost = AuthenticationOptions.BcryptCostMin };
         _host = new HttpHost(new HttpHostOptions { ListenUrls = [] }, Log);
-        Services = new ApiServices(Node.Store, new Authenticator(Node.Store, options, _host.Time, Log), Options, _host, Log);
+        var authenticator = new Authenticator(Node.Store, options, _host.Time, Log);
+        Services = new ApiServices(Node.Store, authenticator, Options, _host, Log);
     }
 
     public LogNode Node { get; } = new();

@@ -18,7 +18,8 @@ internal sealed class LogNode : SteppedNode, INodeObserver
     /// <param name="number">The number of this member.</param>
     /// <param name="members">The number of members.</param>
     /// <param name="create">Creates another state machine than the key-value store.</param>
-    public LogNode(uint number = 1, int members = 1, Func<NodeOptions, NodeEnvironment, StateMachineNode>? create = null)
+    public LogNode(
+        uint number = 1, int members = 1, Func<NodeOptions, NodeEnvironment, StateMachineNode>? create = null)
         : base(number)
     {
         var options = OptionsOf(Self, members);
@@ -28,7 +29,7 @@ internal sealed class LogNode : SteppedNode, INodeObserver
             members == 1 ? record : record with
             {
                 Active = true,
-                Members = [.. options.Members.Select(static member => new MemberIdentity(member.Id, IdentityOf(member.Id)))],
+                Members = [.. options.Members.Select(static each => new MemberIdentity(each.Id, IdentityOf(each.Id)))],
             },
             static () => { });
         var environment = new NodeEnvironment(directory, Journal, this, this, number, new NodeWakes(Wake, Wake, Wake));

@@ -9,7 +9,8 @@ internal sealed class StandingTime : TimeProvider, ITimer
 
     public override long GetTimestamp() => 1;
 
-    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => this;
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        this;
 
     public bool Change(TimeSpan dueTime, TimeSpan period) => true;
 

@@ -94,7 +94,7 @@ internal sealed class LinkTarget : FuzzTarget
         }
         if (MemberListPacket.TryRead(payload, out var packet))
         {
-            Require(MemberListPacket.TryRead(packet.ToBytes().ToArray(), out _), "a list that was read cannot be sent on");
+            Require(MemberListPacket.TryRead(packet.ToBytes().ToArray(), out _), "a copied list is unreadable");
             _ = packet.List?.ToString();
         }
     }

@@ -80,7 +80,8 @@ internal sealed class LogTarget : PeerTarget<LogNode>
         {
             recording.Pass(4);
         }
-        recording.Submit((int)recording[1].Node.Status.Leader.Number, by == 1 ? LeadFirst : LeadSecond).Pass(2, times: 2);
+        recording.Submit((int)recording[1].Node.Status.Leader.Number, by == 1 ? LeadFirst : LeadSecond)
+            .Pass(2, times: 2);
         Require(recording[1].Node.Status.Leader.Number == by, "the seed has another leader");
         return recording;
     }

@@ -4,8 +4,9 @@ using Synod.Paxos;
 namespace Synod.Fuzz.Peers;
 
 /// <summary>
-/// The packets that member 1 of three receives; none may stop it. A seed is a recording of a real cluster, so it leads a
-/// new member through the same states. Each part of an input is a byte for what happens, and perhaps a packet.
+/// The packets that member 1 of three receives; none may stop it. A seed is a recording of a real cluster, so it
+/// leads a new member through the same states. Each part of an input is a byte for what happens, and
+/// perhaps a packet.
 /// </summary>
 internal abstract class PeerTarget<TNode> : FuzzTarget
     where TNode : SteppedNode

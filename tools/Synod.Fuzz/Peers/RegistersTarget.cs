@@ -32,11 +32,13 @@ internal sealed class RegistersTarget : PeerTarget<RegistersNode>
     protected override Task Submit(RegistersNode node, int request)
     {
         var text = Requests[request % Requests.Length];
-        var words = text.Split(' ').Select(static word => new ReadOnlyMemory<byte>(Encoding.ASCII.GetBytes(word))).ToList();
+        var words = text.Split(' ')
+            .Select(static word => new ReadOnlyMemory<byte>(Encoding.ASCII.GetBytes(word))).ToList();
         if (text == "members")
         {
             var first = Configuration.OfMajority(3);
-            node.Node.Configure(new Configuration(first.Number + 1, [.. first.Voters.Take(2)], QuorumSystem.Majority(2)), first);
+            node.Node.Configure(
+                new Configuration(first.Number + 1, [.. first.Voters.Take(2)], QuorumSystem.Majority(2)), first);
             return Task.CompletedTask;
         }
         node.Node.Submit(text.Split(' ')[0] switch
