@@ -15,7 +15,7 @@ switch (args)
         Fuzzer.OutOfProcess.Run(stream => target.Check(ReadInput(stream)));
         return 0;
     case ["replay", var name, .. var files] when FuzzTargets.Find(name) is { } target:
-        return files.Count(file => !Replay(target, file)) == 0 ? 0 : 1;
+        return Array.ConvertAll(files, file => Replay(target, file)).Contains(false) ? 1 : 0;
     default:
         Console.Error.WriteLine(
             "Usage: Synod.Fuzz list | prepare TARGET DIRECTORY | fuzz TARGET | replay TARGET FILE...");

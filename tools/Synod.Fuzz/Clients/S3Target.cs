@@ -2,6 +2,7 @@ using System.Text;
 using System.Xml;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.S3;
 using Synod.Fuzz.Nodes;
 using Synod.Hosting;
@@ -87,14 +88,14 @@ internal sealed class S3Target : FuzzTarget
     /// <summary>The key-value store with the user root. No request of S3 changes it, so all inputs share it.</summary>
     private sealed class Users
     {
-        private readonly BugLog _log = new();
         private readonly Authenticator _authenticator;
 
         public Users()
         {
             var options = new AuthenticationOptions { BcryptCost = AuthenticationOptions.BcryptCostMin };
-            _authenticator = new Authenticator(Node.Store, options, StandingTime.Instance, _log);
-            Host = new HttpHost(new HttpHostOptions { ListenUrls = [] }, _log, StandingTime.Instance);
+            _authenticator = new Authenticator(Node.Store, options, StandingTime.Instance, NullLogger.Instance);
+            Host = new HttpHost(
+                new HttpHostOptions { ListenUrls = [] }, NullLoggerFactory.Instance, StandingTime.Instance);
             var hash = _authenticator.Passwords.HashAsync("pw", default).GetAwaiter().GetResult();
             AccessChange[] changes =
             [
@@ -126,6 +127,6 @@ internal sealed class S3Target : FuzzTarget
                 Options = null!,
                 Clients = default,
             },
-            [], _log);
+            [], NullLoggerFactory.Instance);
     }
 }

@@ -7,6 +7,9 @@ namespace Synod.Fuzz.Files;
 /// <summary>Both readers of pickles: the references of a record, and the extension of a transaction.</summary>
 internal sealed class PickleTarget : FuzzTarget
 {
+    /// <summary>The copy of a longer extension can exceed the reader's stack. An import keeps it as bytes.</summary>
+    private const int ShortBytesMax = 1000;
+
     private static readonly string[] Records =
     [
         "\u0080\u0003cshop\nOrder\nq\0."
@@ -43,7 +46,11 @@ internal sealed class PickleTarget : FuzzTarget
             return isRecord;
         }
         var written = ExtensionPickle.Write(entries);
-        Require(ExtensionPickle.TryRead(written, out var again), "a copied extension is unreadable");
+        if (!ExtensionPickle.TryRead(written, out var again))
+        {
+            Require(input.Length > ShortBytesMax, "a copied extension is unreadable");
+            return true;
+        }
         Require(ExtensionPickle.Write(again).AsSpan().SequenceEqual(written), "an extension changes when it is copied");
         return true;
     }
