@@ -20,6 +20,7 @@ internal readonly record struct ZeoRequest(
     /// <summary>Reads a message. Throws an exception of the MessagePack library if it is malformed.</summary>
     public static ZeoRequest Read(ReadOnlyMemory<byte> message)
     {
+        message = message[..LengthOfValue(message)];
         var reader = new MessagePackReader(message);
         if (reader.ReadArrayHeader() != 4)
         {
@@ -34,6 +35,20 @@ internal readonly record struct ZeoRequest(
 
     /// <summary>Returns a reader at the first argument.</summary>
     public MessagePackReader Read() => new(Arguments);
+
+    /// <summary>Checks every length in a message, so that later reads of its arguments meet no wrong one.</summary>
+    private static int LengthOfValue(ReadOnlyMemory<byte> message)
+    {
+        try
+        {
+            return (int)new MessagePackReader(message).ReadRaw().Length;
+        }
+        catch (ArgumentOutOfRangeException e)
+        {
+            // The library reads a length of 2 GiB or more as a negative number.
+            throw new MessagePackSerializationException("a text or a byte string is longer than its message", e);
+        }
+    }
 
     private static ReadOnlySequence<byte> ReadLabel(ref MessagePackReader reader) =>
         reader.ReadRaw() is { Length: <= LabelBytesMax } label
