@@ -274,7 +274,7 @@ internal sealed class ChangeRounds
     {
         var proposer = key.Proposer;
         if (reply.Kind == ReplyKind.Promise && proposer.Phase == ProposerPhase.Preparing
-            && (reply.AcceptedBallot >= proposer.Ballot
+            && (reply.AcceptedBallot >= proposer.Ballot || reply.AcceptedBallot.IsNone == reply.AcceptedValue.HasValue
                 || (reply.AcceptedBallot == proposer.ValueBallot && reply.AcceptedValue != proposer.Value)))
         {
             return false;
