@@ -99,15 +99,16 @@ internal sealed class Http2Target : FuzzTarget, IConnectionOwner
 
     private static byte[] Text(string text) => [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
 
-    /// <summary>Checks that output consists of whole frames, and returns it as text.</summary>
-    private static string CheckFrames(ReadOnlySpan<byte> output)
+    /// <summary>Checks that output consists of whole frames, and returns their headers.</summary>
+    private static List<FrameHeader> HeadersOf(ReadOnlySpan<byte> output)
     {
-        var rest = output;
-        while (FrameReader.TryTake(ref rest, out _, out _))
+        List<FrameHeader> headers = [];
+        while (FrameReader.TryTake(ref output, out var header, out _))
         {
+            headers.Add(header);
         }
-        Require(rest.IsEmpty, "the output ends inside a frame");
-        return Convert.ToHexString(output);
+        Require(output.IsEmpty, "the output ends inside a frame");
+        return headers;
     }
 
     private (bool IsClosed, string ToKestrel) Serve(
@@ -123,9 +124,15 @@ internal sealed class Http2Target : FuzzTarget, IConnectionOwner
             arrived += piece.Length;
             taken += splitter.FromClient(bytes.AsSpan(taken..arrived));
         }
-        var result = (splitter.IsClosed, CheckFrames(splitter.ToKestrel.Written));
+        var result = (splitter.IsClosed, Convert.ToHexString(splitter.ToKestrel.Written));
         server.Node.Step();
-        splitter.FromKestrel(Frame(FrameType.Settings, FrameFlags.Ack, 0, []));
+        foreach (var header in HeadersOf(splitter.ToKestrel.Written))
+        {
+            if (header.Type == FrameType.Settings && !header.Has(FrameFlags.Ack))
+            {
+                splitter.FromKestrel(Frame(FrameType.Settings, FrameFlags.Ack, 0, []));
+            }
+        }
         splitter.Fill();
         splitter.Close();
         server.Node.RunUntil(
@@ -135,7 +142,7 @@ internal sealed class Http2Target : FuzzTarget, IConnectionOwner
                 return direct.Methods.All(static method => method.Method.Running == 0);
             },
             "the end of the calls of a closed connection");
-        CheckFrames(splitter.ToClient.Written);
+        HeadersOf(splitter.ToClient.Written);
         Require(direct.Limits.Requests.FreeBytes == server.Options.RequestsBytesMax, "memory stays reserved");
         return result;
     }

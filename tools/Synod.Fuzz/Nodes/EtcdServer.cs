@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Services;
 using Synod.Hosting.Http;
@@ -8,14 +9,14 @@ namespace Synod.Fuzz.Nodes;
 /// <summary>The etcd API in front of a cluster of one node.</summary>
 internal sealed class EtcdServer : IDisposable
 {
-    private readonly HttpHost _host;
+    /// <summary>It never starts, and only gives the API a clock. Creating one takes longer than most inputs.</summary>
+    private static readonly HttpHost Host = new(new HttpHostOptions { ListenUrls = [] }, NullLoggerFactory.Instance);
 
     public EtcdServer()
     {
         var options = new AuthenticationOptions { BcryptCost = AuthenticationOptions.BcryptCostMin };
-        _host = new HttpHost(new HttpHostOptions { ListenUrls = [] }, Log);
-        var authenticator = new Authenticator(Node.Store, options, _host.Time, Log);
-        Services = new ApiServices(Node.Store, authenticator, Options, _host, Log);
+        var authenticator = new Authenticator(Node.Store, options, Host.Time, Log);
+        Services = new ApiServices(Node.Store, authenticator, Options, Host, Log);
     }
 
     public LogNode Node { get; } = new();
@@ -26,9 +27,5 @@ internal sealed class EtcdServer : IDisposable
 
     public ApiServices Services { get; }
 
-    public void Dispose()
-    {
-        Services.Dispose();
-        _host.DisposeAsync().AsTask().GetAwaiter().GetResult();
-    }
+    public void Dispose() => Services.Dispose();
 }
