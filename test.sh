@@ -6,6 +6,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 . eng/sdk.sh
 . eng/test-tools.sh
 . eng/test-projects.sh
+. eng/lint.sh
 . eng/long-tests.sh
 case "${1:-}" in
   '' | --long) ;;
@@ -14,6 +15,7 @@ esac
 need_sdk
 need_test_tools
 check_format
+check_lint
 build_for_tests || exit 1
 run_test_projects
 [ "${1:-}" != --long ] || run_long_tests

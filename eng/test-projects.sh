@@ -29,6 +29,18 @@ check_format() {
   echo "  dotnet format whitespace . --folder --include src/ tools/ tests/ samples/ bench/"
 }
 
+# Another check that counts like a test.
+check_lint() {
+  echo "Linting the scripts ..."
+  if lint_all >"$results/lint.log" 2>&1; then
+    passed=$((passed + 1))
+    return 0
+  fi
+  failed=$((failed + 1))
+  broken+=("lint")
+  head -n 40 "$results/lint.log"
+}
+
 build_for_tests() {
   mkdir -p "$results"
   echo "Building (Release) ..."

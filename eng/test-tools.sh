@@ -21,6 +21,11 @@ test_tools=(
   'iproute2|command -v ip'
   'nodejs|command -v node'
   'npm|command -v npm'
+  'shellcheck|command -v shellcheck'
+  'flake8|command -v flake8'
+  'mypy|command -v mypy'
+  'btrfs-progs|command -v mkfs.btrfs || test -x /sbin/mkfs.btrfs'
+  'xfsprogs|command -v mkfs.xfs || test -x /sbin/mkfs.xfs'
 )
 
 # The npm clients, exactly as their lock file says; nothing of them runs while they are installed.

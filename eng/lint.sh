@@ -1,0 +1,18 @@
+# Sourced by test.sh: lints the Python and shell files that are newer than the release, and checks their types.
+# shellcheck shell=bash
+
+# The files that the release had. They are exempt.
+lint_exempt=eng/lint-exempt.txt
+
+# Arguments: patterns of git ls-files.
+files_to_lint() {
+  git ls-files --cached --others --exclude-standard "$@" | grep -vxFf "$lint_exempt"
+}
+
+lint_all() {
+  local status=0
+  files_to_lint '*.sh' | xargs -r shellcheck --external-sources || status=1
+  files_to_lint '*.py' | xargs -r flake8 --max-line-length 120 || status=1
+  files_to_lint '*.py' ':!tests' | xargs -r mypy --strict --follow-imports silent --cache-dir artifacts/mypy || status=1
+  return "$status"
+}
