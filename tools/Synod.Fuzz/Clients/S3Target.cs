@@ -124,7 +124,15 @@ internal sealed class S3Target : FuzzTarget
                 Blobs = store.Node,
                 Authenticator = _authenticator,
                 Memory = new MemoryBudget(1L << 30, 0),
-                Options = null!,
+                Options = new NodeHostOptions
+                {
+                    Name = "n1",
+                    DataDirectory = "",
+                    ListenClientUrls = [],
+                    AdvertiseClientUrls = [],
+                    ListenPeerUrl = new("127.0.0.1", 0),
+                    InitialCluster = [],
+                },
                 Clients = default,
             },
             [], NullLoggerFactory.Instance);
