@@ -18,6 +18,9 @@ internal sealed class ChangeApplication(
     /// <summary>A round takes no further change when the register stores more bytes of outcomes than this.</summary>
     private const int RoundOutcomeBytesMax = 64 << 10;
 
+    /// <summary>Marks the stamp of a restarted time to live.</summary>
+    private const ulong RestartedFlag = 1UL << 63;
+
     private readonly RegisterContent _content = new() { OutcomeBytesMax = options.OutcomeBytesMax };
 
     /// <summary>Applies the changes that wait to the value that phase 1 has found.</summary>
@@ -142,6 +145,16 @@ internal sealed class ChangeApplication(
         value is { } present && ContentHead.TryRead(present.Span, out var head)
         && LacksAge(now, key, head.ExpiryStamp) && ReadsTimeToLive(key);
 
+    /// <summary>
+    /// How long to wait for further ages after phase 1. Each restart adds the delay of a message to the time to live.
+    /// Two nodes that restart it in turns without a pause would keep the register alive.
+    /// </summary>
+    public TimeSpan PatienceForAges(Instant now, KeyProposer key) =>
+        key.Proposer.Value is { } value && ContentHead.TryRead(value.Span, out var head)
+        && (head.ExpiryStamp & RestartedFlag) != 0 && NeedsAges(now, key, value)
+            ? options.ResendAfter - key.Ages.AgeOf(now, key.Key.Span, key.Hash, head.ExpiryStamp).Least
+            : TimeSpan.Zero;
+
     private static bool LacksAge(Instant now, KeyProposer key, ulong stamp) =>
         !key.Ages.IsBounded(now, key.Key.Span, key.Hash, stamp);
 
@@ -156,18 +169,18 @@ internal sealed class ChangeApplication(
     private void RestartTimeToLive(Instant now, KeyProposer key)
     {
         var age = key.Ages.AgeOf(now, key.Key.Span, key.Hash, _content.ExpiryStamp);
-        SetTimeToLive(
-            now, key, TimeSpan.FromMilliseconds(_content.TimeToLive) - (age.Least / (1 + options.ClockDriftMax)));
+        var remaining = TimeSpan.FromMilliseconds(_content.TimeToLive) - (age.Least / (1 + options.ClockDriftMax));
+        SetTimeToLive(now, key, remaining, RestartedFlag);
     }
 
     /// <summary>
     /// The ballot identifies the time to live, because it has only one value. Competing proposals can share a version,
     /// and two attempts of one change can set different times.
     /// </summary>
-    private void SetTimeToLive(Instant now, KeyProposer key, TimeSpan timeToLive)
+    private void SetTimeToLive(Instant now, KeyProposer key, TimeSpan timeToLive, ulong flags = 0)
     {
         var ballot = key.Proposer.Ballot;
-        var stamp = (ballot.Round << 16) | ((ballot.Incarnation & 0xFF) << 8) | (ballot.Node.Number & 0xFF);
+        var stamp = flags | (ballot.Round << 16) | ((ballot.Incarnation & 0xFF) << 8) | (ballot.Node.Number & 0xFF);
         _content.SetTimeToLive(timeToLive, stamp);
         key.Ages.Created(now, stamp);
     }

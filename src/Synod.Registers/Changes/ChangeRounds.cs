@@ -76,6 +76,15 @@ internal sealed class ChangeRounds
     /// <summary>The ages that an attempt collects; null if it has ended.</summary>
     public AgeReports? AgesOf(ulong ticket) => _attempts.Find(ticket)?.Ages;
 
+    /// <summary>Continues a round that waits for ages, if it has enough of them.</summary>
+    public void AgeArrived(ulong ticket)
+    {
+        if (_attempts.Find(ticket) is { Stage: Stage.AwaitingAges } key)
+        {
+            ProposeOrAwaitAges(key);
+        }
+    }
+
     /// <summary>Takes the answer of an acceptor.</summary>
     /// <returns>False if the answer is invalid, because no correct acceptor sends it.</returns>
     public bool TryTake(ulong ticket, in Reply reply) =>
@@ -243,6 +252,20 @@ internal sealed class ChangeRounds
         }
     }
 
+    private void ProposeOrAwaitAges(KeyProposer key)
+    {
+        var patience = _application.PatienceForAges(_context.Now, key);
+        if (patience <= TimeSpan.Zero)
+        {
+            Propose(key);
+        }
+        else if (key.Stage != Stage.AwaitingAges)
+        {
+            key.Stage = Stage.AwaitingAges;
+            _attempts.SetDue(key, _context.Now + patience);
+        }
+    }
+
     private void Propose(KeyProposer key)
     {
         var value = _application.Apply(_context.Now, key);
@@ -295,7 +318,7 @@ internal sealed class ChangeRounds
         switch (proposer.Step(reply))
         {
             case Progress.Prepared:
-                Propose(key);
+                ProposeOrAwaitAges(key);
                 break;
             case Progress.Chosen:
                 _context.Counters.Rounds++;
@@ -379,12 +402,15 @@ internal sealed class ChangeRounds
         _attempts.SetDue(key, _context.Now + _context.Options.ResendAfter);
         switch (key.Stage)
         {
-            case Stage.Preparing or Stage.Proposing when key.WasRefused:
+            case Stage.Preparing or Stage.AwaitingAges or Stage.Proposing when key.WasRefused:
             case Stage.Proposing when key.Basis is not null && !_context.Peers.AllowConditionalAccepts:
                 BackOff(key);
                 break;
             case Stage.Preparing:
                 SendPrepare(key);
+                break;
+            case Stage.AwaitingAges:
+                Propose(key);
                 break;
             case Stage.Proposing:
                 SendAccept(key);

@@ -16,6 +16,9 @@ internal enum Stage : byte
     /// <summary>For promises.</summary>
     Preparing,
 
+    /// <summary>For a bound on the age of the time to live. Phase 1 is complete.</summary>
+    AwaitingAges,
+
     /// <summary>For acceptances.</summary>
     Proposing,
 

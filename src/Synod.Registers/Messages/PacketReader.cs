@@ -113,7 +113,12 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
             case MessageKind.AgeQuery:
                 return AgeMessages.TryAnswer(context, from, ticket, ref reader);
             case MessageKind.Age:
-                return AgeMessages.TryTake(context, from, reads.AgesOf(ticket) ?? rounds.AgesOf(ticket), ref reader);
+                if (!AgeMessages.TryTake(context, from, reads.AgesOf(ticket) ?? rounds.AgesOf(ticket), ref reader))
+                {
+                    return false;
+                }
+                rounds.AgeArrived(ticket);
+                return true;
             case MessageKind.Forward:
                 return TryForward(from, incarnation, ticket, ref reader);
             case MessageKind.Outcome:

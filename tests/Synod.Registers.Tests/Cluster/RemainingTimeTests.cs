@@ -97,6 +97,27 @@ public sealed class RemainingTimeTests
         Assert.Null(_cluster.Read(2, "key"));
     }
 
+    /// <summary>Node 3 answers first, and has no bound. So each of the others would restart the other one's time.</summary>
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    public void Asking_two_distant_nodes_in_turns_does_not_keep_the_register_alive(bool isRead, bool isCut)
+    {
+        var isDistant = false;
+        _cluster.Network.Passes = (from, to, _) => !((isDistant = from.Number + to.Number == 3) && isCut);
+        _cluster.Network.Delay = () => isDistant ? 2 : 0;
+        var began = _cluster.Now;
+        _cluster.Change(1, "key", $"ttl {TimeToLive} a");
+        for (var i = 1; _cluster.Now - began < TimeSpan.FromMilliseconds(TimeToLive - Tolerance); i++)
+        {
+            Remaining(1 + (i % 2), isRead);
+        }
+        _cluster.Run(() => _cluster.Read(3, "key") is null);
+        Assert.InRange((_cluster.Now - began).TotalMilliseconds, TimeToLive, TimeToLive + Tolerance);
+    }
+
     [Fact]
     public void After_a_restart_of_all_nodes_the_time_is_known_without_a_write()
     {
