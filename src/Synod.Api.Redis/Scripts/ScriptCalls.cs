@@ -12,6 +12,7 @@ namespace Synod.Api.Redis.Scripts;
 internal sealed class ScriptCalls
 {
     private const string OtherKey = "CROSSSLOT a script of Synod can use only the key that it was called with";
+    private const int ShownNameMax = 64;
 
     private readonly AnswerBuffer _answer = new(RespLimits.OutcomeBytesMax);
     private readonly ReplyWriter _reply;
@@ -19,15 +20,17 @@ internal sealed class ScriptCalls
     private RegisterEdit? _register;
     private byte[]? _key;
     private long _now;
+    private string? _missing;
 
     public ScriptCalls(ScriptMemory memory)
     {
         _memory = memory;
         _reply = new ReplyWriter(_answer);
         Call = state => Unlimited(state, Execute);
-        FailForMemory = state => Unlimited(state, _ =>
+        ReportCaught = state => Unlimited(state, CheckCaught);
+        ReportMissing = state => Unlimited(state, lua =>
         {
-            Refuse(ScriptSandbox.TooMuchMemory);
+            _missing = lua.ToString(1);
             return 0;
         });
         ToError = state => Unlimited(state, lua =>
@@ -44,15 +47,18 @@ internal sealed class ScriptCalls
     /// <summary>Turns a text into an error that a script can return.</summary>
     public LuaFunction ToError { get; }
 
-    /// <summary>Reports that the script has caught the error of the memory limit.</summary>
-    public LuaFunction FailForMemory { get; }
+    /// <summary>Takes the text of an error that the script has caught.</summary>
+    public LuaFunction ReportCaught { get; }
+
+    /// <summary>Takes the name of a library or function that the script has looked for in vain.</summary>
+    public LuaFunction ReportMissing { get; }
 
     /// <summary>Sets the register for the next script.</summary>
     public void Begin(RegisterEdit register, Arguments arguments)
     {
         _register = register;
         _key = arguments[2].SequenceEqual("0"u8) ? null : arguments[3].ToArray();
-        _now = arguments.Now;
+        (_now, _missing) = (arguments.Now, null);
     }
 
     private int Unlimited(nint state, Func<Lua, int> function)
@@ -75,6 +81,22 @@ internal sealed class ScriptCalls
         {
             _memory.IsLimited = true;
         }
+    }
+
+    /// <summary>A script may test whether a library exists. It must not use a missing one and continue.</summary>
+    private int CheckCaught(Lua lua)
+    {
+        var error = lua.ToString(1);
+        if (error == "not enough memory")
+        {
+            Refuse(ScriptSandbox.TooMuchMemory);
+        }
+        else if (_missing is not null && error.Contains("a nil value", StringComparison.Ordinal))
+        {
+            Refuse($"ERR scripts of Synod cannot use {_missing[..Math.Min(_missing.Length, ShownNameMax)]}, because it "
+                + "does not exist; nothing was changed");
+        }
+        return 0;
     }
 
     private int Execute(Lua lua)

@@ -59,8 +59,9 @@ internal sealed class ScriptSandbox : IDisposable
         }
         _lua.PushCFunction(_calls.Call);
         _lua.PushCFunction(_calls.ToError);
-        _lua.PushCFunction(_calls.FailForMemory);
-        if (_lua.PCall(3, 1, 0) != LuaStatus.OK)
+        _lua.PushCFunction(_calls.ReportCaught);
+        _lua.PushCFunction(_calls.ReportMissing);
+        if (_lua.PCall(4, 1, 0) != LuaStatus.OK)
         {
             throw new InvalidOperationException(_lua.ToString(-1));
         }

@@ -1,7 +1,7 @@
 -- Prepares the libraries of a new interpreter, once, before any script runs.
 -- "call" executes a command of Redis: it returns the answer, or nil and the error.
 -- A call back from C into Lua cannot be interrupted, so functions that do that are replaced or removed.
-local call, to_error, fail_for_memory = ...
+local call, to_error, report_caught, report_missing = ...
 local error, ipairs, type, pairs, next = error, ipairs, type, pairs, next
 local setmetatable, raw_tostring, math_type = setmetatable, tostring, math.type
 local find, sub, raw_gsub, raw_sort = string.find, string.sub, string.gsub, table.sort
@@ -129,10 +129,10 @@ redis = {
   set_repl = function() end,
 }
 
--- Redis has no limit on the memory of a script, so a script must not take this error for one that it expects.
+-- A script must not take an error that only Synod has for one that it expects.
 local raw_pcall = pcall
 local function checked(is_done, ...)
-  if not is_done and ... == 'not enough memory' then fail_for_memory() end
+  if not is_done and type((...)) == 'string' then report_caught((...)) end
   return is_done, ...
 end
 function pcall(...) return checked(raw_pcall(...)) end
@@ -145,6 +145,12 @@ for _, name in ipairs {
   _G[name] = nil
 end
 
+local function reporting(library, prefix)
+  return setmetatable(library, {
+    __index = function(_, name) report_missing(prefix .. raw_tostring(name)) end,
+  })
+end
+
 -- Scripts share the libraries, so they must not change them.
 local function read_only(library)
   return setmetatable({}, {
@@ -153,14 +159,14 @@ local function read_only(library)
   })
 end
 for _, name in ipairs { 'string', 'table', 'math', 'redis' } do
-  _G[name] = read_only(_G[name])
+  _G[name] = read_only(reporting(_G[name], name .. '.'))
 end
 local globals = {}
 for name, value in pairs(_G) do
   if name ~= '_G' then globals[name] = value end
 end
 return {
-  __index = globals,
+  __index = reporting(globals, ''),
   __newindex = function(_, name)
     error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
   end,

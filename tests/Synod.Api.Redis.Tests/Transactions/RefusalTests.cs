@@ -80,12 +80,24 @@ public sealed class RefusalTests(RedisUnderTest server) : IClassFixture<RedisUnd
     [InlineData("redis.pcall('exists', KEYS[1], 'other')", "-CROSSSLOT")]
     [InlineData("pcall(redis.call, 'publish', 'channel', 'text')", "-ERR Unknown Redis command")]
     [InlineData("pcall(string.rep, 'x', 1e8)", "-ERR the script was stopped")]
+    [InlineData("pcall(function() return cjson.decode('1') end)", "-ERR scripts of Synod cannot use cjson")]
+    [InlineData("pcall(setmetatable, {}, {})", "-ERR scripts of Synod cannot use setmetatable")]
+    [InlineData("pcall(redis.sha1hex, 'x')", "-ERR scripts of Synod cannot use redis.sha1hex")]
     public void A_script_cannot_catch_a_refusal(string call, string error)
     {
         Assert.StartsWith(
             error, _client.Ask("EVAL", $"redis.call('set', KEYS[1], 1) {call} return 1", "1", "caught"),
             StringComparison.Ordinal);
         Assert.Equal("nil", _client.Ask("GET caught"));
+    }
+
+    [Theory]
+    [InlineData("local json = cjson or {} return pcall(error, 'own') or 1")]
+    [InlineData("return pcall(function() return ({}).a.b end) or 1")]
+    public void A_script_can_test_for_a_library_and_catch_its_own_errors(string script)
+    {
+        _client.Ask("EVAL", "return cjson", "0");
+        Assert.Equal("1", _client.Ask("EVAL", script, "0"));
     }
 
     [Fact]
