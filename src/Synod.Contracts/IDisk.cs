@@ -91,9 +91,9 @@ public interface IDisk
 
     /// <summary>
     /// Whether the medium itself has these bytes at this position of a synced file. After a failed sync,
-    /// <see cref="Read"/> can return bytes that only a cache has. False if the disk cannot tell.
+    /// <see cref="Read"/> can return bytes that only a cache has. Null if the disk cannot tell.
     /// </summary>
-    bool IsOnMedium(string name, long offset, ReadOnlySpan<byte> bytes) => false;
+    bool? IsOnMedium(string name, long offset, ReadOnlySpan<byte> bytes) => null;
 
     /// <summary>Starts a request.</summary>
     void Submit(in DiskRequest request);

@@ -164,11 +164,11 @@ public class CrashTests
     }
 
     /// <returns>Whether recovery needed at most this number of requests.</returns>
-    private static bool RecoverInPart(SimulatedMedium medium, int requests)
+    private static bool RecoverInPart(SimulatedMedium medium, int requests, Func<IDisk, IDisk>? wrap = null)
     {
         var world = NewWorld(medium);
         world.Disk.CompletesByHand = true;
-        var opening = new JournalOpening(world.Disk, world.Options, world.Host);
+        var opening = new JournalOpening(wrap?.Invoke(world.Disk) ?? world.Disk, world.Options, world.Host);
         for (var i = 0; i < requests && !opening.Step(); i++)
         {
             world.Disk.CompleteOne();
@@ -236,6 +236,47 @@ public class CrashTests
         World.Opened(medium).AssertRecovered(3, 3);
         medium.LosePower();
         World.Opened(medium).AssertRecovered(3, 3);
+    }
+
+    /// <summary>Such a disk gets acknowledged records written again, and a crash can damage them.</summary>
+    [Fact]
+    public void A_full_disk_that_cannot_read_past_its_cache_loses_no_record_unnoticed()
+    {
+        var (opened, refusals) = (false, 0);
+        for (var requests = 0; !opened; requests++)
+        {
+            var medium = World.NewMedium();
+            var world = Opened(medium);
+            world.Post();
+            world.Turn();
+            Assert.Equal(1UL, world.Persisted);
+            medium.LosePower();
+            medium.CapacityBytes = medium.UsedBytes;
+            opened = RecoverInPart(medium, requests, static disk => new CachedDisk(disk));
+            End(medium, TornWrite.OneGarbage, 0, power: true);
+            try
+            {
+                Opened(medium, mustExist: true).AssertRecovered(1, 1);
+            }
+            catch (JournalRefusedException) when (!opened)
+            {
+                refusals++;
+            }
+        }
+        Assert.Equal(1, refusals);
+    }
+
+    private sealed class CachedDisk(IDisk disk) : IDisk
+    {
+        public IReadOnlyList<string> List() => disk.List();
+
+        public long LengthOf(string name) => disk.LengthOf(name);
+
+        public int Read(string name, long offset, Span<byte> into) => disk.Read(name, offset, into);
+
+        public void Submit(in DiskRequest request) => disk.Submit(request);
+
+        public bool TryTakeCompletion(out DiskCompletion completion) => disk.TryTakeCompletion(out completion);
     }
 
     /// <summary>Every crash after the first record, by a power failure and by the end of the process.</summary>

@@ -236,9 +236,9 @@ public sealed class RealDiskTests : IDisposable
         var disk = directory.OpenDisk();
         Assert.Null(Do(disk, DiskOperation.CreateZeroFilled, "a", 0, [], 8192).Error);
         Assert.Null(Do(disk, DiskOperation.WriteAndSync, "a", 4095, [1, 2, 3], 0).Error);
-        Assert.Equal(OperatingSystem.IsLinux(), disk.IsOnMedium("a", 4095, [1, 2, 3]));
-        Assert.False(disk.IsOnMedium("a", 4095, [1, 2, 4]));
-        Assert.False(disk.IsOnMedium("a", 8191, [0, 0]));
+        Assert.Equal(OperatingSystem.IsLinux() ? true : null, disk.IsOnMedium("a", 4095, [1, 2, 3]));
+        Assert.Equal(OperatingSystem.IsLinux() ? false : null, disk.IsOnMedium("a", 4095, [1, 2, 4]));
+        Assert.Equal(OperatingSystem.IsLinux() ? false : null, disk.IsOnMedium("a", 8191, [0, 0]));
         Assert.Equal(1, disk.Read("a", 1, new byte[1])); // The handle uses the cache again.
     }
 

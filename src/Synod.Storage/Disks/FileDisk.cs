@@ -70,7 +70,7 @@ public abstract class FileDisk : IDisk, IDisposable
     }
 
     /// <inheritdoc/>
-    public bool IsOnMedium(string name, long offset, ReadOnlySpan<byte> bytes) =>
+    public bool? IsOnMedium(string name, long offset, ReadOnlySpan<byte> bytes) =>
         IsOnMedium(HandleOf(name), offset, bytes);
 
     /// <inheritdoc/>
@@ -124,8 +124,8 @@ public abstract class FileDisk : IDisk, IDisposable
     internal virtual void WriteAligned(SafeFileHandle handle, ReadOnlySpan<byte> bytes, long offset) =>
         RandomAccess.Write(handle, bytes, offset);
 
-    /// <summary>Compares bytes with the medium, past the cache. False if this disk cannot.</summary>
-    internal virtual bool IsOnMedium(SafeFileHandle handle, long offset, ReadOnlySpan<byte> bytes) => false;
+    /// <summary>Compares bytes with the medium, past the cache. Null if this disk cannot.</summary>
+    internal virtual bool? IsOnMedium(SafeFileHandle handle, long offset, ReadOnlySpan<byte> bytes) => null;
 
     /// <summary>Prepares an empty file, so that overwriting its bytes needs no space.</summary>
     internal virtual void PrepareForOverwrites(SafeFileHandle handle)

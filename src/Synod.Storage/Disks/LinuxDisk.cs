@@ -31,14 +31,14 @@ internal sealed class LinuxDisk(string directory) : FileDisk(directory)
         }
     }
 
-    internal override bool IsOnMedium(SafeFileHandle handle, long offset, ReadOnlySpan<byte> bytes)
+    internal override bool? IsOnMedium(SafeFileHandle handle, long offset, ReadOnlySpan<byte> bytes)
     {
         var before = (int)(offset % AlignedMemory.BlockBytes);
         var end = before + bytes.Length;
         var blocks = AlignedMemory.Allocate(end + (-end & (AlignedMemory.BlockBytes - 1))).Span;
         if (!LinuxCalls.TryBypassCache(handle))
         {
-            return false;
+            return null;
         }
         try
         {
@@ -47,7 +47,7 @@ internal sealed class LinuxDisk(string directory) : FileDisk(directory)
         }
         catch (IOException e) when (e.HResult == LinuxCalls.InvalidArgument)
         {
-            return false; // The file system needs larger blocks.
+            return null; // The file system needs larger blocks.
         }
         finally
         {

@@ -5,7 +5,11 @@ using Synod.Storage.Format;
 namespace Synod.Storage.Recovery;
 
 /// <summary>Bytes that recovery must write and sync before it continues.</summary>
-internal readonly record struct RepairWrite(string Name, long Offset, ReadOnlyMemory<byte> Bytes);
+internal readonly record struct RepairWrite(string Name, long Offset, ReadOnlyMemory<byte> Bytes)
+{
+    /// <summary>The mark must reach this record before the write; null if no acknowledged record is at risk.</summary>
+    public ulong? NeedsMark { get; init; }
+}
 
 /// <summary>
 /// Repairs the end of a journal within its files, for a disk without space for a new segment. It makes all readable
@@ -13,7 +17,8 @@ internal readonly record struct RepairWrite(string Name, long Offset, ReadOnlyMe
 /// </summary>
 /// <remarks>
 /// A crash can damage the sectors that are being written. So records are written again only if their write is
-/// incomplete or is not on the medium. Such a write was never acknowledged.
+/// incomplete or is not on the medium. Such a write was never acknowledged. If the disk cannot tell, the mark covers the
+/// records first. The next recovery then refuses damage to them, instead of discarding them as an interrupted write.
 /// </remarks>
 internal sealed class InPlaceRepair(IDisk disk, RecordCursor cursor, SegmentSurvey survey, JournalWalk walk, uint salt)
 {
@@ -44,9 +49,12 @@ internal sealed class InPlaceRepair(IDisk disk, RecordCursor cursor, SegmentSurv
             var endsWrite = (cursor.Header.Flags & RecordFlags.EndsWrite) != 0;
             var isSynced = cursor.Number <= walk.SafeUpTo && walk.OpeningIsSynced;
             if (endsWrite && !isSynced && Read(start, cursor.Position) is var bytes
-                && !disk.IsOnMedium(_youngest.Name, start, bytes))
+                && disk.IsOnMedium(_youngest.Name, start, bytes) is not true and var isOnMedium)
             {
-                yield return new RepairWrite(_youngest.Name, start, bytes);
+                yield return new RepairWrite(_youngest.Name, start, bytes)
+                {
+                    NeedsMark = isOnMedium is null ? Math.Max(cursor.Number, walk.SyncedUpTo) : null,
+                };
             }
             start = endsWrite ? cursor.Position : start;
             if (cursor.Number == walk.LastNumber)

@@ -133,10 +133,7 @@ public sealed class JournalOpening
                 yield return request;
             }
             // The mark contains the current segment, so that a later recovery would detect its loss.
-            _mark = new MarkSector(_mark.Sequence + 1, _walk.LastNumber, _current.Number);
-            var sector = new byte[MarkSector.SectorBytes];
-            _mark.WriteTo(sector);
-            yield return Request(DiskOperation.WriteAndSync, SegmentName.MarkFile, _mark.Offset, sector, 0);
+            yield return WriteMark(_walk.LastNumber, _current.Number);
         }
         var spare = default(SegmentPlace);
         foreach (var leftover in _survey.Unopened)
@@ -169,6 +166,14 @@ public sealed class JournalOpening
         _walk.ScanTail(new TailScan(_reader, _options.Salt));
     }
 
+    private DiskRequest WriteMark(ulong syncedUpTo, ulong segment)
+    {
+        _mark = new MarkSector(_mark.Sequence + 1, syncedUpTo, segment);
+        var sector = new byte[MarkSector.SectorBytes];
+        _mark.WriteTo(sector);
+        return Request(DiskOperation.WriteAndSync, SegmentName.MarkFile, _mark.Offset, sector, 0);
+    }
+
     private void ContinueYoungest(long position)
     {
         var youngest = _survey.Opened[^1];
@@ -182,6 +187,10 @@ public sealed class JournalOpening
         var repair = new InPlaceRepair(_disk, _cursor, _survey, _walk, _options.Salt);
         foreach (var write in repair.Writes())
         {
+            if (write.NeedsMark is { } syncedUpTo)
+            {
+                yield return WriteMark(syncedUpTo, _survey.Opened[^1].Number);
+            }
             yield return Request(DiskOperation.WriteAndSync, write.Name, write.Offset, write.Bytes, 0);
         }
         (_chain, _hostChain) = (repair.Chain, repair.HostChain);

@@ -66,7 +66,7 @@ public sealed class SimulatedDisk : IDisk
     public int Read(string name, long offset, Span<byte> into) => _medium.Cache(name).Read(offset, into);
 
     /// <inheritdoc/>
-    public bool IsOnMedium(string name, long offset, ReadOnlySpan<byte> bytes) =>
+    public bool? IsOnMedium(string name, long offset, ReadOnlySpan<byte> bytes) =>
         bytes.SequenceEqual(_medium.Durable(name).ToArray(offset, bytes.Length));
 
     /// <inheritdoc/>
