@@ -17,6 +17,9 @@ internal static class RegisterFile
 
     public const int KeysPerReport = 10_000;
 
+    /// <summary>The answer of PEXPIRETIME for a key that does not exist.</summary>
+    private const long MissingKey = -2;
+
     /// <summary>
     /// Writes all registers whose keys begin with the prefix. The registers are read one after the other, so the file
     /// does not show a single point in time.
@@ -35,6 +38,12 @@ internal static class RegisterFile
             await WriteAsync(into, "DEL", key).ConfigureAwait(false);
             await WriteAsync(into, command).ConfigureAwait(false);
             var expires = (long)await client.SendAsync("PEXPIRETIME", key).ConfigureAwait(false);
+            if (expires == MissingKey)
+            {
+                // It has expired since it was read. Otherwise the import would create it without a time to live.
+                await WriteAsync(into, "DEL", key).ConfigureAwait(false);
+                continue;
+            }
             if (expires > 0)
             {
                 await WriteAsync(into, "PEXPIREAT", key, expires.ToString(CultureInfo.InvariantCulture))
