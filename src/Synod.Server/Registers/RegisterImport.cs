@@ -51,6 +51,12 @@ internal static class RegisterImport
                 {
                     throw Refused($"line {lastLine}: the name of the command has a space or a special character");
                 }
+                if (Ascii.EqualsIgnoreCase(command.Words[0], "MULTI"u8))
+                {
+                    // The client library sends commands of its own in between, and can reconnect at any time.
+                    throw Refused(
+                        $"line {lastLine}: an import cannot run transactions; remove MULTI and EXEC, or use redis-cli");
+                }
             }
         }
         catch (InvalidDataException malformed)
