@@ -17,8 +17,8 @@ internal readonly record struct RepairWrite(string Name, long Offset, ReadOnlyMe
 /// </summary>
 /// <remarks>
 /// A crash can damage the sectors that are being written. So records are written again only if their write is
-/// incomplete or is not on the medium. Such a write was never acknowledged. If the disk cannot tell, the mark covers the
-/// records first. The next recovery then refuses damage to them, instead of discarding them as an interrupted write.
+/// incomplete or is not on the medium. Such a write was never acknowledged. If the disk cannot tell, the mark
+/// covers the records first. The next recovery then refuses damage to them, and does not discard them as a torn write.
 /// </remarks>
 internal sealed class InPlaceRepair(IDisk disk, RecordCursor cursor, SegmentSurvey survey, JournalWalk walk, uint salt)
 {

@@ -97,7 +97,7 @@ public sealed class RemainingTimeTests
         Assert.Null(_cluster.Read(2, "key"));
     }
 
-    /// <summary>Node 3 answers first, and has no bound. So each of the others would restart the other one's time.</summary>
+    /// <summary>Node 3 answers first and has no bound, so nodes 1 and 2 would restart the time in turns.</summary>
     [Theory]
     [InlineData(true, false)]
     [InlineData(true, true)]
