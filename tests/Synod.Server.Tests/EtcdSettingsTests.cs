@@ -83,11 +83,11 @@ public sealed class EtcdSettingsTests
         Assert.Equal(("n1", "/var/lib/etcd", 2), (
             options!.Node.Name, options.Node.DataDirectory, options.Node.ListenClientUrls.Count));
         Assert.Equal(TimeSpan.FromMilliseconds(200), options.Node.HeartbeatInterval);
-        Assert.Equal(["x: strict-reconfig-check"], options.SettingsWithoutEffect);
+        Assert.Equal(["x: strict-reconfig-check (line 8)"], options.SettingsWithoutEffect);
     }
 
     [Theory]
-    [InlineData("peer-transport-security:\n  cert-file: a", "x: peer-cert-file: it needs --peer-key-file")]
+    [InlineData("peer-transport-security:\n  cert-file: a", "x: peer-cert-file (line 2): it needs --peer-key-file")]
     [InlineData("nme: a", "x: nme is not a setting")]
     [InlineData("name: [a", "--config-file: x is neither JSON nor YAML")]
     [InlineData("name", "--config-file: x has no settings")]

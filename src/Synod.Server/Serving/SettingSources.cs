@@ -167,7 +167,7 @@ internal sealed class SettingSources
             {
                 _warnings.Add($"{origin} is set twice, and the last value is used{line}; remove one");
             }
-            _values[known] = new SettingValue(text, origin);
+            _values[known] = new SettingValue(text, origin + line);
         }
     }
 }
