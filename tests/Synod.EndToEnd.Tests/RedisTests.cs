@@ -83,6 +83,10 @@ public sealed class RedisTests(ITestOutputHelper output) : IDisposable
         Assert.Equal("1\n2", await AskAsync(cluster.Nodes[0], "lrange", "l", "0", "-1"));
         Assert.Equal("1.5", await AskAsync(cluster.Nodes[0], "zscore", "z", "m"));
         Assert.InRange(int.Parse(await AskAsync(cluster.Nodes[0], "ttl", "t"), CultureInfo.InvariantCulture), 1, 3600);
+
+        await File.WriteAllTextAsync(file + ".txt", "MULTI\nSET a 1\nINCR a\nEXEC\nmulti\nincr a\nexec\n");
+        Assert.Equal((0, "ran 7 commands"), await RunAsync("import", file + ".txt"));
+        Assert.Equal("3", await AskAsync(cluster.Nodes[0], "get", "a"));
     }
 
     private async Task<string> AskAsync(NodeUnderTest node, params string[] command)

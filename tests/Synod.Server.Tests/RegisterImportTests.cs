@@ -32,7 +32,7 @@ public sealed class RegisterImportTests
     [InlineData("SET a b\rSET c d\r", "line 1: the line contains a carriage return")]
     [InlineData("SET\u00A0a b", "line 1: the name of the command has a space")]
     [InlineData("S\0E\0T\0", "line 1: the file is in UTF-16")]
-    [InlineData("SET a b\nmulti\nINCR a\n", "line 2: an import cannot run transactions")]
+    [InlineData("SET a b\nmulti\nINCR a\n", "line 2: the file ends before the EXEC")]
     [InlineData("REDIS0011", "line 1: this is an RDB file")]
     [InlineData(Set + "*3\r\n$3\r\nSE", "line 8: the file ends inside this command")]
     [InlineData(Set + "*2\r\n$3\r\nDEL\r\n$1\r\nab\r\n", "line 12: the value does not have the 1 bytes")]

@@ -68,11 +68,24 @@ internal sealed class RegisterClient : IAsyncDisposable
 
     /// <summary>Sends a command.</summary>
     /// <exception cref="UserErrorException">The server refused it, or it is unknown whether it ran.</exception>
-    public async Task<RedisResult> SendAsync(string command, params object[] arguments)
+    public Task<RedisResult> SendAsync(string command, params object[] arguments) =>
+        ExplainAsync(command, () => _database.ExecuteAsync(command, arguments));
+
+    /// <summary>Sends commands between MULTI and EXEC.</summary>
+    /// <exception cref="UserErrorException">The server refused one, or it is unknown whether they ran.</exception>
+    public Task SendTransactionAsync(IEnumerable<(string Name, object[] Arguments)> commands) => ExplainAsync("EXEC", async () =>
+    {
+        var transaction = _database.CreateTransaction();
+        var answers = commands.Select(command => transaction.ExecuteAsync(command.Name, command.Arguments)).ToList();
+        await transaction.ExecuteAsync().ConfigureAwait(false);
+        return await Task.WhenAll(answers).ConfigureAwait(false);
+    });
+
+    private static async Task<T> ExplainAsync<T>(string command, Func<Task<T>> send)
     {
         try
         {
-            return await _database.ExecuteAsync(command, arguments).ConfigureAwait(false);
+            return await send().ConfigureAwait(false);
         }
         catch (RedisServerException refused)
         {

@@ -15,16 +15,12 @@ internal static class RegisterImport
         from = copy ?? from;
         var total = Check(from);
         from.Position = 0;
-        var file = new CommandFile(from);
         var count = 0L;
-        while (file.Read() is { } command)
+        foreach (var step in StepsOf(from))
         {
-            if (MarkOf(command) is not null)
-            {
-                continue;
-            }
-            await SendAsync(client, command, count).ConfigureAwait(false);
-            if (++count % RegisterFile.KeysPerReport == 0)
+            await SendAsync(client, step, count).ConfigureAwait(false);
+            count += step.Count;
+            if (count % RegisterFile.KeysPerReport < step.Count)
             {
                 await progress.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{count} of {total} commands"))
                     .ConfigureAwait(false);
@@ -38,50 +34,74 @@ internal static class RegisterImport
     /// <exception cref="UserErrorException">The file is empty, incomplete or malformed.</exception>
     public static long Check(Stream from)
     {
-        var file = new CommandFile(from);
-        var (count, lastLine, openExports) = (0L, 0L, 0);
         try
         {
-            while (file.Read() is { } command)
-            {
-                var mark = MarkOf(command);
-                openExports += mark switch { RegisterFile.Beginning => 1, RegisterFile.End => -1, _ => 0 };
-                (count, lastLine) = (count + (mark is null ? 1 : 0), command.Line);
-                if (command.Words[0] is [] || !command.Words[0].All(static letter => letter is > (byte)' ' and <= (byte)'~'))
-                {
-                    throw Refused($"line {lastLine}: the name of the command has a space or a special character");
-                }
-                if (Ascii.EqualsIgnoreCase(command.Words[0], "MULTI"u8))
-                {
-                    // The client library sends commands of its own in between, and can reconnect at any time.
-                    throw Refused(
-                        $"line {lastLine}: an import cannot run transactions; remove MULTI and EXEC, or use redis-cli");
-                }
-            }
+            return StepsOf(from).Sum(static step => (long)step.Count);
         }
         catch (InvalidDataException malformed)
         {
-            throw Refused(malformed.Message);
+            throw new UserErrorException($"{malformed.Message}. No command was run", SynodCommandLine.ExitCodeFailure);
         }
-        return lastLine == 0 ? throw Refused("the file is empty, or has only comments")
-            : openExports > 0
-                ? throw Refused($"the export is incomplete after the command at line {lastLine}; copy or export it again")
-                : count;
     }
 
-    private static async Task SendAsync(RegisterClient client, FileCommand command, long done)
+    /// <summary>Each step is one command, or a transaction from MULTI to EXEC.</summary>
+    private static IEnumerable<List<FileCommand>> StepsOf(Stream from)
+    {
+        var file = new CommandFile(from);
+        var (lastLine, openExports) = (0L, 0);
+        List<FileCommand> step = [];
+        while (file.Read() is { } command)
+        {
+            lastLine = command.Line;
+            if (command.Words[0] is [] || command.Words[0].AsSpan().ContainsAnyExceptInRange((byte)'!', (byte)'~'))
+            {
+                throw new InvalidDataException($"line {lastLine}: the name of the command has a space or a special character");
+            }
+            if (MarkOf(command) is { } mark)
+            {
+                openExports += mark == RegisterFile.Beginning ? 1 : -1;
+                continue;
+            }
+            step.Add(command);
+            if (NameOf(step[0]) != "MULTI" || NameOf(command) == "EXEC")
+            {
+                yield return step;
+                step = [];
+            }
+            else if (NameOf(command) == "DISCARD")
+            {
+                step = [];
+            }
+        }
+        var problem = lastLine == 0 ? "the file is empty, or has only comments"
+            : step.Count > 0 ? $"line {step[0].Line}: the file ends before the EXEC of this transaction"
+            : openExports > 0 ? $"the export is incomplete after the command at line {lastLine}; copy or export it again"
+            : null;
+        if (problem is not null)
+        {
+            throw new InvalidDataException(problem);
+        }
+    }
+
+    private static async Task SendAsync(RegisterClient client, List<FileCommand> step, long done)
     {
         try
         {
-            await client.SendAsync(Encoding.ASCII.GetString(command.Words[0]), [.. command.Words.Skip(1)])
+            await (step is [var single]
+                ? client.SendAsync(NameOf(single), ArgumentsOf(single))
+                : client.SendTransactionAsync(step[1..^1].Select(static command => (NameOf(command), ArgumentsOf(command)))))
                 .ConfigureAwait(false);
         }
         catch (UserErrorException failed)
         {
             throw new UserErrorException(
-                $"line {command.Line}: {failed.Message}. The {done} commands before this line were run", failed.ExitCode);
+                $"line {step[0].Line}: {failed.Message}. The {done} commands before this line were run", failed.ExitCode);
         }
     }
+
+    private static string NameOf(FileCommand command) => Encoding.ASCII.GetString(command.Words[0]).ToUpperInvariant();
+
+    private static object[] ArgumentsOf(FileCommand command) => [.. command.Words.Skip(1)];
 
     /// <summary>A pipe can be read only once.</summary>
     private static async Task<FileStream> CopyAsync(Stream pipe)
@@ -96,7 +116,4 @@ internal static class RegisterImport
     private static string? MarkOf(FileCommand command) =>
         command.Words is [var name, var text] && name.AsSpan().SequenceEqual("ECHO"u8)
         && Encoding.ASCII.GetString(text) is (RegisterFile.Beginning or RegisterFile.End) and var mark ? mark : null;
-
-    private static UserErrorException Refused(string cause) =>
-        new($"{cause}. No command was run", SynodCommandLine.ExitCodeFailure);
 }
