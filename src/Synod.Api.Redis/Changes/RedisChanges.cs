@@ -80,7 +80,7 @@ public sealed class RedisChanges : IChangeFunction
 
     /// <inheritdoc/>
     public bool TakesSpace(ReadOnlySpan<byte> change) => !Arguments.AreValid(change)
-        || CommandTable.Find(new Arguments(change)[0])?.Name is not ("del" or "unlink" or "getdel" or "unlock");
+        || CommandTable.Find(new Arguments(change)[0])?.Name is not ("del" or "unlink" or "unlock");
 
     /// <summary>Executes one command on a register.</summary>
     internal static void Execute(RegisterEdit register, Arguments arguments, ReplyWriter reply)

@@ -50,7 +50,7 @@ internal sealed class ScriptCalls
     /// <summary>Takes the text of an error that the script has caught.</summary>
     public LuaFunction ReportCaught { get; }
 
-    /// <summary>Takes the name of a library or function that the script has looked for in vain.</summary>
+    /// <summary>Takes the name of a library or function that the script has not found.</summary>
     public LuaFunction ReportMissing { get; }
 
     /// <summary>Sets the register for the next script.</summary>
