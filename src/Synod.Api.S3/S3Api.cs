@@ -70,11 +70,12 @@ public sealed class S3Api : IDedicatedHttpApi
     /// <summary>
     /// The host names that clients use for this API, beside <c>localhost</c> and those of the advertised client URLs.
     /// A request to <c>BUCKET.NAME</c> has only the key in its path; one to <c>NAME</c> has the bucket there too.
+    /// Unless the list is empty, a request to any other name with a dot is refused.
     /// </summary>
     public IReadOnlyList<string> Domains
     {
         get;
-        init => (field, _hosts) = (value, new BucketHosts([.. _advertisedNames, .. value]));
+        init => (field, _hosts) = (value, new BucketHosts([.. _advertisedNames, .. value], areAll: value.Count > 0));
     } = [];
 
     /// <inheritdoc/>

@@ -8,7 +8,6 @@ public sealed class HostNameTests(RunningStore store) : IClassFixture<RunningSto
     [InlineData("", "LocalHost.")]
     [InlineData(".with.dots", "localhost")]
     [InlineData("", RunningStore.AdvertisedName)]
-    [InlineData("", RunningStore.Domain)]
     public async Task The_bucket_before_a_name_of_the_node_is_served(string ending, string domain)
     {
         var (photos, logs) = (await store.NewBucketAsync(ending), await store.NewBucketAsync());
@@ -46,7 +45,6 @@ public sealed class HostNameTests(RunningStore store) : IClassFixture<RunningSto
     [InlineData("storage.example.test")]
     [InlineData("synod-0.synod.default.svc.cluster.local")]
     [InlineData(RunningStore.AdvertisedName)]
-    [InlineData(RunningStore.Domain)]
     public async Task A_bucket_in_the_path_is_served_at_any_host(string host)
     {
         var path = $"/{await store.NewBucketAsync()}/k";
@@ -70,6 +68,12 @@ public sealed class HostNameTests(RunningStore store) : IClassFixture<RunningSto
         }
         Assert.Equal("404 NoSuchKey", await store.ReadAsync($"/{logs}/a.txt"));
     }
+
+    [Fact]
+    public async Task A_request_whose_proxy_has_removed_a_missing_bucket_is_refused() => Assert.Equal(
+        "400 InvalidRequest",
+        (await store.SendAsync($"DELETE /{await store.NewBucketAsync()}", "", "X-Forwarded-Host: missing.localhost"))
+            .Outcome);
 
     [Fact]
     public async Task A_client_cannot_create_the_bucket_that_would_make_its_host_ambiguous() => Assert.Equal(

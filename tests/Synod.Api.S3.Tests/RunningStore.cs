@@ -12,10 +12,9 @@ namespace Synod.Api.S3.Tests;
 /// <summary>
 /// A cluster of one node in this process, and a client that sends requests exactly as they are given.
 /// </summary>
-public sealed class RunningStore : IAsyncLifetime
+public class RunningStore : IAsyncLifetime
 {
     public const string AdvertisedName = "n1.synod.test";
-    public const string Domain = "objects.localhost";
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
@@ -25,6 +24,8 @@ public sealed class RunningStore : IAsyncLifetime
     private int _buckets;
 
     internal BlobNode Blobs { get; private set; } = null!;
+
+    protected virtual IReadOnlyList<string> Domains => [];
 
     public async Task InitializeAsync()
     {
@@ -46,7 +47,7 @@ public sealed class RunningStore : IAsyncLifetime
                         Blobs = hosted.Blobs!;
                         return new S3Api(hosted, [$"http://127.0.0.1:{_port}"], NullLoggerFactory.Instance)
                         {
-                            Domains = [Domain],
+                            Domains = Domains,
                         };
                     },
                 ],

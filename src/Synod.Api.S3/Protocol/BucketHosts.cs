@@ -9,7 +9,8 @@ namespace Synod.Api.S3.Protocol;
 /// <c>photos.example.com/logs/a</c> can mean the bucket <c>photos</c> or the bucket <c>logs</c>.
 /// </summary>
 /// <param name="names">Names of the node. A host <c>BUCKET.NAME</c> names a bucket.</param>
-internal sealed class BucketHosts(IEnumerable<string> names)
+/// <param name="areAll">Whether the operator has listed the names, so that no other domain is expected.</param>
+internal sealed class BucketHosts(IEnumerable<string> names, bool areAll = false)
 {
     public const string Remedy = "Add the host of the client's endpoint to --s3-domains on the nodes.";
 
@@ -34,7 +35,13 @@ internal sealed class BucketHosts(IEnumerable<string> names)
             return;
         }
         // A proxy that replaces the host also removes the bucket.
-        var possible = ForwardedHosts(call).Append(host).Select(NameOf).SelectMany(PossibleBuckets).Distinct().ToList();
+        var hosts = ForwardedHosts(call).Append(host).Select(NameOf).Where(MayHaveBucket).ToList();
+        if (hosts.Exists(each => areAll || BucketIn(each) is not null))
+        {
+            throw S3Exception.Request("The host name can begin with a bucket, so it is not clear whether the path "
+                + $"names one. {Remedy} A proxy must pass the header Host unchanged.");
+        }
+        var possible = hosts.SelectMany(PossibleBuckets).Distinct().ToList();
         var found = await Task.WhenAll(possible.Select(call.Catalog.ReadBucketAsync));
         // Once created, such a bucket would make all requests to this host ambiguous, also the one that deletes it.
         var created = call.Method == "PUT" && target.Key.Length == 0 && possible.Contains(target.Bucket);
@@ -84,10 +91,11 @@ internal sealed class BucketHosts(IEnumerable<string> names)
         DomainOf(host) is { } domain && host != domain && host[..^(domain.Length + 1)] is var bucket
         && BucketOperations.IsValidName(bucket) ? bucket : null;
 
+    private bool MayHaveBucket(string host) => host.Contains('.', StringComparison.Ordinal) && !_domains.Contains(host);
+
     /// <summary>The name of a bucket can contain dots, and can be the whole name of an unknown host.</summary>
     private IEnumerable<string> PossibleBuckets(string host) =>
-        BucketIn(host) is { } bucket ? [bucket]
-        : DomainOf(host) is not null || !host.Contains('.', StringComparison.Ordinal) ? []
+        DomainOf(host) is not null ? []
         : Enumerable.Range(1, Math.Min(host.Length, BucketCharactersMax))
             .Where(length => length == host.Length || host[length] == '.').Select(length => host[..length])
             .Where(BucketOperations.IsValidName);
