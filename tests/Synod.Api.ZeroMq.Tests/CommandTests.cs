@@ -189,6 +189,56 @@ public sealed class CommandTests(ServerUnderTest server) : IClassFixture<ServerU
         Assert.Equal("bad-request", (await RefusalAsync(client, "campaign", "free", leases[0], "shared")).Reason);
     }
 
+    [Theory]
+    [InlineData("1", "3")]
+    [InlineData("shared", "3")]
+    [InlineData("3", "1")]
+    [InlineData("3", "shared")]
+    public async Task A_lock_and_a_semaphore_of_one_name_exclude_each_other(string first, string second)
+    {
+        await using var client = server.Client();
+        var (name, leases) = ($"mixed-{first}-{second}", await GrantAsync(client, 2));
+        await client.CallAsync("lock", [name, leases[0], first]);
+        Assert.Equal("waiting", (await RefusalAsync(client, "lock", name, leases[1], second)).Reason);
+        await client.CallAsync("unlock", [name, leases[0]]);
+        await client.CallAsync("lock", [name, leases[1], second]);
+    }
+
+    [Fact]
+    public async Task The_lowest_number_of_a_semaphore_counts()
+    {
+        await using var client = server.Client();
+        var leases = await GrantAsync(client, 3);
+        await client.CallAsync("lock", ["lowest", leases[0], 2]);
+        await client.CallAsync("lock", ["lowest", leases[1], 5]);
+        Assert.Equal("waiting", (await RefusalAsync(client, "lock", "lowest", leases[2], 5)).Reason);
+        await client.CallAsync("unlock", ["lowest", leases[0]]);
+        await client.CallAsync("lock", ["lowest", leases[2], 5]);
+    }
+
+    [Fact]
+    public async Task A_holder_of_a_semaphore_does_not_become_the_only_owner()
+    {
+        await using var client = server.Client();
+        var leases = await GrantAsync(client, 2);
+        await client.CallAsync("lock", ["pair", leases[0], 2]);
+        await client.CallAsync("lock", ["pair", leases[1], 2]);
+        Assert.Equal("conflict", (await RefusalAsync(client, "lock", "pair", leases[0])).Reason);
+        Assert.Equal("conflict", (await RefusalAsync(client, "campaign", "pair", leases[0], "anna")).Reason);
+        Assert.Equal("bad-request", (await RefusalAsync(client, "campaign", "void", leases[0], "semaphore:2")).Reason);
+    }
+
+    /// <summary>A node of version 0.1.0 writes the key of a semaphore without its number.</summary>
+    [Fact]
+    public async Task A_key_without_a_number_keeps_its_place_in_a_semaphore()
+    {
+        await using var client = server.Client();
+        var leases = await GrantAsync(client, 2);
+        var place = await client.CallAsync("lock", ["unnumbered", leases[0]]);
+        Assert.Equal(place[0].ToInt64(), (await client.CallAsync("lock", ["unnumbered", leases[0], 2]))[0].ToInt64());
+        Assert.Equal("waiting", (await RefusalAsync(client, "lock", "unnumbered", leases[1], 2)).Reason);
+    }
+
     /// <summary>Applications keep settings and members below the name of a lock.</summary>
     [Fact]
     public async Task Other_keys_below_the_name_of_a_lock_are_not_in_its_queue()

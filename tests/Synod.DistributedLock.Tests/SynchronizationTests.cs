@@ -98,5 +98,15 @@ public sealed class SynchronizationTests : IAsyncLifetime
         all.ForEach(static held => held.Dispose());
     }
 
+    [Fact]
+    public async Task A_semaphore_respects_the_numbers_of_the_other_holders()
+    {
+        await using var first = await On(0).CreateSemaphore("pool", 2).AcquireAsync(Patience);
+        await using var second = await On(1).CreateSemaphore("pool", 5).AcquireAsync(Patience);
+        Assert.Null(await On(2).CreateSemaphore("pool", 5).TryAcquireAsync());
+        await using var only = await On(0).CreateSemaphore("single", 1).AcquireAsync(Patience);
+        Assert.Null(await On(1).CreateSemaphore("single", 2).TryAcquireAsync());
+    }
+
     private SynodSynchronizationProvider On(int node) => new(_cluster.Nodes[node].Client);
 }

@@ -42,9 +42,9 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
 
     private void Campaign(Request request)
     {
-        if (request[2].Span.SequenceEqual(QueueKeys.SharedValue))
+        if (QueueKeys.IsMark(request[2].Span))
         {
-            request.NotDone(Reasons.BadRequest, "the value 'shared' marks a shared lock; choose another one");
+            request.NotDone(Reasons.BadRequest, QueueKeys.MarkRefusal);
             return;
         }
         Start(request, lease => AcquireAsync(request, lease, LockMode.Exclusive, request[2], changesValue: true));

@@ -13,7 +13,9 @@ internal readonly record struct LockMode(int HoldersMax)
 
     public static LockMode Shared => new(0);
 
-    public ReadOnlyMemory<byte> Value => this == Shared ? QueueKeys.SharedValue.ToArray() : default;
+    public ReadOnlyMemory<byte> Value => this == Shared ? QueueKeys.SharedValue.ToArray()
+        : this == Exclusive ? []
+        : QueueKeys.SemaphoreValue(HoldersMax);
 }
 
 /// <summary>
@@ -29,7 +31,7 @@ internal readonly record struct LockMode(int HoldersMax)
 internal readonly record struct QueuePlace(
     ReadOnlyMemory<byte> Key, long Token, bool IsOwner, bool HasValue, WatchRange Blocker)
 {
-    /// <summary>Whether the key is that of a shared holder.</summary>
+    /// <summary>Whether the key is that of a shared holder or of a semaphore.</summary>
     public bool IsShared { get; private init; }
 
     /// <summary>The keys of a queue.</summary>
@@ -47,13 +49,15 @@ internal readonly record struct QueuePlace(
         {
             return new QueuePlace(key, 0, false, false, queue);
         }
-        var older = new Older(name.Length + 1, own.CreateRevision, mode == LockMode.Shared);
+        var older = new Older(name.Length + 1, own.CreateRevision, mode);
         store.Range(new RangeQuery { Key = queue.First.Span, RangeEnd = queue.End.Span }, ref older);
+        // A node of version 0.1.0 gives the key of a semaphore no value. Its client can continue at this node.
+        var hasValue = own.Value.Span.SequenceEqual(value.Span) || (mode.HoldersMax > 1 && own.Value.IsEmpty);
         return new QueuePlace(
-            key, own.CreateRevision, older.Count < Math.Max(1, mode.HoldersMax), own.Value.Span.SequenceEqual(value.Span),
+            key, own.CreateRevision, older.Count < older.HoldersMax, hasValue,
             mode.HoldersMax <= 1 && older.Newest is { } blocker ? WatchRange.Single(blocker) : queue)
         {
-            IsShared = QueueKeys.IsShared(key.AsSpan(name.Length + 1), lease, own.Value.Span),
+            IsShared = QueueKeys.IsMark(own.Value.Span),
         };
     }
 
@@ -76,11 +80,13 @@ internal readonly record struct QueuePlace(
     }
 
     /// <summary>Counts the clients that are before another one and cannot share the lock with it.</summary>
-    private struct Older(int prefix, long createRevision, bool isShared) : IKeyValueSink
+    private struct Older(int prefix, long createRevision, LockMode mode) : IKeyValueSink
     {
         private long _newest;
 
         public int Count { get; private set; }
+
+        public int HoldersMax { get; private set; } = Math.Max(1, mode.HoldersMax);
 
         public byte[]? Newest { get; private set; }
 
@@ -88,11 +94,12 @@ internal readonly record struct QueuePlace(
         {
             var ending = keyValue.Key[prefix..];
             if (keyValue.CreateRevision >= createRevision || !QueueKeys.IsCandidate(ending, keyValue.Lease)
-                || (isShared && QueueKeys.IsShared(ending, keyValue.Lease, keyValue.Value)))
+                || (mode == LockMode.Shared && QueueKeys.IsShared(ending, keyValue.Lease, keyValue.Value)))
             {
                 return;
             }
             Count++;
+            HoldersMax = Math.Min(HoldersMax, QueueKeys.HoldersMaxOf(ending, keyValue.Lease, keyValue.Value));
             if (keyValue.CreateRevision > _newest)
             {
                 _newest = keyValue.CreateRevision;

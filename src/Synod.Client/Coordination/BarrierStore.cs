@@ -20,7 +20,8 @@ internal sealed class BarrierStore(Requests requests, KeyStore keys, Places plac
         ArgumentOutOfRangeException.ThrowIfLessThan(participants, 1);
         for (var isComplete = false; !isComplete;)
         {
-            var place = await places.AddAsync(name, isShared: false, default, cancellationToken).ConfigureAwait(false);
+            var place = await places.AddAsync(name, OwnershipMode.Exclusive, default, cancellationToken)
+                .ConfigureAwait(false);
             try
             {
                 isComplete = await WaitForAllAsync(place, participants, cancellationToken).ConfigureAwait(false);

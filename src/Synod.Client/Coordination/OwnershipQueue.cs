@@ -37,7 +37,7 @@ internal sealed class OwnershipQueue(Requests requests, KeyStore keys, Places pl
         }
         while (true)
         {
-            var place = await places.AddAsync(name, mode.IsReader, value, cancellation).ConfigureAwait(false);
+            var place = await places.AddAsync(name, mode, value, cancellation).ConfigureAwait(false);
             try
             {
                 if (await WaitAsync(place, mode, expired.Token, cancellation).ConfigureAwait(false) is { } revision)
@@ -88,7 +88,8 @@ internal sealed class OwnershipQueue(Requests requests, KeyStore keys, Places pl
                 return null;
             }
             var others = found.Skip(1).Where(other => !(mode.IsReader && Places.IsShared(place.Name, other))).ToList();
-            if (others.Count < mode.Holders)
+            var holdersMax = others.Select(other => Places.HoldersMaxOf(place.Name, other)).Append(mode.Holders).Min();
+            if (others.Count < holdersMax)
             {
                 return revision;
             }

@@ -28,16 +28,20 @@ internal sealed class Places(Requests requests, SharedLeases leases)
     public static bool IsShared(string name, KeyEntry entry) =>
         QueueKeys.IsShared(EndingOf(name, entry), entry.LeaseId, entry.Value.Bytes.Span);
 
+    /// <summary>The most holders that a candidate of a name accepts.</summary>
+    public static int HoldersMaxOf(string name, KeyEntry entry) =>
+        QueueKeys.HoldersMaxOf(EndingOf(name, entry), entry.LeaseId, entry.Value.Bytes.Span);
+
     /// <summary>Whether a key in the range of a group is a member. A key of <see cref="AddAsync"/> is none.</summary>
     public static bool IsMemberOf(string group, KeyEntry entry) =>
         QueueKeys.IsMember(EndingOf(group, entry), entry.LeaseId);
 
     /// <summary>Creates a place with a new key.</summary>
     /// <exception cref="SynodException">No server answered in time.</exception>
-    public Task<Place> AddAsync(string name, bool isShared, StoredValue value, CancellationToken cancellation) =>
+    public Task<Place> AddAsync(string name, OwnershipMode mode, StoredValue value, CancellationToken cancellation) =>
         CreateAsync(
-            name, lease => QueueKeys.EndingOf(lease, Interlocked.Increment(ref _created), isShared), isAlone: false,
-            value, cancellation);
+            name, lease => QueueKeys.EndingOf(lease, Interlocked.Increment(ref _created), mode.IsReader, mode.Holders),
+            isAlone: false, value, cancellation);
 
     /// <summary>Creates a place with a given key. A lease of its own tells it from earlier and later ones.</summary>
     /// <exception cref="SynodException">No server answered in time.</exception>

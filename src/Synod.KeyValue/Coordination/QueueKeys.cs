@@ -17,6 +17,10 @@ namespace Synod.Coordination;
 /// </remarks>
 internal static class QueueKeys
 {
+    /// <summary>Why a leader cannot have a value for which <see cref="IsMark"/> holds.</summary>
+    public const string MarkRefusal =
+        "the values 'shared' and 'semaphore:N' mark a lock with several holders; choose another value";
+
     /// <summary>
     /// Servers choose lease ids with this many hexadecimal digits. Shorter endings are ordinary words.
     /// </summary>
@@ -24,11 +28,26 @@ internal static class QueueKeys
     private const int LeaseDigitsMax = 16;
 
     private const char ReaderMark = 'r';
+    private const char SemaphoreMark = 's';
 
     private static readonly SearchValues<byte> Digits = SearchValues.Create("0123456789abcdef"u8);
 
     /// <summary>The value of a shared holder with the ending <see cref="EndingOf(long)"/>.</summary>
     public static ReadOnlySpan<byte> SharedValue => "shared"u8;
+
+    private static ReadOnlySpan<byte> SemaphoreValueStart => "semaphore:"u8;
+
+    /// <summary>The value of a candidate of a semaphore with the ending <see cref="EndingOf(long)"/>.</summary>
+    public static byte[] SemaphoreValue(int holdersMax) =>
+        [.. SemaphoreValueStart, .. Encoding.ASCII.GetBytes(holdersMax.ToString(CultureInfo.InvariantCulture))];
+
+    /// <summary>Whether a value marks a shared holder or a candidate of a semaphore.</summary>
+    public static bool IsMark(ReadOnlySpan<byte> value) => value.SequenceEqual(SharedValue) || HoldersMaxIn(value) > 1;
+
+    /// <summary>Whether a key of any name would be a candidate whose value admits other holders.</summary>
+    public static bool IsMarkedByValue(ReadOnlySpan<byte> key, long lease, ReadOnlySpan<byte> value) =>
+        IsMark(value) && key.LastIndexOf((byte)'/') is >= 0 and var end
+        && IsCandidate(key[(end + 1)..], lease) && !IsNumbered(key[(end + 1)..], lease);
 
     /// <summary>The ending that etcd's clients use. A negative lease has a sign, not two's complement.</summary>
     public static string EndingOf(long lease) => lease >= 0
@@ -36,8 +55,10 @@ internal static class QueueKeys
         : "-" + unchecked((ulong)-lease).ToString("x", CultureInfo.InvariantCulture);
 
     /// <summary>The ending for a client that has several candidates with one lease.</summary>
-    public static string EndingOf(long lease, long number, bool isShared) =>
-        NumberedStart(lease) + number.ToString(CultureInfo.InvariantCulture) + (isShared ? $"{ReaderMark}" : "");
+    public static string EndingOf(long lease, long number, bool isShared, int holdersMax = 1) =>
+        NumberedStart(lease) + number.ToString(CultureInfo.InvariantCulture) + (isShared ? $"{ReaderMark}"
+            : holdersMax > 1 ? SemaphoreMark + holdersMax.ToString(CultureInfo.InvariantCulture)
+            : "");
 
     /// <summary>The key of a candidate in the form of etcd's clients.</summary>
     public static byte[] KeyOf(ReadOnlySpan<byte> name, long lease) =>
@@ -70,6 +91,15 @@ internal static class QueueKeys
     public static bool IsShared(ReadOnlySpan<byte> ending, long lease, ReadOnlySpan<byte> value) =>
         IsNumbered(ending, lease) ? ending[^1] == ReaderMark : value.SequenceEqual(SharedValue);
 
+    /// <summary>
+    /// The most holders that a candidate accepts, including itself: the number of its semaphore, or 1. A candidate
+    /// obeys the lowest number of itself and all older ones. Otherwise it could hold a name beside an exclusive owner.
+    /// </summary>
+    public static int HoldersMaxOf(ReadOnlySpan<byte> ending, long lease, ReadOnlySpan<byte> value) =>
+        !IsNumbered(ending, lease) ? HoldersMaxIn(value)
+        : ending.IndexOf((byte)SemaphoreMark) is >= 0 and var mark ? NumberOrOne(ending[(mark + 1)..])
+        : 1;
+
     /// <summary>Whether a key below the name of a group is a member. Members choose their endings.</summary>
     public static bool IsMember(ReadOnlySpan<byte> ending, long lease) =>
         IsLeasedChild(ending, lease) && !IsNumbered(ending, lease);
@@ -80,6 +110,12 @@ internal static class QueueKeys
     /// </summary>
     private static bool IsLeasedChild(ReadOnlySpan<byte> ending, long lease) =>
         lease != 0 && !ending.Contains((byte)'/');
+
+    private static int HoldersMaxIn(ReadOnlySpan<byte> value) =>
+        value.StartsWith(SemaphoreValueStart) ? NumberOrOne(value[SemaphoreValueStart.Length..]) : 1;
+
+    private static int NumberOrOne(ReadOnlySpan<byte> text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? Math.Max(1, number) : 1;
 
     private static bool IsNumbered(ReadOnlySpan<byte> ending, long lease) =>
         ending.StartsWith(Encoding.ASCII.GetBytes(NumberedStart(lease)));
