@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Services;
+using Synod.Coordination;
 using Synod.KeyValue.Reads;
 using Synod.Protocol.Etcd;
 
@@ -19,7 +20,7 @@ internal sealed class ElectionService(OwnershipQueue queue, ApiIdentity identity
     public async Task<IMessage> CampaignAsync(CampaignRequest request, CancellationToken cancelled)
     {
         var leader = await queue.AcquireAsync(
-            request.Name.Memory, request.Lease, request.Value.Memory, NotLeader, cancelled).ConfigureAwait(false);
+            request.Name.Memory, request.Lease, Checked(request.Value), NotLeader, cancelled).ConfigureAwait(false);
         return new CampaignResponse
         {
             Header = identity.Now.Header(leader.Revision),
@@ -36,7 +37,7 @@ internal sealed class ElectionService(OwnershipQueue queue, ApiIdentity identity
     /// <summary>Changes the leader's value, if the given leadership has not ended.</summary>
     public async Task<IMessage> ProclaimAsync(ProclaimRequest request, CancellationToken cancelled)
     {
-        var outcome = await queue.PutAsync(EntryOf(request.Leader), request.Value.Memory).ConfigureAwait(false);
+        var outcome = await queue.PutAsync(EntryOf(request.Leader), Checked(request.Value)).ConfigureAwait(false);
         return outcome.Succeeded
             ? new ProclaimResponse { Header = identity.Now.Header(outcome.Revision) }
             : throw new CallRefusedException(NotLeader);
@@ -68,6 +69,9 @@ internal sealed class ElectionService(OwnershipQueue queue, ApiIdentity identity
             Lease = leader.Lease,
         },
     };
+
+    private static ReadOnlyMemory<byte> Checked(ByteString value) =>
+        QueueKeys.IsMark(value.Span) ? throw new CallRefusedException(MarkedValues.Refusal) : value.Memory;
 
     private static QueueEntry EntryOf(LeaderKey? leader) => leader is null
         ? throw new CallRefusedException(NoLeaderField)

@@ -125,6 +125,12 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
             return new QueueEntry(key, outcome.Revision, lease, outcome.Revision);
         }
         var existing = ((RangeOutcome)outcome.Responses[0]).KeyValues[0];
+        if (QueueKeys.IsMark(existing.Value.Span))
+        {
+            // The caller would wait only for older keys, but later ones can hold the name already.
+            throw new CallRefusedException(
+                new(GrpcCode.FailedPrecondition, "the lease has the lock in another mode; unlock it first"));
+        }
         var mine = new QueueEntry(key, existing.CreateRevision, lease, outcome.Revision);
         if (!existing.Value.Span.SequenceEqual(value.Span))
         {

@@ -1,6 +1,8 @@
 using Google.Protobuf;
+using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
+using Synod.Coordination;
 using Synod.KeyValue.Commands;
 using Synod.Protocol.Etcd;
 
@@ -42,6 +44,11 @@ internal sealed class KvService(ApiIdentity identity, EtcdApiOptions options)
             refusal = EtcdErrors.Unparsable;
             return null;
         }
+        if (QueueKeys.IsMarkedByValue(put.Key, put.Lease, put.Value))
+        {
+            refusal = MarkedValues.Refusal;
+            return null;
+        }
         var scratch = Scratch();
         var writer = new CommandWriter(scratch);
         writer.Begin();
@@ -81,6 +88,7 @@ internal sealed class KvService(ApiIdentity identity, EtcdApiOptions options)
         }
         var scratch = Scratch();
         refusal = StoreErrors.StatusOf(TxnCommands.TryWrite(request, scratch));
+        refusal = refusal.IsOk && MarkedValues.AreIn(request) ? MarkedValues.Refusal : refusal;
         if (!refusal.IsOk)
         {
             return null;

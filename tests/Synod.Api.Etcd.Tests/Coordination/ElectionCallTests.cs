@@ -65,6 +65,51 @@ public sealed class ElectionCallTests : IAsyncLifetime
         Assert.Equal("new", await LeaderAsync());
     }
 
+    [Theory]
+    [InlineData("shared")]
+    [InlineData("semaphore:2")]
+    public async Task A_leader_cannot_have_a_value_that_would_admit_other_holders(string text)
+    {
+        var (leader, value) = ((await CampaignAsync(1, "one")).Leader, ByteString.CopyFromUtf8(text));
+        // The client libraries of etcd campaign and proclaim with a transaction.
+        var put = new PutRequest { Key = leader.Key, Value = value, Lease = 1 };
+        var txn = new TxnRequest { Success = { new RequestOp { RequestPut = put } } };
+        foreach (var (method, request) in new (string, IMessage)[]
+        {
+            (Service + "Campaign", new CampaignRequest { Name = ByteString.CopyFromUtf8("free"), Value = value }),
+            (Service + "Proclaim", new ProclaimRequest { Leader = leader, Value = value }),
+            ("/etcdserverpb.KV/Put", put),
+            ("/etcdserverpb.KV/Txn", txn),
+            ("/etcdserverpb.KV/Txn", new TxnRequest { Failure = { new RequestOp { RequestTxn = txn } } }),
+        })
+        {
+            var (code, _, _) = await _api.Client.FailAsync(method, request);
+            Assert.Equal(3, code);
+        }
+        Assert.Equal("one", await LeaderAsync());
+        put.Key = ByteString.CopyFromUtf8("settings/mode");
+        await _api.Client.CallAsync("/etcdserverpb.KV/Put", put, PutResponse.Parser);
+    }
+
+    [Fact]
+    public async Task A_shared_holder_does_not_become_the_only_owner()
+    {
+        // A ZeroMQ client has written this key. The test takes a detour, because a plain put of it is refused.
+        var key = ByteString.CopyFromUtf8("post/1");
+        PutRequest[] puts =
+        [
+            new() { Key = key, Value = ByteString.CopyFromUtf8("shared") },
+            new() { Key = key, Lease = 1, IgnoreValue = true },
+        ];
+        foreach (var put in puts)
+        {
+            await _api.Client.CallAsync("/etcdserverpb.KV/Put", put, PutResponse.Parser);
+        }
+        var request = new LockRequest { Name = Name, Lease = 1 };
+        var (code, _, _) = await _api.Client.FailAsync("/v3lockpb.Lock/Lock", request);
+        Assert.Equal((9, "shared"), (code, await LeaderAsync()));
+    }
+
     [Fact]
     public async Task Without_a_leader_or_a_leader_field_there_is_an_error()
     {

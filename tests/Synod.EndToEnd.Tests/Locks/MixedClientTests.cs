@@ -53,7 +53,10 @@ public sealed class MixedClientTests(ITestOutputHelper output) : IAsyncLifetime
             return clients.Select(async next =>
             {
                 var name = $"{next.Name} after {key}".Replace('/', '|');
-                await _clients.PutAsync($"{name}/{key.Ending}", key.Value, key.Lease);
+                // Only the ZeroMQ API writes the value of a shared holder.
+                await (key is { Role: KeyRole.Shared, Value: "shared" }
+                    ? _clients.NewZeroMq().CallAsync("lock", [name, key.Lease, key.Value])
+                    : _clients.PutAsync($"{name}/{key.Ending}", key.Value, key.Lease));
                 return await FollowAsync(
                     name, next,
                     mustWait: key.Role == KeyRole.Exclusive || (key.Role == KeyRole.Shared && !next.IsShared),
