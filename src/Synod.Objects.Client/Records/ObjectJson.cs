@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Synod.Objects.Client.Sessions;
 
 namespace Synod.Objects.Client.Records;
 
@@ -17,7 +18,7 @@ internal static class ObjectJson
         IncludeFields = true,
         NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { IncludeState } },
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { IncludeState, UnknownProperties.Include } },
     };
 
     /// <summary>Returns the properties of an object.</summary>
@@ -25,6 +26,23 @@ internal static class ObjectJson
     /// <param name="references">Gets the references.</param>
     public static byte[] Write(object value, ReferenceList references) => references.Use(
         () => JsonSerializer.SerializeToUtf8Bytes(value, ContractOf(value.GetType()), Options));
+
+    /// <summary>Returns the properties and the references of an object, including those that its class lacks.</summary>
+    /// <param name="value">The object.</param>
+    /// <param name="read">The references with which its record was read; null for a new object.</param>
+    /// <param name="adopt">Takes the referenced objects into the transaction.</param>
+    public static (byte[] Json, ReferenceList References) Rewrite(
+        object value, ReferenceList? read, Func<Tracked, Tracked> adopt)
+    {
+        var references = new ReferenceList([], adopt);
+        var json = Write(value, references);
+        if (references.Unknown.Any(unknown => unknown.Source == read) && read!.Unread.Any())
+        {
+            references = read.AroundUnread(adopt);
+            json = Write(value, references);
+        }
+        return (json, references);
+    }
 
     /// <summary>Creates an object.</summary>
     /// <param name="json">Its properties.</param>
@@ -79,7 +97,7 @@ internal static class ObjectJson
         {
             return;
         }
-        foreach (var property in type.Properties)
+        foreach (var property in type.Properties.ToList())
         {
             if (property is not { Set: null, AssociatedParameter: null, AttributeProvider: PropertyInfo info })
             {
@@ -92,6 +110,10 @@ internal static class ObjectJson
             else if (FieldOf(info) is { } field)
             {
                 property.Set = field.SetValue;
+            }
+            else if (property is { Get: not null, IsExtensionData: false })
+            {
+                type.Properties.Remove(property); // Another version of the class can store a value under its name.
             }
             else
             {

@@ -45,16 +45,55 @@ internal sealed class ReferenceList(IEnumerable<Tracked> known, Func<Tracked, Tr
     private static ReferenceList? t_current;
 
     private readonly List<Tracked> _references = [.. known];
+    private bool[]? _isRead;
+    private Queue<int>? _free;
+    private HashSet<UnknownProperties>? _unknown;
 
     public static ReferenceList Current => t_current ?? throw new NotSupportedException(
         "References to stored objects cannot be serialized. Copy what you need into another class.");
 
     public IReadOnlyList<Tracked> All => _references;
 
-    public Tracked this[int place] => _references[place];
+    /// <summary>The unknown properties that were read or written with this list.</summary>
+    public IEnumerable<UnknownProperties> Unknown => _unknown ?? Enumerable.Empty<UnknownProperties>();
+
+    /// <summary>The places that no known property has read. Unknown properties can refer to them.</summary>
+    public IEnumerable<int> Unread => Enumerable.Range(0, _references.Count).Where(place => _isRead?[place] != true);
+
+    public Tracked this[int place]
+    {
+        get
+        {
+            var target = _references[place];
+            (_isRead ??= new bool[_references.Count])[place] = true;
+            return target;
+        }
+    }
+
+    public void Note(UnknownProperties unknown) => (_unknown ??= []).Add(unknown);
+
+    /// <summary>
+    /// Returns a list for writing in which the unread references keep their places. A free place repeats one of them,
+    /// so that it keeps no other object alive.
+    /// </summary>
+    public ReferenceList AroundUnread(Func<Tracked, Tracked> adoptWritten)
+    {
+        var unread = Unread.ToHashSet();
+        var last = unread.Max();
+        var places = Enumerable.Range(0, last + 1);
+        return new(places.Select(place => _references[unread.Contains(place) ? place : last]), adoptWritten)
+        {
+            _free = new(places.Except(unread)),
+        };
+    }
 
     public int Add(Tracked target)
     {
+        if (_free is not null && _free.TryDequeue(out var place))
+        {
+            _references[place] = adopt(target);
+            return place;
+        }
         _references.Add(adopt(target));
         return _references.Count - 1;
     }

@@ -63,8 +63,8 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
         {
             if (tracked.Value is null)
             {
-                (tracked.Stored, tracked.Tid) = (record, stored.Tid);
-                var value = ObjectJson.Read(record.Json, type, ReferencesOf(record));
+                (tracked.Stored, tracked.Tid, tracked.StoredReferences) = (record, stored.Tid, ReferencesOf(record));
+                var value = ObjectJson.Read(record.Json, type, tracked.StoredReferences);
                 var keys = record.Memberships.Count > 0 ? PropertyIndex.KeysOf(value) : [];
                 tracked.Memberships.AddRange(
                     record.Memberships.Select(each => new Membership(Find(each.Set), each.Id, keys)));
@@ -130,6 +130,10 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
         if (changes.Count > 0)
         {
             var added = changes.Select(static change => change.Object).Where(static each => each.Oid is null).ToList();
+            var dropped = changes.SelectMany(static change => change.Object.StoredReferences?.All ?? [])
+                .Except(changes.SelectMany(static change => change.References));
+            UnknownProperties.CheckNotCopied(
+                dropped.Select(static each => each.Value).OfType<object>(), added.Select(static each => each.Value!));
             var oids = await channel.ReserveOidsAsync(added.Count, cancellationToken).ConfigureAwait(false);
             for (var i = 0; i < added.Count; i++)
             {
@@ -205,8 +209,10 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
         {
             return null;
         }
-        object Read(ObjectRecord record) => ObjectJson.Read(record.Json, mine.Value!.GetType(), ReferencesOf(record));
-        if (((IMergeable)mine.Value!).Merge(Read(mine.Stored!), Read(ObjectRecord.Read(theirs.Data))) is not { } merged)
+        var (old, _) = ReadLike(mine, mine.Stored!);
+        var (other, read) = ReadLike(mine, ObjectRecord.Read(theirs.Data));
+        // With unknown properties the transaction runs again, so that it keeps them or is refused.
+        if (read.Unknown.Any() || ((IMergeable)mine.Value!).Merge(old, other) is not { } merged)
         {
             return null;
         }
@@ -238,6 +244,12 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
         }
     }
 
+    private (object Value, ReferenceList References) ReadLike(Tracked loaded, ObjectRecord record)
+    {
+        var references = ReferencesOf(record);
+        return (ObjectJson.Read(record.Json, loaded.Value!.GetType(), references), references);
+    }
+
     private ReferenceList ReferencesOf(ObjectRecord record) => new(record.References.Select(Find), Adopt);
 
     /// <summary>
@@ -249,10 +261,10 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
         var changes = new List<(Tracked, byte[], IReadOnlyList<Tracked>)>();
         for (var i = 0; LoadedAt(i) is { } tracked; i++)
         {
-            var references = new ReferenceList([], Adopt);
-            var json = ObjectJson.Write(tracked.Value!, references);
+            var (json, references) = ObjectJson.Rewrite(tracked.Value!, tracked.StoredReferences, Adopt);
             if (tracked.Stored is not { } stored || IsChanged(stored, tracked, json, references.All))
             {
+                UnknownProperties.CheckKept(tracked.StoredReferences, references);
                 changes.Add((tracked, json, references.All));
             }
         }
@@ -271,11 +283,11 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
             return false;
         }
         // An earlier version of the class, with other properties, can have written the record. That is no change.
-        var rewritten = new ReferenceList([], static reference => reference);
-        var unchanged = ObjectJson.Read(stored.Json, tracked.Value!.GetType(), ReferencesOf(stored));
+        var (unchanged, read) = ReadLike(tracked, stored);
+        var (rewrittenJson, rewritten) = ObjectJson.Rewrite(unchanged, read, static reference => reference);
         return !record.IsSameAs(stored with
         {
-            Json = ObjectJson.Write(unchanged, rewritten),
+            Json = rewrittenJson,
             References = [.. rewritten.All.Select(static reference => reference.Oid ?? ulong.MaxValue)],
         });
     }

@@ -30,6 +30,9 @@ internal sealed class Tracked : IStoredReference<Tracked>
     /// <summary>Its record in the database; null if it is not loaded, or new.</summary>
     public ObjectRecord? Stored { get; set; }
 
+    /// <summary>The references with which <see cref="Stored"/> was read.</summary>
+    public ReferenceList? StoredReferences { get; set; }
+
     /// <summary>The transaction that has written the record; 0 for a new object.</summary>
     public ulong Tid { get; set; }
 
