@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
+using Synod.Coordination;
 using Synod.KeyValue.Commands;
 using Synod.Protocol.Etcd;
 
@@ -37,7 +38,7 @@ internal sealed class LeaseService(ApiIdentity identity, TimeProvider time)
     /// Creates a random positive id for a lease whose request has none. Collisions are not checked, because they are
     /// very unlikely. After a collision, the grant fails because the lease exists.
     /// </summary>
-    public static long NewId() => Random.Shared.NextInt64(1, long.MaxValue);
+    public static long NewId() => Random.Shared.NextInt64(QueueKeys.ChosenLeaseMin, long.MaxValue);
 
     private LeaseCommandCall? Command(byte[] command, PooledBuffer answer, out GrpcStatus refusal)
     {

@@ -1,3 +1,4 @@
+using Synod.Coordination;
 using Synod.Engine.Requests;
 using Synod.Hosting.Security;
 using Synod.KeyValue.Commands;
@@ -26,7 +27,7 @@ internal sealed class LeaseCommands(StoreCalls calls, TimeProvider time)
         if (request.TryNumber(0, 0, out var seconds) && seconds > 0)
         {
             // A random id, as in etcd's API. After a collision the grant fails because the lease exists.
-            var id = Random.Shared.NextInt64(1, long.MaxValue);
+            var id = Random.Shared.NextInt64(QueueKeys.ChosenLeaseMin, long.MaxValue);
             calls.Change(request, writer => writer.LeaseGrant(new LeaseGrant(id, seconds)));
         }
         else

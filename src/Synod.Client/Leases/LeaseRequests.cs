@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Synod.Client.Etcd;
+using Synod.Coordination;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Client.Leases;
@@ -21,7 +22,7 @@ internal static class LeaseRequests
                 (invoker, options) =>
                 {
                     sent = Stopwatch.GetTimestamp();
-                    var id = Random.Shared.NextInt64(1, long.MaxValue);
+                    var id = Random.Shared.NextInt64(QueueKeys.ChosenLeaseMin, long.MaxValue);
                     return new Lease.LeaseClient(invoker).LeaseGrantAsync(new() { ID = id, TTL = seconds }, options);
                 },
                 cancellation).ConfigureAwait(false);

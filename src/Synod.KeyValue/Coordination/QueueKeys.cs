@@ -21,6 +21,9 @@ internal static class QueueKeys
     public const string MarkRefusal =
         "the values 'shared' and 'semaphore:N' mark a lock with several holders; choose another value";
 
+    /// <summary>The lowest lease id that Synod chooses. See <see cref="LeaseDigitsMin"/>.</summary>
+    public const long ChosenLeaseMin = 1L << (4 * (LeaseDigitsMin - 1));
+
     /// <summary>
     /// Servers choose lease ids with this many hexadecimal digits. Shorter endings are ordinary words.
     /// </summary>

@@ -1,4 +1,6 @@
 using Google.Protobuf;
+using Synod.Api.Etcd.Leases;
+using Synod.Coordination;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Tests;
@@ -108,6 +110,14 @@ public sealed class ElectionCallTests : IAsyncLifetime
         var request = new LockRequest { Name = Name, Lease = 1 };
         var (code, _, _) = await _api.Client.FailAsync("/v3lockpb.Lock/Lock", request);
         Assert.Equal((9, "shared"), (code, await LeaderAsync()));
+    }
+
+    /// <summary>A leader that resumes its election keeps its key, but gives it another lease.</summary>
+    [Fact]
+    public void The_key_of_a_chosen_lease_stays_a_candidate_with_another_lease()
+    {
+        var lowest = Enumerable.Range(0, 1_000_000).Min(static _ => LeaseService.NewId());
+        Assert.True(QueueKeys.IsCandidate(QueueKeys.KeyOf([], lowest).AsSpan(1), lease: long.MaxValue));
     }
 
     [Fact]
