@@ -1,4 +1,6 @@
 using Google.Protobuf;
+using Synod.Api.Etcd.Leases;
+using Synod.Coordination;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Tests;
@@ -63,6 +65,59 @@ public sealed class ElectionCallTests : IAsyncLifetime
         var again = (await CampaignAsync(1, "new")).Leader;
         Assert.Equal(leader.Rev, again.Rev);
         Assert.Equal("new", await LeaderAsync());
+    }
+
+    [Theory]
+    [InlineData("shared")]
+    [InlineData("semaphore:2")]
+    public async Task A_leader_cannot_have_a_value_that_would_admit_other_holders(string text)
+    {
+        var (leader, value) = ((await CampaignAsync(1, "one")).Leader, ByteString.CopyFromUtf8(text));
+        // The client libraries of etcd campaign and proclaim with a transaction.
+        var put = new PutRequest { Key = leader.Key, Value = value, Lease = 1 };
+        var txn = new TxnRequest { Success = { new RequestOp { RequestPut = put } } };
+        foreach (var (method, request) in new (string, IMessage)[]
+        {
+            (Service + "Campaign", new CampaignRequest { Name = ByteString.CopyFromUtf8("free"), Value = value }),
+            (Service + "Proclaim", new ProclaimRequest { Leader = leader, Value = value }),
+            ("/etcdserverpb.KV/Put", put),
+            ("/etcdserverpb.KV/Txn", txn),
+            ("/etcdserverpb.KV/Txn", new TxnRequest { Failure = { new RequestOp { RequestTxn = txn } } }),
+        })
+        {
+            var (code, _, _) = await _api.Client.FailAsync(method, request);
+            Assert.Equal(3, code);
+        }
+        Assert.Equal("one", await LeaderAsync());
+        put.Key = ByteString.CopyFromUtf8("settings/mode");
+        await _api.Client.CallAsync("/etcdserverpb.KV/Put", put, PutResponse.Parser);
+    }
+
+    [Fact]
+    public async Task A_shared_holder_does_not_become_the_only_owner()
+    {
+        // A ZeroMQ client has written this key. The test takes a detour, because a plain put of it is refused.
+        var key = ByteString.CopyFromUtf8("post/1");
+        PutRequest[] puts =
+        [
+            new() { Key = key, Value = ByteString.CopyFromUtf8("shared") },
+            new() { Key = key, Lease = 1, IgnoreValue = true },
+        ];
+        foreach (var put in puts)
+        {
+            await _api.Client.CallAsync("/etcdserverpb.KV/Put", put, PutResponse.Parser);
+        }
+        var request = new LockRequest { Name = Name, Lease = 1 };
+        var (code, _, _) = await _api.Client.FailAsync("/v3lockpb.Lock/Lock", request);
+        Assert.Equal((9, "shared"), (code, await LeaderAsync()));
+    }
+
+    /// <summary>A leader that resumes its election keeps its key, but gives it another lease.</summary>
+    [Fact]
+    public void The_key_of_a_chosen_lease_stays_a_candidate_with_another_lease()
+    {
+        var lowest = Enumerable.Range(0, 1_000_000).Min(static _ => LeaseService.NewId());
+        Assert.True(QueueKeys.IsCandidate(QueueKeys.KeyOf([], lowest).AsSpan(1), lease: long.MaxValue));
     }
 
     [Fact]
