@@ -184,8 +184,8 @@ REGISTER_BUGS = [
          "        if (key.Stage == Stage.Proposing && BUG) { _application.Renumber(key); }\n"
          "        key.Proposer.Abandon();")]),
     ("time to live of another value", "a version identifies the time to live, although competing proposals can share it", [
-        (REGISTERS + "Changes/ChangeApplication.cs", "var stamp = (ballot.Round << 16)",
-         "var stamp = BUG ? _content.Version : (ballot.Round << 16)")]),
+        (REGISTERS + "Changes/ChangeApplication.cs", "var stamp = flags | (ballot.Round << 16)",
+         "var stamp = BUG ? _content.Version : flags | (ballot.Round << 16)")]),
     ("time to live of another attempt", "all attempts of a change share the stamp of their time to live", [
         (REGISTERS + "Changes/ChangeApplication.cs", "var ballot = key.Proposer.Ballot;",
          "var ballot = key.InRound > 0 && key.Pending[key.InRound - 1].Id is { Sequence: > 0 } id && BUG\n"

@@ -88,7 +88,7 @@ internal sealed class AgeReports(ExpiryClock clock, int voters)
         {
             return new Age(stamp, least, null);
         }
-        // A bound is below the count of a peer if the clock of its node has stood still.
+        // A bound is below the count of a peer if the clock of its node was stopped.
         bound = Max(bound, least);
         if (own is not null && own.Value.Most != bound)
         {
