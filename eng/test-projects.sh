@@ -67,6 +67,10 @@ background_projects=(Synod.Simulation.Tests Synod.Explorer.Tests Synod.Paxos.Tes
 side_projects=(Synod.Blobs.Tests Synod.Contracts.Tests Synod.Engine.Tests Synod.KeyValue.Tests Synod.Objects.Tests
   Synod.Protocol.Etcd.Tests Synod.Protocol.ZeroMq.Tests Synod.Repository.Tests)
 
+# These end-to-end tests wait for long times and need little processor time. They run beside the other projects.
+waiting_tests='FullyQualifiedName~.RecipeTests.|FullyQualifiedName~.LeaseTests.|FullyQualifiedName~.RottenFileTests.'
+other_tests='FullyQualifiedName!~.RecipeTests.&FullyQualifiedName!~.LeaseTests.&FullyQualifiedName!~.RottenFileTests.'
+
 # All other projects, which run one after the other before the end-to-end tests.
 foreground_projects() {
   local project name
@@ -140,16 +144,17 @@ run_test_projects() {
   for name in "${background_projects[@]}"; do
     run_test_project "$name" 19 &
   done
+  run_test_project WaitingTests 0 Synod.EndToEnd.Tests "$waiting_tests" &
   trap 'end_test_jobs; exit 130' INT TERM
   for name in $(foreground_projects); do
     run_test_project "$name" 0
     report_test_project "$name"
   done
   run_side_projects &
-  run_test_project Synod.EndToEnd.Tests 0 Synod.EndToEnd.Tests 'FullyQualifiedName!~.Packaging.&Category!=Long'
+  run_test_project Synod.EndToEnd.Tests 0 Synod.EndToEnd.Tests "$other_tests&FullyQualifiedName!~.Packaging.&Category!=Long"
   wait
   trap - INT TERM
-  for name in Synod.EndToEnd.Tests "${side_projects[@]}" Packages "${background_projects[@]}"; do
+  for name in Synod.EndToEnd.Tests WaitingTests "${side_projects[@]}" Packages "${background_projects[@]}"; do
     report_test_project "$name"
   done
 }
