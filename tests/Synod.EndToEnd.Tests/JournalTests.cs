@@ -40,7 +40,8 @@ public sealed class JournalTests(ITestOutputHelper output)
         Assert.Equal(RequestOutcome.Unknown, failure.Outcome);
         Assert.NotEmpty(acknowledged);
         Assert.Equal(1, await node.ExitAsync());
-        Assert.Contains("write or sync of the journal failed", node.Log, StringComparison.Ordinal);
+        // A timer syncs the mark, so the first failed sync can be that one.
+        Assert.Matches("write or sync of the journal('s mark)? failed", node.Log);
         node.Start();
         await cluster.WaitUntilServingAsync(node);
         foreach (var key in acknowledged)
