@@ -182,7 +182,7 @@ public sealed class RegisterNode : IRegisterNode
     /// <returns>When this is due next.</returns>
     private Instant FailBlockedRequests(Instant now)
     {
-        if (_storage.Records.HasRoom && _membership is not { IsMember: true, Actor: null })
+        if (_storage.Records.HasRoom && !_membership.IsSwitching)
         {
             _blockedSince = Instant.Never;
             return Instant.Never;

@@ -36,6 +36,9 @@ internal sealed class RegisterMembership(
     /// <summary>Whether the node has a configuration and is a member in it.</summary>
     public bool IsMember => _members?.IsVoter(environment.Self) == true;
 
+    /// <summary>Whether requests wait until a new configuration is durable, also one that removes this node.</summary>
+    public bool IsSwitching => _parked is not null;
+
     /// <summary>How far the newest change has come.</summary>
     public RescanProgress Progress => Actor?.Rescan.Progress ?? _progress;
 
