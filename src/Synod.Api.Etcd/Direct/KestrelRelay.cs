@@ -190,6 +190,13 @@ internal sealed class KestrelRelay(ClientOutput output, PooledBuffer toKestrel) 
                 return;
             case FrameType.Settings when header.Has(FrameFlags.Ack):
                 output.Settings = _unacknowledged.Dequeue();
+                foreach (var body in Responses.Bodies)
+                {
+                    body.Resume();
+                }
+                break;
+            case FrameType.Headers or FrameType.Continuation when header.Has(FrameFlags.EndHeaders):
+                Responses.BodyOf(header.StreamId)?.Begin();
                 break;
         }
         output.Bytes.Frame(header, payload);

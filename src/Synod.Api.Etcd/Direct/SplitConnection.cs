@@ -45,6 +45,7 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
     private readonly Action _send;
     private StreamBytes _reportedBytes;
     private bool _hasKestrelEnded;
+    private volatile bool _isSendDue;
     private volatile bool _isEvicted;
     private volatile bool _isWriting;
 
@@ -52,6 +53,7 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
     {
         (_connection, _client, _service) = (connection, connection.Transport, service);
         connection.Features.Set<IStreamHolder>(this);
+        connection.Features.Set(this);
         (_threads, _callsOfNode) = (new ConnectionThreads(connection), service.Limits.Calls);
         _send = Send;
         _splitter = new StreamSplitter(service, ClientLogin.CallerOf(connection.Features), this);
@@ -90,6 +92,43 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
         {
             _splitter.CountAnswer(stream, bytes);
             ReportMemory();
+        }
+    }
+
+    /// <inheritdoc cref="StreamSplitter.TakeBody"/>
+    public DirectBody? TakeBody(int stream)
+    {
+        lock (_gate)
+        {
+            return _splitter.TakeBody(stream);
+        }
+    }
+
+    /// <summary>
+    /// Writes bytes of a body if that needs no wait. All bytes of one turn of the calling actor leave together.
+    /// </summary>
+    public bool TrySend(DirectBody body, ReadOnlySpan<byte> bytes)
+    {
+        if (!_gate.TryEnter())
+        {
+            return false;
+        }
+        try
+        {
+            if (!body.TryWrite(bytes))
+            {
+                return false;
+            }
+            if (!_isSendDue)
+            {
+                _isSendDue = true;
+                _threads.Send(_send, this, isLight: true);
+            }
+            return true;
+        }
+        finally
+        {
+            _gate.Exit();
         }
     }
 
@@ -235,6 +274,7 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
 
     private void Send()
     {
+        _isSendDue = false; // Before the lock, so that this send includes all bytes that have relied on it.
         Refill();
         _toClient.Send();
     }

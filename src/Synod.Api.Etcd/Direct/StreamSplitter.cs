@@ -100,6 +100,9 @@ internal sealed class StreamSplitter
     /// <inheritdoc cref="IStreamHolder.CountAnswer"/>
     public void CountAnswer(int stream, int bytes) => _kestrel.Responses.CountAnswer(stream, bytes);
 
+    /// <inheritdoc cref="OpenResponses.TakeBody"/>
+    public DirectBody? TakeBody(int stream) => IsClosed ? null : _kestrel.Responses.TakeBody(stream, _output);
+
     /// <summary>
     /// Takes the complete frames among bytes of the client until <see cref="IsKestrelFull"/>, and returns their length.
     /// The caller removes the preface first.
@@ -152,6 +155,10 @@ internal sealed class StreamSplitter
     {
         IsClosed = true;
         _calls.CancelAll();
+        foreach (var body in _kestrel.Responses.Bodies)
+        {
+            body.End();
+        }
     }
 
     private int Take(ReadOnlySpan<byte> bytes, bool isFromClient)
@@ -219,7 +226,8 @@ internal sealed class StreamSplitter
         _hasSettings = true;
         var before = _kestrel.StreamWindowBytes;
         _kestrel.ExpectAcknowledgement(payload);
-        if (_kestrel.StreamWindowBytes > before && _calls.HasWindowOverflow(_kestrel.StreamWindowBytes))
+        if (_kestrel.StreamWindowBytes > before && (_calls.HasWindowOverflow(_kestrel.StreamWindowBytes)
+            || _kestrel.Responses.Bodies.Any(HasWindowOverflow)))
         {
             throw new Http2ProtocolException("a stream window above 2^31 - 1", Http2Error.FlowControl);
         }
@@ -346,11 +354,22 @@ internal sealed class StreamSplitter
                 _calls.Reset(call, Http2Error.FlowControl);
             }
         }
+        else if (_kestrel.Responses.BodyOf(header.StreamId) is { } body)
+        {
+            body.Grant(bytes);
+            if (HasWindowOverflow(body))
+            {
+                _errors.Reset(header.StreamId, Http2Error.FlowControl);
+            }
+        }
         else if (_kestrel.Responses.Contains(header.StreamId))
         {
+            _kestrel.Responses.CountGrant(header.StreamId, bytes);
             ToKestrel.Frame(header, payload);
         }
     }
+
+    private bool HasWindowOverflow(DirectBody body) => _kestrel.StreamWindowBytes + body.Granted > int.MaxValue;
 
     /// <remarks>
     /// The gRPC libraries for Python, C++, Ruby and PHP reset a stream that they never opened, if its call is cancelled

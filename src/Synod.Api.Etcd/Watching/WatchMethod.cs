@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
+using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using WatchRequest = Synod.Protocol.Etcd.WatchRequest;
@@ -44,10 +45,10 @@ internal sealed class WatchMethod(LeaderRequirement leader, WatchStreams streams
         var status = GrpcStatus.Ok;
         try
         {
+            var body = DirectBodyWriter.TryTakeOver(http) ?? http.Response.BodyWriter;
             // Some clients wait for the response headers before they send a request.
             await http.Response.BodyWriter.FlushAsync(ends.Token).ConfigureAwait(false);
-            writing = stream.Outbox.WriteAllAsync(
-                http.Response.BodyWriter, Sent, options.ClientReadMax, http.Abort, http.RequestAborted);
+            writing = stream.Outbox.WriteAllAsync(body, Sent, options.ClientReadMax, http.Abort, http.RequestAborted);
             status = await ReadAllAsync(http.Request.BodyReader, stream, context.Incoming, ends.Token)
                 .ConfigureAwait(false);
         }

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Threading.Channels;
+using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Metrics;
 using Synod.Api.Etcd.Streaming;
@@ -10,7 +11,8 @@ namespace Synod.Api.Etcd.Watching;
 /// <summary>
 /// The queue of responses to one watch stream. The apply actor adds events and never waits; one task of the stream
 /// writes them. Events are added only if there is room. Responses to the client's requests are always added; they are
-/// bounded because no further request is read until there is room.
+/// bounded because no further request is read until there is room. A short response skips an empty queue if the
+/// connection can take it at once.
 /// </summary>
 internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action roomAgain)
 {
@@ -25,6 +27,10 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
 
     private readonly Channel<Message> _messages =
         Channel.CreateUnbounded<Message>(new UnboundedChannelOptions { SingleReader = true });
+
+    /// <summary>Without it, a frame that skips the queue could land between the pieces of a queued one.</summary>
+    private readonly Lock _posting = new();
+    private (DirectBodyWriter Body, MessageMeter Sent)? _direct;
 
     // Completed and replaced when the writer makes room in a full queue.
     private TaskCompletionSource _room = NewRoom();
@@ -62,7 +68,17 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
     public void Post(PooledBuffer frame, GrpcWatcher? of = null)
     {
         var bytes = frame.TotalLength + MessageOverheadBytes;
-        Interlocked.Add(ref _waiting, bytes);
+        lock (_posting)
+        {
+            if (_direct is var (body, sent) && WaitingBytes == 0 && frame.Streamed is null
+                && body.TrySend(frame.Written))
+            {
+                sent.Count(frame.Length - GrpcFrame.PrefixBytes);
+                frame.Return();
+                return;
+            }
+            Interlocked.Add(ref _waiting, bytes);
+        }
         of?.Count(bytes);
         budget.Take(BytesIn(frame));
         if (!_messages.Writer.TryWrite(new Message(frame, of)))
@@ -87,7 +103,14 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
     }
 
     /// <summary>Accepts no more frames. The writer ends after the last one.</summary>
-    public void Complete() => _messages.Writer.TryComplete();
+    public void Complete()
+    {
+        lock (_posting)
+        {
+            _direct = null;
+        }
+        _messages.Writer.TryComplete();
+    }
 
     /// <summary>Writes frames until the outbox is completed and empty, or until the client disconnects.</summary>
     /// <param name="output">The response body.</param>
@@ -98,6 +121,10 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
     public async Task WriteAllAsync(
         PipeWriter output, MessageMeter sent, TimeSpan slowAfter, Action abort, CancellationToken aborted)
     {
+        lock (_posting)
+        {
+            _direct = output is DirectBodyWriter direct ? (direct, sent) : null;
+        }
         try
         {
             while (await _messages.Reader.WaitToReadAsync(aborted).ConfigureAwait(false))
