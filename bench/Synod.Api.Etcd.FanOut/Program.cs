@@ -25,9 +25,10 @@ int[] processes = args.Length > 4
     : [];
 const int PauseMilliseconds = 100;
 const int PollMicroseconds = 1000;
+const int WarmUpEvents = 5; // This program compiles its code during the first ones.
 
 var key = ByteString.CopyFromUtf8("fan-out");
-var delays = new long[watchers * events];
+var delays = new long[watchers * (WarmUpEvents + events)];
 var seen = 0;
 WatchConnection[] connections = [.. Enumerable.Range(0, connectionCount).Select(number => new WatchConnection(
     endpoints[number % endpoints.Length],
@@ -68,12 +69,13 @@ while (seen < delays.Length)
     }
 }
 var used = ProcessorTime.Of(processes) - usedBefore;
+delays = delays[(watchers * WarmUpEvents)..];
 Array.Sort(delays);
 var cost = processes.Length == 0 || used is null
     ? ""
     : string.Create(
         CultureInfo.InvariantCulture,
-        $", servers {used.Value.TotalMicroseconds / delays.Length:0.0} µs an event and watcher");
+        $", servers {used.Value.TotalMicroseconds / seen:0.0} µs an event and watcher");
 Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
     $"{watchers} watchers, {events} events: p50 {At(0.5):0.0} ms, p99 {At(0.99):0.0} ms, " +
     $"worst {At(1):0.0} ms from put to watcher{cost}"));
@@ -87,9 +89,7 @@ double At(double part) =>
 
 async Task PutAllAsync()
 {
-    // The first put opens the connection and compiles the code. It writes a key without watchers.
-    await putter.PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("fan-out, first") }, CancellationToken.None);
-    for (var number = 0; number < events; number++)
+    for (var number = 0; number < WarmUpEvents + events; number++)
     {
         var value = string.Create(CultureInfo.InvariantCulture, $"{Stopwatch.GetTimestamp()} {number}");
         var put = new PutRequest { Key = key, Value = ByteString.CopyFromUtf8(value) };
