@@ -106,7 +106,7 @@ internal sealed class GrpcWatcher(
             _fullBytes += _frame.TotalLength;
             _frame = null;
         }
-        _frame ??= WatchAnswers.BeginEvents(stream.Budget);
+        _frame ??= WatchAnswers.BeginEvents(stream.Outbox.NewFrame());
         var bytes = WatchAnswers.SizeOfEvent(e, options.WantsPrevious);
         if (_frame.TryReserveCopy(bytes, _fullBytes))
         {

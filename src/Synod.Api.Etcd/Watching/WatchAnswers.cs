@@ -30,9 +30,8 @@ internal static class WatchAnswers
     /// <summary>
     /// Starts a frame of events. The other fields follow the events, because protobuf permits any order.
     /// </summary>
-    public static PooledBuffer BeginEvents(AnswerBudget budget)
+    public static PooledBuffer BeginEvents(PooledBuffer frame)
     {
-        var frame = new PooledBuffer(budget);
         AnswerWriter.BeginFrame(frame);
         return frame;
     }

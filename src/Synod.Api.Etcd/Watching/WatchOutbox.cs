@@ -25,12 +25,16 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
     /// <summary>The number of bytes that are written between two flushes.</summary>
     private const int BytesPerFlush = 256 * 1024;
 
+    /// <summary>The most memory of a frame that the stream keeps for its next events.</summary>
+    private const int SpareBytesMax = 1024;
+
     private readonly Channel<Message> _messages =
         Channel.CreateUnbounded<Message>(new UnboundedChannelOptions { SingleReader = true });
 
     /// <summary>Without it, a frame that skips the queue could land between the pieces of a queued one.</summary>
     private readonly Lock _posting = new();
     private (DirectBodyWriter Body, MessageMeter Sent)? _direct;
+    private PooledBuffer? _spare;
 
     // Completed and replaced when the writer makes room in a full queue.
     private TaskCompletionSource _room = NewRoom();
@@ -64,6 +68,12 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
     /// </summary>
     public void MarkStarving() => Interlocked.Exchange(ref _isStarving, 1);
 
+    /// <summary>
+    /// Returns an empty frame. The pool lacks an array for each of many watchers, and new ones would start a garbage
+    /// collection in the middle of an event.
+    /// </summary>
+    public PooledBuffer NewFrame() => Interlocked.Exchange(ref _spare, null) ?? new PooledBuffer(budget);
+
     /// <summary>Adds a complete frame. The outbox owns it from then on.</summary>
     public void Post(PooledBuffer frame, GrpcWatcher? of = null)
     {
@@ -74,7 +84,7 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
                 && body.TrySend(frame.Written))
             {
                 sent.Count(frame.Length - GrpcFrame.PrefixBytes);
-                frame.Return();
+                KeepOrReturn(frame);
                 return;
             }
             Interlocked.Add(ref _waiting, bytes);
@@ -200,6 +210,16 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
     /// bytes.
     /// </summary>
     private static long BytesIn(PooledBuffer frame) => frame.IsCounted ? 0 : frame.Length + MessageOverheadBytes;
+
+    private void KeepOrReturn(PooledBuffer frame)
+    {
+        frame.Clear();
+        if (frame.Budget is null || frame.IsCounted || frame.UncountedBytes > SpareBytesMax
+            || Interlocked.CompareExchange(ref _spare, frame, null) is not null)
+        {
+            frame.Return();
+        }
+    }
 
     private void GiveBack(PooledBuffer frame)
     {
