@@ -16,8 +16,6 @@ namespace Synod.Api.S3.Forms;
 /// <summary>Stores the file of an HTML form.</summary>
 internal static class FormUpload
 {
-    private const string FileName = "${filename}";
-
     /// <summary>Other fields <c>x-amz-*</c> ask for something that would not be done.</summary>
     private static readonly string[] AmazonFields =
     [
@@ -30,7 +28,9 @@ internal static class FormUpload
         using var form = new FormBody(call);
         await form.ReadFieldsAsync();
         var (fields, name) = (form.Fields, call.Target.Bucket);
-        call.Target.UseKey(fields["key"] = KeyOf(form));
+        call.Target.UseKey(fields.GetValueOrDefault("key") is { Length: > 0 } key
+            ? key
+            : throw S3Exception.Argument("A field key must precede the file."));
         if (!fields.TryAdd("bucket", name) && fields["bucket"] != name)
         {
             throw S3Exception.Denied("The field bucket names another bucket than the address.");
@@ -67,14 +67,6 @@ internal static class FormUpload
         });
         await AnswerAsync(call, fields, Xml.Quote(form.ETag));
     }
-
-    private static string KeyOf(FormBody form) => form.Fields.GetValueOrDefault("key", "") switch
-    {
-        var key when !form.HasReadableName && key.Contains(FileName, StringComparison.Ordinal) =>
-            throw S3Exception.Argument("The name of the file is not UTF-8. Give the form accept-charset=utf-8."),
-        var key when key.Replace(FileName, form.FileName, StringComparison.Ordinal) is { Length: > 0 } whole => whole,
-        _ => throw S3Exception.Argument("A field key must precede the file."),
-    };
 
     /// <summary>The policy does not cover the headers of the request, so only the fields describe the object.</summary>
     private static void ReplaceHeaders(S3Call call, Dictionary<string, string> fields)
@@ -117,6 +109,7 @@ internal static class FormUpload
             }
             await (count > 0 ? upload.AddAsync(chunk.AsMemory(0, count)) : Task.CompletedTask);
         }
+        await form.FinishAsync();
         return size < policy?.BytesMin
             ? throw new S3Exception(400, "EntityTooSmall", $"The file needs at least {policy.BytesMin} bytes.")
             : size;
