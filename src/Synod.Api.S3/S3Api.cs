@@ -166,6 +166,7 @@ public sealed class S3Api : IDedicatedHttpApi
             refusal = e; // A page can read the reason only with the headers of CORS.
         }
         await _hosts.ResolveAsync(call);
+        call.Target.IsLink = call is { Method: "GET" or "HEAD", Target.Key: not "", IsSigned: false };
         QueryHeaders.Restore(call);
         var isAllowed = isOfPage && await Cors.ApplyAsync(call);
         if (refusal is not null)
@@ -198,8 +199,17 @@ public sealed class S3Api : IDedicatedHttpApi
         {
             CloseAfterAnswer(http);
         }
-        http.Response.StatusCode = error.Status;
-        http.Response.Headers.ContentRange = error.ContentRange;
+        var headers = http.Response.Headers;
+        // Otherwise a client would decode or cache the error like the object.
+        foreach (var name in headers.Keys.Where(static key => ObjectHeaders.IsStored(key.ToLowerInvariant())).ToList())
+        {
+            headers.Remove(name);
+        }
+        if (error.Status == 403 && headers.AccessControlAllowOrigin.Count == 0)
+        {
+            headers.Remove("Vary"); // It would show that a private bucket exists.
+        }
+        (http.Response.StatusCode, headers.ContentRange) = (error.Status, error.ContentRange);
         var body = Xml.ToBytes(new(
             "Error", Xml.Of("Code", error.Code), Xml.Of("Message", error.Message), error.Details,
             Xml.Of("RequestId", http.TraceIdentifier)));

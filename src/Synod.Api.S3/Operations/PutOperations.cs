@@ -56,7 +56,7 @@ internal static class PutOperations
         {
             version = await StoreAsync(call, bucket, upload, version, content);
         }
-        if (content.Checksums is [var checksum])
+        if ((content.Checksums is [var calculated] ? calculated : StoredChecksums.Of(old)) is { } checksum)
         {
             version = version with { Headers = [.. version.Headers.Where(h => !StoredChecksums.IsAbout(h)), checksum] };
         }

@@ -25,6 +25,7 @@ internal sealed class RequestTarget
     [
         "uploadId", "acl", "tagging", "retention", "legal-hold", "policy", "cors", "lifecycle", "versioning",
         "encryption", "replication", "website", "uploads", "versions", "delete", "attributes", "publicAccessBlock",
+        "torrent",
     ];
 
     public RequestTarget(string raw)
@@ -56,6 +57,9 @@ internal sealed class RequestTarget
 
     public bool HasBucketOfHost { get; private set; }
 
+    /// <summary>Set for an unsigned get of an object. Pages add any parameter to such a link to avoid caches.</summary>
+    public bool IsLink { get; set; }
+
     public Dictionary<string, string> Query { get; } = new(StringComparer.Ordinal);
 
     /// <summary>
@@ -63,7 +67,7 @@ internal sealed class RequestTarget
     /// setting would delete the bucket.
     /// </summary>
     public string? Subresource => Selectors.FirstOrDefault(Query.ContainsKey) ?? Query.FirstOrDefault(
-        static parameter => parameter.Value.Length == 0 && !OptionalParameters.Contains(parameter.Key)
+        parameter => !IsLink && parameter.Value.Length == 0 && !OptionalParameters.Contains(parameter.Key)
             && !parameter.Key.StartsWith(OverridePrefix, StringComparison.Ordinal)
             && !QueryHeaders.IsHeader(parameter.Key)).Key;
 

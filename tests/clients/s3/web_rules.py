@@ -103,6 +103,32 @@ class WebRules(unittest.TestCase):
             "PUT /new", "PUT /a?acl&x-amz-acl=public-read", "DELETE /a?versionId=null", "DELETE /",
             f"PUT /b?x-amz-acl=public-read&x-amz-copy-source={self.bucket}/a"))
 
+    def test_a_link_to_a_public_object_can_have_any_query(self):
+        s3.put_object(**self.at, Key="a", Body=b"x", ACL="public-read")
+        self.assertEqual([200] * 3, self.statuses("GET /a?1700000000", "HEAD /a?v=", "GET /a?v=3&raw"))
+        self.assertEqual([403] * 2, self.statuses("GET /a?torrent", "GET /a?v&acl"))
+
+    def test_an_error_has_no_headers_of_the_object(self):
+        s3.put_object(**self.at, Key="a", ACL="public-read", ContentEncoding="gzip", CacheControl="max-age=999")
+        answer = send("GET", f"/{self.bucket}/a?response-content-type=text/html")
+        self.assertEqual((400, None, None),
+                         (answer.status, answer.headers["content-encoding"], answer.headers["cache-control"]))
+
+    def test_a_private_bucket_with_rules_for_other_pages_looks_like_a_missing_one(self):
+        s3.put_bucket_cors(**self.at, CORSConfiguration={"CORSRules": [
+            {"AllowedOrigins": ["https://app.test"], "AllowedMethods": ["GET"]}]})
+        self.assertEqual(*(sorted(send("GET", f"/{name}/a").headers.keys()) for name in (self.bucket, "missing")))
+
+    def test_a_form_of_another_type_is_not_called_unsigned(self):
+        answer = send("POST", f"/{self.bucket}", "key=k", content_type="application/x-www-form-urlencoded")
+        self.assertEqual(412, answer.status)
+
+    def test_a_copy_with_new_metadata_keeps_the_checksum(self):
+        put = s3.put_object(**self.at, Key="a", Body=bytes(5000), ChecksumAlgorithm="SHA256")
+        s3.copy_object(**self.at, Key="a", CopySource=f"{self.bucket}/a", MetadataDirective="REPLACE")
+        self.assertEqual(put["ChecksumSHA256"],
+                         s3.head_object(**self.at, Key="a", ChecksumMode="ENABLED").get("ChecksumSHA256"))
+
     def test_a_form_stores_only_what_its_policy_allows(self):
         for version in "s3v4", "s3":
             fields = client(FIRST, version=version).generate_presigned_post(
