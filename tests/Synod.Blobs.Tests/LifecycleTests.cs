@@ -63,6 +63,17 @@ public sealed class LifecycleTests
         Assert.Equal("new", (await other.ReadAsync(Key)).Current?.ETag);
     });
 
+    [Fact]
+    public void A_version_is_only_hidden_although_a_recovery_has_lost_the_versioning_of_its_bucket() =>
+        _cluster.Run(async () =>
+        {
+            SetClocks(8, 8, 8);
+            await StoreAsync(Week, ObjectRecord.Empty.With(Version("null", 0)).With(Version("v", 0)));
+            await _cluster.PassAsync();
+            var after = await _cluster.Node.Catalog.ReadAsync(Key);
+            Assert.Equal((null, 3), (after.Current, after.Versions.Count));
+        });
+
     [Theory]
     [InlineData(7.49, "v")]
     [InlineData(7.5, "marker v")]

@@ -84,12 +84,13 @@ internal static partial class BucketOperations
             _ => throw S3Exception.MalformedXml(),
         };
         using var permit = await call.ReserveBatchAsync();
-        await ChangeAsync(call, bucket, current => current with { Versioning = versioning });
+        // The bucket may have been created again since the request began.
+        var changed = await ChangeAsync(call, bucket, current => current with { Versioning = versioning });
         if (versioning == Versioning.Enabled)
         {
             try
             {
-                await call.Catalog.FenceNullVersionsAsync(bucket);
+                await call.Catalog.FenceNullVersionsAsync(changed);
             }
             catch (BlobException e)
             {
@@ -99,8 +100,10 @@ internal static partial class BucketOperations
         }
     }
 
-    public static Task ChangeAsync(S3Call call, Bucket bucket, Func<Bucket, Bucket> change) =>
-        call.Catalog.UpdateBucketAsync(bucket.Name, current => change(current ?? throw S3Exception.NoSuchBucket()));
+    public static async Task<Bucket> ChangeAsync(
+        S3Call call, Bucket bucket, Func<Bucket, Bucket> change, bool ignoresMemoryLimit = false) =>
+        (await call.Catalog.UpdateBucketAsync(
+            bucket.Name, current => change(current ?? throw S3Exception.NoSuchBucket()), ignoresMemoryLimit))!;
 
     /// <summary>
     /// A client with the bucket in an unknown host name puts an object to <c>/KEY</c>. It would take the creation of a

@@ -10,6 +10,8 @@ internal readonly record struct PublicAccessBlock(
 {
     public const string Setting = "publicAccessBlock";
 
+    private const string Root = "PublicAccessBlockConfiguration";
+
     private static readonly string[] Names =
         ["BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets"];
 
@@ -18,7 +20,11 @@ internal readonly record struct PublicAccessBlock(
 
     public static PublicAccessBlock Read(XElement root)
     {
-        var truths = Array.ConvertAll(Names, root.Named("PublicAccessBlockConfiguration").Only(Names).Truth);
+        var truths = Array.ConvertAll(Names, root.Named(Root).Only(Names).Truth);
         return new(truths[0], truths[1], truths[2], truths[3]);
     }
+
+    /// <summary>This form is short, so it may be stored while the memory is full.</summary>
+    public XElement ToXml() => new(Root, Names.Zip(
+        [RefusesAcls, IgnoresAcls, RefusesPolicy, IgnoresPolicy], static (name, isOn) => new XElement(name, isOn)));
 }

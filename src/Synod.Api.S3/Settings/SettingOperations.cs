@@ -38,7 +38,8 @@ internal static class SettingOperations
                     {
                         Lifecycle = setting == Lifecycle.Setting ? rules : current.Settings.Lifecycle,
                     },
-                });
+                },
+            ignoresMemoryLimit: setting == PublicAccessBlock.Setting);
         call.Http.Response.StatusCode = call.Method == "DELETE" || setting == BucketPolicy.Setting ? 204 : 200;
     }
 
@@ -71,7 +72,7 @@ internal static class SettingOperations
         }
         else if (setting == PublicAccessBlock.Setting)
         {
-            PublicAccessBlock.Read(root);
+            root = PublicAccessBlock.Read(root).ToXml();
         }
         foreach (var element in root.DescendantsAndSelf())
         {

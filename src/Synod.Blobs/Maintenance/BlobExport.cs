@@ -39,7 +39,7 @@ public sealed class BlobExport(BlobNode node, IBlobSink sink)
 
     /// <summary>Copies all access keys and buckets.</summary>
     /// <exception cref="BlobException">
-    /// No quorum answers, or no reachable node has the content of an object.
+    /// No quorum answers, no reachable node has the content of an object, or the settings of a bucket change.
     /// </exception>
     public async Task RunAsync()
     {
@@ -47,16 +47,41 @@ public sealed class BlobExport(BlobNode node, IBlobSink sink)
         {
             await AddAsync(key, state);
         }
-        await foreach (var (key, state) in ReadAllAsync(RegisterKeys.Buckets))
+        await foreach (var (key, _) in ReadAllAsync(RegisterKeys.Buckets))
         {
-            var bucket = RecordCodec.ReadBucket(state.Payload)! with { Deletion = 0 };
-            await AddAsync(key, state with { Payload = RecordCodec.Write(bucket) });
-            Buckets++;
-            await foreach (var (name, record) in ReadAllAsync(RegisterKeys.OfObject(bucket.KeyOf(""))))
-            {
-                await AddObjectAsync(name, record);
-            }
+            await AddBucketAsync(key);
         }
+    }
+
+    private static bool AreSame(BucketSettings one, BucketSettings other) =>
+        one.Grants == other.Grants && one.Documents.Count == other.Documents.Count
+        && one.Documents.All(other.Documents.Contains);
+
+    /// <summary>
+    /// The bucket is read before and after its objects. With settings of another time, a restored cluster could publish
+    /// a private object, or let a new one expire.
+    /// </summary>
+    private async Task AddBucketAsync(string key)
+    {
+        var (state, versionsBefore) = (await ReadAsync(key), Versions);
+        if (RecordCodec.ReadBucket(state.Payload) is not { } bucket)
+        {
+            return;
+        }
+        await foreach (var (name, record) in ReadAllAsync(RegisterKeys.OfObject(bucket.KeyOf(""))))
+        {
+            await AddObjectAsync(name, record);
+        }
+        var later = await ReadAsync(key);
+        if (RecordCodec.ReadBucket(later.Payload) is { } changed && changed.Id == bucket.Id)
+        {
+            (state, bucket) = Versions == versionsBefore || AreSame(bucket.Settings, changed.Settings)
+                ? (later, changed)
+                : throw new BlobException(
+                    BlobFailure.Busy, $"The settings of the bucket {bucket.Name} have changed meanwhile. Try again.");
+        }
+        await AddAsync(key, state with { Payload = RecordCodec.Write(bucket with { Deletion = 0 }) });
+        Buckets++;
     }
 
     private async IAsyncEnumerable<(string Key, RegisterView State)> ReadAllAsync(string prefix)

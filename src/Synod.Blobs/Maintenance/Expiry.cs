@@ -37,6 +37,7 @@ internal sealed class Expiry(BlobNode node)
     private ObjectRecord Apply(
         Bucket bucket, ObjectKey key, ObjectRecord record, DateTimeOffset now, DateTimeOffset written)
     {
+        bucket = bucket.For(record);
         var marker = bucket.Versioning == Versioning.Off ? null : new ObjectVersion(node.NewVersionId(bucket), written);
         return bucket.Settings.Lifecycle.Aggregate(record, (each, rule) => rule.Apply(key.Name, each, now, marker));
     }

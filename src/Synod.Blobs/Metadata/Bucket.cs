@@ -30,6 +30,15 @@ public sealed record Bucket(string Name, ulong Id, DateTimeOffset Created)
 
     /// <summary>The key of an object in this bucket.</summary>
     public ObjectKey KeyOf(string name) => new(Name, Id, name);
+
+    /// <summary>
+    /// The bucket as it applies to a record. A recovery can lose that versioning was enabled, and keep later versions.
+    /// A deletion would then miss the current version, and an expiry would destroy it.
+    /// </summary>
+    internal Bucket For(ObjectRecord record) =>
+        Versioning == Versioning.Off && record.Versions.Any(static version => version.Id != ObjectVersion.NullId)
+            ? this with { Versioning = Versioning.Enabled }
+            : this;
 }
 
 /// <summary>Identifies the register of an object.</summary>

@@ -14,11 +14,16 @@ public sealed class Catalog
         RecordCodec.ReadBucket((await _registers.ReadAsync(RegisterKeys.OfBucket(name))).Payload);
 
     /// <summary>Changes a bucket and returns the result. The function can be called several times.</summary>
-    public async Task<Bucket?> UpdateBucketAsync(string name, Func<Bucket?, Bucket?> change)
+    public Task<Bucket?> UpdateBucketAsync(string name, Func<Bucket?, Bucket?> change) =>
+        UpdateBucketAsync(name, change, ignoresMemoryLimit: false);
+
+    /// <summary>Changes a bucket, if wanted even with a full memory. The caller then limits its growth.</summary>
+    public async Task<Bucket?> UpdateBucketAsync(string name, Func<Bucket?, Bucket?> change, bool ignoresMemoryLimit)
     {
         Bucket? after = null;
         await _registers.UpdateAsync(
-            RegisterKeys.OfBucket(name), payload => RecordCodec.Write(after = change(RecordCodec.ReadBucket(payload))));
+            RegisterKeys.OfBucket(name), payload => RecordCodec.Write(after = change(RecordCodec.ReadBucket(payload))),
+            ignoresMemoryLimit);
         return after;
     }
 
@@ -179,5 +184,5 @@ public sealed class Catalog
     /// </summary>
     internal async ValueTask<Bucket> RefreshAsync(Bucket bucket, ObjectRecord record) =>
         bucket.Versioning != Versioning.Enabled && !ReferenceEquals(record, ObjectRecord.Empty)
-        && await ReadBucketAsync(bucket.Name) is { } current && current.Id == bucket.Id ? current : bucket;
+        && await ReadBucketAsync(bucket.Name) is { } current && current.Id == bucket.Id ? current.For(record) : bucket;
 }
