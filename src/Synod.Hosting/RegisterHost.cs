@@ -7,6 +7,7 @@ using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting.Backup;
+using Synod.Hosting.Blobs;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Logging;
 using Synod.Hosting.Metrics;
@@ -49,6 +50,7 @@ internal sealed class RegisterHost : IHostedStore
     private readonly JournalWatch _watch;
     private readonly object _meterScope;
     private readonly RegisterShares _shares;
+    private readonly FormatGate? _gate;
     private RegisterMetrics? _metrics;
     private RelayHost? _relay;
     private bool _isFaultLogged;
@@ -63,6 +65,7 @@ internal sealed class RegisterHost : IHostedStore
         _links = context.Links.Share();
         _meterScope = context.MeterScope;
         _shares = new RegisterShares(options, context);
+        _gate = options.Store == StoreName.Objects ? new FormatGate(_log.Membership.RequireFormat5) : null;
         _logger = context.Loggers.CreateLogger("Synod.Registers");
         _files = context.Directory.OpenBelow(options.Name);
         _watch = new JournalWatch(options.Store, context.Journals);
@@ -183,6 +186,7 @@ internal sealed class RegisterHost : IHostedStore
             BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)), _core.Wake, _journal.Wake)
         {
             WakeRequests = WakeForRequest,
+            Gate = _gate,
             Clock = () => _clock.Now,
             HasClockStopped = new ClockStops(TimeProvider.System).HasStopped,
             AllowsTransactions = AllowsTransactions,
@@ -252,7 +256,9 @@ internal sealed class RegisterHost : IHostedStore
     {
         var followAt = Copy.Follow(now);
         _shares.Apply(Node, _logger);
+        _gate?.Poll();
         var next = Node.Turn(now);
+        next = _gate is { IsClosed: true } ? Instant.Min(next, now + FormatGate.PollEvery) : next;
         if (Node.Membership is { IsComplete: true } complete)
         {
             Copy.WrittenUnder = complete.Configuration;

@@ -44,6 +44,9 @@ public sealed record RegisterEnvironment(
     /// </summary>
     public Func<bool> AllowsTransactions { get; init; } = static () => false;
 
+    /// <summary>Can delay the writes of the journal.</summary>
+    public IStorageGate? Gate { get; init; }
+
     /// <summary>Whether that clock may have stopped since the last call, as in a suspended machine.</summary>
     public Func<bool> HasClockStopped { get; init; } = static () => false;
 }

@@ -122,6 +122,7 @@ public sealed class RegisterNode : IRegisterNode
     public void Start(JournalOpening opening, IDisk disk)
     {
         _storage.Start(opening, disk);
+        _storage.UseGate(_environment.Gate);
         _acceptor = new RegisterAcceptor(
             _environment.Self, _options, _storage.Table, _storage.Records, _storage.Expiries, _storage.Floor);
         _acceptor.RefuseUpTo(_storage.Records.Membership.RefusedUpTo);

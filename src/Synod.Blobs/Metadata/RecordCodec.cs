@@ -11,7 +11,7 @@ internal static class RecordCodec
     private const byte Format = 1;
 
     /// <summary>Only a payload with settings or grants has it, so the release 0.1.0 reads all others.</summary>
-    private const byte SettingsFormat = 2;
+    public const byte SettingsFormat = 2;
 
     private delegate T ItemReader<T>(ref ByteReader r);
 

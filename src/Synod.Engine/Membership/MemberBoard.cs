@@ -17,6 +17,7 @@ public sealed class MemberBoard
     private volatile StoreStatus[] _ownStores = [];
     private volatile bool _isStopping;
     private volatile bool _wantsValueFormat;
+    private volatile bool _awaitsValueFormat;
     private volatile bool _hasValueFormat;
     private readonly Action _wakeCore;
 
@@ -47,8 +48,12 @@ public sealed class MemberBoard
         set => _wantsValueFormat = value;
     }
 
-    /// <summary>Whether the journal waits for <see cref="HasValueFormat"/>. Only the core uses it.</summary>
-    internal bool AwaitsValueFormat { get => field && !_hasValueFormat; set; }
+    /// <summary>Whether a journal waits for <see cref="HasValueFormat"/>.</summary>
+    internal bool AwaitsValueFormat
+    {
+        get => _awaitsValueFormat && !_hasValueFormat;
+        set => _awaitsValueFormat = value;
+    }
 
     /// <summary>Whether the identity file durably has the format in which snapshots may name such files.</summary>
     internal bool HasValueFormat
@@ -153,6 +158,18 @@ public sealed class MemberBoard
     {
         _isStopping = true;
         _wakeCore();
+    }
+
+    /// <summary>Moves the data directory to format 5, for another store. The node stops if that fails.</summary>
+    /// <returns>Whether the identity file durably has that format. If not, ask again later.</returns>
+    public bool RequireFormat5()
+    {
+        if (!_hasValueFormat && !_awaitsValueFormat)
+        {
+            _awaitsValueFormat = true;
+            _wakeCore();
+        }
+        return _hasValueFormat;
     }
 
     /// <summary>In group 0: sets the other stores that this node holds. One thread at a time may call it.</summary>

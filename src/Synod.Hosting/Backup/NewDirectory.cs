@@ -90,9 +90,14 @@ internal sealed class NewDirectory
     /// <summary>Creates an empty store. The stores that it builds keep their long values in this directory.</summary>
     public IStateMachine NewKeys() => OrderedStore.WithFiles(OfflineFiles.Limits.Values, Values);
 
+    public void RequireFormat5() => _record = _record with { HasValueFiles = true };
+
     public void AddKeys(RestorableState state)
     {
-        _record = _record with { HasValueFiles = state.ReadValues(Values, OfflineFiles.Limits.Values) };
+        if (state.ReadValues(Values, OfflineFiles.Limits.Values))
+        {
+            RequireFormat5();
+        }
         WriteSnapshot(
             _files, _record, 0, state.Slot, (options, write) => state.Restore(options, SkippedRevisions, write));
     }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Blobs;
 using Synod.Blobs.Chunks;
 using Synod.Blobs.Maintenance;
+using Synod.Blobs.Metadata;
 using Synod.Hosting.Blobs;
 using Synod.Registers;
 
@@ -35,7 +36,13 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
             {
                 if (archive.Kind == RecordKind.Registers)
                 {
-                    RegisterRecords.Read(archive, files);
+                    RegisterRecords.Read(archive, files, payload =>
+                    {
+                        if (StoredFormat.NeedsFormat5(payload.Span))
+                        {
+                            directory.RequireFormat5();
+                        }
+                    });
                     continue;
                 }
                 writes.Enqueue(chunks.KeepAsync(ChunkId.Of(archive.Record.Span), archive.Record.ToArray()));

@@ -14,13 +14,14 @@ internal sealed class RegisterRecords(ArchiveWriter archive)
     public long Count { get; private set; }
 
     /// <summary>Adds the registers of the present record to the files of a new member.</summary>
-    public static void Read(ArchiveReader archive, RegisterFiles files)
+    public static void Read(ArchiveReader archive, RegisterFiles files, Action<ReadOnlyMemory<byte>>? inspect = null)
     {
         var reader = new ByteReader(archive.Record);
         while (!reader.IsAtEnd)
         {
             var (key, payload, version, ticks) = (reader.Bytes(), reader.Bytes(), reader.U64(), reader.I64());
             archive.Require(!reader.IsBad);
+            inspect?.Invoke(payload);
             files.Add(
                 key.Span, new RegisterView(payload, version, 0, ticks == NoTimeToLive ? null : new TimeSpan(ticks)));
         }

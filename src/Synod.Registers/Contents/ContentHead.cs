@@ -33,6 +33,10 @@ internal readonly record struct ContentHead(
     /// <summary>Whether a value has an intent or commit records.</summary>
     public static bool HasTransactions(ReadOnlySpan<byte> value) => !value.IsEmpty && (value[0] & TransactionFlag) != 0;
 
+    /// <summary>The payload of a value; empty if it has none.</summary>
+    public static ReadOnlySpan<byte> PayloadOf(ReadOnlySpan<byte> value) =>
+        TryRead(value, out var head) ? value[head.Transactions.End..] : default;
+
     /// <summary>Reads the first fields of a value. Returns false if they are malformed.</summary>
     public static bool TryRead(ReadOnlySpan<byte> value, out ContentHead head)
     {

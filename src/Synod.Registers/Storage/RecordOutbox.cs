@@ -47,6 +47,9 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
     /// <summary>The number of the configuration in force.</summary>
     public ulong Configuration { get; set; }
 
+    /// <summary>See <see cref="RegisterEnvironment.Gate"/>.</summary>
+    public IStorageGate? Gate { get; set; }
+
     /// <summary>Whether there is room for more records.</summary>
     public bool HasRoom => _unposted.Count <= UnpostedBatchesMax;
 
@@ -67,6 +70,7 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
     /// <returns>The number of the record.</returns>
     public ulong Add(ulong hash, in RegisterView register)
     {
+        Gate?.Inspect(Contents.ContentHead.PayloadOf(register.Value));
         MakeRoom(register.Key.Length + register.Value.Length);
         StateRecordCodec.WriteState(_record, register);
         return _recordOfKey[PlaceOf(hash)] = LastRecord + 1;
@@ -146,7 +150,7 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
         Close();
         KeepCarry();
         var posted = 0;
-        while (posted < _unposted.Count && journal.Batches.Count < BatchesAheadMax
+        while (posted < _unposted.Count && journal.Batches.Count < BatchesAheadMax && Gate is not { IsClosed: true }
             && journal.Batches.TryPost(_unposted[posted]))
         {
             posted++;

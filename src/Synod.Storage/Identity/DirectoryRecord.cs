@@ -29,7 +29,9 @@ public sealed record DirectoryRecord(
     /// <summary>The newest member list that the node knows, encoded; empty if the members have never changed.</summary>
     public ReadOnlyMemory<byte> MemberList { get; init; }
 
-    /// <summary>Whether snapshots may name files of values, and commands may exceed 8 MiB: format 5.</summary>
+    /// <summary>
+    /// Whether snapshots may name files of values, commands may exceed 8 MiB, and S3 may have web settings: format 5.
+    /// </summary>
     public bool HasValueFiles { get; init; }
 
     /// <summary>The record of a new directory.</summary>
