@@ -22,7 +22,8 @@ public sealed class StoredSettingsTests(ITestOutputHelper output)
         await s3.StartAsync(output, 2);
         var (cluster, first, second) = (s3.Cluster, s3.Nodes[0], s3.Nodes[1]);
         var client = s3.Client(first);
-        await S3Cluster.PutAsync(client, "private", new byte[5000]);
+        await TestCluster.WaitAsync(
+            "an object is stored", () => S3Cluster.SucceedsAsync(S3Cluster.PutAsync(client, "own", new byte[5000])));
         Assert.DoesNotContain(s3.Nodes, HasFormat5);
 
         await TestCluster.WaitAsync("a public object is stored", () => S3Cluster.SucceedsAsync(client.PutObjectAsync(
@@ -73,7 +74,7 @@ public sealed class StoredSettingsTests(ITestOutputHelper output)
         Assert.Contains("<AllowedOrigin>*</AllowedOrigin>", await SendAsync(HttpMethod.Get, "bucket?cors"));
         Assert.Contains("AllUsers", await SendAsync(HttpMethod.Get, "bucket/key?acl"));
         Assert.Equal("content", await SendAsync(HttpMethod.Get, "bucket/key"));
-        Assert.True(HasFormat5(cluster.Nodes[0]));
+        await TestCluster.WaitAsync("the format is 5", () => Task.FromResult(HasFormat5(cluster.Nodes[0])));
     }
 
     private static bool HasFormat5(NodeUnderTest node) =>
