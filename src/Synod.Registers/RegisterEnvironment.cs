@@ -17,6 +17,9 @@ namespace Synod.Registers;
 public sealed record RegisterEnvironment(
     NodeId Self, JournalOptions Journal, IPeers Peers, ulong Seed, Action WakeCore, Action WakeJournal)
 {
+    /// <summary>Can delay the writes of the journal.</summary>
+    public IStorageGate? Gate { get; init; }
+
     /// <summary>When checkpoints are taken.</summary>
     public CheckpointOptions Checkpoints { get; init; } = new();
 
@@ -43,9 +46,6 @@ public sealed record RegisterEnvironment(
     /// packet with such a value.
     /// </summary>
     public Func<bool> AllowsTransactions { get; init; } = static () => false;
-
-    /// <summary>Can delay the writes of the journal.</summary>
-    public IStorageGate? Gate { get; init; }
 
     /// <summary>Whether that clock may have stopped since the last call, as in a suspended machine.</summary>
     public Func<bool> HasClockStopped { get; init; } = static () => false;
