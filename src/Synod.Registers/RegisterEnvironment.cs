@@ -17,6 +17,9 @@ namespace Synod.Registers;
 public sealed record RegisterEnvironment(
     NodeId Self, JournalOptions Journal, IPeers Peers, ulong Seed, Action WakeCore, Action WakeJournal)
 {
+    /// <summary>Can delay the writes of the journal.</summary>
+    public IStorageGate? Gate { get; init; }
+
     /// <summary>When checkpoints are taken.</summary>
     public CheckpointOptions Checkpoints { get; init; } = new();
 
