@@ -140,7 +140,7 @@ internal sealed class KestrelRelay(ClientOutput output, PooledBuffer toKestrel) 
 
     /// <inheritdoc/>
     /// <remarks>
-    /// All of Kestrel's streams share one turn. With one frame in each turn, watch events and lease renewals would wait
+    /// All of Kestrel's streams share one turn. With one frame in each turn, lease renewals would wait
     /// until the large answers of direct calls are complete.
     /// </remarks>
     public Progress SendNext(ClientOutput output)
