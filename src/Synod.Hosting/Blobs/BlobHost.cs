@@ -126,7 +126,9 @@ internal sealed class BlobHost : IHostedStore
     {
         var (record, registers) = (_context.Directory.Record, _registers.Node);
         _files = _context.Directory.OpenBelow(ChunksName);
-        _chunks = new ChunkFiles(_files.Path, () => registers.Bytes, _logger);
+        _chunks = new ChunkFiles(
+            _files.Path, () => registers.Bytes, _logger,
+            allowsPacks: () => Node.AreMembersUpgraded && _context.Keys.Membership.RequireFormat5());
         var peers = _context.Links.Share().Open(ChunksGroup, record.Identity, _actor.Wake);
         var seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
         Node = new BlobNode(options, new BlobEnvironment(

@@ -7,6 +7,9 @@ internal static partial class BlobLog
     [LoggerMessage(LogLevel.Warning, "The chunk {Path} is damaged; it is copied from another node")]
     public static partial void ChunkDamaged(this ILogger log, string path);
 
+    [LoggerMessage(LogLevel.Warning, "The pack {Path} has lost {Count} chunks; they are copied from other nodes")]
+    public static partial void PackDamaged(this ILogger log, string path, int count);
+
     [LoggerMessage(LogLevel.Error, "A chunk file cannot be used: {Reason}")]
     public static partial void ChunkFileFailed(this ILogger log, string reason);
 

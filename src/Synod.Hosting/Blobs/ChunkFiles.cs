@@ -2,42 +2,52 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Synod.Blobs.Chunks;
-using Synod.Contracts;
 using Synod.Storage.Disks;
 
 namespace Synod.Hosting.Blobs;
 
 /// <summary>
-/// One file for each chunk: the content, followed by a CRC-32C of address and content. Each directory belongs to one
-/// thread, so the operations on a chunk keep their order. The limits of the callers bound the queues.
+/// One file for each chunk: the content, followed by a CRC-32C of address and content. Short chunks that arrive
+/// together share a pack instead. Each directory belongs to one thread, so a deletion never overtakes a later write.
+/// The limits of the callers bound the queues.
 /// </summary>
 internal sealed class ChunkFiles : IChunkDisk, IDisposable
 {
     private const int Threads = 16;
     private const int Directories = 64;
-    private const string Unfinished = "unfinished";
+    private const string PacksName = "packs";
 
     private readonly string _root;
     private readonly Func<long> _metadataBytes;
     private readonly ILogger _log;
     private readonly List<(BlockingCollection<Action> Queue, Thread Thread)> _workers = [];
+    private readonly ChunkPacks _packs;
+    private readonly PackWriter? _packWriter;
     private bool _isDisposed;
 
-    public ChunkFiles(string root, Func<long> metadataBytes, ILogger log)
+    /// <param name="root">The directory.</param>
+    /// <param name="metadataBytes">See <see cref="ChunkReserve"/>.</param>
+    /// <param name="log">Gets the errors.</param>
+    /// <param name="allowsPacks">Whether the data directory may have packs by now; null if none are written.</param>
+    public ChunkFiles(string root, Func<long> metadataBytes, ILogger log, Func<bool>? allowsPacks = null)
     {
         (_root, _metadataBytes, _log) = (root, metadataBytes, log);
         for (var number = 0; number < Directories; number++)
         {
             Directory.CreateDirectory(DirectoryOf(number));
-            File.Delete(Path.Combine(DirectoryOf(number), Unfinished));
+            File.Delete(Path.Combine(DirectoryOf(number), ChunkFile.Unfinished));
         }
+        _packs = new ChunkPacks(Path.Combine(root, PacksName), log);
         DirectorySync.Run(root);
         for (var i = 0; i < Threads; i++)
         {
-            var queue = new BlockingCollection<Action>();
+            var queue = new BlockingCollection<Action> { _packs.Load };
             _workers.Add((queue, new Thread(() => Work(queue)) { Name = "chunk-files", IsBackground = true }));
             _workers[i].Thread.Start();
         }
+        _packWriter = allowsPacks is null ? null : new PackWriter(_packs, new SingleChunks(
+            id => _packs.Contains(id) || File.Exists(PathOf(id)), KeepSingleAsync,
+            bytes => HasRoomFor(bytes) && allowsPacks()), log);
     }
 
     public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id) => ReadAsync(id, default);
@@ -45,25 +55,29 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
     public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id, Memory<byte> buffer) =>
         RunAsync(NumberOf(id), () => Read(id, buffer));
 
-    public Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content) => RunAsync(NumberOf(id), () =>
+    public Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content)
     {
-        var status = Read(id, default) is not null ? ChunkStatus.Done
-            : content.IsEmpty ? ChunkStatus.Missing
-            : Write(id, content);
-        // An existing file needs this too: a killed process may have renamed it without a sync.
-        DirectorySync.Run(DirectoryOf(NumberOf(id)));
-        return status;
-    });
+        lock (_workers)
+        {
+            return _packWriter is not null && !_isDisposed && content.Length is > 0 and <= ChunkPack.ChunkBytesMax
+                ? _packWriter.KeepAsync(id, content)
+                : KeepSingleAsync(id, content);
+        }
+    }
 
-    public Task<ChunkStatus> DeleteAsync(ChunkId id) => RunAsync(NumberOf(id), () =>
+    public Task<ChunkStatus> DeleteAsync(ChunkId id)
     {
-        File.Delete(PathOf(id));
-        return ChunkStatus.Done;
-    });
+        _packs.Remove(id); // Not on the directory's thread, where it could remove the copy of a later write.
+        return RunAsync(NumberOf(id), () =>
+        {
+            File.Delete(PathOf(id));
+            return ChunkStatus.Done;
+        });
+    }
 
     public async Task<IReadOnlyList<ChunkId>> ListAsync()
     {
-        List<ChunkId> all = [];
+        var all = await RunAsync(0, _packs.List).ConfigureAwait(false) ?? [];
         for (var number = 0; number < Directories; number++)
         {
             var directory = DirectoryOf(number);
@@ -79,6 +93,7 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         {
             _isDisposed = true;
         }
+        _packWriter?.Dispose();
         foreach (var (queue, thread) in _workers)
         {
             queue.CompleteAdding();
@@ -108,10 +123,10 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
 
     private static int NumberOf(ChunkId id) => (int)(id.Low % Directories);
 
-    private static byte[] ChecksumOf(ChunkId id, ReadOnlySpan<byte> content)
+    private static byte[] ChecksumOf(ChunkId id, ReadOnlyMemory<byte> content)
     {
         var checksum = new byte[sizeof(uint)];
-        BinaryPrimitives.WriteUInt32LittleEndian(checksum, Crc32C.Of(content, Crc32C.Of(id.ToBytes())));
+        BinaryPrimitives.WriteUInt32LittleEndian(checksum, ChunkFile.ChecksumOf(id, content));
         return checksum;
     }
 
@@ -119,8 +134,23 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
 
     private string PathOf(ChunkId id) => Path.Combine(DirectoryOf(NumberOf(id)), id.ToString());
 
-    /// <summary>An unreadable file counts as missing, so that a good copy can replace it.</summary>
-    private ReadOnlyMemory<byte>? Read(ChunkId id, Memory<byte> buffer) => Guarded<ReadOnlyMemory<byte>?>(() =>
+    private Task<ChunkStatus> KeepSingleAsync(ChunkId id, ReadOnlyMemory<byte> content) => RunAsync(NumberOf(id), () =>
+    {
+        var status = Read(id, default) is not null ? ChunkStatus.Done
+            : content.IsEmpty ? ChunkStatus.Missing
+            : Write(id, content);
+        // An existing file needs this too: a killed process may have renamed it without a sync.
+        DirectorySync.Run(DirectoryOf(NumberOf(id)));
+        return status;
+    });
+
+    /// <summary>
+    /// An unreadable copy counts as missing, so that a good one can replace it. That one has its own file.
+    /// </summary>
+    private ReadOnlyMemory<byte>? Read(ChunkId id, Memory<byte> buffer) =>
+        ChunkFile.Guarded(_log, () => ReadSingle(id, buffer)) ?? ChunkFile.Guarded(_log, () => _packs.Read(id, buffer));
+
+    private ReadOnlyMemory<byte>? ReadSingle(ChunkId id, Memory<byte> buffer)
     {
         var file = new FileInfo(PathOf(id));
         if (!file.Exists)
@@ -134,28 +164,24 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
             using var stream = file.OpenRead();
             stream.ReadExactly(content.Span);
             stream.ReadExactly(checksum);
-            if (checksum.AsSpan().SequenceEqual(ChecksumOf(id, content.Span)))
+            if (checksum.AsSpan().SequenceEqual(ChecksumOf(id, content)))
             {
                 return content;
             }
         }
         _log.ChunkDamaged(file.FullName);
         return null;
-    });
+    }
+
+    private bool HasRoomFor(int bytes) => ChunkReserve.Allows(DiskSpace.Of(_root), _metadataBytes(), bytes);
 
     private ChunkStatus Write(ChunkId id, ReadOnlyMemory<byte> content)
     {
-        if (!ChunkReserve.Allows(DiskSpace.Of(_root), _metadataBytes(), content.Length))
+        if (!HasRoomFor(content.Length))
         {
             return ChunkStatus.NoSpace;
         }
-        var unfinished = Path.Combine(DirectoryOf(NumberOf(id)), Unfinished);
-        using (var file = File.OpenHandle(unfinished, FileMode.Create, FileAccess.Write))
-        {
-            RandomAccess.Write(file, [content, ChecksumOf(id, content.Span)], 0);
-            FileSync.Run(file);
-        }
-        File.Move(unfinished, PathOf(id), overwrite: true);
+        ChunkFile.Create(PathOf(id), file => RandomAccess.Write(file, [content, ChecksumOf(id, content)], 0));
         return ChunkStatus.Done;
     }
 
@@ -168,22 +194,8 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
             {
                 return Task.FromResult<T?>(default);
             }
-            _workers[directory % Threads].Queue.Add(() => end.SetResult(Guarded(work)));
+            _workers[directory % Threads].Queue.Add(() => end.SetResult(ChunkFile.Guarded(_log, work)));
         }
         return end.Task;
-    }
-
-    /// <summary>After an error the result is the default value, which means failure for every operation.</summary>
-    private T? Guarded<T>(Func<T> work)
-    {
-        try
-        {
-            return work();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            _log.ChunkFileFailed(e.Message);
-            return default;
-        }
     }
 }
