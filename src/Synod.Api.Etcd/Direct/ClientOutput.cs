@@ -40,6 +40,9 @@ internal sealed class ClientOutput
     /// <summary>The bytes to send. Frames outside flow control can be appended at any time.</summary>
     public PooledBuffer Bytes { get; } = new();
 
+    /// <summary>The one source for the data of all watches.</summary>
+    public WaitingBodies Bodies => field ??= new(this);
+
     /// <summary>The bytes of DATA frames that the client still accepts on the connection.</summary>
     public long Window { get; private set; } = PeerSettings.WindowBytesInitial;
 

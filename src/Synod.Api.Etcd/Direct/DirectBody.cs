@@ -8,12 +8,12 @@ namespace Synod.Api.Etcd.Direct;
 /// </summary>
 /// <param name="stream">The stream.</param>
 /// <param name="output">The frames for the client.</param>
-internal sealed class DirectBody(int stream, ClientOutput output) : IFrameSource
+internal sealed class DirectBody(int stream, ClientOutput output)
 {
     private ReadOnlyMemory<byte> _unsent;
     private TaskCompletionSource<bool>? _sent;
+    private LinkedListNode<DirectBody>? _place;
     private bool _hasHeaders;
-    private bool _isQueued;
     private bool _hasEnded;
 
     /// <summary>The client's window updates for the stream, minus the bytes that were sent.</summary>
@@ -39,10 +39,9 @@ internal sealed class DirectBody(int stream, ClientOutput output) : IFrameSource
     /// <summary>Asks for a turn if bytes wait, and the stream has a window.</summary>
     public void Resume()
     {
-        if (!_isQueued && !_unsent.IsEmpty && StreamWindow > 0)
+        if (!_unsent.IsEmpty && StreamWindow > 0)
         {
-            _isQueued = true;
-            output.Enqueue(this);
+            output.Bodies.Add(_place ??= new(this));
         }
     }
 
@@ -74,15 +73,13 @@ internal sealed class DirectBody(int stream, ClientOutput output) : IFrameSource
     public void End()
     {
         (_hasEnded, _unsent) = (true, default);
+        _place?.List?.Remove(_place);
         _sent?.TrySetResult(false);
     }
 
-    /// <inheritdoc/>
-    public bool TryDiscard() => _hasEnded;
-
-    /// <inheritdoc/>
+    /// <summary>Uses a turn, and asks for the next one.</summary>
     /// <remarks>A stream without a window leaves the queue. Otherwise stalled watches would slow every send.</remarks>
-    public Progress SendNext(ClientOutput output)
+    public void SendFrame()
     {
         var count = Math.Min(_unsent.Length, FrameBytesMax);
         if (count > 0)
@@ -94,8 +91,7 @@ internal sealed class DirectBody(int stream, ClientOutput output) : IFrameSource
         {
             _sent!.TrySetResult(true);
         }
-        _isQueued = !_unsent.IsEmpty && StreamWindow > 0;
-        return !_isQueued ? Progress.Done : count > 0 ? Progress.Partial : Progress.Blocked;
+        Resume();
     }
 
     private void Write(ReadOnlySpan<byte> bytes)

@@ -18,12 +18,16 @@ internal sealed class Outlet(PooledBuffer bytes, PipeWriter pipe, Lock gate, Act
     /// <summary>Sends the buffer, unless a send is in progress. The caller must not hold the lock.</summary>
     public void Send() => _ = SendAsync();
 
-    /// <summary>Waits until the buffer has fewer bytes than a limit. With 0, it waits for the last flush.</summary>
+    /// <summary>Waits until the buffer has had fewer bytes than a limit. With 0, it waits for the last flush.</summary>
     public async ValueTask WaitUntilBelowAsync(int limit)
     {
         while (NextTake(limit) is { } taken)
         {
             await taken.ConfigureAwait(false);
+            if (limit > 0)
+            {
+                return; // Busy streams can fill the buffer again before each further check.
+            }
         }
     }
 

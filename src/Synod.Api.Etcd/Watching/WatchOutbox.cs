@@ -85,6 +85,7 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
             {
                 sent.Count(frame.Length - GrpcFrame.PrefixBytes);
                 KeepOrReturn(frame);
+                EndStarving(); // The frame itself can have taken the room of its watcher.
                 return;
             }
             Interlocked.Add(ref _waiting, bytes);
@@ -259,7 +260,15 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
         {
             Interlocked.Exchange(ref _room, NewRoom()).TrySetResult();
         }
-        if (left < bytesMax && Interlocked.Exchange(ref _isStarving, 0) == 1)
+        if (left < bytesMax)
+        {
+            EndStarving();
+        }
+    }
+
+    private void EndStarving()
+    {
+        if (Interlocked.Exchange(ref _isStarving, 0) == 1)
         {
             roomAgain();
         }

@@ -131,6 +131,53 @@ public sealed class DirectBodyTests
         Assert.Equal([2, 3, 6], Parse(output.Bytes.Written).Select(static frame => frame.Payload.Single()));
     }
 
+    [Fact]
+    public void Many_busy_watches_delay_the_other_streams_by_one_turn_and_take_turns_themselves()
+    {
+        const int Watches = 100;
+        const int Renewal = 1001;
+        var output = new ClientOutput();
+        var kestrel = new KestrelRelay(output, new PooledBuffer());
+        kestrel.Take(new FrameHeader(0, FrameType.Settings, 0, 0), []);
+        output.Bytes.Return();
+        var streams = Enumerable.Range(0, Watches).Select(static i => (2 * i) + 1).ToList();
+        foreach (var body in streams.Select(stream => new DirectBody(stream, output)))
+        {
+            body.Begin();
+            _ = body.Add(new byte[2 * FrameReader.FrameBytesMax]);
+        }
+        kestrel.Take(new FrameHeader(1, FrameType.Data, 0, Renewal), [0]);
+        output.Grant(1 << 30);
+        List<int> sent = [];
+        while (output.HasSources)
+        {
+            output.Fill();
+            sent.AddRange(Parse(output.Bytes.Written).Select(static frame => frame.Header.StreamId));
+            output.Bytes.Return();
+        }
+        Assert.Equal([streams[0], Renewal, .. streams[1..], .. streams], sent);
+    }
+
+    [Fact]
+    public async Task A_watch_that_ends_leaves_the_queue_although_the_connection_has_no_window()
+    {
+        var output = new ClientOutput();
+        output.Data(1, new byte[output.Window], 0);
+        output.Bytes.Return();
+        var (first, second) = (new DirectBody(1, output), new DirectBody(3, output));
+        first.Begin();
+        second.Begin();
+        var sent = Task.WhenAll(first.Add(new byte[1]), second.Add(new byte[1]));
+        output.Fill();
+        second.End();
+        output.Fill();
+        Assert.True(output.HasSources);
+        first.End();
+        output.Fill();
+        Assert.False(output.HasSources);
+        Assert.DoesNotContain(true, await sent);
+    }
+
     /// <summary>Opens the watch of stream 1, and gives it a window for only a part of its event.</summary>
     private static async Task StallAsync(RunningApi api, StrictClient client)
     {

@@ -29,4 +29,22 @@ public sealed class OutletTests
         await done.Task.WaitAsync(Deadlines.Call);
         Assert.Equal([false, true, true], flushes);
     }
+
+    /// <summary>Otherwise busy watches would keep Kestrel's pings and lease renewals from being read.</summary>
+    [Fact]
+    public async Task A_wait_for_room_ends_although_others_fill_the_buffer_first()
+    {
+        var (bytes, gate) = (new PooledBuffer(), new Lock());
+        var outlet = new Outlet(bytes, new Pipe().Writer, gate, static () => { });
+        bytes.Append([1]);
+        var (room, empty) = (outlet.WaitUntilBelowAsync(1).AsTask(), outlet.WaitUntilBelowAsync(0).AsTask());
+        Assert.False(room.IsCompleted);
+        lock (gate)
+        {
+            outlet.Send();
+            bytes.Append([2]);
+        }
+        await room.WaitAsync(Deadlines.Call);
+        Assert.False(empty.IsCompleted);
+    }
 }

@@ -22,7 +22,6 @@ namespace Synod.Api.Etcd.Tests;
 public sealed class SingleNode : INode, IDisposable
 {
     private static readonly Ballot Leader = new(3, new NodeId(1), 1);
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(10);
 
     private readonly BlockingCollection<NodeRequest> _requests = [];
     private readonly Thread _actor;
@@ -62,6 +61,9 @@ public sealed class SingleNode : INode, IDisposable
 
     /// <summary>The watch hub. Tests may only read its counters.</summary>
     public WatchHub Hub { get; }
+
+    /// <summary>The hub gets a turn after this time without a request.</summary>
+    public TimeSpan Tick { get; set; } = TimeSpan.FromMilliseconds(10);
 
     /// <summary>The number of applied writes.</summary>
     public long Writes { get; private set; }
@@ -149,10 +151,10 @@ public sealed class SingleNode : INode, IDisposable
     {
         while (!_requests.IsCompleted)
         {
+            using var burst = Burst.Begin(); // As in a turn of the apply actor.
             if (_requests.TryTake(out var request, Tick))
             {
                 Open.Wait();
-                using var burst = Burst.Begin(); // As in a turn of the apply actor.
                 Handle(request);
             }
             while (Hub.Turn(

@@ -31,4 +31,24 @@ public sealed class FullBacklogTests
             watch.Dispose();
         }
     }
+
+    /// <summary>Each response has one revision, which is short enough to skip the queue of its stream.</summary>
+    [Fact]
+    public async Task A_watcher_with_little_room_catches_up_without_waiting_for_ticks()
+    {
+        const int Revisions = 50;
+        await using var api = await RunningApi.OpenAsync(static () => new() { WatcherBacklogBytesMax = 1 });
+        api.Node.Tick = Timeout.InfiniteTimeSpan;
+        for (var i = 0; i < Revisions; i++)
+        {
+            await api.Client.PutAsync("k", "v");
+        }
+        using var watch = await api.Client.OpenAsync("/etcdserverpb.Watch/Watch");
+        await watch.SendAsync(WatchStreamTests.CreateOf("k", also: static create => create.StartRevision = 1));
+        Assert.True((await watch.NextAsync()).Created);
+        for (var i = 0; i < Revisions; i++)
+        {
+            Assert.Equal(i + 1, Assert.Single((await watch.NextAsync()).Events).Kv.Version);
+        }
+    }
 }
