@@ -33,8 +33,7 @@ internal sealed class ChunkPacks
         Directory.CreateDirectory(directory);
         File.Delete(Path.Combine(directory, ChunkFile.Unfinished));
         DirectorySync.Run(directory); // A killed process may have renamed a pack without a sync.
-        _unread = new(Directory.EnumerateFiles(directory)
-            .Select(static path => ChunkPack.Parse(Path.GetFileName(path))).OfType<ChunkPack>());
+        _unread = new(OnDisk());
         (_loading, _lastNumber) = (_unread.Count, _unread.Select(static pack => pack.Number).DefaultIfEmpty().Max());
         if (_loading == 0)
         {
@@ -57,7 +56,10 @@ internal sealed class ChunkPacks
         }
     }
 
-    /// <summary>Lists the chunks, after another attempt to load the packs that could not be read.</summary>
+    /// <summary>
+    /// Lists the chunks, after another attempt to load the packs that could not be read. It forgets those whose pack is
+    /// gone, so that the pass copies them.
+    /// </summary>
     public List<ChunkId> List()
     {
         _loaded.Task.Wait();
@@ -65,8 +67,18 @@ internal sealed class ChunkPacks
         {
             Load(pack);
         }
+        HashSet<ChunkPack> lost;
         lock (_gate)
         {
+            lost = [.. _index.Values];
+        }
+        lost.ExceptWith(OnDisk()); // A rewrite deletes a pack only after its readable chunks have moved.
+        lock (_gate)
+        {
+            foreach (var (id, _) in _index.Where(entry => lost.Count > 0 && lost.Contains(entry.Value)))
+            {
+                _index.Remove(id);
+            }
             return [.. _index.Keys];
         }
     }
@@ -169,12 +181,29 @@ internal sealed class ChunkPacks
         Enter(pack, entries.Select(static entry => entry.Id));
     }
 
-    /// <summary>A crash during a rewrite leaves a chunk in two packs. The index keeps the first.</summary>
+    /// <summary>
+    /// A stop before the end of a rewrite can leave a chunk in two packs. The index keeps the newer one, because the
+    /// older copy may be a damaged one that was deleted.
+    /// </summary>
     private void Enter(ChunkPack pack, IEnumerable<ChunkId> ids)
     {
         lock (_gate)
         {
-            if (ids.Count(id => _index.TryAdd(id, pack)) < pack.Count)
+            var entered = 0;
+            foreach (var id in ids)
+            {
+                if (_index.GetValueOrDefault(id) is { } other)
+                {
+                    if (other.Number >= pack.Number)
+                    {
+                        continue;
+                    }
+                    _outdated.Add(other);
+                }
+                _index[id] = pack;
+                entered++;
+            }
+            if (entered < pack.Count)
             {
                 _outdated.Add(pack);
             }
@@ -185,9 +214,20 @@ internal sealed class ChunkPacks
     {
         var pack = new ChunkPack(++_lastNumber, chunks.Count);
         ChunkFile.Create(PathOf(pack), file => ChunkPack.Write(file, chunks));
-        DirectorySync.Run(_directory);
+        try
+        {
+            DirectorySync.Run(_directory);
+        }
+        catch (IOException)
+        {
+            Enter(pack, []); // Otherwise the file would keep its space until the next start.
+            throw;
+        }
         return pack;
     }
+
+    private IEnumerable<ChunkPack> OnDisk() => Directory.EnumerateFiles(_directory)
+        .Select(static path => ChunkPack.Parse(Path.GetFileName(path))).OfType<ChunkPack>();
 
     private ChunkPack? PackOf(ChunkId id)
     {

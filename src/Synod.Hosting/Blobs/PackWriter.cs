@@ -146,6 +146,8 @@ internal sealed class PackWriter : IDisposable
 
         public ReadOnlyMemory<byte> Content => content;
 
-        public TaskCompletionSource<Task<ChunkStatus>> Result { get; } = new();
+        /// <summary>Callers do not continue on the writer's thread, because all short chunks wait for it.</summary>
+        public TaskCompletionSource<Task<ChunkStatus>> Result { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -165,6 +165,43 @@ public sealed class ChunkPackTests : IDisposable
         await AssertStoredAsync(chunks);
     }
 
+    /// <summary>The node stops before the pack with the deleted copy is written again.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_deleted_damaged_copy_does_not_displace_a_later_good_one(int loadedLast)
+    {
+        _disk.Dispose();
+        var chunks = NewChunks(3).Select(
+            static each => new PackedChunk(IdOf(each), each, ChunkFile.ChecksumOf(IdOf(each), each))).ToArray();
+        var packs = new ChunkPacks(PackDirectory, NullLogger.Instance);
+        packs.Add([chunks[0] with { Content = new byte[chunks[0].Content.Length] }, chunks[1]]);
+        packs.Remove(chunks[0].Id);
+        packs.Add([chunks[0], chunks[2]]);
+
+        packs = new ChunkPacks(PackDirectory, NullLogger.Instance);
+        using (File.OpenHandle(Packs.Order().ElementAt(loadedLast), share: FileShare.None))
+        {
+            packs.Load();
+        }
+        packs.List();
+        packs.TakeOutdated().ForEach(packs.Rewrite);
+        Assert.Equal(3, Packs.Sum(static path => ChunkPack.Parse(Path.GetFileName(path))!.Count));
+        _disk = Open();
+        await AssertStoredAsync([.. chunks.Select(static chunk => chunk.Content.ToArray())]);
+    }
+
+    /// <summary>A pass copies only the chunks that are not listed.</summary>
+    [Fact]
+    public async Task The_chunks_of_a_lost_pack_are_not_listed()
+    {
+        var (lost, kept) = (NewChunks(2), NewChunks(2));
+        await KeepTogetherAsync(lost);
+        await KeepTogetherAsync(kept);
+        File.Delete(Packs.Min()!);
+        Assert.Equal(kept.Select(IdOf), lost.Concat(kept).Select(IdOf).Intersect(await _disk.ListAsync()));
+    }
+
     [Fact]
     public async Task No_deletion_removes_a_later_write_and_reads_succeed_during_rewrites()
     {
@@ -182,10 +219,10 @@ public sealed class ChunkPackTests : IDisposable
             Assert.All(await Task.WhenAll(calls), static status => Assert.Equal(ChunkStatus.Done, status));
             var last = NewChunks(2);
             await KeepTogetherAsync(last);
-            var newest = Packs.Max()!;
+            var pack = Packs.Single(path => Has(path, last[0])); // A rewrite can have made a newer one.
             await _disk.DeleteAsync(IdOf(last[0]));
             using var deadline = new CancellationTokenSource(Deadline);
-            while (File.Exists(newest))
+            while (File.Exists(pack))
             {
                 await AssertStoredAsync([.. kept, last[1]]).WaitAsync(deadline.Token);
             }
@@ -195,6 +232,18 @@ public sealed class ChunkPackTests : IDisposable
     }
 
     private static ChunkId IdOf(byte[] chunk) => ChunkId.Of(chunk);
+
+    private static bool Has(string pack, byte[] chunk)
+    {
+        try
+        {
+            return File.ReadAllBytes(pack).AsSpan().IndexOf(chunk) >= 0;
+        }
+        catch (FileNotFoundException)
+        {
+            return false; // A rewrite has replaced it.
+        }
+    }
 
     private static async Task WaitAsync(Func<bool> condition)
     {
@@ -234,8 +283,12 @@ public sealed class ChunkPackTests : IDisposable
         var before = _disk.KeepAsync(IdOf(first), first);
         Assert.True(_isWriting.Wait(Deadline));
         var calls = Task.WhenAll(chunks.Select(chunk => _disk.KeepAsync(IdOf(chunk), chunk)));
+        var isOnPool = calls.ContinueWith(
+            static _ => Thread.CurrentThread.IsThreadPoolThread, default, TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
         _mayWrite.Set();
         await before;
+        Assert.True(await isOnPool, "A caller that blocks would stop the writer.");
         Assert.All(await calls, status => Assert.Equal(expected, status));
     }
 
