@@ -31,6 +31,10 @@ public class RunningStore : IAsyncLifetime
 
     internal int Port => _port;
 
+    internal string DataDirectory => _directory;
+
+    internal Task<string> Faulted => _host.Faulted;
+
     protected virtual IReadOnlyList<string> Domains => [];
 
     public async Task InitializeAsync()

@@ -172,6 +172,17 @@ public sealed class MemberBoard
         return _hasValueFormat;
     }
 
+    /// <summary>Like <see cref="RequireFormat5"/>, but no journal waits, and a failure stops nothing.</summary>
+    public bool RequestFormat5()
+    {
+        if (!_hasValueFormat && !_wantsValueFormat)
+        {
+            _wantsValueFormat = true;
+            _wakeCore();
+        }
+        return _hasValueFormat;
+    }
+
     /// <summary>In group 0: sets the other stores that this node holds. One thread at a time may call it.</summary>
     public void Report(IReadOnlyList<StoreStatus> stores)
     {

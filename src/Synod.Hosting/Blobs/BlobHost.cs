@@ -128,7 +128,7 @@ internal sealed class BlobHost : IHostedStore
         _files = _context.Directory.OpenBelow(ChunksName);
         _chunks = new ChunkFiles(
             _files.Path, () => registers.Bytes, _logger,
-            allowsPacks: () => Node.AreMembersUpgraded && _context.Keys.Membership.RequireFormat5());
+            allowsPacks: () => Node.AreMembersUpgraded && _context.Keys.Membership.RequestFormat5());
         var peers = _context.Links.Share().Open(ChunksGroup, record.Identity, _actor.Wake);
         var seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
         Node = new BlobNode(options, new BlobEnvironment(
