@@ -29,8 +29,12 @@ internal sealed class MemoryRegisters : IRegisterNode
                 break;
             case ScanRequest scan:
                 var keys = _state.Keys.Where(key =>
-                    key.StartsWith(Text(scan.Prefix), StringComparison.Ordinal) && _state[key].Payload is not null);
-                scan.Done([.. keys.Select(Encoding.UTF8.GetBytes)], null);
+                    key.StartsWith(Text(scan.Prefix), StringComparison.Ordinal) && _state[key].Payload is not null)
+                    .Select(static key => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(key))
+                    .Where(key => key.Span.SequenceCompareTo(scan.From.Span) >= 0).ToList();
+                scan.Done(
+                    [.. keys.Take(scan.CountMax)],
+                    keys.Count > scan.CountMax ? keys[scan.CountMax] : default(ReadOnlyMemory<byte>?));
                 break;
             case ChangeRequest change:
                 var old = _state.GetValueOrDefault(Text(change.Key));

@@ -35,10 +35,10 @@ internal sealed record BucketPage(IReadOnlyList<BucketRow> Rows, string? Next)
     {
         if (prefix.Split('/', 2) is not [var name, var keyPrefix])
         {
-            var all = await catalog.ListBucketsAsync().ConfigureAwait(false);
-            return [.. all.Where(each => each.Name.StartsWith(prefix, StringComparison.Ordinal))
-                .Where(each => string.CompareOrdinal(each.Name, from) >= 0)
-                .Select(static each => new BucketRow(each.Name, each.Created))];
+            return await catalog.EnumerateBucketsAsync()
+                .Where(each => each.Name.StartsWith(prefix, StringComparison.Ordinal))
+                .Where(each => string.CompareOrdinal(each.Name, from) >= 0).Take(RowsMax + 1)
+                .Select(static each => new BucketRow(each.Name, each.Created)).ToListAsync().ConfigureAwait(false);
         }
         // Every record is a row, also a deleted one. Otherwise one page could read a whole bucket of delete markers.
         return await catalog.ReadBucketAsync(name).ConfigureAwait(false) is not { } bucket

@@ -14,16 +14,22 @@ internal static partial class BucketOperations
 
     public static async Task ListAsync(S3Call call)
     {
-        var all = (await call.Catalog.ListBucketsAsync())
-            .Where(bucket => call.May(write: false, bucket.Name, "", isPrefix: true)
-                && bucket.Name.StartsWith(call.Target["prefix"] ?? "", StringComparison.Ordinal)
-                && string.CompareOrdinal(bucket.Name, call.Target["continuation-token"]) > 0).ToList();
-        var page = all.Take(Math.Max(1, call.Count("max-buckets", all.Count))).ToList();
-        await call.SendAsync(
-            "ListAllMyBucketsResult", Xml.Owner(),
-            Xml.Of("Buckets", page.Select(static bucket =>
-                new XElement("Bucket", Xml.Of("Name", bucket.Name), Xml.Of("CreationDate", bucket.Created)))),
-            Xml.Of("ContinuationToken", page.Count < all.Count ? page[^1].Name : null));
+        var countMax = Math.Clamp(call.Count("max-buckets", int.MaxValue), 1, int.MaxValue - 1);
+        Task sending;
+        using (await call.ReserveBatchAsync())
+        {
+            var found = await call.Catalog.EnumerateBucketsAsync()
+                .Where(bucket => call.May(write: false, bucket.Name, "", isPrefix: true)
+                    && bucket.Name.StartsWith(call.Target["prefix"] ?? "", StringComparison.Ordinal)
+                    && string.CompareOrdinal(bucket.Name, call.Target["continuation-token"]) > 0)
+                .Select(static bucket => (bucket.Name, bucket.Created)).Take(countMax + 1).ToListAsync();
+            sending = call.SendAsync(
+                "ListAllMyBucketsResult", Xml.Owner(),
+                Xml.Of("Buckets", found.Take(countMax).Select(static bucket =>
+                    new XElement("Bucket", Xml.Of("Name", bucket.Name), Xml.Of("CreationDate", bucket.Created)))),
+                Xml.Of("ContinuationToken", found.Count > countMax ? found[countMax - 1].Name : null));
+        }
+        await sending; // A client that does not read must not keep the permit.
     }
 
     /// <summary>Succeeds for an existing bucket too, so that a client can repeat it.</summary>

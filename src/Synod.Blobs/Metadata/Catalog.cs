@@ -28,12 +28,20 @@ public sealed class Catalog
     }
 
     /// <summary>Lists all buckets in order of their names.</summary>
-    public async Task<IReadOnlyList<Bucket>> ListBucketsAsync()
+    public async Task<IReadOnlyList<Bucket>> ListBucketsAsync() => await EnumerateBucketsAsync().ToListAsync();
+
+    /// <summary>Like <see cref="ListBucketsAsync"/>, but holds only one page of buckets and their settings.</summary>
+    public async IAsyncEnumerable<Bucket> EnumerateBucketsAsync()
     {
-        List<Bucket?> buckets = [];
-        await _registers.ForEachPageAsync(RegisterKeys.Buckets, async keys => buckets.AddRange(
-            await Task.WhenAll(keys.Select(key => ReadBucketAsync(key[RegisterKeys.Buckets.Length..])))));
-        return [.. buckets.OfType<Bucket>()];
+        for (var from = Encoding.UTF8.GetBytes(RegisterKeys.Buckets); from is not null;)
+        {
+            (var keys, from) = await _registers.ScanAsync(RegisterKeys.Buckets, from);
+            var page = await Task.WhenAll(keys.Select(key => ReadBucketAsync(key[RegisterKeys.Buckets.Length..])));
+            foreach (var bucket in page.OfType<Bucket>())
+            {
+                yield return bucket;
+            }
+        }
     }
 
     /// <summary>Deletes a bucket unless it has a version of an object.</summary>
