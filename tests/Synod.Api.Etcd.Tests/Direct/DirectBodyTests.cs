@@ -53,6 +53,23 @@ public sealed class DirectBodyTests
     }
 
     [Fact]
+    public async Task A_short_fragment_does_not_overtake_a_long_one()
+    {
+        await using var api = await RunningApi.OpenAsync(static () => new() { WatchFragmentBytes = 20_000 });
+        await PutAsync(api, 30_000);
+        await PutAsync(api, 10);
+        using var watch = await api.Client.OpenAsync(WatchPath);
+        for (var round = 0; round < 20; round++)
+        {
+            await watch.SendAsync(
+                WatchStreamTests.CreateOf("k", also: static each => (each.StartRevision, each.Fragment) = (1, true)));
+            Assert.True((await watch.NextAsync()).Created);
+            Assert.Equal(30_000, Assert.Single((await watch.NextAsync()).Events).Kv.Value.Length);
+            Assert.Equal(10, Assert.Single((await watch.NextAsync()).Events).Kv.Value.Length);
+        }
+    }
+
+    [Fact]
     public async Task A_larger_initial_window_resumes_a_watch_while_another_one_goes_on()
     {
         await using var api = await RunningApi.OpenAsync();
