@@ -27,6 +27,7 @@ from warm_up import until_compiled
 MIB = 1 << 20
 CONNECTIONS = 48
 LARGE_OBJECTS = 12
+RANDOM_BYTES = 16
 CONTENT_LENGTH = re.compile(rb"(?i)\r\ncontent-length: *(\d+)")
 
 Rounds = dict[str, list[tuple[float, float]]]
@@ -36,14 +37,14 @@ numbers = itertools.count()
 
 def small(store: Store, method: str, size: int, seconds: float, count_max: int = 1 << 60) -> int:
     """Returns the number of requests. Gets read the objects of prepare()."""
-    selector, filler, sent = selectors.DefaultSelector(), os.urandom(size - 16), 0
+    selector, filler, sent = selectors.DefaultSelector(), os.urandom(size - RANDOM_BYTES), 0
     end = time.monotonic() + seconds
 
     def send(connection: socket.socket, port: int) -> None:
         nonlocal sent
         is_put = method == "PUT"
         target = f"{BUCKET}/{next(numbers):09}" if is_put else f"{BUCKET}/read-{sent % CONNECTIONS}"
-        body = os.urandom(16) + filler if is_put else b""
+        body = os.urandom(RANDOM_BYTES) + filler if is_put else b""
         lines = "".join(f"{name}: {value}\r\n" for name, value in store.headers(port, method, target).items())
         connection.sendall(f"{method} {target} HTTP/1.1\r\n{lines}content-length: {len(body)}\r\n\r\n".encode() + body)
         sent += 1

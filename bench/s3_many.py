@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Many small objects on three nodes: memory, a listing, a restart with its pass, and the start of versioning.
 
-The objects have 100 bytes, so they lie in the metadata. Each 100,000 take about a minute of processor time.
+By default the objects have 100 bytes, so they lie in the metadata. Each 100,000 take about a minute.
 """
 # mypy: allow-untyped-calls
 import re
@@ -15,7 +15,6 @@ import s3
 import s3_stores
 from s3_stores import BUCKET, NODES, Store
 
-OBJECT_BYTES = 100
 ENABLE = (b'<VersioningConfiguration xmlns="http://s3.amazonaws.com/doc/2006-03-01/">'
           b"<Status>Enabled</Status></VersioningConfiguration>")
 
@@ -54,19 +53,24 @@ def wait_for_passes(base: int) -> None:
 def main() -> None:
     parser = harness.parser(__doc__, port_base=19100, ports=9)
     parser.add_argument("--objects", type=harness.positive, default=100_000, help="(default: %(default)s)")
+    parser.add_argument("--bytes", type=harness.positive, default=100,
+                        help="of each; above 4096 they are chunks (default: %(default)s)")
     options = parser.parse_args()
     count, base = options.objects, options.port_base
+    if options.bytes < s3.RANDOM_BYTES:
+        parser.error(f"--bytes must be at least {s3.RANDOM_BYTES}, so that all contents differ")
     harness.need_ports(range(base, base + 9))
     with (harness.data_folder(options.data) as root,
           s3_stores.synod(options.synod, root, base, "--s3-collect-interval", "24h") as store):
         print(f"{count} objects; the processor time is that of all three nodes")
-        timed(store, "puts", lambda: s3.small(store, "PUT", OBJECT_BYTES, 1e9, count))
+        timed(store, "puts", lambda: s3.small(store, "PUT", options.bytes, 1e9, count))
         print(f"  resident memory of a node: {resident_mib(store)} MiB")
         timed(store, "first 1,000 keys", lambda: store.request(0, "GET", BUCKET))
         timed(store, "all keys", lambda: list_all(store, count + 1))
         store.stop()
         store.start()
         timed(store, "restart of all nodes, until they serve", store.wait_until_serving)
+        timed(store, "then until a get has ended", lambda: store.request(0, "GET", f"{BUCKET}/{0:09}"))
         timed(store, "then until each has ended a pass", lambda: wait_for_passes(base))
         print(f"  resident memory of a node: {resident_mib(store)} MiB")
         timed(store, "enabling versioning", lambda: store.request(0, "PUT", f"{BUCKET}?versioning=", ENABLE))
