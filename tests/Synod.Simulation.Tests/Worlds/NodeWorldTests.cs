@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Synod.Engine.Lifecycle;
 using Synod.Simulation.WholeNodes;
 using Xunit.Abstractions;
 
@@ -15,6 +16,18 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     [Fact]
     public void Instances_that_come_and_go_show_nothing_wrong() =>
         ShowNothingWrong(4, hasPlatform: true);
+
+    [Theory]
+    [InlineData(16)]
+    [InlineData(21)]
+    [InlineData(26)]
+    public void Nodes_with_files_of_values_show_nothing_wrong(ulong seed)
+    {
+        var world = new NodeWorld(seed).Run();
+        Assert.Empty(world.Violations);
+        Assert.Contains(
+            world.Machines, static machine => machine.Disk.IdentityOf(StoreName.Keys).Record is { HasValueFiles: true });
+    }
 
     private static void ShowNothingWrong(int seedsByDefault, bool hasPlatform)
     {

@@ -4,6 +4,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Engine.Snapshots;
 using Synod.KeyValue;
 using Synod.KeyValue.Compaction;
+using Synod.KeyValue.Values;
 using Synod.Paxos.Multi;
 using Synod.Registers;
 using Synod.Registers.Storage;
@@ -34,6 +35,7 @@ internal sealed class NodeWorldOptions
         (ForgetsFlags, HasAllStores) = (seed % 3 != 1, seed % 5 != 0);
         Journal = chance.OneIn(2) ? WorldOptions.SmallJournal : RandomWorld.TinyJournal();
         Snapshots = chance.OneIn(2) ? new SnapshotOptions() : RandomWorld.SmallSnapshots(chance);
+        Values = seed % 32 < 16 ? null : new() { ValueBytesMin = 1, MemoryBytes = 16, SnapshotBytesMin = 1 };
         Checkpoints = chance.OneIn(2) ? new() : new() { JournalBytesMin = chance.Between(2_000, 100_000) };
         Blobs = new BlobOptions
         {
@@ -72,6 +74,9 @@ internal sealed class NodeWorldOptions
 
     public SnapshotOptions Snapshots { get; }
 
+    /// <summary>When the values of the keys move to files; null if they never do.</summary>
+    public ValueOptions? Values { get; }
+
     public CheckpointOptions Checkpoints { get; }
 
     public RegisterOptions Registers { get; }
@@ -90,6 +95,7 @@ internal sealed class NodeWorldOptions
         Members = members,
         Replica = Replica,
         Snapshots = Snapshots,
+        Values = Values ?? new(),
         Compaction = CompactionOptions.Off,
         RequestTimeout = RequestTimeout,
     };

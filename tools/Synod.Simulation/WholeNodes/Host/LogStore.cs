@@ -71,7 +71,9 @@ internal sealed class LogStore : HostedStore, INodeObserver
     public override async Task OpenAsync()
     {
         var disk = OpenDisk();
-        var opening = Node.OpenJournal(disk, OpenDisk(), Process.Machine.Disk[Name].Unsynced);
+        var opening = Node.OpenJournal(
+            disk, OpenDisk(), Process.Machine.Disk[Name].Unsynced,
+            Process.World.Options.Values is null ? null : OpenDisk());
         await CompleteAsync(opening);
         Node.Start(opening, disk);
         if (!Record.JournalBegun)
