@@ -23,6 +23,9 @@ internal sealed class ReadAttempt(Configuration configuration, ExpiryClock expir
     /// </summary>
     public Report Known { get; set; }
 
+    /// <summary>The report from which <see cref="Reader"/> has last taken its value.</summary>
+    public Report Highest { get; set; }
+
     /// <summary>The ages of the register's time to live.</summary>
     public AgeReports Ages { get; } = new(expiries, configuration.Voters.Count);
 

@@ -75,7 +75,12 @@ internal sealed class ReadExchange
         {
             return false;
         }
-        switch (read.Reader.Step(report))
+        var isHighest = report.AcceptedBallot > read.Reader.ValueBallot;
+        if (isHighest)
+        {
+            read.Highest = _values.Replace(read.Hash, read.Highest, report);
+        }
+        switch (read.Reader.Step(isHighest ? read.Highest : report))
         {
             case ReadProgress.Known:
                 _context.Peers.Prefer(read.Reader.Answers);
@@ -133,7 +138,7 @@ internal sealed class ReadExchange
     {
         var key = read.Request.Key.Span;
         read.Tries++;
-        _values.Give(read, _context.Acceptor.Find(key).Report(_context.Self));
+        read.Known = _values.Replace(read.Hash, read.Known, _context.Acceptor.Find(key).Report(_context.Self));
         read.Reader.Begin();
         if (read.Request.NeedsAge && (read.Tries > 1 || StampOf(read.Known.AcceptedValue) != 0))
         {
@@ -229,7 +234,8 @@ internal sealed class ReadExchange
 
     private void Release(ReadAttempt read)
     {
-        _values.Release(read);
+        read.Known = _values.Replace(read.Hash, read.Known, default);
+        read.Highest = _values.Replace(read.Hash, read.Highest, default);
         read.Request = null!;
         read.Reader.Begin();
         _attempts.Release(read);

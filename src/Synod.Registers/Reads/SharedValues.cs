@@ -1,48 +1,39 @@
+using Synod.Paxos;
 using Synod.Paxos.Registers;
 
 namespace Synod.Registers.Reads;
 
 /// <summary>
-/// Lets the reads in progress of one long value share a copy. Otherwise thousands of reads that wait for the disk or
-/// for a peer would each keep their own.
+/// Lets the reads in progress of one long value share a copy, whether it is this node's or a peer's. Otherwise
+/// thousands of reads that wait for the disk or for a peer would each keep their own.
 /// </summary>
 internal sealed class SharedValues
 {
     private const int UnsharedBytesMax = 4096;
 
-    private readonly SortedDictionary<ulong, (Report Latest, int Readers)> _byHash = [];
+    private readonly SortedDictionary<(ulong Hash, Ballot Accepted), (Value Value, int Readers)> _copies = [];
 
-    /// <summary>Sets what a read knows.</summary>
-    public void Give(ReadAttempt read, Report report)
+    /// <summary>Releases the report that a read holds, and returns the next one with the shared copy.</summary>
+    public Report Replace(ulong hash, in Report held, Report next)
     {
-        Release(read);
-        if (report.AcceptedValue?.Length > UnsharedBytesMax)
+        if (next.AcceptedValue is { Length: > UnsharedBytesMax } value)
         {
-            _byHash.TryGetValue(read.Hash, out var shared);
-            if (shared.Latest.AcceptedValue == report.AcceptedValue)
-            {
-                report = report with { AcceptedValue = shared.Latest.AcceptedValue };
-            }
-            _byHash[read.Hash] = (report, shared.Readers + 1);
+            var isShared = _copies.TryGetValue((hash, next.AcceptedBallot), out var copy) && copy.Value == value;
+            next = isShared ? next with { AcceptedValue = copy.Value } : next;
+            _copies[(hash, next.AcceptedBallot)] = (isShared ? copy.Value : value, copy.Readers + 1);
         }
-        read.Known = report;
-    }
-
-    /// <summary>Removes what a read knows.</summary>
-    public void Release(ReadAttempt read)
-    {
-        if (read.Known.AcceptedValue?.Length > UnsharedBytesMax)
+        if (held.AcceptedValue?.Length > UnsharedBytesMax)
         {
-            var (latest, readers) = _byHash[read.Hash];
+            var (shared, readers) = _copies[(hash, held.AcceptedBallot)];
             if (readers == 1)
             {
-                _byHash.Remove(read.Hash);
+                _copies.Remove((hash, held.AcceptedBallot));
             }
             else
             {
-                _byHash[read.Hash] = (latest, readers - 1);
+                _copies[(hash, held.AcceptedBallot)] = (shared, readers - 1);
             }
         }
-        read.Known = default;
+        return next;
     }
 }
