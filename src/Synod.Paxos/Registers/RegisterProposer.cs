@@ -177,6 +177,16 @@ public sealed class RegisterProposer(Configuration configuration)
         };
     }
 
+    /// <summary>Whether the present phase can reach its quorum if only these voters still answer.</summary>
+    public bool CanSucceedWith(MemberSet voters)
+    {
+        // An acceptor that has answered counts, even if it refuses a late copy of the message after a higher promise.
+        var others = _refusals.ComplementIn(voters).Union(_answers);
+        return Phase == ProposerPhase.Preparing
+            ? configuration.Quorums.IsPhase1Quorum(others)
+            : configuration.Quorums.IsPhase2Quorum(others);
+    }
+
     /// <summary>Writes the state as canonical bytes: equal states give equal bytes.</summary>
     public void Write(StateWriter writer)
     {
@@ -265,11 +275,6 @@ public sealed class RegisterProposer(Configuration configuration)
     {
         HighestRefusal = Ballot.Max(HighestRefusal, reply.Promised);
         _refusals = _refusals.With(place);
-        // An acceptor that has answered counts, even if it refuses a late copy of the message after a higher promise.
-        var others = _refusals.ComplementIn(MemberSet.First(configuration.Quorums.Voters)).Union(_answers);
-        var canSucceed = Phase == ProposerPhase.Preparing
-            ? configuration.Quorums.IsPhase1Quorum(others)
-            : configuration.Quorums.IsPhase2Quorum(others);
-        return canSucceed ? Progress.None : Progress.Refused;
+        return CanSucceedWith(MemberSet.First(configuration.Quorums.Voters)) ? Progress.None : Progress.Refused;
     }
 }

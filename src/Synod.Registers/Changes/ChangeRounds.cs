@@ -332,6 +332,7 @@ internal sealed class ChangeRounds
                 EndRound(key);
                 break;
             case Progress.Refused:
+            case Progress.None when reply.Kind == ReplyKind.Nack && IsHopeless(key):
                 BackOff(key);
                 break;
             case Progress.None when reply.Kind == ReplyKind.Nack && reply.Promised < reply.Ballot
@@ -348,6 +349,10 @@ internal sealed class ChangeRounds
         }
         return true;
     }
+
+    /// <summary>Whether a refused attempt could only succeed with a peer whose link is down.</summary>
+    private bool IsHopeless(KeyProposer key) =>
+        key.Stage is Stage.Preparing or Stage.Proposing && !key.Proposer.CanSucceedWith(_context.Peers.Reachable);
 
     /// <summary>Gives the ballot up, and tries again with a higher one after a random time.</summary>
     private void BackOff(KeyProposer key)

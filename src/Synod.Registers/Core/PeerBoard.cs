@@ -35,6 +35,9 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     /// </summary>
     public bool AllowConditionalAccepts => _takesConditions.Length == 3 && _takesConditions.AsSpan().Count(true) == 2;
 
+    /// <summary>This node and the connected peers.</summary>
+    public MemberSet Reachable { get; private set; } = MemberSet.Empty.With(configuration.PlaceOf(self));
+
     /// <summary>The connected peers that understand a question for the age of a time to live.</summary>
     public MemberSet AnswerAges { get; private set; }
 
@@ -53,6 +56,7 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
             _levels[place] = link.FeatureLevel;
             _takesConditions[place] = _isUp[place] && link.FeatureLevel >= LinkLevel.ConditionalAccepts;
             var peer = MemberSet.Empty.With(place);
+            Reachable = _isUp[place] ? Reachable.Union(peer) : peer.ComplementIn(Reachable);
             AnswerAges = _isUp[place] && link.FeatureLevel >= LinkLevel.Ages
                 ? AnswerAges.Union(peer) : peer.ComplementIn(AnswerAges);
             AnswerDigests = _isUp[place] && link.FeatureLevel >= LinkLevel.Digests

@@ -37,6 +37,38 @@ public sealed class QuorumTests
     }
 
     [Fact]
+    public void Reads_on_a_node_that_is_behind_keep_one_copy_of_the_long_value_of_its_peers()
+    {
+        var text = new string('x', 5000);
+        _cluster.Change(1, "long", $"set old{text}");
+        _cluster.Pass(10);
+        _cluster.Network.Isolate(new NodeId(3));
+        _cluster.Change(1, "long", $"set {text}");
+        _cluster.Network.Rejoin(new NodeId(3));
+        var reads = Enumerable.Range(0, 20).Select(static _ => new TestRead("long")).ToList();
+        reads.ForEach(_cluster[3].Submit);
+        _cluster.Run(() => reads.TrueForAll(static read => read.HasEnded));
+        Assert.Equal(text, reads[0].Text);
+        Assert.Single(reads.Select(static read => read.State!.Value.Payload).Distinct());
+    }
+
+    [Fact]
+    public void A_refused_round_does_not_wait_for_a_peer_whose_link_is_down()
+    {
+        var cluster = new TestCluster(3, new RegisterOptions { RefusalPatience = TimeSpan.FromSeconds(1) });
+        cluster.Kill(3);
+        cluster.Pass(10);
+        var began = cluster.Now;
+        for (var i = 0; i < 10; i++)
+        {
+            TestChange[] changes = [cluster.Begin(1, $"key {i}", "append x"), cluster.Begin(2, $"key {i}", "append x")];
+            cluster.Run(() => Array.TrueForAll(changes, static change => change.HasEnded));
+        }
+        Assert.True(cluster[1].Counters.Refusals + cluster[2].Counters.Refusals > 0);
+        Assert.InRange((cluster.Now - began).TotalMilliseconds, 0, 999);
+    }
+
+    [Fact]
     public void Reads_of_many_keys_share_one_packet()
     {
         var reads = Enumerable.Range(0, 20).Select(static i => new TestRead($"key{i}")).ToList();
