@@ -7,11 +7,12 @@ namespace Synod.Api.Redis.Keys;
 
 /// <summary>
 /// EXPORT BEGIN, CONTINUE and FINISH: the methods of <see cref="WholeTransactions"/> for <c>synod register export</c>.
-/// An answer has a database and a key for each register to read again.
+/// An answer has a database and a key for each register to read again. A further argument limits it to the keys of
+/// database 0 with that prefix, so the caller needs only the right to read those.
 /// </summary>
 internal sealed class ExportCommand(IRegisterNode node)
 {
-    public SessionCommand[] All => [new("export", 2, ExecuteAsync)];
+    public SessionCommand[] All => [new("export", -2, ExecuteAsync)];
 
     private async ValueTask ExecuteAsync(ClientSession session, Command command, ReplyWriter reply)
     {
@@ -21,7 +22,8 @@ internal sealed class ExportCommand(IRegisterNode node)
             session.Export?.Dispose();
             session.Export = new WholeTransactions(node);
         }
-        if (session.Export is not { } export || step is not ("BEGIN" or "CONTINUE" or "FINISH"))
+        if (session.Export is not { } export || step is not ("BEGIN" or "CONTINUE" or "FINISH")
+            || command.Arguments.Count > 3)
         {
             reply.Error("ERR a connection needs EXPORT BEGIN, and then EXPORT CONTINUE or EXPORT FINISH");
             return;
@@ -30,8 +32,7 @@ internal sealed class ExportCommand(IRegisterNode node)
         try
         {
             await (step == "BEGIN" ? export.BeginAsync(default) : Task.CompletedTask).ConfigureAwait(false);
-            registers = await (step == "FINISH" ? export.FinishAsync(default) : export.ContinueAsync(default))
-                .ConfigureAwait(false);
+            registers = await NextAsync(export, command, isLast: step == "FINISH").ConfigureAwait(false);
             reply.Array(2 * registers.Count);
             foreach (var (database, key) in registers.Select(Databases.KeyOf))
             {
@@ -47,6 +48,22 @@ internal sealed class ExportCommand(IRegisterNode node)
         {
             export.Dispose();
             session.Export = null;
+        }
+    }
+
+    /// <summary>An empty answer to FINISH ends the export, so a report of other keys must not cause one.</summary>
+    private static async Task<IReadOnlyList<ReadOnlyMemory<byte>>> NextAsync(
+        WholeTransactions export, Command command, bool isLast)
+    {
+        while (true)
+        {
+            var all = await (isLast ? export.FinishAsync(default) : export.ContinueAsync(default)).ConfigureAwait(false);
+            var named = command.Arguments.Count == 2 ? all : [.. all.Where(register =>
+                Databases.KeyOf(register) is (0, var key) && key.Span.StartsWith(command.Arguments[2]))];
+            if (!isLast || named.Count > 0 || all.Count == 0)
+            {
+                return named;
+            }
         }
     }
 }

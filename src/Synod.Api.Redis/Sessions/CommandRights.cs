@@ -54,7 +54,8 @@ internal static class CommandRights
         "exec" => session.Transaction.Queued.All(queued => Allows(rights, queued.Arguments, session)),
         "keys" => arguments.Count < 2 || MayList(rights, arguments[1]),
         "scan" => MayScan(rights, arguments),
-        "dbsize" or "randomkey" or "export" => rights.MayReadAll,
+        "dbsize" or "randomkey" => rights.MayReadAll,
+        "export" => arguments.Count > 2 ? MayReadPrefix(rights, arguments[2]) : rights.MayReadAll,
         "flushall" or "flushdb" => rights.MayWriteAll,
         "client" => arguments.Count < 2 || !arguments.Is(1, "LIST"u8),
         "script" => arguments.Count < 2 || !arguments.Is(1, "FLUSH"u8),
@@ -114,9 +115,11 @@ internal static class CommandRights
         return isAllowed;
     }
 
-    private static bool MayList(Rights rights, ReadOnlySpan<byte> pattern)
+    private static bool MayList(Rights rights, ReadOnlySpan<byte> pattern) =>
+        MayReadPrefix(rights, GlobPattern.PrefixOf(pattern));
+
+    private static bool MayReadPrefix(Rights rights, ReadOnlySpan<byte> prefix)
     {
-        var prefix = GlobPattern.PrefixOf(pattern);
         var stem = prefix.TrimEnd(byte.MaxValue);
         byte[] end = stem.IsEmpty ? [0] : [.. stem[..^1], (byte)(stem[^1] + 1)];
         return rights.MayRead(prefix, end);

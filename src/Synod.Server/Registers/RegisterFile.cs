@@ -69,7 +69,7 @@ internal static class RegisterFile
         return count;
     }
 
-    /// <returns>False for a server without the command, and for a user who may not read all keys.</returns>
+    /// <returns>False for a server without the command. It has no transactions either.</returns>
     private static async Task<bool> TryBeginAsync(
         RegisterClient client, Stream into, string prefix, TextWriter progress)
     {
@@ -78,12 +78,12 @@ internal static class RegisterFile
             await ReplaceAsync(client, "BEGIN", prefix, into).ConfigureAwait(false);
             return true;
         }
-        catch (UserErrorException refused) when (refused.Message.StartsWith("NOPERM", StringComparison.Ordinal)
-            || refused.Message.StartsWith("ERR unknown command", StringComparison.Ordinal))
+        catch (UserErrorException refused)
+            when (refused.Message.StartsWith("ERR unknown command", StringComparison.Ordinal))
         {
             await progress.WriteLineAsync(
                 "warning: a change of several keys during this export can be saved in part, because the server is "
-                + "older or the user may not read all keys").ConfigureAwait(false);
+                + "older").ConfigureAwait(false);
             return false;
         }
     }
@@ -91,13 +91,13 @@ internal static class RegisterFile
     /// <summary>Writes the keys that transactions have used. Returns whether the server has named any.</summary>
     private static async Task<bool> ReplaceAsync(RegisterClient client, string step, string prefix, Stream into)
     {
-        var named = (RedisValue[])(await client.SendAsync("EXPORT", step).ConfigureAwait(false))!;
-        var (start, before) = (Encoding.UTF8.GetBytes(prefix), client.Database);
-        foreach (var database in named.Chunk(2).GroupBy(static pair => (int)pair[0], static pair => (byte[])pair[1]!)
-            .Where(database => prefix == "" || database.Key == 0))
+        object[] arguments = prefix == "" ? [step] : [step, prefix];
+        var named = (RedisValue[])(await client.SendAsync("EXPORT", arguments).ConfigureAwait(false))!;
+        var before = client.Database;
+        foreach (var database in named.Chunk(2).GroupBy(static pair => (int)pair[0], static pair => (byte[])pair[1]!))
         {
             await SelectAsync(client, into, database.Key).ConfigureAwait(false);
-            foreach (var keys in database.Where(key => key.AsSpan().StartsWith(start)).Chunk(ReadsInFlightMax))
+            foreach (var keys in database.Chunk(ReadsInFlightMax))
             {
                 foreach (var commands in await Task.WhenAll(keys.Select(CommandsOfAsync)).ConfigureAwait(false))
                 {
