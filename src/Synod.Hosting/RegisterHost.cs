@@ -5,7 +5,6 @@ using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
-using Synod.Engine.Membership;
 using Synod.Hosting.Backup;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Logging;
@@ -34,7 +33,6 @@ internal sealed class RegisterHost : IHostedStore
     private const string FormerBegunSuffix = "-begun";
 
     private static readonly TimeSpan CatchUpEveryDefault = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan LevelsCheckedEvery = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
     private readonly RegisterHostOptions _options;
@@ -54,7 +52,6 @@ internal sealed class RegisterHost : IHostedStore
     private bool _isFaultLogged;
     private volatile bool _hasFailed;
     private string? _diskTrouble;
-    private volatile Tuple<Instant, bool>? _levels;
 
     private RegisterHost(RegisterHostOptions options, StoreContext context)
     {
@@ -178,6 +175,7 @@ internal sealed class RegisterHost : IHostedStore
         limits = limits with { RequestBytesMax = _shares.RequestBytesMax };
         var links = _links.Open(options.Store.Number, identity, _core.Wake);
         _relay = options.Store == StoreName.Registers ? new RelayHost(context, links, () => Node.IsServing) : null;
+        var levels = new MemberLevels(_log, Relay, _clock, limits.RequestTimeout);
         Node = new RegisterNode(limits, options.Function, new RegisterEnvironment(
             directory.Record.Node, journal, _relay?.Links ?? links,
             BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)), _core.Wake, _journal.Wake)
@@ -185,7 +183,8 @@ internal sealed class RegisterHost : IHostedStore
             WakeRequests = WakeForRequest,
             Clock = () => _clock.Now,
             HasClockStopped = new ClockStops(TimeProvider.System).HasStopped,
-            AllowsTransactions = AllowsTransactions,
+            AllowsTransactions = levels.AllowsTransactions,
+            ConfirmOlderMember = levels.ConfirmOlderMember,
             RoundMin = () => SkippedRounds.For(((KeyValue.OrderedStore)_log.State.Machine).CompactedRevision),
         });
         var disk = _files.OpenDisk();
@@ -205,17 +204,6 @@ internal sealed class RegisterHost : IHostedStore
                     $"the file {begunFile} in {directory.Files.Path} cannot be written: {saved.Error}");
             }
         }
-    }
-
-    /// <summary>The relay knows an older member from its link, also while the log is still being applied.</summary>
-    private bool AllowsTransactions()
-    {
-        var (now, levels) = (_clock.Now, _levels);
-        if (levels is null || now - levels.Item1 > LevelsCheckedEvery)
-        {
-            _levels = levels = new(now, _log.Members.All(static member => member.Level >= FeatureLevel.Transactions));
-        }
-        return levels.Item2 && Relay is { View.HasOlderMember: false };
     }
 
     /// <summary>Only a request from the thread pool can have others queued behind it, which share its wake.</summary>

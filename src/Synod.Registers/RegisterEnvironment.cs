@@ -44,6 +44,9 @@ public sealed record RegisterEnvironment(
     /// </summary>
     public Func<bool> AllowsTransactions { get; init; } = static () => false;
 
+    /// <summary>See <see cref="IRegisterNode.ConfirmOlderMember"/>. Any thread may call it.</summary>
+    public Action<Action<bool>> ConfirmOlderMember { get; init; } = static ended => ended(true);
+
     /// <summary>Whether that clock may have stopped since the last call, as in a suspended machine.</summary>
     public Func<bool> HasClockStopped { get; init; } = static () => false;
 }

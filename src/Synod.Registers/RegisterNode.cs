@@ -151,6 +151,9 @@ public sealed class RegisterNode : IRegisterNode
         _membership.TryAdopt(configuration, previous);
 
     /// <inheritdoc/>
+    public void ConfirmOlderMember(Action<bool> ended) => _environment.ConfirmOlderMember(ended);
+
+    /// <inheritdoc/>
     public void Submit(RegisterRequest request) => _inbox.Post(request);
 
     /// <summary>One turn of the core actor.</summary>
@@ -256,6 +259,7 @@ public sealed class RegisterNode : IRegisterNode
                     break;
                 case JournalEventKind.NoSpace or JournalEventKind.SpaceAgain:
                     _noSpace = e.Text;
+                    _membership.Transactions.Reserve.SetDiskFull(_noSpace is not null);
                     break;
                 case JournalEventKind.Damaged:
                     break; // The storage repairs it.

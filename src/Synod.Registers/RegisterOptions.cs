@@ -19,9 +19,10 @@ public sealed record RegisterOptions
     public int OutcomeBytesMax { get; init; } = (1 << 20) + (64 << 10);
 
     /// <summary>
-    /// The most bytes of all keys of a transaction that can write. Each key counts four bytes more than it has.
+    /// The most bytes of keys in one commit record. A transaction stores more in further registers, in parts of this
+    /// length. It must not exceed <see cref="PayloadBytesMax"/>.
     /// </summary>
-    public int TransactionKeyBytesMax { get; init; } = 1 << 20;
+    public int RecordKeyBytesMax { get; init; } = 256 << 10;
 
     /// <summary>
     /// The most bytes of the changes of a transaction. The same limit holds for its outcomes, or for all that it reads

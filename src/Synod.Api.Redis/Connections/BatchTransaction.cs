@@ -10,8 +10,6 @@ namespace Synod.Api.Redis.Connections;
 /// </summary>
 internal sealed class BatchTransaction
 {
-    private static readonly RegisterOptions Limits = new();
-
     private readonly CommandBatch _batch;
 
     /// <summary>Takes as many whole commands from the first calls as one transaction can have.</summary>
@@ -41,7 +39,7 @@ internal sealed class BatchTransaction
 
     public bool IsOneCommand { get; }
 
-    /// <summary>Whether nothing has happened, and the commands or keys must run separately.</summary>
+    /// <summary>Whether nothing has happened, and the commands must run separately.</summary>
     public bool MustBeSplit { get; private set; }
 
     private int CountFitting(out List<KeySequence> sequences)
@@ -66,22 +64,14 @@ internal sealed class BatchTransaction
     /// <summary>Most failures concern only one of the commands, or only their sum.</summary>
     private void Fail(RegisterFailure failure)
     {
-        MustBeSplit = IsOneCommand ? FitsNoTransaction(failure)
-            : failure is not (RegisterFailure.Unknown or RegisterFailure.NoQuorum or RegisterFailure.NotServing);
+        MustBeSplit = !IsOneCommand
+            && failure is not (RegisterFailure.Unknown or RegisterFailure.NoQuorum or RegisterFailure.NotServing);
         if (!MustBeSplit)
         {
             Calls.ForEach(call => call.TakeFailure(failure));
         }
         _batch.RequestEnded();
     }
-
-    /// <summary>
-    /// Whether one command takes its keys one by one, because 0.1.0 has executed it so: the keys that it writes
-    /// are too long together, or a full store has no memory for the locks of a deletion.
-    /// </summary>
-    private bool FitsNoTransaction(RegisterFailure failure) => failure == RegisterFailure.NoMemory
-        ? Calls[0].Release == Release.Deletion
-        : failure == RegisterFailure.TooLarge && (Request as ChangesRequest)?.KeyBytes > Limits.TransactionKeyBytesMax;
 
     private sealed class Changes(BatchTransaction owner, List<KeySequence> sequences) : ChangesRequest(
         sequences.ConvertAll(static sequence => sequence.Calls[0].Key), sequences.ConvertAll(ChangeOf))

@@ -45,6 +45,9 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     private readonly PipelineOrder _order = new(isOrdered);
     private BatchTransaction? _transaction;
 
+    /// <summary>Whether a member was older after these commands had arrived, so their keys may run separately.</summary>
+    private bool _hasOlderMember;
+
     /// <summary>The number of requests that have not ended, plus one until the batch is awaited.</summary>
     private int _running;
     private bool _mayEndInline;
@@ -74,11 +77,19 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
         TakeBackSplit();
         if (_waiting.Count == 0)
         {
+            _hasOlderMember = false;
             return false;
         }
         _ended.Reset();
         _running = 1;
-        var (count, isTransaction) = _waiting.Count == 1 ? (1, false) : _order.Next(_waiting, node.AllowsTransactions);
+        var allowsTransactions = _waiting.Count > 1 && node.AllowsTransactions;
+        if (!allowsTransactions && !_hasOlderMember && _waiting is [_, { ContinuesCommand: true }, ..])
+        {
+            _running++;
+            node.ConfirmOlderMember(TakeConfirmation);
+            return true;
+        }
+        var (count, isTransaction) = _waiting.Count == 1 ? (1, false) : _order.Next(_waiting, allowsTransactions);
         IsShort = _waiting.Count <= ThreadPolicy.AnswersMax;
         if (isTransaction)
         {
@@ -173,6 +184,19 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     /// <summary>Frees the memory of all values, because the connection has ended.</summary>
     public void ReleaseAll() => answers.Return(Interlocked.Exchange(ref _heldBytes, 0));
 
+    /// <summary>The next command has several keys. It fails if it is unknown whether they may run separately.</summary>
+    private void TakeConfirmation(bool hasOlderMember)
+    {
+        _hasOlderMember = hasOlderMember;
+        if (!hasOlderMember && !node.AllowsTransactions)
+        {
+            var count = PipelineOrder.EndOfCommand(_waiting, 0);
+            _waiting[..count].ForEach(static call => call.TakeFailure(RegisterFailure.NoQuorum));
+            _waiting.RemoveRange(0, count);
+        }
+        RequestEnded();
+    }
+
     private bool HasRepeatedKeys(int count)
     {
         if (count == 1)
@@ -245,14 +269,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
         if (_transaction is { MustBeSplit: true })
         {
             _waiting.InsertRange(0, _transaction.Calls);
-            if (_transaction.IsOneCommand)
-            {
-                _order.Separate(_transaction.Calls.Count);
-            }
-            else
-            {
-                _order.Failed(_transaction.Calls.Count);
-            }
+            _order.Failed(_transaction.Calls.Count);
         }
         else if (_transaction is { IsOneCommand: false })
         {

@@ -9,6 +9,9 @@ namespace Synod.Api.Redis.Connections;
 /// </summary>
 internal static class FailureText
 {
+    private const string CannotLock = " is too small to delete these keys at one moment. Delete fewer keys in each "
+        + "command, or one at a time; the command was not executed";
+
     /// <summary>Returns the error for a change without an outcome.</summary>
     public static string OfChange(RegisterFailure failure) => failure switch
     {
@@ -16,7 +19,7 @@ internal static class FailureText
             "TRYAGAIN too many requests wait on this node or for these keys; the command was not executed",
         RegisterFailure.TooLarge =>
             "ERR the key, the value or the answer exceeds the maximum allowed size (keys 16 KiB, values 1 MiB, "
-                + "all keys of a transaction 1 MiB); the command was not executed",
+                + "all values of a transaction 33 MiB); the command was not executed",
         RegisterFailure.NoQuorum =>
             "CLUSTERDOWN no quorum of nodes answered in time; the command was not executed",
         RegisterFailure.NotServing =>
@@ -27,6 +30,14 @@ internal static class FailureText
             "OOM command not allowed when used memory > 'maxmemory'. Delete keys, or give all members more memory; "
                 + "the command was not executed",
         _ => "UNKNOWN no answer came in time; the command may or may not have been executed",
+    };
+
+    /// <summary>Returns the error for a deletion of several keys. A full store can still delete fewer.</summary>
+    public static string OfDeletion(RegisterFailure failure) => failure switch
+    {
+        RegisterFailure.NoSpace => "MISCONF the disk of this node is full, and its reserve" + CannotLock,
+        RegisterFailure.NoMemory => "OOM the free memory of the registers" + CannotLock,
+        _ => OfChange(failure),
     };
 
     /// <summary>Returns the error for a failed read. A read changes nothing, so the code is never UNKNOWN.</summary>

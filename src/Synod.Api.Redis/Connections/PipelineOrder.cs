@@ -24,9 +24,6 @@ internal sealed class PipelineOrder(bool isOrdered)
     private int _stepwise;
     private int _penalty;
 
-    /// <summary>So many calls of one command run without a transaction.</summary>
-    private int _separate;
-
     /// <summary>The index after the last call of the command that a call belongs to.</summary>
     public static int EndOfCommand(List<IKeyCall> calls, int index)
     {
@@ -42,7 +39,6 @@ internal sealed class PipelineOrder(bool isOrdered)
     {
         var command = EndOfCommand(calls, 0);
         var window = CountWindow(calls);
-        allowsTransactions &= _separate == 0;
         if (allowsTransactions && isOrdered && _stepwise <= 0 && CountTogether(calls, window) is > 0 and var count)
         {
             return (count, true);
@@ -65,11 +61,7 @@ internal sealed class PipelineOrder(bool isOrdered)
         return (next, false);
     }
 
-    public void Started(int count) =>
-        (_stepwise, _separate) = (Math.Max(0, _stepwise - count), Math.Max(0, _separate - count));
-
-    /// <summary>The next command fits into no transaction.</summary>
-    public void Separate(int calls) => _separate = calls;
+    public void Started(int count) => _stepwise = Math.Max(0, _stepwise - count);
 
     /// <summary>A transaction of several commands has committed.</summary>
     public void Committed() => _penalty /= 2;

@@ -152,7 +152,7 @@ internal sealed class SeveralKeys : IPendingReply
             return FailureText.OfChange(RegisterFailure.Unknown);
         }
         return failures.Count == _changes.Count
-            ? FailureText.OfChange(failures[0])
+            ? (_isSet ? FailureText.OfChange(failures[0]) : FailureText.OfDeletion(failures[0]))
             : $"PARTIAL {_changes.Count - failures.Count} of {_changes.Count} keys were changed; the others failed with: "
                 + FailureText.OfChange(failures[0]);
     }

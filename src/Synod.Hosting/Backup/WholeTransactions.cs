@@ -41,7 +41,8 @@ public sealed class WholeTransactions(IRegisterNode node) : IDisposable
             Dispose();
             _trace = new TransactionTrace();
             await AskAsync(TraceStep.Report, cancellation).ConfigureAwait(false);
-            if (!_trace.IsBroken || !node.AllowsTransactions || Stopwatch.GetElapsedTime(began) > RetryFor)
+            if (!_trace.IsBroken || await HasOlderMemberAsync().ConfigureAwait(false)
+                || Stopwatch.GetElapsedTime(began) > RetryFor)
             {
                 return;
             }
@@ -87,6 +88,14 @@ public sealed class WholeTransactions(IRegisterNode node) : IDisposable
         }
     }
 
+    /// <summary>Then there are no transactions, so a broken trace does no harm.</summary>
+    private Task<bool> HasOlderMemberAsync()
+    {
+        var confirmed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        node.ConfirmOlderMember(confirmed.SetResult);
+        return confirmed.Task;
+    }
+
     private ReadOnlyMemory<byte>[] TakeKeys()
     {
         ReadOnlyMemory<byte>[] keys = [.. _keys];
@@ -98,7 +107,7 @@ public sealed class WholeTransactions(IRegisterNode node) : IDisposable
     private async Task CollectAsync(TraceStep step, CancellationToken cancellation)
     {
         var keys = _trace!.IsBroken ? [] : await AskAsync(step, cancellation).ConfigureAwait(false);
-        if (_trace.IsBroken && node.AllowsTransactions)
+        if (_trace.IsBroken && !await HasOlderMemberAsync().ConfigureAwait(false))
         {
             throw new BackupException(
                 "transactions could be saved in part, because members have changed, restarted or run out of room for "

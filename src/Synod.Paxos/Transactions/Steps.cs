@@ -23,6 +23,9 @@ public enum StepKind : byte
 
     /// <summary>Removes the commit record, after every write was applied.</summary>
     Forget = 6,
+
+    /// <summary>Changes nothing. The host answers with the staged write of the transaction's own intent.</summary>
+    Inspect = 7,
 }
 
 /// <summary>One change of one register on behalf of a transaction. It must happen at most once.</summary>

@@ -300,6 +300,14 @@ internal sealed class ChangeApplication(
         {
             return KeepIfForwarded(change);
         }
+        else if (step.Kind == StepKind.Inspect)
+        {
+            var list = state.Intent is { Write: { } own } intent && intent.Transaction == step.Transaction
+                && TransactionCodec.TryRead(own, out var inspected, out _) ? inspected.Payload : null;
+            change.Outcome = TransactionCodec.Encode(new StepReply(StepAnswer.Done, Data: list.GetValueOrDefault()));
+            change.Status = ChangeStatus.Done;
+            return KeepIfForwarded(change);
+        }
         var answer = state.Step(step, out var next, out var write);
         reply = answer == StepAnswer.Done ? reply
             : new StepReply(answer, Data: state.KeysOf(step.Transaction).GetValueOrDefault().Bytes);

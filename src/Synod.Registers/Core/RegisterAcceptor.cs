@@ -45,6 +45,9 @@ internal sealed class RegisterAcceptor(
     /// <summary>The memory of the registers, their times to live and their pending removals.</summary>
     public long Bytes => table.Bytes + ((long)expiries.Count * ExpiryBytes) + Tombstones.Bytes;
 
+    /// <summary>The bytes that the journal has got since the start.</summary>
+    public long JournalBytes => records.Bytes;
+
     /// <summary>Every register that this acceptor does not hold counts as promised up to this round.</summary>
     public ulong Floor => _floor.Round;
 
@@ -76,6 +79,9 @@ internal sealed class RegisterAcceptor(
         var state = table.Find(key);
         return state.Promised.IsNone ? _floor.Absent : state with { Promised = Ballot.Max(state.Promised, _refused) };
     }
+
+    /// <summary>The length of a register's value, durable or not.</summary>
+    public int LengthOf(ReadOnlySpan<byte> key) => table.TryView(key, out var register) ? register.Value.Length : 0;
 
     /// <summary>The ballot of a register's value, durable or not.</summary>
     public Ballot AcceptedOf(ReadOnlySpan<byte> key) =>

@@ -15,7 +15,9 @@ internal sealed class RegisterMemory(RegisterContext context)
     /// <summary>A register keeps the outcome of a change. Up to this length, the outcome is no growth.</summary>
     private const int ShortOutcomeBytesMax = 128;
 
-    private const int LockSlackDivisor = 16;
+    /// <summary>Intents may exceed the limit by this part of it, and at least by the next constant.</summary>
+    private const int IntentReserveDivisor = 16;
+    private const long IntentReserveBytesMin = 1 << 20;
 
     /// <summary>Reports are repeated, because packets can be lost.</summary>
     private static readonly TimeSpan ReportEvery = TimeSpan.FromSeconds(1);
@@ -40,9 +42,16 @@ internal sealed class RegisterMemory(RegisterContext context)
 
     /// <summary>
     /// Whether a transaction must not lock an absent register. That leaves a tombstone, which stays while a member is
-    /// down. The slack lets a deletion of several keys name absent ones in a full store.
+    /// down. The reserve lets a deletion of several keys name absent ones, also in a store far above its limit.
     /// </summary>
-    public bool RefusesTombstones => context.Acceptor.Bytes - (BytesMax / LockSlackDivisor) >= BytesMax;
+    public bool RefusesTombstones => context.Acceptor.Bytes - IntentReserveBytes >= BytesMax
+        && context.Acceptor.Tombstones.Bytes >= IntentReserveBytes;
+
+    private long IntentReserveBytes => Math.Max(BytesMax / IntentReserveDivisor, IntentReserveBytesMin);
+
+    /// <summary>Whether intents of this size fit into the free memory and the reserve.</summary>
+    public bool HasRoomForIntents(long bytes) =>
+        bytes - IntentReserveBytes <= Math.Max(0, BytesMax - context.Acceptor.Bytes);
 
     /// <summary>Whether a change must be refused, because it needs memory and there is none.</summary>
     public bool Refuses(ReadOnlyMemory<byte>? before, in ChangeResult result)

@@ -136,8 +136,6 @@ internal sealed class RequestInbox(RegisterOptions options, Action wake)
         ReadRequest read => read.Key.Length > options.KeyBytesMax,
         ScanRequest scan => scan.Prefix.Length > options.KeyBytesMax || scan.From.Length > options.KeyBytesMax + 1,
         TransactionRequest transaction => SizeOf(request) > options.TransactionBytesMax
-            || (transaction.KeyBytes > options.TransactionKeyBytesMax
-                && transaction is not ComputeRequest { IsReadOnly: true })
             || transaction.Keys.Any(key => key.Length > options.KeyBytesMax)
             || (request as ChangesRequest)?.Changes.Any(change => change.Length > options.ChangeBytesMax) == true,
         _ => false,

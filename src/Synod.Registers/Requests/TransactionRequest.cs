@@ -35,8 +35,8 @@ public abstract class TransactionRequest : RegisterRequest
     /// <summary>The indexes of the keys, in the order of their bytes.</summary>
     internal int[] Order { get; }
 
-    /// <summary>What counts for <see cref="RegisterOptions.TransactionKeyBytesMax"/>.</summary>
-    public long KeyBytes { get; }
+    /// <summary>The bytes of the keys in a commit record.</summary>
+    internal long KeyBytes { get; }
 }
 
 /// <summary>

@@ -37,7 +37,7 @@ internal sealed class BlockedRequests(TransactionExchange exchange)
         }
         request.Deadline = deadline;
         var hash = KeyHash.Of(key.Span);
-        exchange.RecoverIfAbandoned(key, hash, obstacle, request.Blockage.Since, isAwaited: true);
+        exchange.RecoverIfAbandoned(key, obstacle, request.Blockage.Since, isAwaited: true);
         if (exchange.StateOf(key.Span).Obstacle?.Transaction != obstacle.Transaction)
         {
             _woken.Add(request);

@@ -1,4 +1,3 @@
-using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Paxos.Transactions;
 using Synod.Registers.Requests;
@@ -31,7 +30,7 @@ internal sealed class RunningTransaction : StepOwner
 
     public Ballot Id { get; }
 
-    private TransactionRequest Request => _client.Request;
+    public TransactionRequest Request => _client.Request;
 
     public override void Take(RegisterRequest ended)
     {
@@ -65,7 +64,14 @@ internal sealed class RunningTransaction : StepOwner
             while (_coordinator.Awaited < TransactionExchange.RequestsInFlightMax
                 && _coordinator.TryNext(out var kind, out var register))
             {
-                Send(kind, register);
+                if (kind == StepKind.Commit)
+                {
+                    Commit();
+                }
+                else
+                {
+                    Send(kind, register);
+                }
             }
         }
         while (_coordinator.Phase == CoordinatorPhase.Locked && TryDecide());
@@ -80,7 +86,7 @@ internal sealed class RunningTransaction : StepOwner
         }
     }
 
-    private void Send(StepKind kind, int register)
+    private void Send(StepKind kind, int register, Value? record = null)
     {
         var index = Request.Order[register];
         var step = kind switch
@@ -90,8 +96,7 @@ internal sealed class RunningTransaction : StepOwner
                 Request is ChangesRequest request ? new Value(request.Changes[index]) : default(Value?)),
             StepKind.Stage => new TransactionStep(
                 kind, Id, Data: TransactionCodec.Encode(_results![index], _versions[index])),
-            StepKind.Commit => new TransactionStep(kind, Id, Data: WrittenKeys()),
-            _ => new TransactionStep(kind, Id),
+            _ => new TransactionStep(kind, Id, Data: record),
         };
         _client.MayHaveCommitted |= kind == StepKind.Commit;
         var waits = Request.Waits && _coordinator.Phase == CoordinatorPhase.Waiting;
@@ -100,17 +105,33 @@ internal sealed class RunningTransaction : StepOwner
             kind is StepKind.Lock or StepKind.Stage ? _client.Deadline : null);
     }
 
-    private Value? WrittenKeys()
+    private void Commit()
     {
-        var writer = new ByteWriter((int)Request.KeyBytes);
-        for (var register = 1; register < Request.Order.Length; register++)
+        var parts = TransactionCodec.EncodeKeys(
+            Request.Order.Where((_, register) => register > 0 && _coordinator.Writes(register))
+                .Select(index => Request.Keys[index]),
+            _exchange.Options.RecordKeyBytesMax);
+        if (parts.Count > 1)
         {
-            if (_coordinator.Writes(register))
-            {
-                writer.Bytes(Request.Keys[Request.Order[register]].Span);
-            }
+            new KeyLists(_exchange, Id, new Value(Request.Keys[Request.Order[0]]), parts, _client.Deadline, Listed)
+                .Continue();
         }
-        return writer.Length == 0 ? default(Value?) : new Value(writer.Memory);
+        else
+        {
+            Send(StepKind.Commit, 0, parts is [var keys] ? keys : default(Value?));
+        }
+    }
+
+    private void Listed(Value? record, RegisterFailure? failure)
+    {
+        if (record is not null)
+        {
+            Send(StepKind.Commit, 0, record);
+            return;
+        }
+        _failure ??= failure;
+        _coordinator.Take(0, StepAnswer.Refused);
+        Continue();
     }
 
     /// <summary>

@@ -12,10 +12,7 @@ internal sealed class TraceNotes(Ballot trace, Ballot id)
     private const int BytesPerKey = 80;
     private const int ReportBytesMax = 128 << 10;
 
-    private static readonly Comparer<ReadOnlyMemory<byte>> Order =
-        Comparer<ReadOnlyMemory<byte>>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
-
-    private readonly SortedSet<ReadOnlyMemory<byte>> _keys = new(Order);
+    private readonly SortedSet<ReadOnlyMemory<byte>> _keys = new(TransactionExchange.KeyOrder);
     private List<ReadOnlyMemory<byte>> _reported = [];
     private int _bytes;
 

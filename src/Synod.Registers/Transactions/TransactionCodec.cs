@@ -8,7 +8,10 @@ namespace Synod.Registers.Transactions;
 /// <param name="Answer">The answer.</param>
 /// <param name="HasStaged">Whether a Lock has staged a write.</param>
 /// <param name="NextVersion">After a Lock: the version that a write of the transaction gives to the register.</param>
-/// <param name="Data">After a Lock: the outcome of its change. After a Release: the keys of the commit record.</param>
+/// <param name="Data">
+/// After a Lock: the outcome of its change. After a Release: the keys of the commit record. After an Inspect: the staged
+/// payload.
+/// </param>
 internal readonly record struct StepReply(
     StepAnswer Answer, bool HasStaged = false, ulong NextVersion = 0, ReadOnlyMemory<byte> Data = default);
 
@@ -67,7 +70,7 @@ internal static class TransactionCodec
         var reader = new ByteReader(bytes);
         var (kind, (transaction, primary, data)) = ((StepKind)(reader.U8() & ~WaitsFlag), ReadIntent(ref reader));
         step = new TransactionStep(kind, transaction, primary, data);
-        return !reader.IsBad && reader.IsAtEnd && kind is >= StepKind.Lock and <= StepKind.Forget
+        return !reader.IsBad && reader.IsAtEnd && kind is >= StepKind.Lock and <= StepKind.Inspect
             && (kind != StepKind.Stage || (data is { } write && TryRead(write, out _, out _)));
     }
 
@@ -134,8 +137,30 @@ internal static class TransactionCodec
         return !reader.IsBad && reader.IsAtEnd && result.Expiry <= ExpiryChange.Set;
     }
 
-    /// <summary>The keys of a commit record; null if they are malformed.</summary>
-    public static List<ReadOnlyMemory<byte>>? ReadKeys(ReadOnlyMemory<byte> bytes)
+    /// <summary>Encodes keys in parts of limited length. Each part has at least one key.</summary>
+    public static List<Value> EncodeKeys(IEnumerable<ReadOnlyMemory<byte>> keys, int partBytesMax)
+    {
+        var parts = new List<ByteWriter>(1);
+        foreach (var key in keys)
+        {
+            if (parts.Count == 0 || parts[^1].Length + sizeof(uint) + key.Length > partBytesMax)
+            {
+                parts.Add(new ByteWriter(sizeof(uint) + key.Length));
+            }
+            parts[^1].Bytes(key.Span);
+        }
+        return parts.ConvertAll(static part => new Value(part.Memory));
+    }
+
+    /// <summary>
+    /// A commit record that names the registers of <see cref="KeyLists"/>. It begins with the empty key. No other record
+    /// has that key, because it is always the primary.
+    /// </summary>
+    public static Value EncodeLists(IEnumerable<ReadOnlyMemory<byte>> registers) =>
+        EncodeKeys(registers.Prepend(default), int.MaxValue)[0];
+
+    /// <summary>The keys of a commit record or a list; null if they are malformed.</summary>
+    public static List<ReadOnlyMemory<byte>>? ReadKeys(ReadOnlyMemory<byte> bytes, out bool areLists)
     {
         var reader = new ByteReader(bytes);
         var keys = new List<ReadOnlyMemory<byte>>();
@@ -143,7 +168,8 @@ internal static class TransactionCodec
         {
             keys.Add(reader.Bytes());
         }
-        return reader.IsBad ? null : keys;
+        areLists = keys is [{ IsEmpty: true }, ..];
+        return reader.IsBad ? null : areLists ? keys[1..] : keys;
     }
 
     private static void Write(ByteWriter writer, in Intent intent)

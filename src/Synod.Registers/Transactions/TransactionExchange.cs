@@ -29,12 +29,15 @@ internal sealed class TransactionExchange
     /// <summary>Keys that share a counter of pins are not told apart, which only delays a removal.</summary>
     private const int PinCounters = 1 << 14;
 
+    public static readonly Comparer<ReadOnlyMemory<byte>> KeyOrder =
+        Comparer<ReadOnlyMemory<byte>>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
+
     private readonly RegisterAcceptor _acceptor;
     private readonly BlockedRequests _blocked;
     private readonly UnfinishedRegisters _unfinished;
     private readonly LinkedList<ClientTransaction> _clients = [];
     private readonly SortedSet<Ballot> _running = [];
-    private readonly KeyTable<RunningRecovery> _recoveries = new();
+    private readonly SortedDictionary<Ballot, RunningRecovery> _recoveries = [];
     private readonly Queue<(StepOwner Owner, RegisterRequest? Request)> _ended = new();
     private readonly Queue<ClientTransaction> _delayed = new();
     private int[]? _pins;
@@ -44,7 +47,7 @@ internal sealed class TransactionExchange
     {
         (Options, _acceptor, Inbox, Counters) = (options, acceptor, inbox, counters);
         (_blocked, _unfinished) = (new BlockedRequests(this), new UnfinishedRegisters(this));
-        Traces = new TraceExchange(this);
+        (Traces, Reserve) = (new TraceExchange(this), new IntentReserve(acceptor));
         acceptor.Transactions = this;
     }
 
@@ -55,6 +58,8 @@ internal sealed class TransactionExchange
     public RegisterCounters Counters { get; }
 
     public TraceExchange Traces { get; }
+
+    public IntentReserve Reserve { get; }
 
     /// <summary>The registers in which this node's acceptor holds an intent or a commit record.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> UnfinishedKeys =>
@@ -105,6 +110,11 @@ internal sealed class TransactionExchange
             _delayed.Enqueue(client);
             return;
         }
+        if (Reserve.TryTake(client.Request, serving.Context.Memory) is { } refusal)
+        {
+            client.Fail(refusal);
+            return;
+        }
         var transaction = new RunningTransaction(this, client, serving.Context.Ballots.Next());
         _running.Add(transaction.Id);
         transaction.Continue();
@@ -129,9 +139,15 @@ internal sealed class TransactionExchange
     /// <summary>Queues a result. Its owner continues in the next turn, because the caller is inside a round.</summary>
     public void Ended(StepOwner owner, RegisterRequest request) => _ended.Enqueue((owner, request));
 
-    public void Remove(RunningTransaction transaction) => _running.Remove(transaction.Id);
+    public void Remove(RunningTransaction transaction)
+    {
+        if (_running.Remove(transaction.Id))
+        {
+            Reserve.Return(transaction.Request);
+        }
+    }
 
-    public void Remove(RunningRecovery recovery) => _recoveries.Remove(recovery);
+    public void Remove(RunningRecovery recovery) => _recoveries.Remove(recovery.Transaction);
 
     /// <summary>Takes a change that has not happened, because a transaction holds its register.</summary>
     public void Blocked(ChangeRequest request, ReadOnlyMemory<byte> outcome, Instant deadline)
@@ -195,7 +211,7 @@ internal sealed class TransactionExchange
     /// Begins a recovery if the coordinator has probably stopped. A wrong guess only costs an attempt. While no request
     /// waits, a connected coordinator gets the time of the largest transaction.
     /// </summary>
-    public void RecoverIfAbandoned(ReadOnlyMemory<byte> key, ulong hash, in Intent found, Instant since, bool isAwaited)
+    public void RecoverIfAbandoned(ReadOnlyMemory<byte> key, in Intent found, Instant since, bool isAwaited)
     {
         if (Serving is not { Context: var context })
         {
@@ -206,13 +222,15 @@ internal sealed class TransactionExchange
             : !context.Peers.IsUp(node) || (!isAwaited ? waited >= Options.RequestTimeout * TimeoutsMax
                 : waited >= Options.RequestTimeout / 2
                     || (waited >= Options.ResendAfter && Now - context.Peers.HeardAt(node) >= Options.ResendAfter));
-        if (isAbandoned && _recoveries.Count < RecoveriesMax && _recoveries.Find(hash, key.Span) is null)
+        if (!_recoveries.TryGetValue(found.Transaction, out var recovery) && isAbandoned
+            && _recoveries.Count < RecoveriesMax)
         {
-            var recovery = new RunningRecovery(this, key, hash, found);
-            _recoveries.Add(recovery);
+            recovery = new RunningRecovery(this, found.Transaction, found.Primary?.Bytes ?? key);
+            _recoveries.Add(found.Transaction, recovery);
             _ended.Enqueue((recovery, null));
             Counters.Recoveries++;
         }
+        recovery?.Add(key);
     }
 
     public void Pin(ulong[] hashes, int count)

@@ -61,8 +61,7 @@ internal sealed class UnfinishedRegisters(TransactionExchange exchange)
             {
                 entry.Seen = (oldest.Transaction, now);
             }
-            exchange.RecoverIfAbandoned(
-                entry.Key, entry.Hash, oldest, entry.Seen.Since, exchange.Traces.IsWaiting(now));
+            exchange.RecoverIfAbandoned(entry.Key, oldest, entry.Seen.Since, exchange.Traces.IsWaiting(now));
             _queue.Enqueue((entry, now + CheckEvery));
         }
     }

@@ -59,7 +59,7 @@ public sealed class PipelineOrderTests : IRegisterNode
             _running.ForEach(static request => request.Fail(RegisterFailure.NoQuorum));
             _running.Clear();
         }
-        Assert.Equal(expected, string.Join(' ', rounds));
+        Assert.Equal(expected, string.Join(' ', rounds.Where(static round => round != "")));
     }
 
     private static string TextOf(ReadOnlyMemory<byte> key) => Encoding.ASCII.GetString(key.Span);

@@ -12,6 +12,7 @@ public sealed class SeveralKeysTests(RedisUnderTest server) : IClassFixture<Redi
     public void Dispose()
     {
         (server.Registers.AllowsTransactions, server.Registers.FailureOf) = (true, _ => null);
+        server.Registers.IsBehind = false;
         _client.Ask("FLUSHALL");
         _client.Dispose();
     }
@@ -33,6 +34,7 @@ public sealed class SeveralKeysTests(RedisUnderTest server) : IClassFixture<Redi
         Assert.Equal(("\"1\"", token), (_client.Ask("GET a"), _client.Ask("EXTEND held me 100000")));
     }
 
+    [Checklist("43")]
     [Theory]
     [InlineData("EVAL redis.call('set',KEYS[1],1)redis.call('set',KEYS[2],1)error() 2 a b")]
     [InlineData("EVAL redis.call('set',KEYS[1],1)redis.pcall('mset',KEYS[2],1,'c',1) 2 a b")]
@@ -72,6 +74,7 @@ public sealed class SeveralKeysTests(RedisUnderTest server) : IClassFixture<Redi
         Assert.Equal("\"1\"", _client.Ask("GET entered"));
     }
 
+    [Checklist("25")]
     [Theory]
     [InlineData("MSET a 1 b 1")]
     [InlineData("RENAME a b")]
@@ -83,6 +86,7 @@ public sealed class SeveralKeysTests(RedisUnderTest server) : IClassFixture<Redi
         Assert.StartsWith("-UNKNOWN", Run(commands), StringComparison.Ordinal);
     }
 
+    [Checklist("25")]
     [Theory]
     [InlineData(RegisterFailure.Unknown, "-UNKNOWN", "0")]
     [InlineData(RegisterFailure.TooManyRequests, "1", "5")]
@@ -95,23 +99,33 @@ public sealed class SeveralKeysTests(RedisUnderTest server) : IClassFixture<Redi
         Assert.Equal(keys, _client.Ask("DBSIZE"));
     }
 
-    [Fact]
-    public void MSET_and_DEL_take_keys_that_are_too_long_for_a_transaction_one_by_one()
-    {
-        server.Registers.FailureOf = request => request is ChangesRequest ? RegisterFailure.TooLarge : null;
-        var keys = Enumerable.Range(0, 600).Select(static i => $"{i}".PadLeft(2000, 'k')).ToList();
-        Assert.Equal("+OK", Run($"MSET {string.Join(" 1 ", keys)} 1"));
-        Assert.StartsWith("-ERR", Run("MSET a 1 b 1"), StringComparison.Ordinal);
-        Assert.Equal(("600", "0"), (Run($"DEL {string.Join(' ', keys)}"), Run("DBSIZE")));
-    }
-
-    [Fact]
-    public void DEL_works_in_a_store_without_memory_for_its_locks()
+    [Theory]
+    [InlineData("MSET a 2 b 2", RegisterFailure.TooLarge, "^-ERR")]
+    [InlineData("MSET a 2 b 2", RegisterFailure.NoMemory, "^-OOM")]
+    [InlineData("DEL a absent b", RegisterFailure.NoMemory, "^-OOM .* Delete fewer keys")]
+    [InlineData("UNLINK a b", RegisterFailure.NoSpace, "^-MISCONF .* Delete fewer keys")]
+    public void A_command_whose_transaction_is_refused_changes_no_key(
+        string command, RegisterFailure failure, string error)
     {
         Run("MSET a 1 b 1");
-        server.Registers.FailureOf = request => request is ChangesRequest ? RegisterFailure.NoMemory : null;
-        Assert.StartsWith("-OOM", Run("MSET a 2 b 2"), StringComparison.Ordinal);
-        Assert.Equal("2", Run("DEL a absent b"));
+        server.Registers.FailureOf = request => request is ChangesRequest ? failure : null;
+        Assert.Matches(error, Run(command));
+        Assert.Equal("[\"1\", \"1\"]", Run("MGET a b"));
+    }
+
+    [Checklist("46")]
+    [Theory]
+    [InlineData("MSET a 2 b 2")]
+    [InlineData("DEL a b")]
+    [InlineData("MGET a b")]
+    [InlineData("EXISTS a b")]
+    public void Keys_run_separately_only_while_an_older_member_is_confirmed(string command)
+    {
+        server.Registers.AllowsTransactions = false;
+        Assert.Equal("+OK", Run("MSET a 1 b 1"));
+        server.Registers.IsBehind = true;
+        Assert.StartsWith("-CLUSTERDOWN", Run(command), StringComparison.Ordinal);
+        Assert.Equal(("\"1\"", "\"1\""), (Run("GET a"), Run("GET b")));
     }
 
     [Fact]

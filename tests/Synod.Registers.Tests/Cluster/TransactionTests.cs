@@ -1,7 +1,10 @@
 using System.Text;
+using Synod.Contracts.Messages;
 using Synod.Paxos;
+using Synod.Paxos.Transactions;
 using Synod.Registers.Contents;
 using Synod.Registers.Requests;
+using Synod.Registers.Transactions;
 
 namespace Synod.Registers.Tests.Cluster;
 
@@ -15,15 +18,18 @@ public sealed class TransactionTests
 
     private TestCluster _cluster = new(3, Options);
 
+    [Checklist("25")]
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void The_others_end_the_transaction_of_a_node_that_dies_at_any_step(bool asks)
+    [InlineData(true, 1000)]
+    [InlineData(false, 1000)]
+    [InlineData(true, 5)]
+    [InlineData(false, 5)]
+    public void The_others_end_the_transaction_of_a_node_that_dies_at_any_step(bool asks, int recordKeyBytesMax)
     {
         var found = new SortedSet<string>(StringComparer.Ordinal);
-        for (var steps = 0; steps < 30; steps++)
+        for (var steps = 0; steps < 40; steps++)
         {
-            _cluster = new TestCluster(3, Options);
+            _cluster = new TestCluster(3, Options with { RecordKeyBytesMax = recordKeyBytesMax });
             var request = Begin(1, "set x", Keys);
             _cluster.Pass(steps);
             _cluster.Kill(1);
@@ -41,6 +47,24 @@ public sealed class TransactionTests
         Assert.Equal(["xy", "y"], found);
     }
 
+    [Checklist("30")]
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_ends_a_transaction_of_many_keys_once_and_leaves_no_list(bool commits)
+    {
+        _cluster = new TestCluster(3, Options with { RecordKeyBytesMax = 1000 });
+        string[] keys = [.. Enumerable.Range(0, 3000).Select(static i => $"{i:D4}")];
+        var request = Begin(1, "set x", keys);
+        _cluster.Run(() => commits ? request.Result is not null : IsInDoubt(2, keys[^1]));
+        _cluster.Kill(1);
+        Assert.Equal(commits ? keys : [], _cluster.Scan(2, "", 1000));
+        Assert.InRange(_cluster[2].Counters.Rounds, 1, 5 * keys.Length);
+        _cluster.Restart(1);
+        _cluster.Run(() => Enumerable.Range(1, 3).All(node => _cluster[node].Count == (commits ? keys.Length : 0)));
+    }
+
+    [Checklist("41")]
     [Fact]
     public void A_register_that_is_only_read_keeps_its_version_and_an_absent_one_leaves_nothing()
     {
@@ -51,6 +75,7 @@ public sealed class TransactionTests
         _cluster.Run(() => Enumerable.Range(1, 3).All(node => _cluster[node].Count == 1));
     }
 
+    [Checklist("41")]
     [Fact]
     public void A_read_of_several_registers_writes_nothing_and_keeps_their_tombstones_until_it_ends()
     {
@@ -77,6 +102,7 @@ public sealed class TransactionTests
         _cluster.Run(() => read.Result is not null && _cluster[2].Table.Find("a"u8).AcceptedValue is null);
     }
 
+    [Checklist("29")]
     [Fact]
     public void All_nodes_take_turns_at_a_contended_register()
     {
@@ -104,6 +130,7 @@ public sealed class TransactionTests
         Assert.True(_cluster.Now - began > TimeSpan.FromMilliseconds(100));
     }
 
+    [Checklist("43")]
     [Fact]
     public void A_failure_in_one_register_changes_none()
     {
@@ -120,17 +147,87 @@ public sealed class TransactionTests
         _cluster[1].BytesMax = 1;
         _cluster.Pass(10);
         Assert.Equal(nameof(RegisterFailure.NoMemory), Run(1, "append x", Keys));
-        Assert.Equal(nameof(RegisterFailure.NoMemory), Run(1, "get", "a", "absent"));
-        Assert.Equal("Done", Run(1, "delete", Keys));
+        Assert.Equal("Done", Run(1, "delete", [.. Keys, "absent"]));
         Assert.Empty(_cluster.Scan(2, ""));
     }
 
+    [Checklist("30")]
     [Fact]
-    public void No_intent_is_written_beside_an_older_member_or_above_the_limit_of_keys()
+    public void Full_registers_refuse_locks_above_their_reserve_before_any_change()
     {
-        Assert.Equal(
-            nameof(RegisterFailure.TooLarge),
-            Run(1, "set x", [.. Enumerable.Range(0, 70).Select(static i => $"{i}".PadRight(16_000))]));
+        _cluster = new TestCluster(3, new RegisterOptions { RecordKeyBytesMax = 20_000 });
+        string[] keys = [.. Enumerable.Range(0, 40).Select(static i => $"{i}".PadRight(16_000))];
+        Assert.Equal("Done", Run(1, "set x", keys));
+        _cluster.Pass(1000);
+        _cluster[1].BytesMax = 1;
+        _cluster.Kill(3);
+        var rounds = _cluster[1].Counters.Rounds;
+        Assert.Equal((nameof(RegisterFailure.NoMemory), rounds), (Run(1, "delete", keys), _cluster[1].Counters.Rounds));
+        foreach (var half in keys.Chunk(20))
+        {
+            Assert.Equal("Done", Run(1, "delete", half));
+            _cluster.Pass(1000);
+        }
+        Assert.All(keys, key => Assert.Null(_cluster.Read(2, key)));
+
+        // Tombstones stay while a member is down, so absent keys use up the reserve.
+        Assert.Contains(
+            Enumerable.Range(0, 100),
+            i => Run(1, "delete", "a", $"absent {i}".PadRight(16_000)) == nameof(RegisterFailure.NoMemory));
+    }
+
+    [Checklist("30")]
+    [Fact]
+    public void A_full_disk_takes_deletions_of_several_keys_until_its_reserve_is_used()
+    {
+        _cluster = new TestCluster(1);
+        string[] keys = [.. Enumerable.Range(0, 90).Select(static i => $"{i}")];
+        Array.ForEach(keys, key => _cluster.Change(1, key, "big 200000"));
+        _cluster.Change(1, "a", "set x");
+        _cluster.FillDisk(1);
+        for (var i = 0; _cluster[1].DiskTrouble?.Contains("segment", StringComparison.Ordinal) != true; i++)
+        {
+            _cluster.Change(1, $"filler {i}", "big 10000");
+            _cluster.Pass(2);
+        }
+        Assert.Equal(nameof(RegisterFailure.NoSpace), Run(1, "delete", keys));
+        Assert.Equal(nameof(RegisterFailure.NoSpace), Run(1, "set y", Keys));
+        Assert.Equal("Done", Run(1, "delete", Keys));
+        Assert.Null(_cluster.Read(1, "a"));
+        Assert.All(keys, key => Assert.Equal("1", _cluster.Change(1, key, "delete")));
+    }
+
+    [Checklist("44")]
+    [Fact]
+    public void Cut_and_changed_steps_and_records_never_throw_and_cut_steps_are_refused()
+    {
+        var id = new Ballot(7, new NodeId(1), 1);
+        var write = TransactionCodec.Encode(new ChangeResult { Payload = "x"u8.ToArray() }, 1);
+        var step = TransactionCodec.Encode(new TransactionStep(StepKind.Stage, id, Data: write), waits: false);
+        var state = new ByteWriter();
+        TransactionCodec.Write(state, new TransactionState(
+            new Intent(id, Value.FromText("a"), write), [new(id, TransactionCodec.EncodeLists(BytesOf(Keys)))]));
+        Assert.Equal([step.Length], Enumerable.Range(0, step.Length + 1)
+            .Where(length => TransactionCodec.TryRead(step[..length], out TransactionStep _)));
+        foreach (var bytes in new[] { step, state.Memory, TransactionCodec.EncodeLists(BytesOf(Keys)).Bytes })
+        {
+            for (var bit = 0; bit < 8 * bytes.Length; bit++)
+            {
+                var changed = bytes.ToArray();
+                changed[bit / 8] ^= (byte)(1 << (bit % 8));
+                TransactionCodec.TryRead(changed, out TransactionStep _);
+                TransactionCodec.TryRead(changed, out TransactionState _);
+                TransactionCodec.ReadKeys(changed, out _);
+                TransactionCodec.ReadObstacle(changed);
+                Assert.InRange(TransactionCodec.ReadReply(changed).Answer, StepAnswer.Done, StepAnswer.Unknown);
+            }
+        }
+    }
+
+    [Checklist("46")]
+    [Fact]
+    public void No_intent_is_written_beside_an_older_member()
+    {
         _cluster.AllowsTransactions = false;
         Assert.Equal(nameof(RegisterFailure.NotServing), Run(1, "set x", Keys));
         Assert.Equal(0, _cluster[1].Count);
@@ -210,13 +307,6 @@ public sealed class TransactionTests
         _cluster.ChangeMembers(1, 2);
         Report(trace);
         Assert.True(trace.IsBroken);
-    }
-
-    [Fact]
-    public void Only_a_transaction_that_can_write_has_a_limit_for_its_keys()
-    {
-        _cluster = new TestCluster(3, Options with { TransactionKeyBytesMax = 10 });
-        Assert.Equal(("TooLarge", "0 0 0"), (Run(1, "set x", Keys), Read(1, Keys)));
     }
 
     private List<string> Report(TransactionTrace trace, TraceStep step = TraceStep.Report)

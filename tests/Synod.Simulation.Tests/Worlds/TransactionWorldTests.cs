@@ -12,6 +12,7 @@ public sealed class TransactionWorldTests(ITestOutputHelper output)
     private const int SeedsByDefault = 60;
     private const int SeedsOfABug = 40;
 
+    [Checklist("23", "25", "35", "38", "41")]
     [Fact]
     public void Transactions_are_strictly_serializable_and_leave_nothing_behind()
     {

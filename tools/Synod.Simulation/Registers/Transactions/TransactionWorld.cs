@@ -33,6 +33,11 @@ internal sealed class TransactionWorld
     private TransactionWorld(ulong seed, long length, TransactionBug bug)
     {
         var (options, chance) = (RandomRegisterWorld.OptionsOf(seed, length), new Chance(seed ^ 0x7A5));
+        if (seed % 3 == 0)
+        {
+            // The keys of nearly every commit record then lie in lists.
+            options = options with { Registers = options.Registers with { RecordKeyBytesMax = 12 } };
+        }
         Registers =
             new RegisterWorld(options with { Clients = 0, HasWatcher = false, Function = new AccessFunction() });
         _clients = [.. Enumerable.Range(0, options.Clients).Select(_ => new TransactionClient(this, chance.Fork()))];
