@@ -22,8 +22,9 @@ internal sealed class TransactionExchange
 
     private const int RecoveriesMax = 1024;
 
-    /// <summary>A transaction gets the time of one more request for so many keys, up to the next constant.</summary>
+    /// <summary>A transaction gets the time of one more request for so many keys, and for so many bytes of them.</summary>
     private const int KeysPerTimeout = 512;
+    private const int KeyBytesPerTimeout = 256 << 10;
     private const int TimeoutsMax = 10;
 
     /// <summary>Keys that share a counter of pins are not told apart, which only delays a removal.</summary>
@@ -81,7 +82,8 @@ internal sealed class TransactionExchange
 
     public void Add(TransactionRequest request)
     {
-        var timeouts = Math.Min(TimeoutsMax, 1 + (request.Keys.Count / KeysPerTimeout));
+        var timeouts = Math.Min(
+            TimeoutsMax, 1 + (request.Keys.Count / KeysPerTimeout) + (request.KeyBytes / KeyBytesPerTimeout));
         var client = new ClientTransaction(this, request, Now + (Options.RequestTimeout * timeouts));
         client.Place = _clients.AddLast(client);
         if (request is ComputeRequest { IsReadOnly: true })

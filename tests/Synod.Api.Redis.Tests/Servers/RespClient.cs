@@ -12,9 +12,9 @@ internal sealed class RespClient : IDisposable
     private readonly TcpClient _client;
     private readonly BufferedStream _stream;
 
-    public RespClient(int port)
+    public RespClient(int port, string host = "127.0.0.1")
     {
-        _client = new TcpClient("127.0.0.1", port) { ReceiveTimeout = (int)AnswerTimeout.TotalMilliseconds };
+        _client = new TcpClient(host, port) { ReceiveTimeout = (int)AnswerTimeout.TotalMilliseconds };
         _client.SendTimeout = _client.ReceiveTimeout;
         _stream = new BufferedStream(_client.GetStream());
     }

@@ -118,6 +118,80 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         }
     }
 
+    /// <summary>An MSET that names a lock fails. Key by key, it has changed its other key by then.</summary>
+    [Checklist("46")]
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task MSET_runs_key_by_key_only_until_the_last_member_is_upgraded(string commit)
+    {
+        var old = Path.Combine(await BuildAsync(commit, "src/Synod.Server"), "synod");
+        using var clients = new AllStores();
+        await using var cluster = await TestCluster.StartAsync(
+            output, [.. Enumerable.Repeat(NodePlace.Here, 3)],
+            created => Task.Run(() => created.Nodes.ToList().ForEach(node => node.Executable = old)), clients.Flags);
+        var (first, second, third) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
+        await clients.WaitUntilServingAsync(cluster.Nodes);
+        await clients.RedisAsync(first, "lock", "held", "me", "3600000");
+        foreach (var node in cluster.Nodes)
+        {
+            await cluster.PutEventuallyAsync("announced", node.Name, node);
+        }
+        await UpgradeAsync(first);
+        await UpgradeAsync(second);
+        Assert.StartsWith("PARTIAL", await SetAsync(first), StringComparison.Ordinal);
+        await third.TerminateAsync();
+        Assert.StartsWith("PARTIAL", await SetAsync(second), StringComparison.Ordinal);
+
+        // The first node misses the last upgrade, and much before it. It returns while the third is down.
+        third.Start(clients.FlagsOf(third));
+        await first.TerminateAsync();
+        for (var i = 0; i < 40; i++)
+        {
+            await cluster.PutEventuallyAsync("missed", new string('x', 1 << 20), second);
+        }
+        await UpgradeAsync(third);
+        await AssertAtomicAsync(third);
+        await Task.WhenAll(second.TerminateAsync(), third.TerminateAsync());
+        Array.ForEach([first, second], node => node.Start(clients.FlagsOf(node)));
+        await Task.WhenAll(AssertAtomicAsync(first), AssertAtomicAsync(second));
+
+        // An empty member and a new one can apply the announcements of the release again.
+        await UpgradeAsync(third);
+        await first.TerminateAsync();
+        first.Wipe();
+        first.Start([.. clients.FlagsOf(first), "--initial-cluster-state", "existing"]);
+        await AssertAtomicAsync(first);
+        var added = await cluster.NewNodeAsync("n4");
+        await TestCluster.WaitAsync("n4 is added", async () => (await RunningCommand.RunAsync(
+            added.Executable, ["member", "add", added.Name, added.PeerUrl, "--endpoints", third.ClientUrl])).ExitCode == 0);
+        await AssertAtomicAsync(third);
+        added.Start([.. clients.FlagsOf(added), "--initial-cluster-state", "existing"]);
+        await AssertAtomicAsync(added);
+
+        async Task UpgradeAsync(NodeUnderTest node)
+        {
+            if (node.IsRunning)
+            {
+                await node.TerminateAsync();
+            }
+            node.Executable = await SynodExecutable.PathAsync();
+            node.Start(clients.FlagsOf(node));
+            await cluster.PutEventuallyAsync("announced", node.Name, node);
+        }
+
+        async Task AssertAtomicAsync(NodeUnderTest node) =>
+            Assert.DoesNotContain("PARTIAL", await SetAsync(node, times: 100), StringComparison.Ordinal);
+
+        async Task<string> SetAsync(NodeUnderTest node, int times = 1)
+        {
+            var answer = "";
+            await TestCluster.WaitAsync($"{node.Name} runs MSET", async () => Regex.IsMatch(
+                answer = await clients.RedisAsync(node, "-r", $"{times}", "mset", "free", "x", "held", "x"),
+                "are locks|is a lock"));
+            return answer;
+        }
+    }
+
     [Theory]
     [MemberData(nameof(Releases))]
     public async Task Members_with_and_without_files_of_values_refill_each_other(string commit)
