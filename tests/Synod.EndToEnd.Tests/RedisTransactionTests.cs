@@ -142,7 +142,7 @@ public sealed class RedisTransactionTests(ITestOutputHelper output)
             },
             default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         var said = await SecuredCluster.SynodAsync(
-            $"register export {secured.Files}/a --prefix a/ --endpoints {secured.Rediss} {secured.CertificateOf("alice")}");
+            $"register export {secured.Files}/a a/ --endpoints {secured.Rediss} {secured.CertificateOf("alice")}");
         _isOver = true;
         await load;
         Assert.Equal("exported 302 keys\n", said);

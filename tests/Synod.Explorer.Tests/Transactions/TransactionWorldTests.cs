@@ -8,6 +8,7 @@ public class TransactionWorldTests
 {
     private static readonly TransactionWorldOptions Faulty = new("ab", "ab") { TimeoutsMax = 1, RecoveriesMax = 1 };
 
+    [Checklist("25")]
     [Theory]
     [InlineData("ab ab", 2, 2, false, 43_779, 20)]
     [InlineData("ab ab", 1, 1, true, 14_605, 19)]

@@ -52,6 +52,7 @@ public sealed class QuorumTests
         Assert.Single(reads.Select(static read => read.State!.Value.Payload).Distinct());
     }
 
+    [Checklist("30")]
     [Fact]
     public void A_refused_round_does_not_wait_for_a_peer_whose_link_is_down()
     {

@@ -1,4 +1,5 @@
 using Synod.Registers.Contents;
+using Synod.Registers.Storage;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Registers.Clients;
 using Synod.Simulation.Time;
@@ -126,7 +127,22 @@ internal sealed class TransactionWorld
             while (History[^1].Ending != Ending.Done);
         }
         var lists = History[^1].Accesses.Count(static access => access.IsOfList && access.Found.Length > 0);
-        return Registers.Until(FinishWithin * 2, () => core.All(machine => machine.Process?.Node.Count <= lists))
+        return Registers.Until(FinishWithin * 2, () => core.All(machine =>
+            machine.Process?.Node is { } node && node.Count - CountBarePromisesOfKeyLists(node.Table) <= lists))
             ? null : "registers without content stay";
+    }
+
+    /// <summary>
+    /// An interrupted round can leave a promise without a value until the next restart. The last transactions replace
+    /// those of the clients' keys, but no round follows in the lists of a commit record.
+    /// </summary>
+    private static int CountBarePromisesOfKeyLists(RegisterTable table)
+    {
+        var count = 0;
+        for (ReadOnlyMemory<byte> key = new byte[] { 0xFF }; table.TryNext(key.Span, false, out key, out var state);)
+        {
+            count += state.AcceptedValue is null ? 1 : 0;
+        }
+        return count;
     }
 }
