@@ -76,7 +76,8 @@ public sealed class RedisTransactionTests(ITestOutputHelper output)
             }
         }
 
-        void Start(NodeUnderTest node) => node.Start([.. FlagsOf(node.Name[1..]), "--initial-cluster-state", "existing"]);
+        void Start(NodeUnderTest node) =>
+            node.Start([.. FlagsOf(node.Name[1..]), "--initial-cluster-state", "existing"]);
 
         Task MemberAsync(params string[] words) => TestCluster.WaitAsync($"member {words[0]} succeeds", async () =>
             (await RunningCommand.RunAsync(first.Executable, ["member", .. words, "--endpoints", third.ClientUrl]))
@@ -86,8 +87,8 @@ public sealed class RedisTransactionTests(ITestOutputHelper output)
         {
             var before = new Dictionary<string, int>(_transfers);
             return TestCluster.WaitAsync("every running node commits transfers", () => Task.FromResult(
-                tellers.Exists(static teller => teller.IsFaulted) || nodes.All(node =>
-                    _transfers.GetValueOrDefault(node.Name) >= before.GetValueOrDefault(node.Name) + TransfersPerStep)));
+                tellers.Exists(static teller => teller.IsFaulted) || nodes.All(node => TransfersPerStep
+                    <= _transfers.GetValueOrDefault(node.Name) - before.GetValueOrDefault(node.Name))));
         }
     }
 
@@ -175,7 +176,8 @@ public sealed class RedisTransactionTests(ITestOutputHelper output)
             "redis-cli", $"--tls {secured.CertificateOf("root")} -p {ports[0]} cluster info".Split(' ')))
             .Output.Contains("known_nodes:3", StringComparison.Ordinal));
         using var client = Process.Start(new ProcessStartInfo(
-            "node", [$"{SynodExecutable.Root}/tests/clients/npm/redis-cluster.js", secured.Files, $"127.0.0.1:{ports[0]}"])
+            "node",
+            [$"{SynodExecutable.Root}/tests/clients/npm/redis-cluster.js", secured.Files, $"127.0.0.1:{ports[0]}"])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

@@ -45,7 +45,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     private readonly PipelineOrder _order = new(isOrdered);
     private BatchTransaction? _transaction;
 
-    /// <summary>Whether a member was older after these commands had arrived, so their keys may run separately.</summary>
+    /// <summary>Whether an older member was confirmed after these commands had arrived.</summary>
     private bool _hasOlderMember;
 
     /// <summary>The number of requests that have not ended, plus one until the batch is awaited.</summary>

@@ -57,7 +57,8 @@ internal sealed class ExportCommand(IRegisterNode node)
     {
         while (true)
         {
-            var all = await (isLast ? export.FinishAsync(default) : export.ContinueAsync(default)).ConfigureAwait(false);
+            var all = await (isLast ? export.FinishAsync(default) : export.ContinueAsync(default))
+                .ConfigureAwait(false);
             var named = command.Arguments.Count == 2 ? all : [.. all.Where(register =>
                 Databases.KeyOf(register) is (0, var key) && key.Span.StartsWith(command.Arguments[2]))];
             if (!isLast || named.Count > 0 || all.Count == 0)

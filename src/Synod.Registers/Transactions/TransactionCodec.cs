@@ -9,8 +9,8 @@ namespace Synod.Registers.Transactions;
 /// <param name="HasStaged">Whether a Lock has staged a write.</param>
 /// <param name="NextVersion">After a Lock: the version that a write of the transaction gives to the register.</param>
 /// <param name="Data">
-/// After a Lock: the outcome of its change. After a Release: the keys of the commit record. After an Inspect: the staged
-/// payload.
+/// After a Lock: the outcome of its change. After a Release: the keys of the commit record. After an Inspect: the
+/// staged payload.
 /// </param>
 internal readonly record struct StepReply(
     StepAnswer Answer, bool HasStaged = false, ulong NextVersion = 0, ReadOnlyMemory<byte> Data = default);
@@ -153,8 +153,8 @@ internal static class TransactionCodec
     }
 
     /// <summary>
-    /// A commit record that names the registers of <see cref="KeyLists"/>. It begins with the empty key. No other record
-    /// has that key, because it is always the primary.
+    /// A commit record that names the registers of <see cref="KeyLists"/>. It begins with the empty key. No other
+    /// record has that key, because it is always the primary.
     /// </summary>
     public static Value EncodeLists(IEnumerable<ReadOnlyMemory<byte>> registers) =>
         EncodeKeys(registers.Prepend(default), int.MaxValue)[0];

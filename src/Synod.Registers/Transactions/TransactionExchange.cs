@@ -22,7 +22,7 @@ internal sealed class TransactionExchange
 
     private const int RecoveriesMax = 1024;
 
-    /// <summary>A transaction gets the time of one more request for so many keys, and for so many bytes of them.</summary>
+    /// <summary>A transaction gets the time of one more request for so many keys, or bytes of keys.</summary>
     private const int KeysPerTimeout = 512;
     private const int KeyBytesPerTimeout = 256 << 10;
     private const int TimeoutsMax = 10;

@@ -163,7 +163,8 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await AssertAtomicAsync(first);
         var added = await cluster.NewNodeAsync("n4");
         await TestCluster.WaitAsync("n4 is added", async () => (await RunningCommand.RunAsync(
-            added.Executable, ["member", "add", added.Name, added.PeerUrl, "--endpoints", third.ClientUrl])).ExitCode == 0);
+            added.Executable, ["member", "add", added.Name, added.PeerUrl, "--endpoints", third.ClientUrl]))
+            .ExitCode == 0);
         await AssertAtomicAsync(third);
         added.Start([.. clients.FlagsOf(added), "--initial-cluster-state", "existing"]);
         await AssertAtomicAsync(added);
