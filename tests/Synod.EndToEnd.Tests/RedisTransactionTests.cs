@@ -125,10 +125,10 @@ public sealed class RedisTransactionTests(ITestOutputHelper output)
         await secured.Cluster.WaitUntilReadyAsync(secured.First);
         using var alice = Login("alice");
         using var root = Login("root");
-        alice.Ask(["MSET", .. Enumerable.Range(0, 300).SelectMany(static i => new[] { $"a/m{i}", "x" })]);
+        await SetAsync(["MSET", .. Enumerable.Range(0, 300).SelectMany(static i => new[] { $"a/m{i}", "x" })]);
         Assert.All(["EXPORT BEGIN", "EXPORT BEGIN a"], line => Assert.StartsWith("-NOPERM", alice.Ask(line)));
         alice.Ask("EXPORT BEGIN a/");
-        root.Ask("MSET a/first 0 a/zlast 0 b/secret 0");
+        await SetAsync("MSET a/first 0 a/zlast 0 b/secret 0".Split(' '));
         Assert.DoesNotContain("secret", alice.Ask("EXPORT CONTINUE a/") + alice.Ask("EXPORT FINISH a/"));
         Assert.StartsWith("-NOPERM", alice.Ask("EXPORT FINISH b/"));
 
@@ -149,6 +149,9 @@ public sealed class RedisTransactionTests(ITestOutputHelper output)
         Assert.Equal("exported 302 keys\n", said);
         var lines = await File.ReadAllLinesAsync($"{secured.Files}/a");
         Assert.Equal(lines[Array.LastIndexOf(lines, "a/first") + 2], lines[Array.LastIndexOf(lines, "a/zlast") + 2]);
+
+        Task SetAsync(string[] command) =>
+            TestCluster.WaitAsync("keys are written", () => Task.FromResult(root.Ask(command) == "+OK"));
 
         RespClient Login(string user)
         {

@@ -169,6 +169,24 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         added.Start([.. clients.FlagsOf(added), "--initial-cluster-state", "existing"]);
         await AssertAtomicAsync(added);
 
+        // A restored cluster has no announcements at first.
+        var backup = Path.Combine(cluster.TemporaryDirectory, "backup");
+        await TestCluster.WaitAsync("a backup is taken", async () => (await RunningCommand.RunAsync(
+            added.Executable, ["backup", backup, "--endpoints", third.ClientUrl])).ExitCode == 0);
+        await cluster.ForgetAsync(added);
+        await Task.WhenAll(cluster.Nodes.Select(static node => node.KillAsync()));
+        foreach (var node in cluster.Nodes)
+        {
+            node.Wipe();
+            Assert.Equal(0, (await RunningCommand.RunAsync(node.Executable,
+            [
+                "restore", backup, "--name", node.Name, "--data-dir", node.DataDirectory,
+                "--initial-cluster", cluster.InitialCluster,
+            ])).ExitCode);
+            node.Start(clients.FlagsOf(node));
+        }
+        await Task.WhenAll(cluster.Nodes.Select(AssertAtomicAsync));
+
         async Task UpgradeAsync(NodeUnderTest node)
         {
             if (node.IsRunning)
