@@ -124,6 +124,10 @@ internal sealed class MemberDiscovery(
         var wait = options.InitialCluster.All(static founder => IsLocal(founder.PeerUrl))
             ? LocalFoundingWait
             : options.ElectionTimeout * FoundingWaitElectionTimeouts;
+        if (wait > LocalFoundingWait)
+        {
+            log.WaitingForCall(wait.TotalSeconds);
+        }
         try
         {
             return await call.WaitAsync(wait, cancellation).ConfigureAwait(false);

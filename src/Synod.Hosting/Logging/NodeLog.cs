@@ -248,6 +248,10 @@ internal static partial class NodeLog
     [LoggerMessage(LogLevel.Warning, "waiting for the cluster: {Problem}")]
     public static partial void WaitingForCluster(this ILogger log, string problem);
 
+    [LoggerMessage(
+        LogLevel.Information, "waiting up to {Seconds} s, because members of a running cluster may call this node")]
+    public static partial void WaitingForCall(this ILogger log, double seconds);
+
     [LoggerMessage(LogLevel.Error, "the data directory is damaged; asking the other members to refill it: {Damage}")]
     public static partial void DamageFound(this ILogger log, string damage);
 
