@@ -335,9 +335,10 @@ internal sealed class RedisConnection(
             text += $"'{argument}' ";
         }
         return text;
-
-        static string Shorten(string text) => text.Length <= ShownBytesMax ? text : text[..ShownBytesMax];
     }
+
+    /// <summary>Limits a client's text for an error.</summary>
+    internal static string Shorten(string text) => text.Length <= ShownBytesMax ? text : text[..ShownBytesMax];
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask EndBatchAsync()

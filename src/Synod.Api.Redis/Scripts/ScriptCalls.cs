@@ -238,7 +238,8 @@ internal sealed class ScriptCalls
         if (!isOnOneKey && (several = KeysCommand.Find(command.Arguments.Name))?.Accepts(arguments.Count) != true)
         {
             return function is not null || several is not null ? WrongCount : Refuse(
-                "ERR Unknown Redis command called from script: scripts of Synod can use commands on their keys");
+                $"ERR Unknown Redis command called from script: '{RedisConnection.Shorten(command.Arguments.Name)}'. "
+                + "A script of Synod can use only commands on its declared keys, so it cannot list keys");
         }
         if (_permissions!.IsReadOnly && !(several?.IsRead ?? function!.IsRead))
         {

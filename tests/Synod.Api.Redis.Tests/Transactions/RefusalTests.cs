@@ -64,7 +64,7 @@ public sealed class RefusalTests(RedisUnderTest server) : IClassFixture<RedisUnd
     [Theory]
     [InlineData("redis.pcall('get', 'other')", "-CROSSSLOT")]
     [InlineData("redis.pcall('exists', KEYS[1], 'other')", "-CROSSSLOT")]
-    [InlineData("pcall(redis.call, 'xlen', KEYS[1])", "-ERR Unknown Redis command")]
+    [InlineData("pcall(redis.call, 'xlen', KEYS[1])", "-ERR Unknown Redis command called from script: 'xlen'")]
     [InlineData("pcall(string.rep, 'x', 1e8)", "-ERR the script was stopped")]
     [InlineData("pcall(function() return os.clock() end)", "-ERR scripts of Synod cannot use os")]
     [InlineData("pcall(setmetatable, {}, {})", "-ERR scripts of Synod cannot use setmetatable")]
