@@ -247,6 +247,11 @@ internal sealed class RegisterHost : IHostedStore
         _gate?.Poll();
         var next = Node.Turn(now);
         next = _gate is { IsClosed: true } ? Instant.Min(next, now + FormatGate.PollEvery) : next;
+        if (Node.HasStoredTransactions)
+        {
+            // 0.1.0 would take a checkpoint with intents for damage. No record waits, so a full disk can still delete.
+            _log.Membership.RequestFormat5();
+        }
         if (Node.Membership is { IsComplete: true } complete)
         {
             Copy.WrittenUnder = complete.Configuration;

@@ -64,6 +64,9 @@ public sealed class RegisterNode : IRegisterNode
     /// <inheritdoc/>
     public bool AllowsTransactions => _environment.AllowsTransactions();
 
+    /// <summary>Whether this node has stored a step of a transaction since its start. Read it between turns.</summary>
+    public bool HasStoredTransactions => _storage.Records.HadTransactions;
+
     /// <summary>
     /// Why the disk cannot take new records or checkpoints at present, or null. Read it between turns of the core
     /// actor.

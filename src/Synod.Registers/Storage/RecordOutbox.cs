@@ -50,6 +50,9 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
     /// <summary>See <see cref="RegisterEnvironment.Gate"/>.</summary>
     public IStorageGate? Gate { get; set; }
 
+    /// <summary>Whether a record since the start had an intent or a commit record.</summary>
+    public bool HadTransactions { get; private set; }
+
     /// <summary>Whether there is room for more records.</summary>
     public bool HasRoom => _unposted.Count <= UnpostedBatchesMax;
 
@@ -71,6 +74,7 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
     public ulong Add(ulong hash, in RegisterView register)
     {
         Gate?.Inspect(Contents.ContentHead.PayloadOf(register.Value));
+        HadTransactions |= Contents.ContentHead.HasTransactions(register.Value);
         MakeRoom(register.Key.Length + register.Value.Length);
         StateRecordCodec.WriteState(_record, register);
         return _recordOfKey[PlaceOf(hash)] = LastRecord + 1;

@@ -30,8 +30,8 @@ public sealed record DirectoryRecord(
     public ReadOnlyMemory<byte> MemberList { get; init; }
 
     /// <summary>
-    /// Whether snapshots may name files of values, commands may exceed 8 MiB, and S3 may have web settings and packs:
-    /// format 5.
+    /// Whether snapshots may name files of values, commands may exceed 8 MiB, registers may have intents, and S3 may
+    /// have web settings and packs: format 5.
     /// </summary>
     public bool HasValueFiles { get; init; }
 
