@@ -7,9 +7,12 @@ namespace Synod.EndToEnd.Tests.Disks;
 /// </summary>
 internal sealed class SmallDisk : IAsyncDisposable
 {
-    /// <summary>One segment of the journal fits beside the ballast, and a second one does not.</summary>
-    private const int Megabytes = 140;
-    private const int BallastMegabytes = 60;
+    /// <summary>
+    /// One segment of the journal fits beside the ballast, and a second one does not. Without the ballast, it fits even
+    /// if the files of values are written first.
+    /// </summary>
+    private const int Megabytes = 200;
+    private const int BallastMegabytes = 120;
 
     private readonly string _directory;
 
