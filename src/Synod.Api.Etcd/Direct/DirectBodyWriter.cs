@@ -10,7 +10,7 @@ internal sealed class DirectBodyWriter(SplitConnection connection, DirectBody bo
 {
     private readonly PooledBuffer _written = new();
 
-    /// <summary>Takes over the body of a response that has not begun. Returns null if only Kestrel can write it.</summary>
+    /// <summary>Takes over the body of a response that has not begun. Null if only Kestrel can write it.</summary>
     public static DirectBodyWriter? TryTakeOver(HttpContext http) =>
         http.Features.Get<IHttp2StreamIdFeature>() is { } stream
         && http.Features.Get<SplitConnection>() is { } connection

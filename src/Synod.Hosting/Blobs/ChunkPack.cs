@@ -9,8 +9,8 @@ namespace Synod.Hosting.Blobs;
 internal readonly record struct PackedChunk(ChunkId Id, ReadOnlyMemory<byte> Content, uint Checksum);
 
 /// <summary>
-/// A file with several short chunks, which never changes. A table precedes the contents. Each entry has address, offset,
-/// length and checksum, and the file's name has their count. So damage affects only the chunks whose bytes it hits.
+/// A file with several short chunks, which never changes. A table precedes the contents. Each entry has address,
+/// offset, length and checksum, and the file's name has their count. So damage affects only the chunks that it hits.
 /// </summary>
 internal sealed record ChunkPack(ulong Number, int Count)
 {

@@ -26,7 +26,7 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
         var world = new NodeWorld(seed).Run();
         Assert.Empty(world.Violations);
         Assert.Contains(
-            world.Machines, static machine => machine.Disk.IdentityOf(StoreName.Keys).Record is { HasValueFiles: true });
+            world.Machines, static each => each.Disk.IdentityOf(StoreName.Keys).Record is { HasValueFiles: true });
     }
 
     private static void ShowNothingWrong(int seedsByDefault, bool hasPlatform)

@@ -76,7 +76,8 @@ internal static class OfflineFiles
                 directory, options.Journal with { Identity = record.Identity, MustExist = true }, alone, alone,
                 machine.Chance.Next(), new NodeWakes(static () => { }, static () => { }, static () => { }))).Node;
         var (disk, now) = (medium.Open(), default(Instant));
-        var opening = node.OpenJournal(disk, medium.Open(), medium.Unsynced, options.Values is null ? null : medium.Open());
+        var opening = node.OpenJournal(
+            disk, medium.Open(), medium.Unsynced, options.Values is null ? null : medium.Open());
         while (!opening.Step())
         {
         }
