@@ -42,6 +42,10 @@ internal sealed class NodeUnderTest : IAsyncDisposable
 
     public string DataDirectory { get; }
 
+    /// <summary>Whether the data directory has format 5. The copy of the identity is written last.</summary>
+    public bool HasFormat5 => File.ReadLines(Path.Combine(DataDirectory, "identity-copy")).First()
+        .EndsWith("format 5", StringComparison.Ordinal);
+
     public int ClientPort { get; }
 
     public int PeerPort { get; }

@@ -138,7 +138,7 @@ public sealed class RedisTransactionTests(ITestOutputHelper output)
                 for (var i = 1; !_isOver; i++)
                 {
                     root.Ask($"MSET a/first {i} a/zlast {i} b/secret {i}");
-                    Thread.Sleep(5);
+                    Thread.Sleep(5); // Paces the load, so that it leaves the processors to other tests.
                 }
             },
             default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -226,7 +226,7 @@ public sealed class RedisTransactionTests(ITestOutputHelper output)
             }
             else
             {
-                Thread.Sleep(50);
+                Thread.Sleep(50); // The node is down or not serving, and would refuse retries at once.
             }
         }
     }

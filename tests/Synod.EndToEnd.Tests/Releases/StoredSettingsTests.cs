@@ -24,11 +24,11 @@ public sealed class StoredSettingsTests(ITestOutputHelper output)
         var client = s3.Client(first);
         await TestCluster.WaitAsync(
             "an object is stored", () => S3Cluster.SucceedsAsync(S3Cluster.PutAsync(client, "own", new byte[5000])));
-        Assert.DoesNotContain(s3.Nodes, HasFormat5);
+        Assert.DoesNotContain(s3.Nodes, static node => node.HasFormat5);
 
         await TestCluster.WaitAsync("a public object is stored", () => S3Cluster.SucceedsAsync(client.PutObjectAsync(
             new() { BucketName = S3Cluster.Bucket, Key = "k", ContentBody = "", CannedACL = S3CannedACL.PublicRead })));
-        Assert.All(s3.Nodes, node => Assert.True(HasFormat5(node)));
+        Assert.All(s3.Nodes, node => Assert.True(node.HasFormat5));
 
         await cluster.WaitUntilReadyAsync(first);
         var file = Path.Combine(cluster.TemporaryDirectory, "all.backup");
@@ -38,10 +38,10 @@ public sealed class StoredSettingsTests(ITestOutputHelper output)
         await RunAsync(
             "restore", file, "--name", second.Name, "--data-dir", second.DataDirectory,
             "--initial-cluster", cluster.InitialCluster);
-        Assert.True(HasFormat5(second));
+        Assert.True(second.HasFormat5);
 
         await RunAsync("recover", "--from-node", first.DataDirectory, "--peer-url", first.PeerUrl, "--yes");
-        Assert.True(HasFormat5(first));
+        Assert.True(first.HasFormat5);
 
         s3.Start(first);
         await cluster.WaitUntilReadyAsync(first);
@@ -51,7 +51,7 @@ public sealed class StoredSettingsTests(ITestOutputHelper output)
         s3.Start(added, "--initial-cluster-state", "existing");
         await added.WaitForLineAsync("This node has all chunks");
         await cluster.WaitUntilReadyAsync(added);
-        Assert.True(HasFormat5(added));
+        Assert.True(added.HasFormat5);
     }
 
     /// <summary>The second archive has settings in format 4, and gets format 5 at its start.</summary>
@@ -74,12 +74,8 @@ public sealed class StoredSettingsTests(ITestOutputHelper output)
         Assert.Contains("<AllowedOrigin>*</AllowedOrigin>", await SendAsync(HttpMethod.Get, "bucket?cors"));
         Assert.Contains("AllUsers", await SendAsync(HttpMethod.Get, "bucket/key?acl"));
         Assert.Equal("content", await SendAsync(HttpMethod.Get, "bucket/key"));
-        await TestCluster.WaitAsync("the format is 5", () => Task.FromResult(HasFormat5(cluster.Nodes[0])));
+        await TestCluster.WaitAsync("the format is 5", () => Task.FromResult(cluster.Nodes[0].HasFormat5));
     }
-
-    private static bool HasFormat5(NodeUnderTest node) =>
-        File.ReadLines(Path.Combine(node.DataDirectory, "identity-copy")).First()
-            .EndsWith("format 5", StringComparison.Ordinal);
 
     private static async Task<CommandResult> SynodAsync(params string[] arguments) =>
         await RunningCommand.RunAsync(await SynodExecutable.PathAsync(), arguments);

@@ -38,9 +38,7 @@ public sealed class StoredTransactionTests(ITestOutputHelper output) : IDisposab
         using var http = new HttpClient();
         Assert.Matches("synod_register_recoveries_total [1-9]",
             await http.GetStringAsync(cluster.Nodes[0].ClientUrl + "/metrics"));
-        var identity = Path.Combine(cluster.Nodes[0].DataDirectory, "identity");
-        await TestCluster.WaitAsync("the directory has format 5", () =>
-            Task.FromResult(File.ReadLines(identity).First().EndsWith("format 5", StringComparison.Ordinal)));
+        await TestCluster.WaitAsync("the directory has format 5", () => Task.FromResult(cluster.Nodes[0].HasFormat5));
     }
 
     private async Task<TestCluster> StartAsync(Action<string> prepare)
