@@ -149,6 +149,7 @@ public sealed class DirectBodyTests
     }
 
     [Fact]
+    [Checklist("30")]
     public void Many_busy_watches_delay_the_other_streams_by_one_turn_and_take_turns_themselves()
     {
         const int Watches = 100;

@@ -46,6 +46,37 @@ public sealed class StoredPackTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_backup_has_the_packed_objects()
+    {
+        await using var s3 = new S3Cluster();
+        await s3.StartAsync(output, 1);
+        var (node, file) = (s3.Nodes[0], Path.Combine(s3.Cluster.TemporaryDirectory, "all.backup"));
+        var client = s3.Client(node);
+        var count = await PutUntilPackedAsync(
+            s3.Nodes, number => S3Cluster.PutAsync(client, $"{number}", ContentOf(number)));
+        await s3.Cluster.WaitUntilReadyAsync(node);
+        await RunAsync("backup", file, "--endpoints", node.ClientUrl);
+        await node.KillAsync();
+        node.Wipe();
+        await RunAsync(
+            "restore", file, "--name", node.Name, "--data-dir", node.DataDirectory,
+            "--initial-cluster", s3.Cluster.InitialCluster);
+        s3.Start(node);
+        await s3.WaitUntilServingAsync();
+        client = s3.Client(node);
+        for (var number = 0; number < count; number++)
+        {
+            Assert.Equal(ContentOf(number), await S3Cluster.GetAsync(client, $"{number}"));
+        }
+
+        static async Task RunAsync(params string[] arguments)
+        {
+            var result = await RunningCommand.RunAsync(await SynodExecutable.PathAsync(), arguments);
+            Assert.True(result.ExitCode == 0, result.Everything);
+        }
+    }
+
+    [Fact]
     public async Task A_kept_directory_with_packs_opens()
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri(_url) };

@@ -48,6 +48,7 @@ public sealed class ChunkPackTests : IDisposable
     [InlineData(300, 100, 3)]
     [InlineData(16, ChunkPack.ChunkBytesMax, 2)]
     [InlineData(3, ChunkPack.ChunkBytesMax + 1, 0)]
+    [Checklist("30")]
     public async Task Packs_keep_their_limits(int count, int length, int packs)
     {
         var chunks = NewChunks(count, length);
@@ -58,6 +59,7 @@ public sealed class ChunkPackTests : IDisposable
     }
 
     [Fact]
+    [Checklist("46")]
     public async Task No_pack_is_written_before_the_format_allows_it()
     {
         _allowsPacks = false;
@@ -83,6 +85,7 @@ public sealed class ChunkPackTests : IDisposable
     }
 
     [Fact]
+    [Checklist("10")]
     public async Task A_failed_write_is_not_acknowledged()
     {
         var chunks = NewChunks(3);
@@ -107,6 +110,7 @@ public sealed class ChunkPackTests : IDisposable
     }
 
     [Fact]
+    [Checklist("11")]
     public async Task One_damaged_byte_costs_one_chunk_and_a_cut_only_those_behind_it()
     {
         var chunks = NewChunks(3, 8);
@@ -136,6 +140,7 @@ public sealed class ChunkPackTests : IDisposable
     }
 
     [Fact]
+    [Checklist("11")]
     public async Task A_damaged_chunk_is_not_confirmed_even_after_a_rewrite_and_a_good_copy_replaces_it()
     {
         var chunks = NewChunks(3);
@@ -169,6 +174,7 @@ public sealed class ChunkPackTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
+    [Checklist("11")]
     public async Task A_deleted_damaged_copy_does_not_displace_a_later_good_one(int loadedLast)
     {
         _disk.Dispose();
