@@ -27,6 +27,8 @@ public sealed class ClientTlsTests(ITestOutputHelper output)
         Assert.False(await IsServedAsync(secured.CertificateOf("expired")));
         await SecuredCluster.SynodAsync($"certs revoke bob --directory {files}");
         await TestCluster.WaitAsync("bob is refused", async () => !await IsServedAsync(secured.CertificateOf("bob")));
+        // That request can have been cut off after its handshake, which does not count as a refusal.
+        Assert.False(await IsServedAsync(secured.CertificateOf("bob")));
         await TestCluster.WaitAsync("the refusals are counted", async () =>
             await secured.Cluster.MetricAsync(secured.First, "synod_tls_refused_total") >= 4);
         Assert.Contains("remote certificate is invalid", await SecuredCluster.SynodAsync(
