@@ -203,6 +203,21 @@ public sealed class RedisTransactionTests(ITestOutputHelper output)
     private static long TotalOf(string values) => values.Trim('[', ']').Split(", ")
         .Sum(static value => value == "nil" ? 0 : long.Parse(value.Trim('"'), CultureInfo.InvariantCulture));
 
+    [Fact]
+    public async Task Scans_beside_transactions_do_not_stop_a_single_node()
+    {
+        await using var cluster = await TestCluster.StartAsync(output, 1, FlagsOf("1"));
+        Assert.Equal("+OK", await AskAsync(cluster.Nodes[0], "MSET", "a", "0", "b", "0"));
+        var load = RunningCommand.RunAsync("redis-cli", $"-p {_port} -r 1500 mset a 1 b 1".Split(' '));
+        do
+        {
+            var scans = await RunningCommand.RunAsync("redis-cli", $"-p {_port} -r 500 dbsize".Split(' '));
+            Assert.Equal(["2"], scans.Everything.Trim().Split('\n').Distinct());
+        }
+        while (!load.IsCompleted);
+        Assert.Equal(["OK"], (await load).Everything.Trim().Split('\n').Distinct());
+    }
+
     private string[] FlagsOf(string number) => ["--listen-redis-urls", $"redis://127.0.0.{number}:{_port}"];
 
     /// <summary>Moves money and counts that in the key with the node's name. It checks the total in between.</summary>

@@ -73,7 +73,11 @@ internal sealed class ScanExchange
             {
                 scan.IsMerged = true;
                 Merge(scan);
-                EndIfComplete(scan);
+                // On a single node, the reads of the merge can end at once, and the last one has then ended the scan.
+                if (_attempts.Find(ticket) is not null)
+                {
+                    EndIfComplete(scan);
+                }
             }
         }
     }
