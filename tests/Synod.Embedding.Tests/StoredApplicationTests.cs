@@ -8,33 +8,48 @@ public sealed class StoredApplicationTests : IDisposable
     private const int Commands = 100;
     private const long Total = Commands * (Commands + 1) / 2;
 
+    /// <summary>So many values of a megabyte give a directory format 5.</summary>
+    private const int LongValues = 20;
+
+    private static readonly string s_longValue = new('x', 1_000_000);
+
     private readonly string _directory = Directory.CreateTempSubdirectory("synod-stored-").FullName;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Theory]
     [InlineData(4)]
+    [InlineData(5)]
     public async Task Every_member_has_the_state_machine_and_the_keys_and_takes_commands(int format)
     {
         var archive = Release.PathOf($"format-{format}-application.tar.br");
         if (Release.IsRecording && !File.Exists(archive))
         {
-            await RecordAsync(archive);
+            await RecordAsync(archive, format);
         }
         DirectoryArchive.Unpack(archive, _directory);
-        await RunAsync(_directory, async nodes =>
+        await RunAsync(_directory, format, async nodes =>
         {
             foreach (var node in nodes)
             {
                 Assert.Equal(Total, await node.StateMachine<Counter>("counter").ReadAsync(counter => counter.Total));
                 Assert.Equal("hello", $"{(await node.Client.Keys.GetAsync("greeting"))?.Value}");
+                if (format > 4)
+                {
+                    Assert.Equal(s_longValue, $"{(await node.Client.Keys.GetAsync("long/0"))?.Value}");
+                    await StoredBills.AssertWholeAsync(node.StateMachine<StoredBills>("bills"));
+                }
+            }
+            if (format > 4)
+            {
+                await StoredBills.AssertContinuesAsync(nodes[1].StateMachine<StoredBills>("bills"));
             }
             (await nodes[0].StateMachine<Counter>("counter").ExecuteAsync(Counter.Add(1))).EnsureDone();
             Assert.Equal(Total + 1, await nodes[2].StateMachine<Counter>("counter").ReadAsync(counter => counter.Total));
         });
     }
 
-    private static async Task RunAsync(string directory, Func<SynodNode[], Task> use)
+    private static async Task RunAsync(string directory, int format, Func<SynodNode[], Task> use)
     {
         var nodes = await Task.WhenAll(Enumerable.Range(1, 3).Select(number =>
         {
@@ -45,7 +60,15 @@ public sealed class StoredApplicationTests : IDisposable
                 RequestTimeout = TimeSpan.FromMinutes(1),
                 StartTimeout = TimeSpan.FromMinutes(2),
             }.AddStateMachine<Counter>("counter");
-            options.StateMachines[0] = options.StateMachines[0] with { Snapshots = new() { EveryDecrees = 30, JournalPerSnapshotMin = 0 } };
+            if (format > 4)
+            {
+                options.AddStateMachine<StoredBills>("bills");
+            }
+            for (var i = 0; i < options.StateMachines.Count; i++)
+            {
+                options.StateMachines[i] =
+                    options.StateMachines[i] with { Snapshots = new() { EveryDecrees = 30, JournalPerSnapshotMin = 0 } };
+            }
             // The addresses of the members are part of the cluster's identity.
             Enumerable.Range(1, 3).ToList().ForEach(member => options.Members[$"n{member}"] = $"http://127.181.9.{member}:2380");
             return SynodNode.StartAsync(options);
@@ -60,16 +83,23 @@ public sealed class StoredApplicationTests : IDisposable
         }
     }
 
-    private async Task RecordAsync(string archive)
+    private async Task RecordAsync(string archive, int format)
     {
         var directory = Path.Combine(_directory, "recorded");
-        await RunAsync(directory, async nodes =>
+        await RunAsync(directory, format, async nodes =>
         {
             (await nodes[0].Client.Keys.PutAsync("greeting", "hello")).EnsureDone();
             for (var i = 1; i <= Commands; i++)
             {
                 (await nodes[i % 3].StateMachine<Counter>("counter").ExecuteAsync(Counter.Add(i))).EnsureDone();
             }
+            await StoredBills.WriteAsync(nodes[0].StateMachine<StoredBills>("bills"));
+            for (var i = 0; i < LongValues; i++)
+            {
+                (await nodes[0].Client.Keys.PutAsync($"long/{i}", s_longValue)).EnsureDone();
+            }
+            await Waiting.UntilAsync(() => Task.FromResult(File.ReadLines(Path.Combine(directory, "n1", "identity"))
+                .First().EndsWith($" {format}", StringComparison.Ordinal)));
         });
         DirectoryArchive.Pack(directory, archive);
     }

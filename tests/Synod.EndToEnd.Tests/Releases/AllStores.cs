@@ -5,13 +5,16 @@ using Synod.Objects.Client;
 namespace Synod.EndToEnd.Tests.Releases;
 
 /// <summary>Clients for every store of a server. Node n serves them on 127.0.0.n.</summary>
-internal sealed class AllStores : IDisposable
+/// <param name="hasTree">Whether the nodes also serve ZooKeeper, which the release 0.1.0 cannot.</param>
+internal sealed class AllStores(bool hasTree = false) : IDisposable
 {
-    private readonly int _port = TestPorts.Take(3);
+    private readonly int _port = TestPorts.Take(4);
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TestCluster.Patience };
 
     /// <summary>The flags for <see cref="TestCluster.StartAsync(Xunit.Abstractions.ITestOutputHelper, int, string[])"/>.</summary>
     public string[] Flags => FlagsOf(TestCluster.NodeNumber);
+
+    public bool HasTree => hasTree;
 
     public string[] FlagsOf(NodeUnderTest node) => FlagsOf(node.Name[1..]);
 
@@ -45,6 +48,15 @@ internal sealed class AllStores : IDisposable
     public ObjectStore<Notes> Zodb(NodeUnderTest node, TimeSpan timeout) =>
         ObjectStore.Connect<Notes>(ZeoAddressOf(node), options: new ObjectStoreOptions { Timeout = timeout });
 
+    /// <summary>Runs Python statements, in which <c>zk</c> is a connected client of kazoo.</summary>
+    public Task<CommandResult> KazooAsync(NodeUnderTest node, string statements, int connectSeconds = 120) =>
+        RunningCommand.RunAsync("/usr/bin/python3", "-c", $"""
+            from kazoo.client import KazooClient
+            zk = KazooClient("{HostOf(node)}:{_port + 3}", timeout=40)
+            zk.start({connectSeconds})
+            {statements}
+            """);
+
     public void Dispose() => _http.Dispose();
 
     private static string HostOf(NodeUnderTest node) => $"127.0.0.{node.Name[1..]}";
@@ -54,6 +66,7 @@ internal sealed class AllStores : IDisposable
         "--listen-redis-urls", $"redis://127.0.0.{number}:{_port}",
         "--listen-s3-urls", $"http://127.0.0.{number}:{_port + 1}",
         "--listen-zeo-urls", $"zeo://127.0.0.{number}:{_port + 2}",
+        .. hasTree ? ["--listen-zookeeper-urls", $"zookeeper://127.0.0.{number}:{_port + 3}"] : Array.Empty<string>(),
     ];
 }
 

@@ -13,11 +13,12 @@ public sealed class ReleasedRoutesTests(ITestOutputHelper output)
     [Fact]
     public async Task Every_route_metric_and_Redis_command_still_exists()
     {
-        using var stores = new AllStores();
+        using var stores = new AllStores(hasTree: true);
         await using var cluster = await TestCluster.StartAsync(output, 3, stores.Flags);
         await stores.WaitUntilServingAsync(cluster.Nodes);
         var node = await cluster.LeaderAsync();
         await cluster.PutEventuallyAsync("key", "value", node);
+        Assert.Equal(0, (await stores.KazooAsync(node, "zk.create('/node')")).ExitCode);
 
         var metrics = (await cluster.GetTextAsync(node, "/metrics")).Split('\n')
             .Where(line => line.StartsWith("# TYPE ", StringComparison.Ordinal)).Select(line => line.Split(' ', 3)[2]);

@@ -15,17 +15,20 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
 {
     private const int WritesPerStep = 5;
 
+    /// <summary>The release 0.1.0, which has no tree, no transactions of registers and no files of values.</summary>
+    private const string First = "9eebabd3";
+
     private readonly ConcurrentQueue<(string Store, NodeUnderTest Node, string Name)> _acknowledged = new();
     private volatile bool _isOver;
 
-    public static TheoryData<string> Releases => ["9eebabd3"];
+    public static TheoryData<string> Releases => [First, "f150dd30"];
 
     [Theory]
     [MemberData(nameof(Releases))]
     public async Task Every_store_takes_writes_in_every_mixture_and_loses_none(string commit)
     {
         var old = Path.Combine(await BuildAsync(commit, "src/Synod.Server"), "synod");
-        using var clients = new AllStores();
+        using var clients = new AllStores(hasTree: commit != First);
         await using var cluster = await TestCluster.StartAsync(
             output, [.. Enumerable.Repeat(NodePlace.Here, 3)],
             created => Task.Run(() => created.Nodes.ToList().ForEach(node => node.Executable = old)), clients.Flags);
@@ -69,7 +72,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     public async Task Members_that_are_upgraded_with_empty_disks_and_without_flags_keep_every_store(string commit)
     {
         var old = Path.Combine(await BuildAsync(commit, "src/Synod.Server"), "synod");
-        using var clients = new AllStores();
+        using var clients = new AllStores(hasTree: commit != First);
         await using var cluster = await TestCluster.StartAsync(
             output, [.. Enumerable.Repeat(NodePlace.Here, 3)],
             created => Task.Run(() => created.Nodes.ToList().ForEach(node => node.Executable = old)), clients.Flags);
@@ -91,7 +94,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [MemberData(nameof(Releases))]
+    [InlineData(First)]
     public async Task A_request_that_the_release_cannot_store_is_refused_until_all_members_are_upgraded(string commit)
     {
         var old = Path.Combine(await BuildAsync(commit, "src/Synod.Server"), "synod");
@@ -121,7 +124,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     /// <summary>An MSET that names a lock fails. Key by key, it has changed its other key by then.</summary>
     [Checklist("46")]
     [Theory]
-    [MemberData(nameof(Releases))]
+    [InlineData(First)]
     public async Task MSET_runs_key_by_key_only_until_the_last_member_is_upgraded(string commit)
     {
         var old = Path.Combine(await BuildAsync(commit, "src/Synod.Server"), "synod");
@@ -212,7 +215,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [MemberData(nameof(Releases))]
+    [InlineData(First)]
     public async Task Members_with_and_without_files_of_values_refill_each_other(string commit)
     {
         var old = Path.Combine(await BuildAsync(commit, "src/Synod.Server"), "synod");

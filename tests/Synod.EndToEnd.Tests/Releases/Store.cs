@@ -36,7 +36,12 @@ internal sealed record Store(
                 await using var database = clients.Zodb(node, TestCluster.Patience);
                 return await database.ReadAsync(notes => Task.FromResult(notes.Lines.Contains(name)));
             }),
+        .. clients.HasTree ? [TreeOf(clients)] : Array.Empty<Store>(),
     ];
+
+    private static Store TreeOf(AllStores clients) => new("tree",
+        async (node, name) => (await clients.KazooAsync(node, $"zk.create('/{name}')", connectSeconds: 5)).ExitCode == 0,
+        async (node, name) => (await clients.KazooAsync(node, $"zk.sync('/'); zk.get('/{name}')")).ExitCode == 0);
 
     /// <summary>Long enough to be stored in a chunk.</summary>
     private static string ContentOf(string name) => name.PadRight(100_000);

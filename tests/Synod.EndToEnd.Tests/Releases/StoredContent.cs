@@ -63,6 +63,25 @@ internal sealed class StoredContent(AllStores stores, TestCluster cluster)
         {
             await AddNoteAsync(node, $"note {i}");
         }
+
+        if (stores.HasTree)
+        {
+            // The transaction and the long values need format 5. The session stays open.
+            Assert.Equal("OK", await stores.RedisAsync(node, "mset", "pair-a", "1", "pair-b", "2"));
+            for (var i = 0; i < 5; i++)
+            {
+                await cluster.PutEventuallyAsync($"long/{i}", Lines(100 + i), node);
+            }
+            await KazooAsync(node, """
+                from kazoo.security import make_digest_acl, READ_ACL_UNSAFE
+                zk.create("/app/config", b"first", makepath=True)
+                for i in range(120): zk.set("/app/config", b"value %d" % i)
+                for i in range(3): zk.create("/app/queue/item-", b"", sequence=True, makepath=True)
+                zk.delete("/app/queue/item-0000000001")
+                zk.create("/app/guarded", b"text", [make_digest_acl("owner", "secret", all=True), *READ_ACL_UNSAFE])
+                zk.create("/present", b"", ephemeral=True)
+                """);
+        }
     }
 
     public async Task WriteMoreAsync(NodeUnderTest node)
@@ -70,15 +89,22 @@ internal sealed class StoredContent(AllStores stores, TestCluster cluster)
         Assert.Equal("OK", await stores.RedisAsync(node, "set", "late", "yes"));
         await S3Async(node, "PUT", "plain/late", Lines(20_000));
         await AddNoteAsync(node, "late");
+        if (stores.HasTree)
+        {
+            await KazooAsync(node, "zk.create('/app/late', b'yes')");
+        }
     }
 
-    public async Task<string> ReadAsync(NodeUnderTest node)
+    /// <param name="node">The node that answers.</param>
+    /// <param name="withHistory">Whether to read the revision and older values, which a restore does not keep.</param>
+    public async Task<string> ReadAsync(NodeUnderTest node, bool withHistory = true)
     {
         var text = new StringBuilder();
-        foreach (var words in (string[])["get --from-key a", $"get --from-key a --rev {CompactedRevision}"])
+        string[] gets = ["get --from-key a", $"get --from-key a --rev {CompactedRevision}"];
+        foreach (var words in withHistory ? gets : gets[..1])
         {
             var answer = JsonNode.Parse(await EtcdctlAsync(node, words + " -w json"))!;
-            Add(words, $"{answer["header"]!["revision"]} {answer["kvs"]!.ToJsonString()}");
+            Add(words, $"{(withHistory ? answer["header"]!["revision"] : null)} {answer["kvs"]!.ToJsonString()}");
         }
         var lease = (await EtcdctlAsync(node, "lease list")).Split('\n')[1];
         var life = JsonNode.Parse(await EtcdctlAsync(node, $"lease timetolive {lease} --keys -w json"))!;
@@ -116,6 +142,20 @@ internal sealed class StoredContent(AllStores stores, TestCluster cluster)
         Assert.True(export.ExitCode == 0, export.Everything);
         Add("zodb", Sum(await File.ReadAllBytesAsync(file)));
         directory.Delete(recursive: true);
+
+        if (stores.HasTree)
+        {
+            Add("pair", await stores.RedisAsync(node, "mget", "pair-a", "pair-b"));
+            Add("tree", await KazooAsync(node, """
+                zk.add_auth("digest", "owner:secret")
+                zk.sync("/")
+                paths = ["/app"]
+                for path in paths:
+                    (data, stat), acls = zk.get(path), zk.get_acls(path)[0]
+                    print(path, data, *stat, *[(acl.perms, acl.id.id) for acl in acls])
+                    paths += [f"{path}/{child}" for child in sorted(zk.get_children(path))]
+                """));
+        }
         return text.ToString();
 
         void Add(string what, string answer) => text.Append(what).Append(": ").Append(answer.ReplaceLineEndings(" ")).Append('\n');
@@ -133,6 +173,14 @@ internal sealed class StoredContent(AllStores stores, TestCluster cluster)
         Assert.Equal(Lines(20_000), await S3Async(node, "GET", "plain/unfinished"));
 
         Assert.Equal(32, await AddNoteAsync(node, "new"));
+
+        if (stores.HasTree)
+        {
+            Assert.Equal("/app/queue/item-0000000003 True", await KazooAsync(node, """
+                path, stat = zk.create("/app/queue/item-", sequence=True, include_data=True)
+                print(path, stat.czxid > zk.exists("/app/late").czxid)
+                """));
+        }
 
         await EtcdctlAsync(node, "auth enable");
         await EtcdctlAsync(node, "put key/0 new --user root:first");
@@ -153,6 +201,13 @@ internal sealed class StoredContent(AllStores stores, TestCluster cluster)
     {
         var result = await RunningCommand.EtcdctlAsync(node.ClientUrl, [.. words.Split(' '), "--command-timeout", "60s"]);
         Assert.True(result.ExitCode == 0, $"{words}: {result.Everything}");
+        return result.Output.Trim();
+    }
+
+    private async Task<string> KazooAsync(NodeUnderTest node, string statements)
+    {
+        var result = await stores.KazooAsync(node, statements);
+        Assert.True(result.ExitCode == 0, result.Everything);
         return result.Output.Trim();
     }
 

@@ -4,9 +4,11 @@ namespace Synod.EndToEnd.Tests.Releases;
 
 /// <summary>The data directories of three servers of a release open, and every store answers as that release did.</summary>
 /// <remarks>The members were killed. n3 was killed earlier, so it lacks the last changes of every store.</remarks>
-public sealed class StoredServerTests(ITestOutputHelper output) : IDisposable
+public sealed class StoredServerTests(ITestOutputHelper output)
 {
     private const string Answers = "answers.txt";
+    private const string Backup = "all.backup";
+    private const string BackupAnswers = "backup-answers.txt";
 
     private static readonly string[] s_often = ["--snapshot-count", "100"];
 
@@ -14,48 +16,88 @@ public sealed class StoredServerTests(ITestOutputHelper output) : IDisposable
     private static readonly NodePlace[] s_places =
         [.. Enumerable.Range(1, 3).Select(i => new NodePlace("127.0.0.1", $"127.181.8.{i}", []) { PeerPort = 2380 })];
 
-    private readonly AllStores _stores = new();
-
-    public void Dispose() => _stores.Dispose();
-
     [Theory]
     [InlineData(4)]
+    [InlineData(5)]
     public async Task Every_store_has_its_content_on_every_member_and_takes_changes(int format)
     {
-        var archive = Release.PathOf($"format-{format}-servers.tar.br");
-        if (Release.IsRecording && !File.Exists(archive))
+        using var stores = new AllStores(hasTree: format > 4);
+        var archive = await ArchiveAsync(stores, format);
+        await using var cluster = await StartAsync(stores, s_places, created =>
         {
-            await RecordAsync(archive);
-        }
-        await using var cluster = await StartAsync(directory => DirectoryArchive.Unpack(archive, directory));
-        var content = new StoredContent(_stores, cluster);
+            DirectoryArchive.Unpack(archive, created.TemporaryDirectory);
+            return Task.CompletedTask;
+        });
+        var content = new StoredContent(stores, cluster);
         var expected = await File.ReadAllTextAsync(Path.Combine(cluster.TemporaryDirectory, Answers));
-        foreach (var answers in await Task.WhenAll(cluster.Nodes.Select(content.ReadAsync)))
+        foreach (var answers in await Task.WhenAll(cluster.Nodes.Select(node => content.ReadAsync(node))))
         {
             Assert.Equal(expected, answers);
         }
         await content.AssertContinuesAsync(cluster.Nodes[2]);
     }
 
-    private async Task<TestCluster> StartAsync(Action<string> prepare)
+    [Theory]
+    [InlineData(5)]
+    public async Task The_backup_of_these_servers_is_restored_with_the_same_content(int format)
     {
-        var cluster = await TestCluster.StartAsync(
-            output, s_places, created => Task.Run(() => prepare(created.TemporaryDirectory)), [.. _stores.Flags, .. s_often]);
-        await _stores.WaitUntilServingAsync(cluster.Nodes);
+        using var stores = new AllStores(hasTree: true);
+        var archive = await ArchiveAsync(stores, format);
+        await using var cluster = await StartAsync(stores, s_places[..1], async created =>
+        {
+            var node = created.Nodes[0];
+            DirectoryArchive.Unpack(archive, created.TemporaryDirectory);
+            node.Wipe();
+            await RunAsync(
+                "restore", Path.Combine(created.TemporaryDirectory, Backup), "--name", node.Name,
+                "--data-dir", node.DataDirectory, "--initial-cluster", created.InitialCluster);
+        });
+        var content = new StoredContent(stores, cluster);
+        Assert.Equal(
+            await File.ReadAllTextAsync(Path.Combine(cluster.TemporaryDirectory, BackupAnswers)),
+            await content.ReadAsync(cluster.Nodes[0], withHistory: false));
+        await content.AssertContinuesAsync(cluster.Nodes[0]);
+    }
+
+    private static async Task RunAsync(params string[] arguments)
+    {
+        var run = await RunningCommand.RunAsync(await SynodExecutable.PathAsync(), arguments);
+        Assert.True(run.ExitCode == 0, run.Everything);
+    }
+
+    private async Task<TestCluster> StartAsync(AllStores stores, NodePlace[] places, Func<TestCluster, Task> prepare)
+    {
+        var cluster = await TestCluster.StartAsync(output, places, prepare, [.. stores.Flags, .. s_often]);
+        await stores.WaitUntilServingAsync(cluster.Nodes);
         return cluster;
     }
 
-    private async Task RecordAsync(string archive)
+    private async Task<string> ArchiveAsync(AllStores stores, int format)
     {
-        await using var cluster = await StartAsync(static _ => { });
-        var content = new StoredContent(_stores, cluster);
-        await content.WriteAsync(cluster.Nodes[0]);
+        var archive = Release.PathOf($"format-{format}-servers.tar.br");
+        if (Release.IsRecording && !File.Exists(archive))
+        {
+            await RecordAsync(stores, format, archive);
+        }
+        return archive;
+    }
+
+    private async Task RecordAsync(AllStores stores, int format, string archive)
+    {
+        await using var cluster = await StartAsync(stores, s_places, static _ => Task.CompletedTask);
+        var (content, first) = (new StoredContent(stores, cluster), cluster.Nodes[0]);
+        await content.WriteAsync(first);
         await cluster.Nodes[2].KillAsync();
         await cluster.PutEventuallyAsync("late", "n3 lacks it", cluster.Nodes[1]);
         await content.WriteMoreAsync(cluster.Nodes[1]);
-        await File.WriteAllTextAsync(
-            Path.Combine(cluster.TemporaryDirectory, Answers), await content.ReadAsync(cluster.Nodes[0]));
+        await File.WriteAllTextAsync(PathOf(Answers), await content.ReadAsync(first));
+        await File.WriteAllTextAsync(PathOf(BackupAnswers), await content.ReadAsync(first, withHistory: false));
+        await RunAsync("backup", PathOf(Backup), "--endpoints", first.ClientUrl);
         await Task.WhenAll(cluster.Nodes.Take(2).Select(node => node.KillAsync()));
+        Assert.EndsWith(
+            $" {format}", File.ReadLines(Path.Combine(first.DataDirectory, "identity")).First(), StringComparison.Ordinal);
         DirectoryArchive.Pack(cluster.TemporaryDirectory, archive);
+
+        string PathOf(string name) => Path.Combine(cluster.TemporaryDirectory, name);
     }
 }
