@@ -341,7 +341,7 @@ TRANSACTION_BUGS = [
         (REGISTERS + "Contents/ContentHead.cs", "!HasPayload && TransactionBytes == 0;",
          "!HasPayload && (TransactionBytes == 0 || BUG);")]),
     ("transaction: lists not read", "a recovery forgets a commit record without reading its lists of keys", [
-        (REGISTERS + "Transactions/RunningRecovery.cs", "_awaited == 0 && _lists", "!BUG && _awaited == 0 && _lists")]),
+        (STEPS + "RecoveryCoordinator.cs", "Awaited == 0 && _lists", "!BUG && Awaited == 0 && _lists")]),
     ("transaction: scan ignores intents", "a scan does not read a register with an intent", [
         (REGISTERS + "Scans/ScanExchange.cs", "|= entry.IsUnfinished;", "|= entry.IsUnfinished && !BUG;")]),
 ]

@@ -75,6 +75,9 @@ public sealed class TransactionCoordinator
     private int _awaited;
     private bool _hasFailed;
 
+    /// <summary>The steps for the lists of keys that are not sent yet: a Lock and a Stage for each.</summary>
+    private int _listSteps;
+
     /// <summary>Begins a transaction over this many registers.</summary>
     public TransactionCoordinator(int registers)
     {
@@ -92,9 +95,9 @@ public sealed class TransactionCoordinator
     public int Awaited => _awaited;
 
     /// <summary>
-    /// Whether a register has a staged write. The commit record must name all of them but the primary.
+    /// Whether a register has or gets a staged write. The commit record must name all of them but the primary.
     /// </summary>
-    public bool Writes(int register) => _holds[register] == Hold.Staged;
+    public bool Writes(int register) => _holds[register] >= Hold.ToStage;
 
     /// <summary>Takes the next step to send. The host answers each one once, with <see cref="Take"/>.</summary>
     /// <returns>False if the coordinator waits for answers or for its host, or has ended.</returns>
@@ -114,6 +117,13 @@ public sealed class TransactionCoordinator
             if (_awaited > 0)
             {
                 break;
+            }
+            if (Phase == CoordinatorPhase.Staging && !_hasFailed && _listSteps > 0)
+            {
+                (_listSteps, _awaited) = (_listSteps - 1, 1);
+                kind = _listSteps % 2 == 1 ? StepKind.Lock : StepKind.Stage;
+                register = _holds.Length + (_listSteps / 2);
+                return true;
             }
             Advance();
         }
@@ -143,7 +153,7 @@ public sealed class TransactionCoordinator
             case (CoordinatorPhase.Yielding, StepAnswer.Done):
                 _holds[register] = Hold.Free;
                 break;
-            case (CoordinatorPhase.Staging, StepAnswer.Done):
+            case (CoordinatorPhase.Staging, StepAnswer.Done) when register < _holds.Length:
                 _holds[register] = Hold.Staged;
                 break;
             case (CoordinatorPhase.Committing, StepAnswer.Done):
@@ -175,12 +185,23 @@ public sealed class TransactionCoordinator
         Begin(commits ? CoordinatorPhase.Staging : CoordinatorPhase.Releasing);
     }
 
+    /// <summary>
+    /// While all registers are held: the keys are too long for a commit record, so it names lists of them. Each list is
+    /// staged in a register of its own, numbered after the others. These get neither an Apply nor a Release. Only a
+    /// recovery releases them, when the record is gone or can never exist.
+    /// </summary>
+    internal void StageLists(int count)
+    {
+        Check.That(Phase == CoordinatorPhase.Locked);
+        _listSteps = 2 * count;
+    }
+
     /// <summary>Writes the state as canonical bytes, for the explorer.</summary>
     public void WriteState(StateWriter writer)
     {
         ArgumentNullException.ThrowIfNull(writer);
         Array.ForEach(_holds, hold => writer.WriteByte((byte)hold));
-        foreach (var number in (ReadOnlySpan<int>)[(int)Phase, (int)Outcome, _busy, _cursor, _awaited])
+        foreach (var number in (ReadOnlySpan<int>)[(int)Phase, (int)Outcome, _busy, _cursor, _awaited, _listSteps])
         {
             writer.WriteNumber((ulong)number);
         }
@@ -196,7 +217,7 @@ public sealed class TransactionCoordinator
         }
         (Phase, Outcome) = ((CoordinatorPhase)reader.ReadNumber(), (TransactionOutcome)reader.ReadNumber());
         (_busy, _cursor, _awaited) = ((int)reader.ReadNumber(), (int)reader.ReadNumber(), (int)reader.ReadNumber());
-        _hasFailed = reader.ReadBool();
+        (_listSteps, _hasFailed) = ((int)reader.ReadNumber(), reader.ReadBool());
     }
 
     private StepKind? StepFor(int register) => Phase switch

@@ -12,7 +12,10 @@ public enum RecoveryPhase : byte
     /// <summary>A Forget goes to the primary register.</summary>
     Forgetting,
 
-    /// <summary>A Release goes to the register in which the intent was found.</summary>
+    /// <summary>
+    /// A Release goes to each register in which an intent was found before the primary was asked. An intent that is
+    /// found later needs a new recovery, because the question may have preceded the Lock of the primary.
+    /// </summary>
     Releasing,
 
     /// <summary>The recovery is complete, or must be repeated later.</summary>
@@ -41,8 +44,8 @@ public static class TransactionRecovery
         (RecoveryPhase.Deciding, StepAnswer.Committed) => RecoveryPhase.Applying,
         (RecoveryPhase.Applying, StepAnswer.Done) => RecoveryPhase.Forgetting,
 
-        // The primary was locked first, and has neither intent nor record now. So the transaction cannot commit any
-        // more, or all its writes are applied. In both cases no staged write is lost.
+        // Any other intent shows that the primary was locked before, and it has neither intent nor record now. So the
+        // transaction cannot commit any more, or all its writes are applied. In both cases no staged write is lost.
         (RecoveryPhase.Deciding or RecoveryPhase.Forgetting, StepAnswer.Done) => RecoveryPhase.Releasing,
         _ => RecoveryPhase.Ended,
     };

@@ -64,6 +64,18 @@ public readonly struct TransactionState
         return null;
     }
 
+    /// <summary>The staged write of a transaction, with which the host answers an Inspect.</summary>
+    internal Value? WriteOf(Ballot transaction) => Intent?.Transaction == transaction ? Intent.Value.Write : null;
+
+    /// <summary>Whether a read that has found this chosen state must wait for the end of its intent.</summary>
+    /// <param name="awaited">
+    /// The transaction that the read has waited for, or null. Any other intent has come while the read waited, and the
+    /// content was current just before it. Without this rule, a series of transactions could starve the read.
+    /// </param>
+    /// <param name="hasExpired">Whether only the intent keeps the content from expiring.</param>
+    internal bool BlocksRead(Ballot? awaited, bool hasExpired) =>
+        Intent is { } intent && (IsInDoubt || hasExpired) && (awaited ?? intent.Transaction) == intent.Transaction;
+
     /// <summary>Computes the effect of a step.</summary>
     /// <param name="step">The step.</param>
     /// <param name="next">The next state.</param>

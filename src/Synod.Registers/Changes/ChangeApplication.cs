@@ -302,7 +302,7 @@ internal sealed class ChangeApplication(
         }
         else if (step.Kind == StepKind.Inspect)
         {
-            var list = state.Intent is { Write: { } own } intent && intent.Transaction == step.Transaction
+            var list = state.WriteOf(step.Transaction) is { } own
                 && TransactionCodec.TryRead(own, out var inspected, out _) ? inspected.Payload : null;
             change.Outcome = TransactionCodec.Encode(new StepReply(StepAnswer.Done, Data: list.GetValueOrDefault()));
             change.Status = ChangeStatus.Done;

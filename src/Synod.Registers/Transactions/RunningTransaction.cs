@@ -17,6 +17,7 @@ internal sealed class RunningTransaction : StepOwner
     private readonly ReadOnlyMemory<byte>[] _outcomes;
     private IReadOnlyList<ChangeResult>? _results;
     private StateReads? _reads;
+    private KeyLists? _lists;
     private RegisterFailure? _failure;
     private bool _isDeclined;
     private bool _hasAnswered;
@@ -31,6 +32,8 @@ internal sealed class RunningTransaction : StepOwner
     public Ballot Id { get; }
 
     public TransactionRequest Request => _client.Request;
+
+    private Value Primary => new(Request.Keys[Request.Order[0]]);
 
     public override void Take(RegisterRequest ended)
     {
@@ -64,14 +67,10 @@ internal sealed class RunningTransaction : StepOwner
             while (_coordinator.Awaited < TransactionExchange.RequestsInFlightMax
                 && _coordinator.TryNext(out var kind, out var register))
             {
-                if (kind == StepKind.Commit)
-                {
-                    Commit();
-                }
-                else
-                {
-                    Send(kind, register);
-                }
+                _client.MayHaveCommitted |= kind == StepKind.Commit;
+                _exchange.Send(
+                    register < Request.Keys.Count ? StepOf(kind, register) : ListStepOf(kind, register),
+                    kind is StepKind.Lock or StepKind.Stage ? _client.Deadline : null);
             }
         }
         while (_coordinator.Phase == CoordinatorPhase.Locked && TryDecide());
@@ -86,52 +85,35 @@ internal sealed class RunningTransaction : StepOwner
         }
     }
 
-    private void Send(StepKind kind, int register, Value? record = null)
+    private StepRequest StepOf(StepKind kind, int register)
     {
         var index = Request.Order[register];
         var step = kind switch
         {
             StepKind.Lock => new TransactionStep(
-                kind, Id, register == 0 ? default(Value?) : new Value(Request.Keys[Request.Order[0]]),
+                kind, Id, register == 0 ? default(Value?) : Primary,
                 Request is ChangesRequest request ? new Value(request.Changes[index]) : default(Value?)),
             StepKind.Stage => new TransactionStep(
                 kind, Id, Data: TransactionCodec.Encode(_results![index], _versions[index])),
-            _ => new TransactionStep(kind, Id, Data: record),
+            StepKind.Commit => new TransactionStep(kind, Id, Data: _lists!.Record),
+            _ => new TransactionStep(kind, Id),
         };
-        _client.MayHaveCommitted |= kind == StepKind.Commit;
         var waits = Request.Waits && _coordinator.Phase == CoordinatorPhase.Waiting;
-        _exchange.Send(
-            new StepRequest(_exchange, this, Request.Keys[index], step, waits) { Register = register },
-            kind is StepKind.Lock or StepKind.Stage ? _client.Deadline : null);
+        return new StepRequest(_exchange, this, Request.Keys[index], step, waits) { Register = register };
     }
 
-    private void Commit()
+    /// <summary>The <see cref="IntentReserve"/> has counted the memory of the lists.</summary>
+    private StepRequest ListStepOf(StepKind kind, int register)
     {
-        var parts = TransactionCodec.EncodeKeys(
-            Request.Order.Where((_, register) => register > 0 && _coordinator.Writes(register))
-                .Select(index => Request.Keys[index]),
-            _exchange.Options.RecordKeyBytesMax);
-        if (parts.Count > 1)
+        var list = register - Request.Keys.Count;
+        var step = kind == StepKind.Lock
+            ? new TransactionStep(kind, Id, Primary) : new TransactionStep(kind, Id, Data: _lists!.WriteOf(list));
+        return new StepRequest(_exchange, this, _lists!.KeyOf(list), step)
         {
-            new KeyLists(_exchange, Id, new Value(Request.Keys[Request.Order[0]]), parts, _client.Deadline, Listed)
-                .Continue();
-        }
-        else
-        {
-            Send(StepKind.Commit, 0, parts is [var keys] ? keys : default(Value?));
-        }
-    }
-
-    private void Listed(Value? record, RegisterFailure? failure)
-    {
-        if (record is not null)
-        {
-            Send(StepKind.Commit, 0, record);
-            return;
-        }
-        _failure ??= failure;
-        _coordinator.Take(0, StepAnswer.Refused);
-        Continue();
+            Register = register,
+            StaysHere = true,
+            IgnoresMemoryLimit = true,
+        };
     }
 
     /// <summary>
@@ -143,7 +125,7 @@ internal sealed class RunningTransaction : StepOwner
         if (Request is ChangesRequest changes)
         {
             _isDeclined = !Array.TrueForAll(_outcomes, outcome => changes.Accepts(outcome.Span));
-            _coordinator.Decide(commits: !_isDeclined);
+            Decide(commits: !_isDeclined);
             return true;
         }
         _reads ??= new StateReads(_exchange, this, _client, holdsRegisters: true);
@@ -164,8 +146,21 @@ internal sealed class RunningTransaction : StepOwner
                 _coordinator.Stage(register);
             }
         }
-        _coordinator.Decide(commits: _failure is null);
+        Decide(commits: _failure is null);
         return true;
+    }
+
+    private void Decide(bool commits)
+    {
+        if (commits)
+        {
+            _lists = new KeyLists(Id, TransactionCodec.EncodeKeys(
+                Request.Order.Where((_, register) => register > 0 && _coordinator.Writes(register))
+                    .Select(index => Request.Keys[index]),
+                _exchange.Options.RecordKeyBytesMax));
+            _coordinator.StageLists(_lists.Count);
+        }
+        _coordinator.Decide(commits);
     }
 
     private void Answer()

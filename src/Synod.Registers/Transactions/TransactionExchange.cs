@@ -176,17 +176,11 @@ internal sealed class TransactionExchange
     public bool TryBlock(ReadRequest request, Value? value, Instant deadline, bool hasExpired)
     {
         var state = RegisterContent.TransactionsOf(value);
-        if (state.Intent is not { } intent || !(state.IsInDoubt || hasExpired) || !request.WaitsForIntents)
+        if (!request.WaitsForIntents || !state.BlocksRead(request.Blockage?.Obstacle.Transaction, hasExpired))
         {
             return false;
         }
-        // This intent has come while the read waited, and the content was current just before it. Without this rule,
-        // a series of transactions could starve the read.
-        if (request.Blockage is { } earlier && earlier.Obstacle.Transaction != intent.Transaction)
-        {
-            return false;
-        }
-        _blocked.Add(Now, request, request.Key, intent with { Write = null }, deadline);
+        _blocked.Add(Now, request, request.Key, state.Obstacle!.Value, deadline);
         return true;
     }
 
@@ -227,12 +221,12 @@ internal sealed class TransactionExchange
         if (!_recoveries.TryGetValue(found.Transaction, out var recovery) && isAbandoned
             && _recoveries.Count < RecoveriesMax)
         {
-            recovery = new RunningRecovery(this, found.Transaction, found.Primary?.Bytes ?? key);
+            recovery = new RunningRecovery(this, found.Transaction, found.Primary ?? new Value(key));
             _recoveries.Add(found.Transaction, recovery);
             _ended.Enqueue((recovery, null));
             Counters.Recoveries++;
         }
-        recovery?.Add(key);
+        recovery?.Coordinator.Add(new Value(key));
     }
 
     public void Pin(ulong[] hashes, int count)

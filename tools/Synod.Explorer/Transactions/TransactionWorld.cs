@@ -1,72 +1,53 @@
 using Synod.Paxos;
 using Synod.Paxos.Transactions;
+using static Synod.Explorer.Transactions.TransactionRegisters;
 
 namespace Synod.Explorer.Transactions;
 
-/// <summary>The rule of a register: <see cref="TransactionState.Step"/>, or a wrong one.</summary>
-public delegate StepAnswer StepRule(
-    TransactionState state, TransactionStep step, out TransactionState next, out Value? write);
-
-/// <summary>The size and the rules of a <see cref="TransactionWorld"/>.</summary>
-/// <param name="Transactions">For each transaction, its registers in ascending order, as letters from a.</param>
-public sealed record TransactionWorldOptions(params string[] Transactions)
-{
-    /// <summary>How many steps of coordinators can time out. Each of them can still happen later.</summary>
-    public int TimeoutsMax { get; init; }
-
-    /// <summary>How many recoveries can begin, one after the other, whatever the coordinators do.</summary>
-    public int RecoveriesMax { get; init; }
-
-    /// <summary>Whether the writes are staged after all locks. Otherwise the locks carry them.</summary>
-    public bool StagesLater { get; init; }
-
-    /// <summary>The rule of the registers.</summary>
-    public StepRule Rule { get; init; } =
-        static (TransactionState state, TransactionStep step, out TransactionState next, out Value? write) =>
-            state.Step(step, out next, out write);
-
-    /// <summary>The rule of recoveries.</summary>
-    public Func<RecoveryPhase, StepAnswer, RecoveryPhase> Recover { get; init; } = TransactionRecovery.Next;
-}
-
 /// <summary>
-/// Coordinators and recoveries over a few registers. Each step is atomic, as CASPaxos makes it. The content of a
-/// register has one bit for each transaction that has written it. A coordinator that crashes is one that takes no
-/// further step.
+/// Coordinators, recoveries and a read over a few registers. A coordinator that crashes is one that takes no further
+/// step. A node's own copy of a register can be old or not chosen, so a recovery can find the intent of any Lock that
+/// was ever sent.
 /// </summary>
 public sealed class TransactionWorld : IWorld
 {
+    // A coordinator acts.
     private const int Deliver = 0;
     private const int TimeOut = 1;
     private const int DeliverLate = 2;
-    private const int BeginRecovery = 3;
-    private const int ContinueRecovery = 4;
+
+    // A recovering node acts.
+    private const int Find = 3;
+    private const int Recover = 4;
+    private const int RecoverWithLateAnswer = 5;
+    private const int HearLate = 6;
+    private const int RecoveryTimesOut = 7;
+
+    private const int ReadAttempt = 8;
 
     private readonly TransactionWorldOptions _options;
+    private readonly TransactionRegisters _registers;
     private readonly TransactionCoordinator[] _coordinators;
-    private readonly TransactionState[] _states;
-    private readonly byte[] _contents;
+    private readonly RecoveringNode[] _nodes;
+    private readonly RegisterReader? _reader;
 
     /// <summary>
-    /// By transaction and register: the step on its way, one that has timed out, and what the Lock has found.
+    /// By transaction and register: the step on its way, one that has timed out, and whether a Lock was ever sent.
     /// </summary>
-    private readonly (StepKind Sent, StepKind Late, byte Found)[,] _steps;
-
-    /// <summary>Left has a bit for each register that needs the step of the phase.</summary>
-    private (RecoveryPhase Phase, int Transaction, int Register, int Left) _recovery;
-    private (int Timeouts, int Recoveries, int Committed) _counts;
+    private readonly (StepKind Sent, StepKind Late, bool MayBeSeen)[,] _steps;
+    private (byte Timeouts, byte Recoveries) _counts;
 
     /// <summary>Creates the world.</summary>
     public TransactionWorld(TransactionWorldOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var (count, registers) =
-            (options.Transactions.Length, options.Transactions.Max(static keys => keys[^1]) - 'a' + 1);
-        (_options, _coordinators) = (options, new TransactionCoordinator[count]);
-        (_states, _contents) = (new TransactionState[registers], new byte[registers]);
-        _steps = new (StepKind, StepKind, byte)[count, registers];
-        Lanes = [.. Transactions.Select(static t => $"t{t + 1}"), "r",
-            .. Registers.Select(static r => $"{(char)('a' + r)}")];
+        (_options, _registers) = (options, new TransactionRegisters(options));
+        _coordinators = new TransactionCoordinator[options.Transactions.Length];
+        _nodes = [.. Enumerable.Range(0, options.RecoveringNodes).Select(_ => new RecoveringNode(_registers, options))];
+        _reader = options.Read is { } read ? new RegisterReader(_registers, read - 'a', options.Mistake) : null;
+        _steps = new (StepKind, StepKind, bool)[_coordinators.Length, _registers.Count];
+        Lanes = [.. Transactions.Select(static t => $"t{t + 1}"),
+            .. _nodes.Select((_, n) => _nodes.Length == 1 ? "r" : $"r{n + 1}"), .. _registers.Names];
         Reset(0);
     }
 
@@ -76,26 +57,24 @@ public sealed class TransactionWorld : IWorld
         Property.Always<TransactionWorld>("all writes or none", static world => world.Transactions.All(world.IsAtomic)),
         Property.Always<TransactionWorld>("the answer is true", static world => world.Transactions.All(t =>
             world.OutcomeOf(t) != (world.HasCommitted(t) ? TransactionOutcome.Aborted : TransactionOutcome.Committed))),
-        Property.Always<TransactionWorld>("one order in all registers", static world => world.Transactions.All(t =>
-            !world.HasCommitted(t) || world.Transactions.All(other => world.KeysOf(t).Intersect(world.KeysOf(other))
-                .Select(r => world._steps[t, r].Found & (1 << other)).Distinct().Count() < 2))),
+        Property.Always<TransactionWorld>(
+            "one order in all registers", static world => world.Transactions.All(world.IsOrdered)),
         Property.Always<TransactionWorld>("no deadlock", static world => world.Transactions.All(t =>
             Enumerable.Repeat(0, world._coordinators.Length).Aggregate(
                 (int?)t, (at, _) => world.AwaitedBy(at)) is null)),
+        Property.Always<TransactionWorld>("a read is current", static world => world._reader is not { IsWrong: true }),
     ];
 
     /// <inheritdoc/>
     public IReadOnlyList<string> Lanes { get; }
 
     /// <summary>Whether no register has an intent or a commit record.</summary>
-    public bool IsClean => Array.TrueForAll(_states, static state => state.IsEmpty);
+    public bool IsClean => Array.TrueForAll(_registers.States, static state => state.IsEmpty);
 
     private IEnumerable<int> Transactions => Enumerable.Range(0, _coordinators.Length);
 
-    private IEnumerable<int> Registers => Enumerable.Range(0, _states.Length);
-
     /// <summary>Whether the Commit of a transaction has happened.</summary>
-    public bool HasCommitted(int transaction) => (_counts.Committed & (1 << transaction)) != 0;
+    public bool HasCommitted(int transaction) => _registers.HasCommitted(transaction);
 
     /// <summary>What the coordinator of a transaction knows.</summary>
     public TransactionOutcome OutcomeOf(int transaction) => _coordinators[transaction].Outcome;
@@ -103,13 +82,14 @@ public sealed class TransactionWorld : IWorld
     /// <inheritdoc/>
     public void Reset(int initial)
     {
-        Array.Clear(_states);
-        Array.Clear(_contents);
+        _registers.Reset();
+        _reader?.Reset();
+        Array.ForEach(_nodes, static node => node.Reset());
         Array.Clear(_steps);
-        (_recovery, _counts) = ((RecoveryPhase.Ended, 0, 0, 0), default);
+        _counts = default;
         foreach (var t in Transactions)
         {
-            _coordinators[t] = new TransactionCoordinator(_options.Transactions[t].Length);
+            _coordinators[t] = new TransactionCoordinator(_registers.Keys[t].Length);
             Send(t);
         }
     }
@@ -118,73 +98,74 @@ public sealed class TransactionWorld : IWorld
     public void Write(StateWriter writer)
     {
         ArgumentNullException.ThrowIfNull(writer);
+        _registers.Write(writer);
+        _reader?.Write(writer);
         Array.ForEach(_coordinators, coordinator => coordinator.WriteState(writer));
-        foreach (var r in Registers)
+        Array.ForEach(_nodes, node => node.Write(writer));
+        foreach (var (sent, late, mayBeSeen) in _steps)
         {
-            var (intent, records) = (_states[r].Intent, _states[r].Records.ToArray());
-            writer.WriteByte(_contents[r]);
-            writer.WriteByte((byte)(intent?.Transaction.Round ?? 0));
-            writer.Write(intent?.Write);
-            writer.WriteBytes(Array.ConvertAll(records, static record => (byte)record.Transaction.Round));
+            writer.WriteByte((byte)(((int)sent << 4) | ((int)late << 1) | (mayBeSeen ? 1 : 0)));
         }
-        foreach (var (sent, late, found) in _steps)
-        {
-            writer.WriteByte((byte)(((int)sent << 4) | (int)late));
-            writer.WriteByte(found);
-        }
-        writer.WriteBytes(
-        [
-            (byte)_recovery.Phase, (byte)_recovery.Transaction, (byte)_recovery.Register, (byte)_recovery.Left,
-            (byte)_counts.Timeouts, (byte)_counts.Recoveries, (byte)_counts.Committed,
-        ]);
+        writer.WriteByte(_counts.Timeouts);
+        writer.WriteByte(_counts.Recoveries);
     }
 
     /// <inheritdoc/>
     public void Read(ref StateReader reader)
     {
+        _registers.Read(ref reader);
+        _reader?.Read(ref reader);
         foreach (var coordinator in _coordinators)
         {
             coordinator.ReadState(ref reader);
         }
-        foreach (var r in Registers)
+        foreach (var node in _nodes)
         {
-            (_contents[r], var t, var write) = (reader.ReadByte(), reader.ReadByte() - 1, reader.ReadOptionalValue());
-            _states[r] = new TransactionState(
-                t < 0 ? null : new Intent(
-                    IdOf(t), PrimaryOf(t, r), write is { } w ? ValueOf(w.Span[0]) : default(Value?)),
-                [.. reader.ReadBytes().ToArray().Select(static round => new CommitRecord(IdOf(round - 1), default))]);
+            node.Read(ref reader);
         }
         for (var i = 0; i < _steps.Length; i++)
         {
-            var kinds = reader.ReadByte();
-            _steps[i / _states.Length, i % _states.Length] =
-                ((StepKind)(kinds >> 4), (StepKind)(kinds & 15), reader.ReadByte());
+            var bits = reader.ReadByte();
+            _steps[i / _registers.Count, i % _registers.Count] =
+                ((StepKind)(bits >> 4), (StepKind)((bits >> 1) & 7), (bits & 1) != 0);
         }
-        var rest = reader.ReadBytes().Span;
-        (_recovery, _counts) = (((RecoveryPhase)rest[0], rest[1], rest[2], rest[3]), (rest[4], rest[5], rest[6]));
+        _counts = (reader.ReadByte(), reader.ReadByte());
     }
 
     /// <inheritdoc/>
     public void ListActions(ActionList actions)
     {
         ArgumentNullException.ThrowIfNull(actions);
-        foreach (var (t, r) in Transactions.SelectMany(t => KeysOf(t).Select(r => (t, r))))
+        var mayTimeOut = _counts.Timeouts < _options.TimeoutsMax;
+        Add(ReadAttempt, 0, 0, 0, _reader is { HasEnded: false });
+        for (var t = 0; t < _coordinators.Length; t++)
         {
-            var (sent, late, _) = _steps[t, r];
-            Add(Deliver, sent != 0
-                && !(_coordinators[t].Phase == CoordinatorPhase.Waiting && _states[r].Obstacle is not null));
-            Add(TimeOut, sent != 0 && late == 0 && _counts.Timeouts < _options.TimeoutsMax);
-            Add(DeliverLate, late != 0);
-            Add(BeginRecovery, _recovery.Phase == RecoveryPhase.Ended && _counts.Recoveries < _options.RecoveriesMax
-                && (_states[r].Intent?.Transaction == IdOf(t) || _states[r].KeysOf(IdOf(t)) is not null));
-            Add(ContinueRecovery, _recovery.Transaction == t && (_recovery.Left & (1 << r)) != 0);
-
-            void Add(int kind, bool isPossible)
+            foreach (var r in _registers.Used[t])
             {
-                if (isPossible)
+                var (sent, late, mayBeSeen) = _steps[t, r];
+                var waits = _coordinators[t].Phase == CoordinatorPhase.Waiting && _registers.States[r].Obstacle is not null;
+                Add(Deliver, 0, t, r, sent != 0 && !waits);
+                Add(TimeOut, 0, t, r, sent != 0 && late == 0 && mayTimeOut);
+                Add(DeliverLate, 0, t, r, late != 0);
+                for (var n = 0; n < _nodes.Length; n++)
                 {
-                    actions.Add(new WorldAction(kind, t, (ulong)r));
+                    var (node, isOwn) = (_nodes[n], _nodes[n].Transaction == t);
+                    var (isSent, isAnswered) = (isOwn && node.SentTo(r) != 0, isOwn && node.HasReplyFrom(r));
+                    Add(Find, n, t, r,
+                        mayBeSeen && (isOwn || (node.Transaction < 0 && _counts.Recoveries < _options.RecoveriesMax)));
+                    Add(Recover, n, t, r, isSent);
+                    Add(RecoverWithLateAnswer, n, t, r, isSent && mayTimeOut);
+                    Add(HearLate, n, t, r, isAnswered);
+                    Add(RecoveryTimesOut, n, t, r, (isSent && mayTimeOut) || isAnswered);
                 }
+            }
+        }
+
+        void Add(int kind, int n, int t, int r, bool isPossible)
+        {
+            if (isPossible)
+            {
+                actions.Add(ActionOf(kind, n, t, r));
             }
         }
     }
@@ -192,129 +173,116 @@ public sealed class TransactionWorld : IWorld
     /// <inheritdoc/>
     public bool Apply(WorldAction action)
     {
-        var (t, r) = (action.Process, (int)action.Argument);
+        var (t, r, node) = (action.Process, (int)(action.Argument & 0xFF), _nodes[action.Argument >> 8]);
         var (sent, late, _) = _steps[t, r];
+        var isFault = action.Kind is TimeOut or RecoverWithLateAnswer
+            || (action.Kind == RecoveryTimesOut && !node.HasReplyFrom(r));
+        _counts.Timeouts += (byte)(isFault ? 1 : 0);
         switch (action.Kind)
         {
             case Deliver or TimeOut:
-                var answer = action.Kind == Deliver ? Step(sent, t, r) : StepAnswer.Unknown;
+                var answer = action.Kind == Deliver ? _registers.Step(sent, t, r) : StepAnswer.Unknown;
                 (_steps[t, r].Sent, _steps[t, r].Late) = (0, action.Kind == TimeOut ? sent : late);
-                _counts.Timeouts += action.Kind == TimeOut ? 1 : 0;
-                _coordinators[t].Take(Array.IndexOf(KeysOf(t), r), answer, hasStaged: !_options.StagesLater);
+                _coordinators[t].Take(Array.IndexOf(_registers.Used[t], r), answer, hasStaged: !_options.StagesLater);
                 Send(t);
                 break;
             case DeliverLate:
                 _steps[t, r].Late = 0;
-                Step(late, t, r);
+                _registers.Step(late, t, r);
                 break;
-            case BeginRecovery:
-                _counts.Recoveries++;
-                _recovery = (RecoveryPhase.Deciding, t, r, 1 << KeysOf(t)[0]);
+            case Find:
+                _counts.Recoveries += (byte)(node.Transaction < 0 ? 1 : 0);
+                node.Find(t, r);
+                break;
+            case Recover:
+                node.Step(r);
+                node.Hear(r);
+                break;
+            case RecoverWithLateAnswer:
+                node.Step(r);
+                break;
+            case HearLate:
+                node.Hear(r);
+                break;
+            case RecoveryTimesOut:
+                node.TimeOut(r);
                 break;
             default:
-                Recover(Step(TransactionRecovery.StepOf(_recovery.Phase), t, r), r);
+                _reader!.Attempt();
                 break;
         }
+        _reader?.Observe();
         return true;
     }
 
     /// <inheritdoc/>
     public WorldEvent Describe(WorldAction action)
     {
-        var (t, r, recovery) = (action.Process, (int)action.Argument, _coordinators.Length);
-        var (kind, from) = action.Kind switch
-        {
-            DeliverLate => (_steps[t, r].Late, t),
-            ContinueRecovery => (TransactionRecovery.StepOf(_recovery.Phase), recovery),
-            _ => (_steps[t, r].Sent, t),
-        };
-        var (lane, name) = (recovery + 1 + r, Lanes[t]);
+        var (t, r, n) = (action.Process, (int)(action.Argument & 0xFF), (int)(action.Argument >> 8));
+        var (node, first, name) = (_coordinators.Length + n, _coordinators.Length + _nodes.Length, _registers.Names[r]);
         return action.Kind switch
         {
-            TimeOut => new($"no answer to its {kind} of {Lanes[lane]}", t, EventMark.Loses),
-            BeginRecovery => new($"finds {name} in {Lanes[lane]}, and begins to end it", recovery),
-            _ => new(
-                $"{kind} {name}: {_options.Rule(_states[r], StepOf(kind, t, r), out _, out var write)}"
-                    + (write is null ? "" : ", the content changes"),
-                lane, EventMark.Receives, from),
+            Deliver => Receives(_steps[t, r].Sent, t),
+            TimeOut => new($"no answer to its {_steps[t, r].Sent} of {name}", t, EventMark.Loses),
+            DeliverLate => Receives(_steps[t, r].Late, t),
+            Find => new(
+                $"finds {Lanes[t]} in {name}" + (_nodes[n].Transaction < 0 ? ", and begins to end it" : " too"), node),
+            Recover => Receives(_nodes[n].SentTo(r), node),
+            RecoverWithLateAnswer => Receives(_nodes[n].SentTo(r), node, "; the answer is late"),
+            HearLate => new($"gets the late answer of {name}", node, EventMark.Receives, first + r),
+            RecoveryTimesOut => new($"no answer of {name}", node, EventMark.Loses),
+            _ => new("a client reads", first + _reader!.Register),
         };
+
+        WorldEvent Receives(StepKind kind, int from, string remark = "") =>
+            new(_registers.Describe(kind, t, r) + remark, first + r, EventMark.Receives, from);
     }
 
     /// <summary>The action in which a register takes the step of a coordinator.</summary>
     internal static WorldAction Delivery(int transaction, char register) =>
-        new(Deliver, transaction, (ulong)(register - 'a'));
+        ActionOf(Deliver, 0, transaction, register - 'a');
 
     /// <summary>The action in which a recovery begins at a register, or in which the register takes its step.</summary>
     internal static WorldAction Recovery(int transaction, char register, bool begins = false) =>
-        new(begins ? BeginRecovery : ContinueRecovery, transaction, (ulong)(register - 'a'));
+        ActionOf(begins ? Find : Recover, 0, transaction, register - 'a');
 
-    private static Ballot IdOf(int t) => new((ulong)t + 1, new NodeId(1), 1);
-
-    private static Value ValueOf(int number) => new((byte[])[(byte)number]);
-
-    private int[] KeysOf(int t) => [.. _options.Transactions[t].Select(static key => key - 'a')];
-
-    private Value? PrimaryOf(int t, int r) => KeysOf(t)[0] == r ? default(Value?) : ValueOf(KeysOf(t)[0]);
-
-    private TransactionStep StepOf(StepKind kind, int t, int r) => new(kind, IdOf(t), PrimaryOf(t, r), kind switch
-    {
-        StepKind.Lock when !_options.StagesLater => ValueOf(_contents[r] | (1 << t)),
-        StepKind.Stage => ValueOf(_steps[t, r].Found | (1 << t)),
-        StepKind.Commit when KeysOf(t).Length > 1 => default(Value),
-        _ => default(Value?),
-    });
-
-    private StepAnswer Step(StepKind kind, int t, int r)
-    {
-        var answer = _options.Rule(_states[r], StepOf(kind, t, r), out _states[r], out var write);
-        _steps[t, r].Found = kind == StepKind.Lock && answer == StepAnswer.Done ? _contents[r] : _steps[t, r].Found;
-        _counts.Committed |= kind == StepKind.Commit && answer == StepAnswer.Done ? 1 << t : 0;
-        _contents[r] = write is { } content ? content.Span[0] : _contents[r];
-        return answer;
-    }
+    private static WorldAction ActionOf(int kind, int n, int t, int r) => new(kind, t, (ulong)((n << 8) | r));
 
     private void Send(int t)
     {
         var coordinator = _coordinators[t];
         while (coordinator.TryNext(out var kind, out var register))
         {
-            _steps[t, KeysOf(t)[register]].Sent = kind;
+            ref var step = ref _steps[t, _registers.Used[t][register]];
+            (step.Sent, step.MayBeSeen) = (kind, true);
         }
         if (coordinator.Phase == CoordinatorPhase.Locked)
         {
-            for (var register = 0; _options.StagesLater && register < KeysOf(t).Length; register++)
+            for (var register = 0; _options.StagesLater && register < _registers.Keys[t].Length; register++)
             {
                 coordinator.Stage(register);
             }
+            coordinator.StageLists(_options.HasLists ? 1 : 0);
             coordinator.Decide(commits: true);
             Send(t);
         }
     }
 
-    private void Recover(StepAnswer answer, int r)
+    /// <summary>A write that is not applied yet needs its intent, and the record and list that let any node apply it.</summary>
+    private bool IsAtomic(int t)
     {
-        var keys = KeysOf(_recovery.Transaction);
-        if ((_recovery.Left &= ~(1 << r)) != 0)
-        {
-            return;
-        }
-        _recovery = (_recovery.Phase = _options.Recover(_recovery.Phase, answer)) switch
-        {
-            RecoveryPhase.Applying => _recovery with { Left = keys.Skip(1).Sum(static key => 1 << key) },
-            RecoveryPhase.Forgetting => _recovery with { Left = 1 << keys[0] },
-            RecoveryPhase.Releasing => _recovery with { Left = 1 << _recovery.Register },
-            _ => (RecoveryPhase.Ended, 0, 0, 0),
-        };
+        var (states, used, id) = (_registers.States, _registers.Used[t], IdOf(t));
+        return _registers.Keys[t].All(r => (_registers.Contents[r] & (1 << t)) != 0
+            ? HasCommitted(t)
+            : !HasCommitted(t) || (states[r].WriteOf(id) is not null && states[used[0]].KeysOf(id) is not null
+                && (!_options.HasLists || states[used[^1]].WriteOf(id) is not null)));
     }
 
-    /// <summary>A write that is not applied yet needs its intent, and the record that lets any node apply it.</summary>
-    private bool IsAtomic(int t) => KeysOf(t).All(r => (_contents[r] & (1 << t)) != 0
-        ? HasCommitted(t)
-        : !HasCommitted(t) || (_states[r].Intent is { Write: not null } intent && intent.Transaction == IdOf(t)
-            && _states[KeysOf(t)[0]].KeysOf(IdOf(t)) is not null));
+    private bool IsOrdered(int t) => !HasCommitted(t) || Transactions.All(other => _registers.Keys[t]
+        .Intersect(_registers.Keys[other]).Select(r => _registers.FoundBy(t, r) & (1 << other)).Distinct().Count() < 2);
 
     /// <summary>The transaction for whose intent a coordinator waits, or null.</summary>
-    private int? AwaitedBy(int? waiter) =>
-        waiter is { } t && _coordinators[t].Phase == CoordinatorPhase.Waiting
-            ? (int?)_states[KeysOf(t).First(r => _steps[t, r].Sent != 0)].Intent?.Transaction.Round - 1 : null;
+    private int? AwaitedBy(int? waiter) => waiter is { } t && _coordinators[t].Phase == CoordinatorPhase.Waiting
+        ? (int?)_registers.States[_registers.Keys[t].First(r => _steps[t, r].Sent != 0)].Intent?.Transaction.Round - 1
+        : null;
 }
