@@ -70,4 +70,13 @@ public interface IChangeFunction
     /// </summary>
     /// <param name="change">The bytes of the change, as the client gave them.</param>
     uint LinkLevelOf(ReadOnlySpan<byte> change) => 0;
+
+    /// <summary>
+    /// Raises the versions that a payload contains, such as a fencing token. The recovery of a single member does that
+    /// to the version of every register, because it cannot tell which of its values were chosen.
+    /// </summary>
+    /// <param name="payload">The payload.</param>
+    /// <param name="count">What is added to each version.</param>
+    /// <returns>The new payload.</returns>
+    ReadOnlyMemory<byte> MoveVersions(ReadOnlyMemory<byte> payload, ulong count) => payload;
 }

@@ -10,7 +10,7 @@ using Synod.ZooKeeper.Tree;
 namespace Synod.ZooKeeper;
 
 /// <summary>The replicated state: nodes, sessions and the last zxid. See decisions 0054 and 0055.</summary>
-internal sealed class TreeState : IStateMachine
+internal sealed class TreeState : IStateMachine, INumberedState
 {
     /// <summary>The name of the group, and the key whose permissions count for the tree.</summary>
     public const string Name = "zookeeper";
@@ -46,6 +46,8 @@ internal sealed class TreeState : IStateMachine
 
     public ulong EffectSum => SplitMix64.Mix(Nodes.Sum) + SplitMix64.Mix(Sessions.Sum + Zxids.Sum)
         + SplitMix64.Mix(SplitMix64.Mix(Keeper.Round) + ((ulong)Keeper.Node.Number << 32) + Keeper.Incarnation);
+
+    public long LastNumber => Zxids.Last;
 
     public byte FormatVersion => TreeCursor.FormatVersion;
 
@@ -85,6 +87,28 @@ internal sealed class TreeState : IStateMachine
             _ => CommandResult.Malformed,
         };
         return wantOutcome ? new TreeOutcome(result) { Session = attached, Replies = _replies.Memory } : null;
+    }
+
+    public void MoveNumbers(long certain, long count)
+    {
+        if (Zxids.Last == certain)
+        {
+            return;
+        }
+
+        // The id of a session is a zxid too, and its client must not get another.
+        Sessions.All.Where(session => session.Id > certain && session.Id <= Zxids.Last).ToList().ForEach(End);
+        foreach (var stored in Nodes.Copy().Where(static stored => !stored.IsNone))
+        {
+            var node = stored.Read(Nodes);
+            if (Math.Max(node.Mzxid, node.Pzxid) > certain)
+            {
+                Nodes.Put(node, node with { Czxid = Move(node.Czxid), Mzxid = Move(node.Mzxid), Pzxid = Move(node.Pzxid) });
+            }
+        }
+        Zxids.Skip(count, after: certain);
+
+        long Move(long zxid) => zxid > certain ? zxid + count : zxid;
     }
 
     private CommandResult Attach(JuteReader reader, out Session? attached)

@@ -51,11 +51,14 @@ internal sealed class Zxids
         _slot = slot.Number;
     }
 
-    public void Skip(long count)
+    public void Skip(long count) => Skip(count, after: Last);
+
+    /// <summary>Also counts the last zxids as lost, because the lost members may have used them otherwise.</summary>
+    public void Skip(long count, long after)
     {
-        if (count > 1)
+        if (Last + count > after + 1)
         {
-            _gaps.Add((Last + 1, Last + count));
+            _gaps.Add((after + 1, Last + count));
         }
         if (_gaps.Count > GapsMax)
         {

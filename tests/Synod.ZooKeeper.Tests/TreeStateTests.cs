@@ -65,6 +65,26 @@ public sealed class TreeStateTests
         Assert.True(Attach().Session!.Id > saved + 1_000_000);
     }
 
+    /// <summary>The lost members gave the lock to another session, under the same zxid.</summary>
+    [Fact]
+    public void A_recovery_moves_uncertain_zxids_and_ends_the_sessions_that_may_have_seen_them()
+    {
+        var (other, idle) = (Attach().Session!, Attach().Session!);
+        var certain = Run(Call.Create("/certain")).Zxid;
+        var token = Run(Call.Create("/lock", CreateMode.Ephemeral)).Zxid;
+        var uncertain = Attach().Session!;
+
+        _state.MoveNumbers(certain, 1000);
+
+        Assert.Equal(certain, _state.Nodes.Find("/certain"u8)!.Czxid);
+        Assert.Equal(token + 1000, _state.Nodes.Find("/lock"u8)!.Czxid);
+        Assert.Equal(token + 1000, _state.Nodes.Find("/"u8)!.Pzxid);
+        Assert.Equal(CommandResult.Expired, Attach(other.Id, seen: token).Result);
+        Assert.Equal(CommandResult.Expired, Attach(uncertain.Id).Result);
+        Assert.Equal(CommandResult.Done, Attach(idle.Id, seen: certain).Result);
+        Assert.Equal(CommandResult.Done, Attach(idle.Id, seen: _state.Zxids.Last).Result);
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1000)]

@@ -34,6 +34,10 @@ public sealed class RedisChanges : IChangeFunction
             : new ChangeResult { Outcome = outcome };
     }
 
+    /// <inheritdoc/>
+    public ReadOnlyMemory<byte> MoveVersions(ReadOnlyMemory<byte> payload, ulong count) =>
+        Locks.LockCommands.MoveToken(payload, count);
+
     /// <summary>
     /// Executes a change. Returns false if its edits must be discarded; the outcome is an error then.
     /// </summary>

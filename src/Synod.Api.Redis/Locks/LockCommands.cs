@@ -114,6 +114,18 @@ internal static class LockCommands
     private static bool IsHeldBy(RegisterEdit register, ReadOnlySpan<byte> owner) =>
         register.Exists && owner.SequenceEqual(register.Value[TokenBytes..]);
 
+    /// <summary>Raises the token in the payload of a lock. Any other payload stays as it is.</summary>
+    public static ReadOnlyMemory<byte> MoveToken(ReadOnlyMemory<byte> payload, ulong count)
+    {
+        if (payload.Span is not [(byte)ValueKind.Lock, .. var content])
+        {
+            return payload;
+        }
+        var moved = payload.ToArray();
+        BinaryPrimitives.WriteUInt64LittleEndian(moved.AsSpan(1), BinaryPrimitives.ReadUInt64LittleEndian(content) + count);
+        return moved;
+    }
+
     private static long TokenOf(RegisterEdit register) =>
         (long)BinaryPrimitives.ReadUInt64LittleEndian(register.Value);
 }

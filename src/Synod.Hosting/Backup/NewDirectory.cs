@@ -75,7 +75,7 @@ internal sealed class NewDirectory
                 $"the restore into {options.DataDirectory} has not ended. If it no longer runs, empty the directory, "
                 + "and restore it again");
         }
-        if (Has(RecoveredNumbers.UnfinishedName))
+        if (Has(RecoveryNote.Name))
         {
             throw new NodeStartException(
                 $"the recovery of {options.DataDirectory} has not ended. Run synod recover again");

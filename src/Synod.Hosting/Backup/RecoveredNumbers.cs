@@ -10,6 +10,7 @@ using Synod.Hosting.Threads;
 using Synod.KeyValue;
 using Synod.KeyValue.Compaction;
 using Synod.Paxos;
+using Synod.Registers;
 using Synod.Storage.Disks;
 
 namespace Synod.Hosting.Backup;
@@ -20,9 +21,6 @@ namespace Synod.Hosting.Backup;
 /// </summary>
 public static class RecoveredNumbers
 {
-    /// <summary>Exists until the numbers are skipped, so that no node starts with the old ones.</summary>
-    internal const string UnfinishedName = "recovering";
-
     /// <summary>
     /// More than the lost members can have used. It does not grow with the skipped revisions, because the index of the
     /// journal spans the gap.
@@ -48,31 +46,44 @@ public static class RecoveredNumbers
     /// <param name="groups">The groups with <see cref="GroupOptions.SkipNumbers"/>, and their directories.</param>
     /// <returns>The new revision.</returns>
     /// <exception cref="BackupException">The files are damaged, or cannot be written.</exception>
+    public static Task<long> SkipAsync(
+        LockedDirectory files, Action prepare, long revisions,
+        IEnumerable<(GroupOptions Group, LockedDirectory Files)> groups) =>
+        SkipAsync(files, prepare, revisions, groups, registers: null);
+
+    /// <summary>Recovers a directory, and also moves the versions inside the payloads of registers.</summary>
+    /// <param name="files">The data directory.</param>
+    /// <param name="prepare">Makes it and its groups a cluster of one.</param>
+    /// <param name="revisions">The number of revisions to skip.</param>
+    /// <param name="groups">The groups with <see cref="GroupOptions.SkipNumbers"/>, and their directories.</param>
+    /// <param name="registers">The change function of the registers; null if payloads contain no versions.</param>
+    /// <returns>The new revision.</returns>
+    /// <exception cref="BackupException">The files are damaged, or cannot be written.</exception>
     public static async Task<long> SkipAsync(
         LockedDirectory files, Action prepare, long revisions,
-        IEnumerable<(GroupOptions Group, LockedDirectory Files)> groups)
+        IEnumerable<(GroupOptions Group, LockedDirectory Files)> groups, IChangeFunction? registers)
     {
         ArgumentNullException.ThrowIfNull(groups);
         ArgumentNullException.ThrowIfNull(files);
         ArgumentNullException.ThrowIfNull(prepare);
         try
         {
-            OfflineFiles.Write(files, UnfinishedName, []);
+            var note = new RecoveryNote(files);
             prepare();
             var directory = NodeDirectory.Adopt(files);
-            SkipRounds(files, directory.Record.Identity, revisions);
+            SkipRounds(files, directory.Record.Identity, SkippedRounds.For(revisions), registers);
             foreach (var (group, below) in groups)
             {
-                var alone = await RunAloneAsync(NodeDirectory.Adopt(below), group).ConfigureAwait(false);
+                var alone = await RunAloneAsync(NodeDirectory.Adopt(below), group, note, revisions)
+                    .ConfigureAwait(false);
                 group.SkipNumbers?.Invoke(alone.State.Machine, revisions);
                 SkipSlots(alone, below);
                 (alone.State.Machine as IDisposable)?.Dispose();
             }
-            var node = await RunAloneAsync(directory).ConfigureAwait(false);
+            var node = await RunAloneAsync(directory, group: null, note, revisions).ConfigureAwait(false);
             node.State.Store.SkipRevisions(revisions);
             SkipSlots(node, files);
-            File.Delete(Path.Combine(files.Path, UnfinishedName));
-            DirectorySync.Run(files.Path);
+            note.Delete();
             return node.State.Store.CurrentRevision;
         }
         catch (Exception e) when (OfflineFiles.IsFailure(e))
@@ -87,19 +98,23 @@ public static class RecoveredNumbers
         QuorumRecovery.WriteSnapshot(node, slot, OfflineFiles.OpenSnapshot(files, slot));
     }
 
-    private static void SkipRounds(LockedDirectory files, DataIdentity identity, long revisions)
+    private static void SkipRounds(LockedDirectory files, DataIdentity identity, ulong rounds, IChangeFunction? function)
     {
         if (RegisterHost.MarkersOf(RegisterHostOptions.DefaultName)
             .Any(name => File.Exists(Path.Combine(files.Path, name))))
         {
             using var below = new LockedDirectory(Path.Combine(files.Path, RegisterHostOptions.DefaultName));
             var registers = OfflineFiles.OpenRegisters(below, identity, mustExist: true);
-            registers.Finish(registers.HighestRound + SkippedRounds.For(revisions));
+            registers.Finish(Math.Max(registers.HighestRound + rounds, registers.MoveVersions(rounds, function)));
         }
     }
 
-    /// <summary>Runs the keys or a group without ports, until all that this member had accepted is applied.</summary>
-    private static async Task<StateMachineNode> RunAloneAsync(NodeDirectory directory, GroupOptions? group = null)
+    /// <summary>
+    /// Runs the keys or a group without ports, until all that this member had accepted is applied. The writes that were
+    /// not known to be chosen get higher numbers.
+    /// </summary>
+    private static async Task<StateMachineNode> RunAloneAsync(
+        NodeDirectory directory, GroupOptions? group, RecoveryNote note, long skipped)
     {
         var record = directory.Record;
         List<InitialMember> members =
@@ -123,12 +138,15 @@ public static class RecoveredNumbers
             options, group.Create(Directory.CreateDirectory(GroupHost.StateDirectoryIn(directory.Files.Path)).FullName),
             new StateMachineService(), environment);
         await NodeFiles.RecoverAsync(node, directory, NullLogger.Instance, default).ConfigureAwait(false);
+        var numbered = node.State.Machine as INumberedState;
+        var certain = note.Keep(options.Group, numbered?.LastNumber ?? 0);
         var (copy, clock) = (new LogCopy(group?.StoreName ?? StoreName.Keys, node), new MonotonicClock());
         TurnUntil(() => copy.Check().Condition == StoreCondition.Ready
             && node.State.AppliedUpTo == node.Status.ChosenUpTo
             && node.Configuration.Number == node.Membership.List!.Number);
         node.Stop();
         TurnUntil(() => node.IsFlushed);
+        numbered?.MoveNumbers(certain, skipped);
         return node;
 
         void TurnUntil(Func<bool> isDone)

@@ -47,6 +47,14 @@ internal sealed partial class KeySpace
         }
     }
 
+    /// <summary>Adds a count to all revisions above one. <see cref="SkipRevisions"/> must follow.</summary>
+    public void MoveRevisions(long above, long count)
+    {
+        Check.That(count >= 0 && !HasChanged);
+        Versions.MoveRevisions(above, count);
+        Revision = checked(Revision + count);
+    }
+
     /// <summary>
     /// The last version of a key before a revision, or 0. Adds the number of versions passed to <paramref
     /// name="visits"/>.

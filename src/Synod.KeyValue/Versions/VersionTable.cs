@@ -66,6 +66,33 @@ internal sealed class VersionTable
         _free = number;
     }
 
+    /// <summary>Adds a count to all revisions above one. No reader may hold a version.</summary>
+    public void MoveRevisions(long above, long count)
+    {
+        for (var number = 1u; number < End; number++)
+        {
+            ref var record = ref _records[number];
+            if (record.ModRevision > above)
+            {
+                var (modified, created, version, lease) = NumbersOf(in record);
+                created += created > above ? count : 0;
+                record.ModRevision = modified + count;
+                if (record.Extension != 0)
+                {
+                    _extensions[record.Extension].CreateRevision = created;
+                }
+                else if (!record.IsDeleted)
+                {
+                    // The age may no longer fit into the record.
+                    var extension = Extend(new VersionNumbers(record.ModRevision, created, version, lease));
+                    var isInFile = record.IsInFile;
+                    record = record with { Extension = extension, IsInFile = isInFile };
+                    UsedBytes += Unsafe.SizeOf<VersionExtension>();
+                }
+            }
+        }
+    }
+
     public VersionNumbers NumbersOf(in VersionRecord record)
     {
         if (record.Extension == 0)

@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Contents;
+using Synod.Registers.Transactions;
 using Synod.Storage.Journals;
 
 namespace Synod.Registers.Storage;
@@ -62,6 +63,49 @@ public sealed class RegisterFiles
         if (!_storage.Records.HasRoom)
         {
             Persist();
+        }
+    }
+
+    /// <summary>
+    /// Raises the version of every register, for a member that is recovered alone. It may have a value that was never
+    /// chosen, and the lost members can have shown the same version for another value.
+    /// </summary>
+    /// <param name="count">What is added to each version.</param>
+    /// <param name="function">Finds the versions in payloads; null if they have none.</param>
+    /// <returns>The highest new version.</returns>
+    /// <exception cref="StateStorageException">The journal cannot be written.</exception>
+    public ulong MoveVersions(ulong count, IChangeFunction? function)
+    {
+        var (key, highest) = (ReadOnlyMemory<byte>.Empty, 0UL);
+        for (var isFirst = true; _storage.Table.TryNext(key.Span, isFirst, out key, out var state); isFirst = false)
+        {
+            if (state.AcceptedValue is null)
+            {
+                continue;
+            }
+            Check.That(_content.TryRead(state.AcceptedValue));
+            (_content.Version, _content.Payload) = Move(_content.Version, _content.Payload);
+            if (_content.Transactions.Intent is { Write: { } write } intent
+                && TransactionCodec.TryRead(write, out var staged, out var version))
+            {
+                (version, var payload) = Move(version, staged.Payload);
+                _content.Transactions = new(
+                    intent with { Write = TransactionCodec.Encode(staged with { Payload = payload }, version) },
+                    _content.Transactions.Records.ToArray());
+            }
+            _storage.Records.Add(key.Span, KeyHash.Of(key.Span), state with { AcceptedValue = _content.Write() });
+            if (!_storage.Records.HasRoom)
+            {
+                Persist();
+            }
+        }
+        return highest;
+
+        (ulong, ReadOnlyMemory<byte>?) Move(ulong version, ReadOnlyMemory<byte>? payload)
+        {
+            version += version == 0 ? 0 : count;
+            highest = Math.Max(highest, version);
+            return (version, payload is { } bytes && function is not null ? function.MoveVersions(bytes, count) : payload);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Synod.Api.Redis.Changes;
 using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Hosting.Backup;
@@ -27,6 +28,7 @@ internal static class RecoverCommand
           - These can be some of the keys of a Redis transaction. A backup has only whole transactions.
           - Registers and S3 objects can be older than the keys, if it was down or has only just got its vote.
           - Revisions, versions and fencing tokens jump above those of lost writes. Watchers must read again.
+          - So do those of all registers, and of its last writes if it does not know that they were chosen.
           - The other members cannot return with their data. Stop them: a majority of them would be a second cluster.
           - This cannot be undone. Copy the directory first.
         """;
@@ -93,7 +95,8 @@ internal static class RecoverCommand
                             on Path.GetFileName(below.Path) equals each.Name
                             select (each, below);
             var revision = await RecoveredNumbers.SkipAsync(
-                locks[0], () => Prepare(others.Prepend(first), url), skippedRevisions, numbering).ConfigureAwait(false);
+                locks[0], () => Prepare(others.Prepend(first), url), skippedRevisions, numbering, new RedisChanges())
+                .ConfigureAwait(false);
             output.WriteLine(
                 $"Done, at revision {revision}. Start {name} with its usual settings, then add members with synod "
                 + "member add.");

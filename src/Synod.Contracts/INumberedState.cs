@@ -1,0 +1,19 @@
+namespace Synod.Contracts;
+
+/// <summary>
+/// A state that gives its writes growing numbers, which clients see. A member that is recovered alone also applies the
+/// writes that it had only accepted. The lost members may have chosen other writes, and shown the same numbers for them.
+/// </summary>
+internal interface INumberedState
+{
+    /// <summary>The number of the last write.</summary>
+    long LastNumber { get; }
+
+    /// <summary>
+    /// Raises the numbers of the last writes. They were applied with their first numbers, because one of them can compare
+    /// the number of another. The state takes no further command, and only writes a snapshot.
+    /// </summary>
+    /// <param name="certain">The last number of a write that is known to be chosen.</param>
+    /// <param name="count">What is added to each higher number.</param>
+    void MoveNumbers(long certain, long count);
+}

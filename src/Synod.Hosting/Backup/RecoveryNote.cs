@@ -1,0 +1,51 @@
+using System.Globalization;
+using System.Text;
+using Synod.Storage.Disks;
+
+namespace Synod.Hosting.Backup;
+
+/// <summary>
+/// The file of a recovery that has not ended. While it exists, no node starts with the old numbers. It has a line for
+/// each log: the group, and the last number that was known to be chosen. A second attempt needs that, because the first
+/// has chosen all that the member had accepted.
+/// </summary>
+internal sealed class RecoveryNote
+{
+    public const string Name = "recovering";
+
+    private readonly LockedDirectory _files;
+    private readonly List<string> _lines;
+
+    /// <summary>Creates the file, or reads that of an earlier attempt.</summary>
+    public RecoveryNote(LockedDirectory files)
+    {
+        _files = files;
+        _lines = File.Exists(FullName) ? [.. File.ReadAllLines(FullName)] : [];
+        Save();
+    }
+
+    private string FullName => Path.Combine(_files.Path, Name);
+
+    /// <summary>Stores the last certain number of a group, unless an earlier attempt has. Returns the stored one.</summary>
+    public long Keep(uint group, long certain)
+    {
+        var start = string.Create(CultureInfo.InvariantCulture, $"{group} ");
+        if (_lines.Find(line => line.StartsWith(start, StringComparison.Ordinal)) is { } kept)
+        {
+            return long.TryParse(kept.AsSpan(start.Length), CultureInfo.InvariantCulture, out var number)
+                ? number : throw new IOException($"{FullName} is damaged; begin again with your copy of the directory");
+        }
+        _lines.Add(string.Create(CultureInfo.InvariantCulture, $"{start}{certain}"));
+        Save();
+        return certain;
+    }
+
+    public void Delete()
+    {
+        File.Delete(FullName);
+        DirectorySync.Run(_files.Path);
+    }
+
+    private void Save() =>
+        OfflineFiles.Write(_files, Name, Encoding.ASCII.GetBytes(string.Concat(_lines.Select(static l => l + "\n"))));
+}
