@@ -78,7 +78,7 @@ public abstract class ReadRequest(ReadOnlyMemory<byte> key) : RegisterRequest
 
 /// <summary>
 /// Lists keys in ascending order of their bytes. Every key that was acknowledged before the scan began, and not deleted
-/// since, is listed.
+/// since, is listed. Every listed key has existed at some moment of the scan.
 /// </summary>
 /// <param name="prefix">All keys of the result begin with it.</param>
 /// <param name="from">The first possible key of the result; empty to begin with the first key.</param>

@@ -1,4 +1,5 @@
 using Synod.Paxos;
+using Synod.Paxos.Registers;
 using Synod.Registers.Contents;
 using Synod.Registers.Core;
 using Synod.Registers.Membership;
@@ -144,40 +145,33 @@ internal sealed class ScanExchange
     }
 
     /// <summary>
-    /// Merges the pages. It is certain whether a key exists if a phase 2 quorum has the same ballot for it, or if all
-    /// acceptors that answered have content. Otherwise a deletion or a first change is in progress, or an acceptor has
-    /// missed something, and a read decides.
+    /// Merges the pages. Their entries for a key count like the reports of a read. If they do not prove that the
+    /// highest value is chosen, a read decides. Content on every page is no proof: it can be outdated on one, and never
+    /// chosen on another.
     /// </summary>
     private void Merge(ScanAttempt scan)
     {
         var next = new int[scan.Pages.Length];
+        var reader = new RegisterReader(_context.Configuration);
         while (scan.Found.Count < scan.Request.CountMax && TryLowest(scan.Pages, next, out var key))
         {
-            var (highest, holders, hasPayload) = (Ballot.None, MemberSet.Empty, false);
-            var (reporters, withPayload, isUnfinished) = (0, 0, false);
+            var (progress, hasPayload, isUnfinished) = (ReadProgress.None, false, false);
+            reader.Begin();
             for (var place = 0; place < next.Length; place++)
             {
                 if (scan.Pages[place] is not { } page)
                 {
                     continue;
                 }
-                reporters++;
-                if (next[place] == page.Entries.Count || !page.Entries[next[place]].Key.Span.SequenceEqual(key.Span))
-                {
-                    continue;
-                }
-                var entry = page.Entries[next[place]++];
-                withPayload += entry.HasPayload ? 1 : 0;
+                var hasKey = next[place] < page.Entries.Count
+                    && page.Entries[next[place]].Key.Span.SequenceEqual(key.Span);
+                var entry = hasKey ? page.Entries[next[place]++] : default;
                 isUnfinished |= entry.IsUnfinished;
-                if (entry.Accepted > highest)
-                {
-                    (highest, holders, hasPayload) = (entry.Accepted, MemberSet.Empty, entry.HasPayload);
-                }
-                holders = entry.Accepted == highest ? holders.With(place) : holders;
+                hasPayload = entry.Accepted > reader.ValueBallot ? entry.HasPayload : hasPayload;
+                progress = reader.Step(new Report(_context.Configuration.Voters[place], entry.Accepted, null));
             }
             scan.Last = key;
-            var isCertain = !isUnfinished
-                && (withPayload == reporters || _context.Configuration.Quorums.IsPhase2Quorum(holders));
+            var isCertain = progress == ReadProgress.Known && !isUnfinished;
             if (!isCertain || hasPayload)
             {
                 scan.Found.Add((key, isCertain));

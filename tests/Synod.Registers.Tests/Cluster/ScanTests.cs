@@ -2,6 +2,7 @@ using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Registers.Contents;
 using Synod.Registers.Messages;
+using Synod.Registers.Requests;
 
 namespace Synod.Registers.Tests.Cluster;
 
@@ -85,6 +86,26 @@ public sealed class ScanTests
         _cluster.Network.Isolate(new NodeId(1));
         Assert.Equal(_cluster.Read(2, "a") is null ? [] : ["a"], listed);
     }
+
+    [Fact]
+    public void A_scan_lists_a_key_only_if_a_value_of_it_is_chosen()
+    {
+        _cluster.Change(1, "a", "set x");
+        CutOff(3);
+        _cluster.Change(1, "a", "delete");
+        CutOff(1);
+        var unchosen = _cluster.Begin(1, "a", "set y");
+        _cluster.Run(() => unchosen.HasEnded);
+        Assert.Equal(RegisterFailure.Unknown, unchosen.Failure);
+        // Nodes 1 and 3 both have content, but the chosen value is the tombstone.
+        CutOff(2);
+        var listed = _cluster.Scan(3, "");
+        CutOff(1);
+        Assert.Equal(_cluster.Read(2, "a") is null ? [] : ["a"], listed);
+    }
+
+    private void CutOff(uint node) =>
+        _cluster.Network.Passes = (from, to, _) => from.Number != node && to.Number != node;
 
     private static ReadOnlySpan<byte> Deletion(ReadOnlySpan<byte> key)
     {
