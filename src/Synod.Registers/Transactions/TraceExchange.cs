@@ -64,12 +64,14 @@ internal sealed class TraceExchange(TransactionExchange exchange)
 
     public void Add(RegisterContext context, TraceRequest request)
     {
+        // Questions do not wait for the ballot mark. So rounds could repeat after a restart, and match an old answer.
         if (request.Trace is { Configuration: null } trace)
         {
-            (trace.Id, trace.Configuration) = (context.Ballots.Next(), context.Configuration);
+            trace.Id = new Ballot(context.DrawTicket() + 1, context.Self, context.Incarnation);
+            trace.Configuration = context.Configuration;
             trace.Witnesses = new (Ballot, ulong)[context.Configuration.Voters.Count];
         }
-        _steps.Add(new Step(request, context.Ballots.Next().Round, context.Now));
+        _steps.Add(new Step(request, context.DrawTicket(), context.Now));
     }
 
     public void Turn(RegisterContext context)
@@ -77,7 +79,7 @@ internal sealed class TraceExchange(TransactionExchange exchange)
         for (var i = _steps.Count - 1; i >= 0; i--)
         {
             var step = _steps[i];
-            step.Request.Trace.IsBroken |= step.Request.Trace.Configuration!.Number != context.Configuration.Number;
+            step.Request.Trace.IsBroken |= !HasSameVoters(context, step);
             var isDue = step.Due <= context.Now;
             if (isDue)
             {
@@ -99,7 +101,11 @@ internal sealed class TraceExchange(TransactionExchange exchange)
 
     public void Stop(RegisterFailure failure)
     {
-        _steps.ForEach(step => exchange.Inbox.Fail(step.Request, failure));
+        foreach (var step in _steps)
+        {
+            step.Request.Trace.IsBroken |= step.Keys.Count > 0; // The members do not report these keys again.
+            exchange.Inbox.Fail(step.Request, failure);
+        }
         _steps.Clear();
     }
 
@@ -128,13 +134,19 @@ internal sealed class TraceExchange(TransactionExchange exchange)
         {
             keys.Add(reader.Bytes().ToArray());
         }
-        if (!reader.IsBad && _steps.Find(step => step.Ticket == ticket) is { } asking
-            && asking.Request.Trace.Configuration!.Number == context.Configuration.Number)
+        if (!reader.IsBad && _steps.Find(step => step.Ticket == ticket) is { } asking && HasSameVoters(context, asking))
         {
             Take(asking, context.Configuration.PlaceOf(from), notes, report, keys);
         }
         return !reader.IsBad;
     }
+
+    /// <summary>
+    /// Answers are stored by place. When a rescan ends, removed voters lose their places under the same number.
+    /// </summary>
+    private static bool HasSameVoters(RegisterContext context, Step step) =>
+        step.Request.Trace.Configuration is { } began && began.Number == context.Configuration.Number
+        && began.Voters.SequenceEqual(context.Configuration.Voters);
 
     private static void Take(Step step, int place, Ballot notes, ulong report, List<ReadOnlyMemory<byte>> keys)
     {
