@@ -102,9 +102,8 @@ public sealed class TombstoneCollection(
 
     /// <summary>The request to remove the register. All nodes must have answered.</summary>
     /// <remarks>
-    /// It raises the floor above that of every node. A node can forward a change to another one, and name its own floor
-    /// in the message. If the message arrives after the removal, its floor is lower than that of the receiver. So the
-    /// receiver can refuse it, although the record of the change is gone.
+    /// It raises the floor above that of every node. The floor refuses only ballots. A host that forwards changes must
+    /// also refuse a change that arrives after the removal, because the record of that change is gone.
     /// </remarks>
     /// <param name="version">The version of the tombstone, or 0 if values have no versions.</param>
     public Collect Remove(ulong version)
