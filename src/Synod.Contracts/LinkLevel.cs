@@ -24,6 +24,9 @@ public static class LinkLevel
     /// <summary>The members relay messages of clients, and run the scripts of Redis clients with libraries.</summary>
     public const uint Relay = 7;
 
+    /// <summary>Only the commands of locks change a lock's expiry, and scripts convert as in Redis.</summary>
+    public const uint LockExpiry = 8;
+
     /// <summary>The level of this version of Synod.</summary>
-    public const uint Own = Relay;
+    public const uint Own = LockExpiry;
 }

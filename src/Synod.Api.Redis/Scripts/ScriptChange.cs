@@ -18,8 +18,10 @@ internal static class ScriptChange
     /// <summary>Members of 0.1.0 forward their scripts as eval. These keep the numbers of Lua 5.4.</summary>
     public static readonly KeyCommand[] All =
     [
-        new("run", -4, false, Execute, FirstKey) { IsInternal = true, ReadsTimeToLiveFrom = 0, LinkLevel =
-            LinkLevel.Relay },
+        new("run", -4, false, Execute, FirstKey)
+        {
+            IsInternal = true, ReadsTimeToLiveFrom = 0, LinkLevel = LinkLevel.LockExpiry,
+        },
         new("eval", -3, false, Execute, FirstKey) { IsInternal = true, ReadsTimeToLiveFrom = 0 },
     ];
 

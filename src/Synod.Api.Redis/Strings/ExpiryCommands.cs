@@ -1,9 +1,13 @@
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
+using Synod.Contracts;
 
 namespace Synod.Api.Redis.Strings;
 
-/// <summary>Commands on the time to live of a register of any type.</summary>
+/// <summary>
+/// Commands on the time to live of a register of any type. They do not change that of a lock, because its holder relies
+/// on it. An older member would, so these changes are not forwarded to one.
+/// </summary>
 internal static class ExpiryCommands
 {
     /// <summary>The answer if the key does not exist.</summary>
@@ -18,32 +22,35 @@ internal static class ExpiryCommands
         Setting("pexpire", ExpiryUnit.Milliseconds),
         Setting("expireat", ExpiryUnit.UnixSeconds),
         Setting("pexpireat", ExpiryUnit.UnixMilliseconds),
-        new("persist", 2, false, Persist),
-        Reading("ttl", static register => Remaining(register, 0, 1000)),
-        Reading("pttl", static register => Remaining(register, 0, 1)),
-        Reading("expiretime", static register => Remaining(register, register.Now, 1000)),
-        Reading("pexpiretime", static register => Remaining(register, register.Now, 1)),
+        new("persist", 2, false, Persist) { LinkLevel = LinkLevel.LockExpiry },
+        Reading("ttl", static (_, time) => SecondsOf((long)time)),
+        Reading("pttl", static (_, time) => (long)time),
+        Reading("expiretime", static (now, time) => SecondsOf(EndOf(now, time))),
+        Reading("pexpiretime", EndOf),
     ];
 
     private static KeyCommand Setting(string name, ExpiryUnit unit) =>
         new(name, -3, false, (register, arguments, reply) => Expire(register, arguments, reply, unit))
         {
             ReadsTimeToLiveFrom = 4, // GT and LT compare with it.
+            LinkLevel = LinkLevel.LockExpiry,
         };
 
-    private static KeyCommand Reading(string name, Func<RegisterEdit, long> read) =>
-        new(name, 2, true, (register, _, reply) => reply.Integer(read(register))) { ReadsTimeToLiveFrom = 0 };
-
-    private static long Remaining(RegisterEdit register, long from, int divisor)
-    {
-        if (!register.Exists)
+    /// <param name="name">The name of the command.</param>
+    /// <param name="answerOf">Takes the Unix time of the command and the time that remains, in milliseconds.</param>
+    private static KeyCommand Reading(string name, Func<long, double, long> answerOf) =>
+        new(name, 2, true, (register, _, reply) => reply.Integer(
+            !register.Exists ? NoKey
+            : register.TimeToLive is { } time ? answerOf(register.Now, Math.Max(time.TotalMilliseconds, 0))
+            : NoExpiry))
         {
-            return NoKey;
-        }
-        return register.TimeToLive is { } time
-            ? (from + (long)Math.Max(time.TotalMilliseconds, 0) + (divisor / 2)) / divisor
-            : NoExpiry;
-    }
+            ReadsTimeToLiveFrom = 0,
+        };
+
+    /// <summary>The time of the command is rounded down, so the time that remains is rounded up.</summary>
+    private static long EndOf(long now, double remaining) => now + (long)Math.Ceiling(remaining);
+
+    private static long SecondsOf(long milliseconds) => (milliseconds + 500) / 1000;
 
     private static void Expire(RegisterEdit register, Arguments arguments, ReplyWriter reply, ExpiryUnit unit)
     {
@@ -60,6 +67,10 @@ internal static class ExpiryCommands
         if (!ExpiryTime.TryConvert(value, unit, arguments.Now, out var milliseconds))
         {
             reply.Error(Errors.Expiry(arguments.Name));
+            return;
+        }
+        if (StringCommands.IsLock(register, reply))
+        {
             return;
         }
         var applies = register.Exists && condition.Allows(register.TimeToLive, milliseconds);
@@ -107,6 +118,10 @@ internal static class ExpiryCommands
 
     private static void Persist(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
+        if (StringCommands.IsLock(register, reply))
+        {
+            return;
+        }
         var expires = register.TimeToLive is not null;
         if (expires)
         {

@@ -120,12 +120,14 @@ internal static class StringCommands
         }
     }
 
-    /// <summary>SET replaces a value of any type, but not a held lock.</summary>
+    /// <summary>Refuses a command that changes a value of any type, if the key is a held lock.</summary>
     public static bool IsLock(RegisterEdit register, ReplyWriter reply)
     {
         if (register.Kind == ValueKind.Lock)
         {
-            register.Refuse("WRONGTYPE the key is a lock; UNLOCK frees it, and DEL removes it by force", reply);
+            register.Refuse(
+                "WRONGTYPE the key is a lock; EXTEND changes its time, UNLOCK frees it, and DEL removes it by force",
+                reply);
         }
         return register.Kind == ValueKind.Lock;
     }

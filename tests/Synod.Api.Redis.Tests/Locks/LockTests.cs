@@ -1,5 +1,8 @@
 using System.Globalization;
+using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Tests.Servers;
+using Synod.Registers;
 
 namespace Synod.Api.Redis.Tests.Locks;
 
@@ -99,6 +102,15 @@ public sealed class LockTests(RedisUnderTest server) : IClassFixture<RedisUnderT
         var answer = client.Ask("TTL rounded");
         server.Registers.ResumeClock();
         Assert.Equal(seconds, answer);
+    }
+
+    [Fact]
+    public void The_time_of_expiry_is_not_rounded_down_twice()
+    {
+        // PEXPIREAT 5000 has come at 1000.2. PEXPIRETIME comes at 2000.7.
+        var command = Command.Of(2, now: 2000, "pexpiretime"u8.ToArray(), "k"u8.ToArray());
+        var state = new RegisterView("\u0001v"u8.ToArray(), 1, 2, TimeSpan.FromMilliseconds(2999.5));
+        Assert.Equal(":5000\r\n"u8, new RedisChanges().Apply(state, command.Bytes).Outcome.Span);
     }
 
     [Fact]

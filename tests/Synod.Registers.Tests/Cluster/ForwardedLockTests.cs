@@ -1,0 +1,42 @@
+using System.Text;
+using Synod.Contracts;
+using Synod.Paxos;
+using Synod.Registers.Requests;
+
+namespace Synod.Registers.Tests.Cluster;
+
+public sealed class ForwardedLockTests
+{
+    [Theory]
+    [InlineData("append old", true)]
+    [InlineData("append new", false)]
+    public void An_older_peer_gets_only_locks_whose_change_it_knows(string change, bool isForwarded)
+    {
+        var cluster = new TestCluster();
+        List<string> keys = [.. Enumerable.Range(0, 8).Select(static i => $"key{i}")];
+        for (var node = 1; node <= 3; node++)
+        {
+            keys.ForEach(key => cluster.Change(node, key, "set a"));
+        }
+        cluster.Network.Rejoin(new NodeId(2), LinkLevel.Digests);
+        cluster.Network.Rejoin(new NodeId(3), LinkLevel.Digests);
+        cluster.Pass(milliseconds: 1);
+        var (before, request) = (cluster[1].Counters.Forwarded, new Changes(keys, change));
+        cluster[1].Submit(request);
+        cluster.Run(() => request.HasCommitted);
+        Assert.Equal(isForwarded, cluster[1].Counters.Forwarded > before);
+    }
+
+    private sealed class Changes(List<string> keys, string change)
+        : ChangesRequest(keys.ConvertAll(BytesOf), keys.ConvertAll(_ => BytesOf(change)))
+    {
+        public bool HasCommitted { get; private set; }
+
+        public override void Done(IReadOnlyList<ReadOnlyMemory<byte>> outcomes, bool hasCommitted) =>
+            HasCommitted = hasCommitted;
+
+        public override void Fail(RegisterFailure failure) => Assert.Fail(failure.ToString());
+
+        private static ReadOnlyMemory<byte> BytesOf(string text) => Encoding.UTF8.GetBytes(text);
+    }
+}
