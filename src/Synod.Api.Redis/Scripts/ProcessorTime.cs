@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace Synod.Api.Redis.Scripts;
 
 /// <summary>Measures the processor time of the current thread. Time in which the thread does not run is not counted.</summary>
-internal readonly partial struct ProcessorTime
+internal partial struct ProcessorTime
 {
     /// <summary>The values of CLOCK_THREAD_CPUTIME_ID.</summary>
     private const int LinuxThreadClock = 3;
@@ -17,12 +17,25 @@ internal readonly partial struct ProcessorTime
     private readonly long _timestamp;
     private readonly TimeSpan _used;
 
+    /// <summary>The elapsed time in which the thread is known not to have run.</summary>
+    private TimeSpan _paused;
+
     private ProcessorTime(long timestamp, TimeSpan used) => (_timestamp, _used) = (timestamp, used);
 
     public static ProcessorTime Start() => new(Stopwatch.GetTimestamp(), Used());
 
     /// <summary>The elapsed time is never shorter, and reading it needs no system call. So it is checked first.</summary>
-    public bool Exceeds(TimeSpan limit) => Stopwatch.GetElapsedTime(_timestamp) > limit && Used() - _used > limit;
+    public bool Exceeds(TimeSpan limit)
+    {
+        var elapsed = Stopwatch.GetElapsedTime(_timestamp);
+        if (elapsed - _paused <= limit)
+        {
+            return false;
+        }
+        // Without this, every check after a pause would be a system call, and the checks would use up the limit.
+        _paused = elapsed - (Used() - _used);
+        return elapsed - _paused > limit;
+    }
 
     private static TimeSpan Used()
     {

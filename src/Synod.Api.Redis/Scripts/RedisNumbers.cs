@@ -11,7 +11,7 @@ namespace Synod.Api.Redis.Scripts;
 /// </summary>
 internal sealed class RedisNumbers
 {
-    /// <summary>This and the next are global functions of libraries.lua.</summary>
+    /// <summary>This and the next are global functions of conversions.lua.</summary>
     private const string ToText = " __number_to_text(";
     private const string Remainder = " __remainder(";
 

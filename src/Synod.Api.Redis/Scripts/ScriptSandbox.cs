@@ -51,6 +51,8 @@ internal sealed class ScriptSandbox : IDisposable
         _calls = new ScriptCalls(_memory);
         _check = CheckLimits;
         _lua.OpenLibs();
+        Load("conversions");
+        Require(_lua.PCall(0, 0, 0));
         Load("libraries");
         _lua.NewTable();
         foreach (var (name, function) in _calls.Libraries)

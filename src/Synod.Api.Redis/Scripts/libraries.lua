@@ -1,97 +1,13 @@
--- The libraries that Redis adds to Lua, and the conversions of Lua 5.1, where every number is a double.
--- It runs once in a new interpreter, before sandbox.lua. Each function in "native" returns true and its results, or
--- false and an error.
+-- The libraries that Redis adds to Lua. It runs once in a new interpreter, between conversions.lua and sandbox.lua.
+-- Each function in "native" returns true and its results, or false and an error.
 local native = ...
-local error, tonumber = error, tonumber
-local math_type, floor, ceil, huge = math.type, math.floor, math.ceil, math.huge
-local format, gmatch, find, sub, rep = string.format, string.gmatch, string.find, string.sub, string.rep
+local error, tostring, to_number, tonumber = error, tostring, __number_argument, __raw.tonumber
+local whole, math_type, floor, huge = __whole_number, math.type, __raw.floor, math.huge
+local format, gmatch, find, sub, rep = __raw.format, __raw.gmatch, __raw.find, __raw.sub, string.rep
 local pack_bytes, unpack_bytes = string.pack, string.unpack
-local pack, unpack, concat, raw_tostring = table.pack, table.unpack, table.concat, tostring
+local pack, unpack, concat = table.pack, __raw.unpack, __raw.concat
 
--- Lua 5.1 shows 14 digits. An exact whole number keeps all, because scripts for Synod 0.1.0 build unique names of them.
-local function text(value)
-  if math_type(value) ~= 'float' then return value end
-  return format(value % 1 == 0 and value > -2 ^ 53 and value < 2 ^ 53 and '%d' or '%.14g', value)
-end
-
--- Lua 5.1 cuts off the fraction where it needs an integer. Lua 5.4 raises an error.
-local function whole(value)
-  if not value or math_type(value) == 'integer' then return value end
-  local number = tonumber(value)
-  if not number then return value end
-  return number >= 0 and floor(number) or ceil(number)
-end
-
-__number_to_text, __whole_number = text, whole
-
-function __remainder(left, right) return left - left / right // 1 * right end
-
-function tostring(value) return raw_tostring(text(value)) end
-
-for _, name in ipairs { 'len', 'lower', 'upper', 'reverse' } do
-  local raw = string[name]
-  string[name] = function(subject) return raw(text(subject)) end
-end
-for _, name in ipairs { 'sub', 'byte' } do
-  local raw = string[name]
-  string[name] = function(subject, first, last) return raw(text(subject), whole(first), whole(last)) end
-end
-for _, name in ipairs { 'find', 'match', 'gmatch' } do
-  local raw = string[name]
-  string[name] = function(subject, pattern, first, plain)
-    return raw(text(subject), text(pattern), whole(first), plain)
-  end
-end
-
-local function with_whole_numbers(raw)
-  return function(...)
-    local values = pack(...)
-    for i = 1, values.n do values[i] = whole(values[i]) end
-    return raw(unpack(values, 1, values.n))
-  end
-end
-string.char, math.random = with_whole_numbers(string.char), with_whole_numbers(math.random)
-
-local function format_converted(form, values)
-  local index = 0
-  for letter in gmatch(text(form), '%%[-+ #0-9.]*(.)') do
-    if letter ~= '%' then
-      index = index + 1
-      if letter == 's' or letter == 'q' then
-        values[index] = text(values[index])
-      elseif find('diuoxXc', letter, 1, true) then
-        values[index] = whole(values[index])
-      end
-    end
-  end
-  return format(text(form), unpack(values, 1, values.n))
-end
-
--- Conversions count against the limits of a script, so the next two functions avoid them where they can.
-function string.format(form, ...)
-  local values = pack(...)
-  for i = 1, values.n do
-    local value = values[i]
-    local kind = math_type(value)
-    if kind == 'float' and value % 1 == 0 and value > -2 ^ 53 and value < 2 ^ 53 then
-      values[i] = value | 0
-    elseif kind ~= 'integer' and tonumber(value) then
-      return format_converted(form, values)
-    end
-  end
-  return format(text(form), unpack(values, 1, values.n))
-end
-
-function table.concat(list, separator, first, last)
-  first, last = whole(first) or 1, whole(last) or #list
-  local joined = concat(list, text(separator), first, last)
-  if not find(joined, '.0', 1, true) and not find(joined, 'e+1', 1, true) then return joined end
-  local texts = {}
-  for i = first, last do texts[i] = text(list[i]) end
-  return concat(texts, text(separator), first, last)
-end
-
-function table.unpack(list, first, last) return unpack(list, whole(first), whole(last)) end
+local function text(value) return math_type(value) and tostring(value) or value end
 
 local function checked(is_done, ...)
   if not is_done then error((...), 2) end
@@ -101,12 +17,15 @@ end
 local function raising(raw) return function(...) return checked(raw(...)) end end
 
 cjson = { encode = raising(native.json_encode), decode = raising(native.json_decode), null = native.json_null }
-cmsgpack = { pack = raising(native.message_pack), unpack = raising(native.message_unpack) }
+cmsgpack = {
+  pack = raising(native.message_pack),
+  unpack = function(data) return checked(native.message_unpack(text(data))) end,
+}
 __sha1hex, __setresp = raising(native.sha1hex), raising(native.setresp)
 
 -- The library bit computes with 32 bits, and its results have a sign.
 local function bits(value)
-  local number = tonumber(value) or error('bad argument to a function of bit (number expected)', 3)
+  local number = tonumber(value) or to_number(value, 1, 'bit')
   if math_type(number) == 'float' then
     -- This sum rounds to the nearest even number, and has the low bits at the end of its mantissa.
     number = unpack_bytes('<i8', pack_bytes('<d', number + 6755399441055744.0))
@@ -169,7 +88,7 @@ end
 
 local function pack_item(letter, size, order, value)
   if letter == 's' then return text(value) .. '\0' end
-  if letter == 'f' or letter == 'd' then return pack_bytes(order .. letter, value) end
+  if letter == 'f' or letter == 'd' then return pack_bytes(order .. letter, to_number(value, 2, 'pack')) end
   if letter == 'c' then
     value = text(value)
     if #value < size then error('bad argument to pack (string too short)', 4) end
@@ -196,6 +115,7 @@ end
 
 function struct.unpack(form, data, first)
   local values, offset = {}, (whole(first) or 1) - 1
+  data = text(data)
   if offset < 0 then error('bad argument #3 to unpack (offset must be 1 or greater)', 2) end
   local last = walk(form, offset, function(letter, size, order, position)
     if letter == 'c' and size == 0 then

@@ -4,8 +4,9 @@
 local call, to_error, report_caught, report_missing = ...
 local error, ipairs, type, pairs, next = error, ipairs, type, pairs, next
 local setmetatable, raw_tostring, to_text, whole = setmetatable, tostring, __number_to_text, __whole_number
-local find, sub, raw_gsub, raw_sort = string.find, string.sub, string.gsub, table.sort
-local pack, unpack, concat, select_count = table.pack, table.unpack, table.concat, select
+local find, sub, raw_gsub, raw_sort = __raw.find, __raw.sub, string.gsub, table.sort
+local pack, unpack, concat, select_count = table.pack, table.unpack, table.concat, __raw.select
+local math_type = math.type
 
 -- Converts each value when it is first used, so a large table costs nothing and a frequent match costs once.
 local function texts_of(values)
@@ -24,7 +25,7 @@ function string.gsub(text, pattern, replacement, max)
     return raw_gsub(to_text(text), to_text(pattern), to_text(replacement), whole(max))
   end
   local parts, position, count = {}, 1, 0
-  text = tostring(text)
+  text, pattern, max = sub(to_text(text), 1), to_text(pattern), whole(max)
   local only_start = sub(pattern, 1, 1) == '^'
   while (not max or count < max) and position <= #text + 1 do
     local found = pack(find(text, pattern, position))
@@ -33,7 +34,7 @@ function string.gsub(text, pattern, replacement, max)
     local match = sub(text, first, last)
     local value = replacement(unpack(found.n > 2 and found or { match }, found.n > 2 and 3 or 1))
     parts[#parts + 1] = sub(text, position, first - 1)
-    parts[#parts + 1] = value and tostring(value) or match
+    parts[#parts + 1] = value or match
     position = last + 1
     if last < first then
       parts[#parts + 1] = sub(text, first, first)
@@ -69,7 +70,7 @@ function table.insert(list, ...)
   local position, value = ...
   position = whole(position)
   local size = #list + 1
-  if position < 1 or position > size then error("bad argument #2 to 'insert' (position out of bounds)", 2) end
+  if not math_type(position) then error("bad argument #2 to 'insert' (number expected)", 2) end
   for i = size, position + 1, -1 do list[i] = list[i - 1] end
   list[position] = value
 end
@@ -78,8 +79,7 @@ function table.remove(list, position)
   local size = #list
   position = whole(position)
   if position == nil or position == size then return raw_remove(list) end
-  if size + 1 == position or (size == 0 and position == 0) then return raw_remove(list, position) end
-  if position < 1 or position > size then error("bad argument #2 to 'remove' (position out of bounds)", 2) end
+  if position < 1 or position > size then return nil end
   local value = list[position]
   for i = position, size do list[i] = list[i + 1] end
   return value
@@ -108,8 +108,7 @@ function table.sort(list, before)
   for i = 1, size do list[i] = from[i] end
 end
 
-_G.unpack, table.getn, math.pow = unpack, function(list) return #list end, function(x, y) return x ^ y end
-math.mod, math.log10 = math.fmod, function(x) return math.log(x, 10) end
+_G.unpack, table.getn = unpack, function(list) return #list end
 
 -- Scripts treat the errors of redis.call as texts.
 local error_text = {
@@ -134,7 +133,7 @@ redis = {
   log = function() end,
   replicate_commands = function() return true end,
   set_repl = function() end,
-  sha1hex = function(text) return sha1hex(to_text(text)) end,
+  sha1hex = function(text) return sha1hex((math_type(text) or type(text) == 'string') and to_text(text) or '') end,
   setresp = __setresp,
 }
 
@@ -150,6 +149,7 @@ string.dump = nil
 for _, name in ipairs {
   'io', 'os', 'debug', 'package', 'require', 'coroutine', 'utf8', 'load', 'loadfile', 'dofile', 'collectgarbage',
   'getmetatable', 'setmetatable', 'rawset', 'xpcall', 'print', 'warn', '__whole_number', '__sha1hex', '__setresp',
+  '__number_argument', '__raw',
 } do
   _G[name] = nil
 end

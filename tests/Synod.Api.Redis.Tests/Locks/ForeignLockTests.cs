@@ -1,6 +1,7 @@
 using System.Text;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
+using Synod.Api.Redis.Scripts;
 using Synod.Api.Redis.Tests.Servers;
 using Synod.Api.Redis.Transactions;
 using Synod.Contracts;
@@ -62,7 +63,10 @@ public sealed class ForeignLockTests(RedisUnderTest server) : IClassFixture<Redi
         using var client = new RespClient(server.Port);
         server.Registers.StopClock();
         Assert.All(Writing, name => Assert.Contains(
-            from form in Forms from filling in Fillings from other in new[] { filling, "SET @ 1" } select (form, filling, other),
+            from form in Forms
+            from filling in Fillings
+            from other in new[] { filling, "SET @ 1" }
+            select (form, filling, other),
             trial =>
             {
                 Ask(client, ["DEL K O", trial.filling.Replace('@', 'K'), trial.other.Replace('@', 'O'), "WATCH K"]);
@@ -79,17 +83,17 @@ public sealed class ForeignLockTests(RedisUnderTest server) : IClassFixture<Redi
     public void A_change_of_the_expiry_is_refused_and_no_older_member_computes_it(string line)
     {
         using var client = new RespClient(server.Port);
-        Assert.StartsWith(
-            "-WRONGTYPE the key is a lock", Ask(client, ["DEL K", "LOCK K holder 60000", line]), StringComparison.Ordinal);
+        var answer = Ask(client, ["DEL K", "LOCK K holder 60000", line]);
+        Assert.StartsWith("-WRONGTYPE the key is a lock", answer, StringComparison.Ordinal);
         var command = Command.Of(2, 0, [.. line.Split(' ').Select(static word => Encoding.ASCII.GetBytes(word))]);
         var key = command.Memory(1);
         ReadOnlyMemory<byte>[] changes =
         [
             command.Bytes, Command.Of(2, 0, PipelineChange.Name, key, command.Bytes).Bytes,
             Command.Of(2, 0, TransactionChange.Name, key, default, command.Bytes).Bytes,
-            PartChange.Encode(2, 0, null, [command]), Command.Of(2, 0, Redis.Scripts.ScriptChange.Name, key, key, key).Bytes,
+            PartChange.Encode(2, 0, null, [command]), Command.Of(2, 0, ScriptChange.Name, key, key, key).Bytes,
         ];
-        Assert.All(changes, static change => Assert.True(new RedisChanges().LinkLevelOf(change.Span) > LinkLevel.Relay));
+        Assert.All(changes, static each => Assert.True(new RedisChanges().LinkLevelOf(each.Span) > LinkLevel.Relay));
     }
 
     private static string[] Wrap(string way, string line)
