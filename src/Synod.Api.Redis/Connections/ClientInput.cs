@@ -51,7 +51,7 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
         CountAhead(read.Buffer.Length - slice.Length);
         HasEnded = read.IsCompleted && _aheadBytes == 0;
         _stall?.Moved(slice.Length);
-        var fits = Received.TryAppend(slice);
+        var fits = Received.TryAppend(slice, _aheadBytes);
         input.AdvanceTo(slice.End);
         return fits;
     }

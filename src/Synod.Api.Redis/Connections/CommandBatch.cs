@@ -37,6 +37,9 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     /// <summary>The budget does not count shorter answers, so other clients get them when it is used up.</summary>
     private const int SmallBytes = 4096;
 
+    /// <summary>A batch may hold this much even with a smaller budget: the values that one transaction reads.</summary>
+    private const int HeldBytesMax = RespLimits.AnswerBytesMax + (1 << 20);
+
     private readonly List<IPendingReply> _replies = [];
     private readonly List<IKeyCall> _waiting = [];
     private readonly List<KeySequence> _sequences = [];
@@ -156,19 +159,24 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     }
 
     /// <summary>Reserves memory for a value until <see cref="Release"/>. Any thread may call this method.</summary>
-    /// <returns>False if the answers of all clients need too much memory.</returns>
-    public bool TryHold(int bytes)
+    /// <returns>Null, or why there is no memory. Only a lack that other clients cause is temporary.</returns>
+    public RegisterFailure? Hold(int bytes)
     {
         if (bytes <= SmallBytes)
         {
-            return true;
+            return null;
         }
-        if (!answers.TryTake(bytes))
+        var held = Interlocked.Read(ref _heldBytes);
+        if (held + bytes > Math.Max(HeldBytesMax, answers.BytesMax))
         {
-            return false;
+            return RegisterFailure.TooLarge;
+        }
+        if (!answers.TryTakeMore(bytes, held))
+        {
+            return RegisterFailure.TooManyRequests;
         }
         Interlocked.Add(ref _heldBytes, bytes);
-        return true;
+        return null;
     }
 
     /// <summary>Frees the memory of a value that was written.</summary>

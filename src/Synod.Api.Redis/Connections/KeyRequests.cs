@@ -179,9 +179,9 @@ internal sealed class KeyRead(
         {
             TakeFailure(RegisterFailure.TooLarge);
         }
-        else if (!batch.TryHold(bytes))
+        else if (batch.Hold(bytes) is { } failure)
         {
-            TakeFailure(RegisterFailure.TooManyRequests);
+            TakeFailure(failure);
         }
         else
         {
@@ -228,7 +228,14 @@ internal sealed class KeyRead(
         {
             WriteLimited(register, reply);
         }
+        ReleaseValue();
+    }
+
+    /// <summary>Frees the memory of the value, which is written or will not be.</summary>
+    public void ReleaseValue()
+    {
         batch.Release(_state.Payload.GetValueOrDefault().Length);
+        _state = default;
     }
 
     /// <summary>

@@ -19,12 +19,14 @@ internal sealed class ReceiveBuffer(ByteBudget budget)
     /// <summary>Whether the buffer has more than its smallest size.</summary>
     public bool IsLarge => _bytes.Length > BytesMin;
 
-    /// <summary>Adds received bytes.</summary>
-    /// <returns>False if there is no memory for them.</returns>
-    public bool TryAppend(in ReadOnlySequence<byte> received)
+    /// <summary>Adds received bytes. The parser limits the length of a command, and thereby this buffer.</summary>
+    /// <param name="received">The bytes.</param>
+    /// <param name="aheadBytes">The other bytes that this connection holds in the budget.</param>
+    /// <returns>False if other connections hold the memory for them.</returns>
+    public bool TryAppend(in ReadOnlySequence<byte> received, long aheadBytes = 0)
     {
         var length = (int)received.Length;
-        if (_bytes.Length - _end < length && !TryGrow(length))
+        if (_bytes.Length - _end < length && !TryGrow(length, aheadBytes))
         {
             return false;
         }
@@ -55,7 +57,7 @@ internal sealed class ReceiveBuffer(ByteBudget budget)
         _start = _end = 0;
     }
 
-    private bool TryGrow(int length)
+    private bool TryGrow(int length, long aheadBytes)
     {
         var used = Span;
         var needed = Math.Max(used.Length + length, BytesMin);
@@ -65,7 +67,7 @@ internal sealed class ReceiveBuffer(ByteBudget budget)
         {
             budget.Take(larger.Length);
         }
-        else if (!budget.TryTake(larger.Length))
+        else if (!budget.TryTakeMore(larger.Length, _bytes.Length + aheadBytes))
         {
             ArrayPool<byte>.Shared.Return(larger);
             return false;

@@ -80,6 +80,7 @@ internal sealed class SeveralKeys : IPendingReply
     {
         if (FailureOf() is { } error)
         {
+            _reads.ForEach(static read => read.ReleaseValue());
             reply.Error(error);
         }
         else if (_changes.Count > 0 && _changes.TrueForAll(static change => change.Answer.Span[0] == (byte)'-'))
@@ -139,7 +140,8 @@ internal sealed class SeveralKeys : IPendingReply
     {
         if (_reads.Find(read => read.Failure is not null) is { } failed)
         {
-            return FailureText.OfRead(failed.Failure!.Value);
+            // A retry cannot succeed if the answer is too long, although an earlier key has failed for another reason.
+            return FailureText.OfRead(_size.IsExceeded ? RegisterFailure.TooLarge : failed.Failure!.Value);
         }
         var failures = _changes.Where(change => change.Failure is not null).Select(change => change.Failure!.Value)
             .ToList();

@@ -19,7 +19,7 @@ internal static class Reasons
     /// <summary>The lease does not exist, for example because it expired.</summary>
     public const string NoLease = "no-lease";
 
-    /// <summary>The revision is older than the history that is kept.</summary>
+    /// <summary>The revision is not in the history that is kept.</summary>
     public const string Compacted = "compacted";
 
     /// <summary>The request is malformed.</summary>
@@ -48,7 +48,8 @@ internal static class Reasons
     {
         StoreError.LeaseNotFound => (NoLease, "the lease does not exist or has expired"),
         StoreError.Compacted => (Compacted, "the history before the revision is not kept any more"),
-        StoreError.FutureRevision => (Retry, "this server has not reached the revision yet"),
+        // Reads are linearizable, so no other server has the revision either.
+        StoreError.FutureRevision => (Compacted, "the cluster has not reached the revision; it may have lost data"),
         StoreError.KeyNotProvided => (BadRequest, "the key is empty"),
         StoreError.DuplicateKey => (BadRequest, "the transaction changes a key twice"),
         StoreError.RequestTooLarge => (Limit, "the request is too large"),

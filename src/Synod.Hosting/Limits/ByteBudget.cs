@@ -51,6 +51,24 @@ public class ByteBudget
         return false;
     }
 
+    /// <summary>
+    /// Takes bytes for a caller that holds some already. It may exceed the limit while the others hold at most half.
+    /// Otherwise a request above the limit would be refused at every retry. The caller must limit its own bytes.
+    /// </summary>
+    /// <param name="bytes">The further bytes.</param>
+    /// <param name="ownBytes">The bytes that the caller holds.</param>
+    public bool TryTakeMore(long bytes, long ownBytes)
+    {
+        for (var taken = Bytes; bytes <= BytesMax - taken || taken - ownBytes <= BytesMax / 2; taken = Bytes)
+        {
+            if (Interlocked.CompareExchange(ref _bytes, taken + bytes, taken) == taken)
+            {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// <summary>Takes bytes even above the limit, because they are in use already.</summary>
     /// <returns>All bytes that are taken now.</returns>
     public long Take(long bytes) => Interlocked.Add(ref _bytes, bytes);

@@ -1,0 +1,79 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Tests.Registers;
+using Synod.Api.Redis.Tests.Servers;
+using Synod.Hosting.Http;
+using Synod.Hosting.Limits;
+using Synod.Hosting.Serving;
+
+namespace Synod.Api.Redis.Tests.Connections;
+
+/// <summary>On an idle node, no command gets TRYAGAIN, even if it is larger than the whole budget.</summary>
+public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
+{
+    private const int BudgetBytes = 2 << 20;
+
+    private static readonly string Value = new('v', 1_000_000);
+
+    private readonly ClientContext _clients = new("redis");
+    private readonly HttpHost _host =
+        new(new HttpHostOptions { ListenUrls = ["http://127.0.0.1:0"] }, NullLoggerFactory.Instance);
+    private RespClient _client = null!;
+
+    private MemoryShare Answers => _clients.Claim("answers", 0, 0);
+
+    public async Task InitializeAsync()
+    {
+        var options = new RedisApiOptions
+        {
+            ListenUrls = ["redis://127.0.0.1:0"],
+            ReceivedBytesMax = BudgetBytes,
+            AnswersBytesMax = BudgetBytes,
+            Clients = _clients,
+        };
+        var endpoint = _host.Add(new RedisApi(
+            new MemoryRegisters(new RedisChanges(), TimeProvider.System), options, NullLoggerFactory.Instance));
+        await _host.StartAsync();
+        _client = new RespClient(new Uri(endpoint.Addresses[0]).Port);
+        _client.Ask("SET", "k", Value);
+    }
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+
+    public ValueTask DisposeAsync()
+    {
+        _client.Dispose();
+        return _host.DisposeAsync();
+    }
+
+    [Fact]
+    public void A_command_and_an_answer_above_the_budget_succeed()
+    {
+        string[] keys = ["a", "b", "c", "d", "e", "f", "g", "h"];
+        Assert.Equal("+OK", _client.Ask(["MSET", .. keys.SelectMany(static key => new[] { key, Value })]));
+        Assert.Equal(9 * (Value.Length + 4), _client.Ask(["MGET", "k", .. keys]).Length);
+        _client.Send([.. keys.SelectMany(static key => RespClient.Encode("GET", key))]);
+        Assert.All(keys, _ => Assert.Equal(Value.Length + 2, _client.Read().Length));
+    }
+
+    [Fact]
+    public void An_answer_that_never_fits_gets_a_final_error_and_keeps_no_memory()
+    {
+        Assert.Matches("^-ERR .*an answer 32 MiB", _client.Ask(["MGET", .. Enumerable.Repeat("k", 40)]));
+        Assert.Equal(0, Answers.Used!());
+        _client.Send([.. Enumerable.Repeat(RespClient.Encode("STRLEN", "k"), 40).SelectMany(static bytes => bytes)]);
+        Assert.All(Enumerable.Range(0, 40), _ => Assert.Matches("^(1000000|-ERR .*pipeline 33 MiB)", _client.Read()));
+        Assert.StartsWith(
+            "-ERR the names have more", _client.Ask("PUBSUB", "NUMSUB", Value, Value), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Only_one_caller_can_exceed_a_budget()
+    {
+        var budget = new ByteBudget(100);
+        budget.Take(50);
+        Assert.True(budget.TryTakeMore(40, ownBytes: 0));
+        Assert.True(budget.TryTakeMore(400, ownBytes: 40));
+        Assert.False(budget.TryTakeMore(1, ownBytes: 50));
+    }
+}
