@@ -69,11 +69,13 @@ public sealed class RedisApi : IConnectionApi
         var scans = new ScanCommands(registers, members, _clients);
         var scripts = new ScriptCommands(registers, members, _publisher, _clients);
         var addresses = new NodeAddresses(members, isAdvertised: options.AdvertiseUrls.Count > 0);
+        var names = new MasterNames(members);
+        members.HaveChanged += new MasterEvents(addresses, names, _subscriptions, _sessions).Announce;
         _commands = new[]
         {
             new ConnectionCommands(members, _subscriptions).All,
             new ChannelCommands(members, _subscriptions, _publisher).All,
-            new SentinelCommands(addresses).All,
+            new SentinelCommands(addresses, names).All,
             new ClusterCommands(addresses).All,
             new ClientCommands(_sessions).All,
             new ServerInfo(options, _time, () => _sessions.Count, node, scans).All,
@@ -84,7 +86,7 @@ public sealed class RedisApi : IConnectionApi
             new CommandList(() => _commands!.Values).All,
         }.SelectMany(commands => commands).ToFrozenDictionary(command => command.Name, StringComparer.Ordinal);
         var urls = options.AdvertiseUrls.Count > 0 ? options.AdvertiseUrls : options.ListenUrls;
-        relay.Attach(members, NodeAddresses.NoteOf(urls, options.OwnHost));
+        relay.Attach(members, NodeAddresses.NoteOf(urls, options.OwnHost, _time.GetUtcNow()));
     }
 
     /// <summary>Creates the API of a hosted node that has registers, with limits that fit its memory.</summary>

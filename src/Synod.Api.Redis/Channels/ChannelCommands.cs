@@ -61,7 +61,7 @@ internal sealed class ChannelCommands(MemberMessages members, Subscriptions subs
             reply.Error("ERR a channel can have 16 KiB, and a pattern 1 KiB; the command was not executed");
             return;
         }
-        if (!topics.TrueForAll(static topic => topic.IsHandshake))
+        if (!topics.TrueForAll(static topic => topic.IsLocal))
         {
             await publisher.WaitForMajorityAsync(isTimeShared: false).ConfigureAwait(false);
         }
@@ -139,6 +139,11 @@ internal sealed class ChannelCommands(MemberMessages members, Subscriptions subs
 
     private async ValueTask CountAsync(ChannelKind kind, List<ReadOnlyMemory<byte>> channels, ReplyWriter reply)
     {
+        if (channels.Sum(static channel => sizeof(uint) + channel.Length) > Publication.PayloadBytesMax)
+        {
+            reply.Error("ERR the names have more than 1 MiB; ask for fewer channels");
+            return;
+        }
         var result = await members.SendAsync(MemberMessage.CountSubscribers, [(byte[])[(byte)kind], .. channels])
             .ConfigureAwait(false);
         if (!result.HasMajority)

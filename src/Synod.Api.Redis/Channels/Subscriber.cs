@@ -13,6 +13,11 @@ internal readonly record struct Topic(ChannelKind Kind, string Name)
     /// </summary>
     public bool IsHandshake => Kind == ChannelKind.Plain && Name.StartsWith("__Booksleeve_", StringComparison.Ordinal);
 
+    public bool IsOfSentinel => Kind == ChannelKind.Plain && SentinelChannels.All.Contains(Name);
+
+    /// <summary>Whether it gets no messages of clients, so that it needs no rights and cannot miss any.</summary>
+    public bool IsLocal => IsHandshake || IsOfSentinel;
+
     public byte[] Bytes => Encoding.Latin1.GetBytes(Name);
 
     public static Topic Of(ChannelKind kind, ReadOnlySpan<byte> name) => new(kind, Encoding.Latin1.GetString(name));

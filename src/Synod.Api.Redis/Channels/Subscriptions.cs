@@ -60,7 +60,7 @@ internal sealed class Subscriptions
         lock (_gate)
         {
             // The check is inside the lock. Otherwise the subscriber could come just after all others were dropped.
-            if (!topic.IsHandshake && !_members.View.HasMajority)
+            if (!topic.IsLocal && !_members.View.HasMajority)
             {
                 return SubscribeResult.NoMajority;
             }
@@ -112,6 +112,26 @@ internal sealed class Subscriptions
         subscriber.Discard();
     }
 
+    /// <summary>Sends messages of this node to its own subscribers.</summary>
+    /// <param name="channel">The channel.</param>
+    /// <param name="payloadsOf">Returns the messages for one subscription that matches the channel.</param>
+    public void SendHere(ReadOnlyMemory<byte> channel, Func<Subscriber, Topic, IEnumerable<byte[]>> payloadsOf)
+    {
+        lock (_gate)
+        {
+            var patterns = _patterns.Keys.Where(topic => GlobPattern.Matches(_patterns[topic], channel.Span));
+            var deliveries =
+                from topic in patterns.Prepend(Topic.Of(ChannelKind.Plain, channel.Span))
+                from subscriber in _subscribers.GetValueOrDefault(topic) ?? []
+                from payload in payloadsOf(subscriber, topic)
+                select (subscriber, new Delivery(topic, new Publication(ChannelKind.Plain, channel, payload)));
+            foreach (var (subscriber, delivery) in deliveries)
+            {
+                subscriber.TryAdd(delivery);
+            }
+        }
+    }
+
     private static bool IsFirstHandshake(Subscriber subscriber, Topic topic) =>
         topic.IsHandshake && topic.Name.Length < EntryBytes && subscriber.Topics.Count == 0;
 
@@ -134,10 +154,14 @@ internal sealed class Subscriptions
         {
             return default;
         }
-        var (count, message) = (0, default(Publication));
+        var (count, message, named) = (0, default(Publication), Topic.Of((ChannelKind)kind, channel.Span));
+        if (named.IsOfSentinel)
+        {
+            return Encode([0]);
+        }
         lock (_gate)
         {
-            DeliverTo(Topic.Of((ChannelKind)kind, channel.Span));
+            DeliverTo(named);
             foreach (var (topic, pattern) in _patterns)
             {
                 if ((ChannelKind)kind == ChannelKind.Plain && GlobPattern.Matches(pattern, channel.Span))
@@ -188,7 +212,7 @@ internal sealed class Subscriptions
     {
         lock (_gate)
         {
-            foreach (var subscriber in _subscribers.Values.SelectMany(static subscribers => subscribers))
+            foreach (var subscriber in _subscribers.Where(static e => !e.Key.IsLocal).SelectMany(static e => e.Value))
             {
                 subscriber.Drop("this node has lost contact with other members, and may have missed a message");
             }

@@ -15,6 +15,7 @@ internal enum MemberMessage : byte
     ClearScripts = 6,
     KeepCursor = 7,
     FindCursor = 8,
+    KeepMasterNames = 9,
 }
 
 /// <summary>Computes the answer to a message from its fields. It must accept any bytes in them.</summary>
@@ -31,6 +32,9 @@ internal sealed class MemberMessages(IMemberRelay relay, ByteBudget requests) : 
     private readonly Dictionary<MemberMessage, MessageHandler> _handlers = [];
 
     public event Action? HasMissed;
+
+    /// <summary>Gets the view before the change.</summary>
+    public event Action<RelayView>? HaveChanged;
 
     public RelayView View => relay.View;
 
@@ -92,4 +96,6 @@ internal sealed class MemberMessages(IMemberRelay relay, ByteBudget requests) : 
             ? handler(Split(message[1..])) : default;
 
     public void Missed() => HasMissed?.Invoke();
+
+    public void MembersChanged(RelayView before) => HaveChanged?.Invoke(before);
 }

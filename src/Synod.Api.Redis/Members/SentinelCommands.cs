@@ -5,14 +5,9 @@ using Synod.Api.Redis.Sessions;
 
 namespace Synod.Api.Redis.Members;
 
-/// <summary>
-/// SENTINEL. Each node that serves names itself as the master, so a client continues on the first node that answers.
-/// </summary>
-internal sealed class SentinelCommands(NodeAddresses addresses)
+/// <summary>SENTINEL. All nodes name the same master, under any name. See docs/decisions/0051.</summary>
+internal sealed class SentinelCommands(NodeAddresses addresses, MasterNames names)
 {
-    /// <summary>The name in the list of masters. It is that of Redis's example; other commands take any name.</summary>
-    private const string ListedName = "mymaster";
-
     public SessionCommand[] All => [new("sentinel", -2, Execute)];
 
     private static void WriteNode(ReplyWriter reply, string name, NodeAddress node, string flags, int others)
@@ -39,10 +34,15 @@ internal sealed class SentinelCommands(NodeAddresses addresses)
             reply.Error("ERR no node has a TCP address for this client; see --advertise-redis-urls");
             return;
         }
-        var master = addresses.AsReached(nodes.MaxBy(static node => (node.IsServing, node.IsSelf)), session);
+        var master = addresses.MasterOf(nodes, session);
         var (flags, others) =
             (master.IsServing ? "master" : "master,s_down,o_down", nodes.FindAll(static n => !n.IsSelf));
-        switch (arguments.TextOf(1).ToUpperInvariant(), arguments.Count)
+        var question = (arguments.TextOf(1).ToUpperInvariant(), arguments.Count);
+        if (question is ("GET-MASTER-ADDR-BY-NAME" or "MASTER", 3))
+        {
+            names.Add(arguments[2]);
+        }
+        switch (question)
         {
             case ("GET-MASTER-ADDR-BY-NAME", 3) when master.IsServing:
                 reply.Array(2);
@@ -60,7 +60,7 @@ internal sealed class SentinelCommands(NodeAddresses addresses)
                 break;
             case ("MASTERS", 2):
                 reply.Array(1);
-                WriteNode(reply, ListedName, master, flags, others.Count);
+                WriteNode(reply, MasterNames.Listed, master, flags, others.Count);
                 break;
             case ("SENTINELS", 3):
                 reply.Array(others.Count);

@@ -14,7 +14,7 @@ internal static class CommandRights
     /// <summary>Whether a command uses no data, so that every user may run it.</summary>
     public static bool UsesNoData(Arguments arguments) => arguments.Name switch
     {
-        "subscribe" => arguments.Count == 2 && Topic.Of(ChannelKind.Plain, arguments[1]).IsHandshake,
+        "subscribe" => AreLocalChannels(arguments),
         "info" => !ServerInfo.AsksForKeyspace(arguments),
         var name =>
             IsOpenToAll(name) || name is "ping" or "echo" or "select" or "config" or "cluster" or "time" or "role"
@@ -30,6 +30,16 @@ internal static class CommandRights
         : "NOPERM this user has no permissions to run this command or to access one of its keys";
 
     private static bool IsOpenToAll(string name) => name is "auth" or "hello" or "quit" or "reset";
+
+    private static bool AreLocalChannels(Arguments arguments)
+    {
+        var areLocal = arguments.Count > 1;
+        for (var index = 1; areLocal && index < arguments.Count; index++)
+        {
+            areLocal = Topic.Of(ChannelKind.Plain, arguments[index]).IsLocal;
+        }
+        return areLocal;
+    }
 
     /// <summary>A command that is not listed needs the role root.</summary>
     private static bool Allows(Rights rights, Arguments arguments, ClientSession session) => arguments.Name switch

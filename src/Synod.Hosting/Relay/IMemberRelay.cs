@@ -34,6 +34,12 @@ public interface IRelayReceiver
 
     /// <summary>Called when this member may have missed a tracked message, before it gets a later one.</summary>
     void Missed();
+
+    /// <summary>Called after <see cref="RelayView.Members"/> has changed.</summary>
+    /// <param name="before">The view until now.</param>
+    void MembersChanged(RelayView before)
+    {
+    }
 }
 
 /// <summary>The limits of an <see cref="IMemberRelay"/>.</summary>

@@ -200,6 +200,10 @@ internal sealed class MemberRelay : IMemberRelay
         {
             _receiver?.Missed();
         }
+        if (!before.Members.SequenceEqual(_view.Members))
+        {
+            _receiver?.MembersChanged(before);
+        }
     }
 
     /// <summary>A link knows best. The log knows a member that has been down since this node started.</summary>

@@ -22,16 +22,7 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
 
     public async Task InitializeAsync()
     {
-        var endpoints = Enumerable.Range(0, 3).Select(node => _host.Add(new RedisApi(
-            _registers,
-            new RedisApiOptions
-            {
-                ListenUrls = ["redis://127.0.0.1:0"],
-                AdvertiseUrls = [$"redis://node{node}.test:{6379 + node}"],
-                AnswersBytesMax = 16 << 20,
-                Relay = _network[node],
-            },
-            NullLoggerFactory.Instance))).ToList();
+        var endpoints = Enumerable.Range(0, 3).Select(node => _host.Add(CreateApi(node))).ToList();
         await _host.StartAsync();
         _ports = [.. endpoints.Select(static endpoint => new Uri(endpoint.Addresses[0]).Port)];
         _network.Run(RelayNetwork.ElectionTimeout);
@@ -148,6 +139,40 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
         Assert.Equal("12182", first.Ask("CLUSTER KEYSLOT a{foo}b"));
     }
 
+    [Fact]
+    public void All_sentinels_name_one_master_and_announce_the_next_one()
+    {
+        const string Question = "SENTINEL get-master-addr-by-name shop";
+        const string Change01 = "node0.test 6379 node1.test 6380";
+        var (plain, pattern) = (Connect(1), Connect(2));
+        plain.Ask("SUBSCRIBE +switch-master");
+        pattern.Ask("PSUBSCRIBE *");
+        Assert.Equal("[\"node0.test\", \"6379\"]", Connect(0).Ask(Question));
+        Assert.All([1, 2], node => Assert.Matches("node0.test", Connect(node).Ask("SENTINEL MASTERS")));
+        Assert.Equal("0", Connect(0).Ask("PUBLISH", "+switch-master", "shop a 1 b 2"));
+        Change(() => _network.Restart(0));
+        Assert.Equal($"[\"message\", \"+switch-master\", \"shop {Change01}\"]", plain.Read());
+        Assert.Equal($"[\"message\", \"+switch-master\", \"mymaster {Change01}\"]", plain.Read());
+        Assert.Equal($"[\"pmessage\", \"*\", \"+switch-master\", \"shop {Change01}\"]", pattern.Read());
+        Change(() => CreateApi(0));
+        Change(_network.ConnectAll);
+        Assert.All([1, 2], node => Assert.Equal("[\"node1.test\", \"6380\"]", Connect(node).Ask(Question)));
+        Assert.Equal("[\"pong\", \"\"]", plain.Ask("PING"));
+    }
+
+    [Fact]
+    public void A_listener_that_may_use_a_lost_member_hears_of_the_master()
+    {
+        var listener = Connect(1);
+        Change(() => _network.Isolate(1));
+        Assert.Equal("[\"subscribe\", \"+switch-master\", 1]", listener.Ask("SUBSCRIBE +switch-master"));
+        Change(() => _network.SetLink(0, 1, isUp: true));
+        Assert.EndsWith(" node0.test 6379\"]", listener.Read(), StringComparison.Ordinal);
+        Change(_network.ConnectAll);
+        Change(() => _network.Isolate(2));
+        Assert.EndsWith("mymaster node2.test 6381 node0.test 6379\"]", listener.Read(), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData(",protocol=resp2,setlib=false")]
@@ -166,6 +191,17 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
         Change(() => _network.SetLink(0, 2, isUp: true, Contracts.LinkLevel.Digests));
         Assert.StartsWith("-ERR DB index", Connect(0).Ask("SELECT 1"), StringComparison.Ordinal);
     }
+
+    private RedisApi CreateApi(int node) => new(
+        _registers,
+        new RedisApiOptions
+        {
+            ListenUrls = ["redis://127.0.0.1:0"],
+            AdvertiseUrls = [$"redis://node{node}.test:{6379 + node}"],
+            AnswersBytesMax = 16 << 20,
+            Relay = _network[node],
+        },
+        NullLoggerFactory.Instance);
 
     private RespClient Connect(int node)
     {

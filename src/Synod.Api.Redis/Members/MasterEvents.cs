@@ -1,0 +1,47 @@
+using System.Globalization;
+using System.Text;
+using Synod.Api.Redis.Channels;
+using Synod.Api.Redis.Sessions;
+using Synod.Hosting.Relay;
+
+namespace Synod.Api.Redis.Members;
+
+/// <summary>Sends <c>+switch-master</c> to this node's subscribers. Jedis changes its master only then.</summary>
+internal sealed class MasterEvents(
+    NodeAddresses addresses, MasterNames names, Subscriptions subscriptions,
+    IEnumerable<KeyValuePair<long, ClientSession>> sessions)
+{
+    /// <summary>Call it after the members have changed.</summary>
+    public void Announce(RelayView before)
+    {
+        var asked = names.Asked;
+        var sessionOf = sessions.DistinctBy(static pair => pair.Key)
+            .ToDictionary(static pair => pair.Value.Subscriber, static pair => pair.Value);
+        subscriptions.SendHere(SentinelChannels.SwitchMaster, (subscriber, topic) =>
+            sessionOf.TryGetValue(subscriber, out var session) && SwitchOf(session, before) is { } change
+                // A pattern can belong to an application. It gets no event unless some client uses Sentinel.
+                ? (topic.Kind == ChannelKind.Pattern ? asked : asked.Union([MasterNames.Listed]))
+                    .Select(name => Encoding.Latin1.GetBytes($"{name} {change}"))
+                : []);
+    }
+
+    /// <summary>
+    /// The old and the new address, or null if the client need not move. Any member that stops serving counts as an old
+    /// master, because a client stays on it if it has missed an event, or has asked a member of 0.2.0.
+    /// </summary>
+    private string? SwitchOf(ClientSession session, RelayView before)
+    {
+        var (earlier, nodes) = (addresses.For(session, before), addresses.For(session));
+        if (nodes.Count == 0 || addresses.MasterOf(nodes, session) is not { IsServing: true } master)
+        {
+            return null;
+        }
+        var old = earlier.Count == 0 ? master with { IsServing = false } : addresses.MasterOf(earlier, session);
+        if (old.IsServing && old.Number == master.Number)
+        {
+            old = earlier.Find(node => node.IsServing && !nodes.Exists(n => n.IsServing && n.Number == node.Number));
+        }
+        return old == default
+            ? null : string.Create(CultureInfo.InvariantCulture, $"{old.Host} {old.Port} {master.Host} {master.Port}");
+    }
+}
