@@ -177,7 +177,7 @@ public sealed class ZeroMqApi : IConnectionApi
             var requests = new RequestConnection(
                 _commands, _options, _received, _unsent, transport.Output, _clients.Requests, _time)
             {
-                Caller = login.Caller,
+                Login = login,
             };
             try
             {
@@ -195,6 +195,7 @@ public sealed class ZeroMqApi : IConnectionApi
                 _node, _options, _unsent, subscribed, transport.Output, _clients.Requests, _time)
             {
                 Caller = login.Caller,
+                Login = login,
             };
             _updates[updates] = true;
             try

@@ -142,10 +142,7 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         var keys = new KeyCommands(new StoreCalls(server.Node, options.RequestBytesMax), options);
         var connection = new RequestConnection(
             new(keys.All, server.Node), options, new(long.MaxValue), _budget, wire.Output.Writer, new(),
-            TimeProvider.System)
-        {
-            Caller = Caller.Anonymous,
-        };
+            TimeProvider.System);
         var serving = connection.RunAsync(wire.Input.Reader, NewParser(), CancellationToken.None);
         _budget.Take(BudgetBytes);
         Assert.Equal("done", Text(await wire.AskAsync("put", "", 1, "long", new byte[ValueBytes]), 1));

@@ -142,8 +142,7 @@ internal sealed class RedisConnection(
         for (var left = subscriber.WaitingCount; left > 0 && subscriber.TryTake(out var delivery); left--)
         {
             await threads.MoveToPoolAsync();
-            if ((session.Login.MustCatchUp && await session.Login.CatchUpAsync().ConfigureAwait(false) is not null)
-                || !session.Login.Rights.MayRead(delivery.Message.Channel.Span))
+            if (!await session.Login.MayReceiveAsync(delivery.Message.Channel).ConfigureAwait(false))
             {
                 subscriber.Drop("its right to read a channel has ended, or cannot be checked");
                 return;
@@ -179,6 +178,11 @@ internal sealed class RedisConnection(
     {
         while (!session.IsClosing)
         {
+            if (session.Login.HasEarlyPassword)
+            {
+                await threads.MoveToPoolAsync();
+                await session.Login.CheckEarlyPasswordAsync().ConfigureAwait(false);
+            }
             var status = _parser.Read(Received);
             if (status == ParseStatus.Incomplete)
             {

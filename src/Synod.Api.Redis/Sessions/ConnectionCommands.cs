@@ -117,7 +117,7 @@ internal sealed class ConnectionCommands(MemberMessages members, Subscriptions s
         var refusal = count > 3
             ? Errors.Syntax
             : await session.Login.LogInAsync(user, command.Memory(count - 1)).ConfigureAwait(false);
-        if (refusal is not null || (count == 2 && !session.Login.IsRequired))
+        if (refusal is not null || (count == 2 && !session.Login.HasPassword))
         {
             reply.Error(refusal ?? NoPassword);
             return;

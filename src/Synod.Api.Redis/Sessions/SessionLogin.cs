@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.AspNetCore.Connections;
+using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Connections;
 using Synod.Engine.Requests;
 using Synod.Hosting.Serving;
@@ -18,11 +19,16 @@ internal sealed class SessionLogin(ClientLogin login, ConnectionContext connecti
 
     public string Name => login.Caller.IsAnonymous ? DefaultUser : login.Caller.Name;
 
-    public bool IsRequired => login.IsRequired;
+    /// <summary>Whether <c>AUTH password</c> has a password to compare with.</summary>
+    public bool HasPassword => login.IsRequired || login.Caller is { Name: DefaultUser, PasswordStamp: not 0 };
+
+    public bool HasEarlyPassword => login.HasEarlyPassword;
 
     public Rights Rights => login.Rights;
 
     public bool MustCatchUp => login.MustCatchUp;
+
+    public Task CheckEarlyPasswordAsync() => login.CheckEarlyPasswordAsync(CancellationToken.None);
 
     /// <summary>Returns null, or the error for the client.</summary>
     public async Task<string?> CatchUpAsync() =>
@@ -33,13 +39,29 @@ internal sealed class SessionLogin(ClientLogin login, ConnectionContext connecti
     {
         var text = Encoding.UTF8.GetString(password.Span);
         var (caller, failure) = await DisconnectWatch
-            .RunAsync(connection.Transport.Input, gone => login.LogInAsync(name, text, gone)).ConfigureAwait(false);
+            .RunAsync(connection.Transport.Input, gone => login.LogInConnectionAsync(name, text, gone))
+            .ConfigureAwait(false);
         if (failure is not null)
         {
             return failure == Failure.BadCredentials ? WrongPassword : Unchecked;
         }
         // As in Redis: the default user without a password accepts every password.
         return !caller.IsAnonymous || name == DefaultUser ? null : WrongPassword;
+    }
+
+    /// <summary>
+    /// Whether the user may get a message now. An event of Sentinel needs no confirmed users, because the leader that
+    /// confirms them can be the member that has died.
+    /// </summary>
+    public async ValueTask<bool> MayReceiveAsync(ReadOnlyMemory<byte> channel)
+    {
+        if (HasEarlyPassword)
+        {
+            await CheckEarlyPasswordAsync().ConfigureAwait(false);
+        }
+        return channel.Span.SequenceEqual(SentinelChannels.SwitchMaster.Span)
+            ? Rights.IsUser
+            : await login.CatchUpAsync().ConfigureAwait(false) is null && Rights.MayRead(channel.Span);
     }
 
     public void LogOut() => login.LogOut();

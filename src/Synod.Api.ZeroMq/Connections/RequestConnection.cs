@@ -44,8 +44,10 @@ internal sealed class RequestConnection
 
     public RequestMetrics Metrics { get; }
 
-    /// <summary>The user that the handshake has identified.</summary>
-    public required Caller Caller { get; init; }
+    /// <summary>The login of the handshake; null for an anonymous client.</summary>
+    public ClientLogin? Login { get; init; }
+
+    public Caller Caller => Login?.Caller ?? Caller.Anonymous;
 
     /// <summary>Why the node closes the connection for lack of memory; otherwise null.</summary>
     public string? Overload { get; private set; }
@@ -80,6 +82,10 @@ internal sealed class RequestConnection
             _outbox.Post(ProtocolCommands.PongFor(message));
             await WaitForRoomAsync(ends).ConfigureAwait(false);
             return;
+        }
+        if (Login is { HasEarlyPassword: true })
+        {
+            await Login.CheckEarlyPasswordAsync(ends).ConfigureAwait(false);
         }
         var request = new Request(message, EnvelopeOf(message), this);
         if (request.RepeatedBytes() is > Outbox.SmallBytes and var repeated && !HasRoom(repeated))

@@ -36,7 +36,7 @@ internal static class Handshake
             var failure =
                 await ReadAsync(transport.Input, parser, ProtocolCommands.CredentialsOf, cancelled).ConfigureAwait(false)
                     is var (name, password)
-                ? (await login.LogInAsync(name, password, cancelled).ConfigureAwait(false)).Failure
+                ? (await login.LogInConnectionAsync(name, password, cancelled).ConfigureAwait(false)).Failure
                 : Failure.BadCredentials;
             // ZeroMQ does not connect again after ERROR, so a temporary failure only closes the connection.
             await SendAsync(failure switch

@@ -24,8 +24,8 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
 
     private readonly long _began = Stopwatch.GetTimestamp();
 
-    /// <summary>The user of the connection.</summary>
-    public Caller Caller => connection.Caller;
+    /// <summary>The user of the connection when the request arrived.</summary>
+    public Caller Caller { get; } = connection.Caller;
 
     /// <summary>The number of arguments.</summary>
     public int Count => Math.Max(0, message.Count - envelopeFrames - HeadFrames);
@@ -111,7 +111,14 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
     }
 
     /// <summary>Answers that the command changed nothing.</summary>
-    public void NotDone(string reason, string text) => Answer("not-done"u8, reason, text);
+    /// <remarks>
+    /// Authentication can be turned on while a request runs. The next attempt then has the client's checked password.
+    /// </remarks>
+    public void NotDone(string reason, string text) => Answer(
+        "not-done"u8,
+        reason == Reasons.Denied && (connection.Login is { HasEarlyPassword: true } || connection.Caller != Caller)
+            ? Reasons.Retry : reason,
+        text);
 
     /// <summary>Answers that the command may or may not have been carried out.</summary>
     public void Unknown(string reason, string text) => Answer("unknown"u8, reason, text);

@@ -135,7 +135,7 @@ internal sealed class Subscription : Watcher
     public override void Refused(Failure failure)
     {
         _connection.Ended(this);
-        _connection.Refuse(_topic, Reasons.Of(failure).Text);
+        _connection.Deny(_topic, failure);
     }
 
     /// <summary>Ends the subscription, because the cluster has never reached the client's revision.</summary>

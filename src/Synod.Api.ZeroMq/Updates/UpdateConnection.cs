@@ -57,6 +57,9 @@ internal sealed class UpdateConnection : WatchStream
         };
     }
 
+    /// <summary>The login of the handshake; null for an anonymous client.</summary>
+    public ClientLogin? Login { get; init; }
+
     /// <summary>The number of subscriptions.</summary>
     public int Count => _byTopic.Count;
 
@@ -224,8 +227,22 @@ internal sealed class UpdateConnection : WatchStream
         }
     }
 
+    /// <summary>
+    /// Ends a subscription that the user may not have. A socket that has logged in before authentication was turned on
+    /// is disconnected instead. It then logs in and subscribes again.
+    /// </summary>
+    public void Deny(ReadOnlyMemory<byte> topic, Failure failure)
+    {
+        if (Login is { HasEarlyPassword: true })
+        {
+            Close();
+            return;
+        }
+        Refuse(topic, Reasons.Of(failure).Text);
+    }
+
     /// <summary>Tells the client why a subscription gets no messages.</summary>
-    public void Refuse(ReadOnlyMemory<byte> topic, string text)
+    private void Refuse(ReadOnlyMemory<byte> topic, string text)
     {
         if (!Outbox.HasRoom())
         {

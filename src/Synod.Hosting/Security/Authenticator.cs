@@ -87,6 +87,13 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
         {
             return new Login(Caller.Anonymous, failure);
         }
+        return await VerifyAsync(name, password, address, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Checks a password against the users that this node has applied, also without authentication.</summary>
+    internal async Task<Login> VerifyAsync(
+        string name, string password, IPAddress? address, CancellationToken cancellation)
+    {
         var user = Access.Users.GetValueOrDefault(name);
         var isRight = await _throttle
             .AttemptAsync(address, name, () => Passwords.VerifyAsync(user, password, cancellation), cancellation)

@@ -18,6 +18,9 @@ public sealed class ClientLogin
     private readonly Caller _ofCertificate;
     private readonly IPAddress? _address;
 
+    /// <summary>The login that the client has sent while authentication was off.</summary>
+    private volatile Credentials? _early;
+
     internal ClientLogin(Authenticator? users, IFeatureCollection connection, IPAddress? address) =>
         (_users, _ofCertificate, _address, Caller) = (users, CallerOf(connection), address, CallerOf(connection));
 
@@ -35,6 +38,12 @@ public sealed class ClientLogin
     /// then not be served until <see cref="CatchUpAsync"/> succeeds.
     /// </summary>
     public bool MustCatchUp => _users is { HasCaughtUp: false };
+
+    /// <summary>
+    /// Whether authentication was turned on after <see cref="LogInConnectionAsync"/>. The API must then call
+    /// <see cref="CheckEarlyPasswordAsync"/> before the next request.
+    /// </summary>
+    public bool HasEarlyPassword => _early is not null && IsRequired;
 
     private AccessState Access => _users?.Access ?? AccessState.Initial;
 
@@ -58,6 +67,42 @@ public sealed class ClientLogin
         return login;
     }
 
+    /// <summary>
+    /// Checks the password of a connection that logs in only once, so that it stays logged in when authentication is
+    /// turned on. Until then, a wrong password gives an anonymous result without a failure.
+    /// </summary>
+    public async Task<Login> LogInConnectionAsync(string name, string password, CancellationToken cancellationToken)
+    {
+        var login = await LogInAsync(name, password, cancellationToken).ConfigureAwait(false);
+        if (_users is null || login.Failure is not null)
+        {
+            return login;
+        }
+        if (!login.Caller.IsAnonymous)
+        {
+            _early = null;
+            return login;
+        }
+        var early = new Credentials(name, password);
+        if (Access.Users.ContainsKey(name))
+        {
+            login = await VerifyAsync(early, cancellationToken).ConfigureAwait(false);
+        }
+        // The user can get this password later. But a wrong password does not replace a right one.
+        _early = login.Caller.IsAnonymous && Caller.PasswordStamp != 0 ? _early : early;
+        return login.Failure == Failure.BadCredentials ? new Login(Caller.Anonymous) : login;
+    }
+
+    /// <summary>Ends <see cref="HasEarlyPassword"/>, unless too many logins wait.</summary>
+    public async Task CheckEarlyPasswordAsync(CancellationToken cancellationToken)
+    {
+        if (_early is { } early
+            && (await VerifyAsync(early, cancellationToken).ConfigureAwait(false)).Failure != Failure.TooManyRequests)
+        {
+            _early = null;
+        }
+    }
+
     /// <summary>Checks a token. Returns null, or why it is refused.</summary>
     public async ValueTask<Failure?> LogInAsync(string token)
     {
@@ -67,5 +112,14 @@ public sealed class ClientLogin
     }
 
     /// <summary>Forgets the password or token.</summary>
-    public void LogOut() => Caller = _ofCertificate;
+    public void LogOut() => (Caller, _early) = (_ofCertificate, null);
+
+    private async Task<Login> VerifyAsync(Credentials given, CancellationToken cancellation)
+    {
+        var login = await _users!.VerifyAsync(given.Name, given.Password, _address, cancellation).ConfigureAwait(false);
+        Caller = login.Caller.IsAnonymous ? Caller : login.Caller;
+        return login;
+    }
+
+    private sealed record Credentials(string Name, string Password);
 }
