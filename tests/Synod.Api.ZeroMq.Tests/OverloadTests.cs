@@ -9,7 +9,6 @@ using Synod.Api.ZeroMq.Messages;
 using Synod.Api.ZeroMq.Requests;
 using Synod.Api.ZeroMq.Updates;
 using Synod.Client.ZeroMq;
-using Synod.Engine.Requests;
 using Synod.Hosting.Limits;
 using Synod.Protocol.ZeroMq;
 
@@ -149,6 +148,7 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         Assert.Equal("done", Text(await wire.AskAsync("get", "", 2, "ready"), 1));
         Assert.Equal("retry", Text(await wire.AskAsync("get", "", 3, "long"), 2));
         Assert.Equal("retry", Text(await wire.AskAsync("list", "", 4, "long"), 2));
+        Assert.Equal("compacted", Text(await wire.AskAsync("list", "", 5, "long", "", 1, 1_000_000_000), 2));
         await wire.Input.Writer.WriteAsync(Encode("get", "", new byte[Outbox.SmallBytes + 1], "ready"));
         await Assert.ThrowsAsync<IOException>(() => serving.WaitAsync(RawClient.Patience));
     }

@@ -15,7 +15,7 @@ internal sealed class ScriptSandbox : IDisposable
     /// The maximum number of instructions of a script. They take some milliseconds, and the node does nothing else
     /// meanwhile.
     /// </summary>
-    public const int InstructionsMax = 2_000_000;
+    public const int InstructionsMax = 4_000_000;
 
     /// <summary>
     /// The maximum processor time of a script in milliseconds. Single instructions can be slow, for example a search in

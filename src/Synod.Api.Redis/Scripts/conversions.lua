@@ -146,13 +146,13 @@ end
 function string.format(form, ...)
   local values = pack(...)
   form = text(form)
-  if find(form, '%%[-+ #0-9.]*[qeEfgG]') then return format_converted(form, values) end
+  if find(form, '%q', 1, true) then return format_converted(form, values) end
   for i = 1, values.n do
     local value = values[i]
     local kind = math_type(value)
     if kind == 'float' and value % 1 == 0 and value > -2 ^ 53 and value < 2 ^ 53 then
       values[i] = value | 0
-    elseif kind ~= 'integer' and raw_tonumber(value) then
+    elseif kind ~= 'integer' and (raw_tonumber(value) or find(form, '%%[-+ #0-9.]*[eEfgG]')) then
       return format_converted(form, values)
     end
   end

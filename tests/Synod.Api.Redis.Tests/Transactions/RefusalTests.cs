@@ -44,7 +44,6 @@ public sealed class RefusalTests(RedisUnderTest server) : IClassFixture<RedisUnd
     [InlineData("SET full {0}", "SETRANGE full 5000000 {0}")]
     [InlineData("ZADD full 1 a", "ZRANGE full - + BYLEX")]
     [InlineData("SADD full a", "SRANDMEMBER full -1000000")]
-    [InlineData("LOCK full me 100000", "SET full a")]
     public void A_refusal_inside_a_transaction_or_a_script_fails_all_of_it(string setup, string refused)
     {
         (setup, refused) = (setup.Replace("{0}", Large), refused.Replace("{0}", Large));
@@ -59,6 +58,16 @@ public sealed class RefusalTests(RedisUnderTest server) : IClassFixture<RedisUnd
         Assert.Equal(error, _client.Ask(
             ["EVAL", "redis.call('expire', KEYS[1], 100) redis.pcall(unpack(ARGV)) return 1", "1", "full", .. refused.Split(' ')]));
         Assert.Equal("-1", _client.Ask("TTL full"));
+    }
+
+    [Theory]
+    [InlineData("SET held a")]
+    [InlineData("PERSIST held")]
+    public void A_change_of_a_lock_fails_its_whole_transaction(string refused)
+    {
+        _client.Ask("LOCK held me 100000");
+        Assert.Matches("^-EXECABORT .*WRONGTYPE the key is a lock", Run("SET beside 1", refused));
+        Assert.Equal("nil", _client.Ask("GET beside"));
     }
 
     [Theory]
