@@ -9,7 +9,6 @@ using Synod.Api.ZeroMq.Messages;
 using Synod.Api.ZeroMq.Requests;
 using Synod.Api.ZeroMq.Updates;
 using Synod.Client.ZeroMq;
-using Synod.Engine.Requests;
 using Synod.Hosting.Limits;
 using Synod.Protocol.ZeroMq;
 
@@ -142,16 +141,14 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         var keys = new KeyCommands(new StoreCalls(server.Node, options.RequestBytesMax), options);
         var connection = new RequestConnection(
             new(keys.All, server.Node), options, new(long.MaxValue), _budget, wire.Output.Writer, new(),
-            TimeProvider.System)
-        {
-            Caller = Caller.Anonymous,
-        };
+            TimeProvider.System);
         var serving = connection.RunAsync(wire.Input.Reader, NewParser(), CancellationToken.None);
         _budget.Take(BudgetBytes);
         Assert.Equal("done", Text(await wire.AskAsync("put", "", 1, "long", new byte[ValueBytes]), 1));
         Assert.Equal("done", Text(await wire.AskAsync("get", "", 2, "ready"), 1));
         Assert.Equal("retry", Text(await wire.AskAsync("get", "", 3, "long"), 2));
         Assert.Equal("retry", Text(await wire.AskAsync("list", "", 4, "long"), 2));
+        Assert.Equal("compacted", Text(await wire.AskAsync("list", "", 5, "long", "", 1, 1_000_000_000), 2));
         await wire.Input.Writer.WriteAsync(Encode("get", "", new byte[Outbox.SmallBytes + 1], "ready"));
         await Assert.ThrowsAsync<IOException>(() => serving.WaitAsync(RawClient.Patience));
     }

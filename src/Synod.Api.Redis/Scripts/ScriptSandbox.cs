@@ -15,7 +15,7 @@ internal sealed class ScriptSandbox : IDisposable
     /// The maximum number of instructions of a script. They take some milliseconds, and the node does nothing else
     /// meanwhile.
     /// </summary>
-    public const int InstructionsMax = 2_000_000;
+    public const int InstructionsMax = 4_000_000;
 
     /// <summary>
     /// The maximum processor time of a script in milliseconds. Single instructions can be slow, for example a search in
@@ -51,6 +51,8 @@ internal sealed class ScriptSandbox : IDisposable
         _calls = new ScriptCalls(_memory);
         _check = CheckLimits;
         _lua.OpenLibs();
+        Load("conversions");
+        Require(_lua.PCall(0, 0, 0));
         Load("libraries");
         _lua.NewTable();
         foreach (var (name, function) in _calls.Libraries)
