@@ -15,8 +15,9 @@ public sealed record KeyValueOptions : NodeOptions
     public CompactionOptions Compaction { get; init; } = new();
 
     /// <summary>
-    /// The quota: the most bytes that the store can use, including history. Near the quota history is compacted, and at
-    /// the quota writes that take space are refused. <see cref="long.MaxValue"/> means no quota.
+    /// The quota: the most bytes that the store can use, including history. Near the quota history is compacted,
+    /// unless <see cref="Compaction"/> is off. At the quota writes that take space are refused.
+    /// <see cref="long.MaxValue"/> means no quota.
     /// </summary>
     public long StoreBytesMax { get; init; } = long.MaxValue;
 

@@ -66,7 +66,8 @@ internal sealed class KeyValueService : StateMachineService
         var self = _options.Members.First(member => member.Id == _options.Self).ToEntry(_options.ClusterId);
         _quota = new StoreQuota(
             _options.StoreBytesGranted ?? (() => _options.StoreBytesMax), self.PublicId, SubmitAsRoot,
-            revision => _observer?.CompactedForQuota(revision), _options.TotalBytesMax);
+            revision => _observer?.CompactedForQuota(revision), _options.TotalBytesMax,
+            _options.Compaction.KeepsEverything);
         _release = new IdleRelease(SubmitAsRoot);
         Readers = new SnapshotReaders(_options, host);
         Use((OrderedStore)state);

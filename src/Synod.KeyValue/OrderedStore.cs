@@ -262,6 +262,9 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
     /// <inheritdoc cref="KeySpace.RevisionThatFrees"/>
     internal long RevisionThatFrees(long bytes, bool countsFiles) => _space.RevisionThatFrees(bytes, countsFiles);
 
+    /// <inheritdoc cref="KeySpace.BytesDeletedAtCompaction"/>
+    internal long BytesDeletedAtCompaction() => _space.BytesDeletedAtCompaction();
+
     /// <summary>The holds of answers that are read in pieces.</summary>
     internal VersionHolds Holds => _space.Holds;
 

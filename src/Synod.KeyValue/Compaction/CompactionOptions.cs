@@ -2,7 +2,7 @@ namespace Synod.KeyValue.Compaction;
 
 /// <summary>
 /// How much history automatic compaction keeps. At most one of the two limits applies. Without a limit everything is
-/// kept.
+/// kept, also at the quota.
 /// </summary>
 public sealed record CompactionOptions
 {
@@ -23,4 +23,6 @@ public sealed record CompactionOptions
 
     /// <summary>No automatic compaction.</summary>
     public static CompactionOptions Off { get; } = new() { Revisions = 0 };
+
+    internal bool KeepsEverything => Revisions <= 0 && Period <= TimeSpan.Zero;
 }

@@ -19,8 +19,13 @@ namespace Synod.KeyValue.Compaction;
 /// <param name="submit">Receives the commands.</param>
 /// <param name="compacting">Receives the revision of each compaction that the quota causes.</param>
 /// <param name="totalBytesMax">The quota of memory and files together. The fuller one of both quotas counts.</param>
+/// <param name="keepsHistory">
+/// Whether history raises the alarm too, because only clients compact. A client that deletes keys and compacts at that
+/// revision expects their space back. So at the quota such a compaction is still advanced by one revision.
+/// </param>
 internal sealed class StoreQuota(
-    Func<long> quota, ulong member, Action<WriteRequest> submit, Action<long> compacting, long totalBytesMax)
+    Func<long> quota, ulong member, Action<WriteRequest> submit, Action<long> compacting, long totalBytesMax,
+    bool keepsHistory)
 {
     /// <summary>History is compacted early when this part of the quota is in use.</summary>
     private const double EarlyPart = 0.875;
@@ -49,6 +54,7 @@ internal sealed class StoreQuota(
     private volatile bool _isUnderWay;
     private Instant _nextCommand;
     private Instant _compactingSince = Instant.Never;
+    private (long Revision, long Bytes) _deletedAtCompaction;
 
     /// <summary>Whether there is space for further commands, as of the last turn.</summary>
     public CommandRoom Room { get; private set; }
@@ -102,13 +108,22 @@ internal sealed class StoreQuota(
         {
             return CommandRoom.Soon;
         }
-        if (store.HistoryBytes < bytesMax / WorthwhileDivisor)
+        if (FreeableBytes(store) < bytesMax / WorthwhileDivisor)
         {
             return CommandRoom.None;
         }
         // A compaction keeps the versions that its own revision superseded. If the history has no other versions, a
-        // compaction frees nothing until the next write creates a new revision. So that write is allowed.
+        // compaction frees nothing until the next writes create new revisions. So these writes are allowed.
         return HasHistory(store) ? CommandRoom.Soon : CommandRoom.Enough;
+    }
+
+    private long FreeableBytes(OrderedStore store)
+    {
+        if (keepsHistory && _deletedAtCompaction.Revision != store.CompactedRevision)
+        {
+            _deletedAtCompaction = (store.CompactedRevision, store.BytesDeletedAtCompaction());
+        }
+        return keepsHistory ? _deletedAtCompaction.Bytes : store.HistoryBytes;
     }
 
     private byte[]? CommandFor(long used, long bytesMax, bool countsFiles, bool leads, OrderedStore store)
@@ -125,7 +140,8 @@ internal sealed class StoreQuota(
         }
         // Only the leader compacts early.
         if (Room != CommandRoom.Soon
-            && (!leads || used < bytesMax * EarlyPart || store.HistoryBytes < bytesMax / WorthwhileDivisor))
+            && (keepsHistory || !leads || used < bytesMax * EarlyPart
+                || store.HistoryBytes < bytesMax / WorthwhileDivisor))
         {
             return null;
         }
@@ -134,12 +150,18 @@ internal sealed class StoreQuota(
             store.RevisionThatFrees(used - (long)(bytesMax * CompactedPart), countsFiles),
             store.RevisionThatFrees(store.HistoryBytes / 2, countsFiles: true));
         var needed = Room == CommandRoom.Soon ? used - (long)(bytesMax * EarlyPart) : 0;
-        var revision = Math.Max(wanted, store.RevisionThatFrees(needed, countsFiles));
+        var revision = Math.Min(Math.Max(wanted, store.RevisionThatFrees(needed, countsFiles)), RevisionMax(store));
         compacting(revision);
         return Write(CommandKind.Compact, default, revision);
     }
 
-    private static bool HasHistory(OrderedStore store) => store.CurrentRevision > Math.Max(store.CompactedRevision, 1);
+    /// <summary>
+    /// The current revision is left to clients. Recovery scripts compact at it, and fail if that is done already.
+    /// </summary>
+    private long RevisionMax(OrderedStore store) =>
+        Math.Min(store.CurrentRevision - 1, keepsHistory ? store.CompactedRevision + 1 : long.MaxValue);
+
+    private bool HasHistory(OrderedStore store) => RevisionMax(store) > Math.Max(store.CompactedRevision, 1);
 
     private static byte[] Write(CommandKind kind, Alarm alarm, long revision)
     {

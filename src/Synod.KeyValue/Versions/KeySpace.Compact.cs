@@ -69,6 +69,23 @@ internal sealed partial class KeySpace
             countsFiles ? BytesOf(in version) : VersionTable.SizeOf(in version) + version.Value.Length;
     }
 
+    /// <summary>
+    /// The bytes of the keys that the compacted revision itself has deleted. They stay for watchers of that revision.
+    /// </summary>
+    public long BytesDeletedAtCompaction()
+    {
+        var bytes = 0L;
+        for (var at = Events.First; at < Events.End && Versions[Events[at]].ModRevision <= CompactedRevision; at++)
+        {
+            ref var record = ref Versions[Events[at]];
+            if (record.IsDeleted && record.Previous != 0 && record.ModRevision == CompactedRevision)
+            {
+                bytes += BytesOf(in record) + BytesOf(in Versions[record.Previous]);
+            }
+        }
+        return bytes;
+    }
+
     /// <summary>Frees the versions that the oldest events superseded.</summary>
     public void Reclaim(int eventsMax)
     {

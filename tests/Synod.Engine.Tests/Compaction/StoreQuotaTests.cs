@@ -4,7 +4,6 @@ using Synod.Engine.Requests;
 using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Commands;
-using Synod.KeyValue.Compaction;
 
 namespace Synod.Engine.Tests.Compaction;
 
@@ -14,11 +13,7 @@ public sealed class StoreQuotaTests
     private const long Quota = 1 << 20;
     private const int ValueBytes = 50_000;
 
-    private readonly WholeNode _node = new(options => options with
-    {
-        StoreBytesMax = Quota,
-        Compaction = CompactionOptions.Off,
-    });
+    private readonly WholeNode _node = new(options => options with { StoreBytesMax = Quota, Compaction = new() });
 
     public StoreQuotaTests() => _node.Begin();
 

@@ -161,7 +161,7 @@ public sealed class ValueFileTests
     public void A_compaction_for_the_memory_frees_memory_and_not_only_files()
     {
         const int Quota = 150_000;
-        var node = new FiledNode(static o => o with { StoreBytesMax = Quota });
+        var node = new FiledNode(static o => o with { StoreBytesMax = Quota, Compaction = new() });
         while (node.Store.CompactedRevision < 0)
         {
             node.Fill(0, 1);
@@ -368,7 +368,8 @@ public sealed class ValueFileTests
     [Fact]
     public void History_exceeds_the_memory_and_only_the_total_quota_compacts_it_or_refuses_writes()
     {
-        var node = new FiledNode(static o => o with { StoreBytesMax = 200_000, TotalBytesMax = 1_000_000 });
+        var node = new FiledNode(
+            static o => o with { StoreBytesMax = 200_000, TotalBytesMax = 1_000_000, Compaction = new() });
         for (var write = 0; write < 700; write++)
         {
             node.Fill(0, 1);
