@@ -87,6 +87,7 @@ public sealed class RealClientTests : IAsyncLifetime
             ("/health", """{"health":"true","reason":""}"""),
             ("/version", """{"etcdserver":"3.6.14","etcdcluster":"3.6.0","storage":"3.6.0","synod":"0."""),
             ("/metrics", "synod_api_calls_total"),
+            ("/metrics", """etcd_cluster_version{cluster_version="3.6"} 1"""),
         })
         {
             await _api.Client.PutAsync("k", "v");

@@ -37,7 +37,7 @@ internal static class GatewayJson
     /// <param name="buffer">The received bytes. A complete value is removed from them.</param>
     /// <param name="isCompleted">Whether no more bytes will arrive.</param>
     /// <param name="descriptor">The type of the message that the value encodes.</param>
-    /// <param name="value">The text of the value, with 64-bit numbers in quotes.</param>
+    /// <param name="value">The text of the value, as <see cref="LenientJson"/> rewrites it.</param>
     /// <param name="problem">The reason why the bytes are not valid JSON, or null.</param>
     /// <returns>Whether the buffer contained a complete value.</returns>
     public static bool TryTake(
@@ -59,7 +59,7 @@ internal static class GatewayJson
             {
                 return false;
             }
-            value = LongNumbers.Quote(buffer.Slice(start, reader.BytesConsumed - start), descriptor, DepthMax);
+            value = LenientJson.Rewrite(buffer.Slice(start, reader.BytesConsumed - start), descriptor, DepthMax);
             buffer = buffer.Slice(reader.BytesConsumed);
             return true;
         }

@@ -52,7 +52,7 @@ internal sealed class ApiMeter : IDisposable
             () => ProtocolVersion.Server);
         Info(
             "etcd_cluster_version", "cluster_version", "The cluster's version in etcd's terms.",
-            () => ProtocolVersion.ClusterOf(node));
+            () => Version.Parse(ProtocolVersion.ClusterOf(node)).ToString(fieldCount: 2));
     }
 
     /// <inheritdoc/>

@@ -110,10 +110,35 @@ public sealed class GatewayTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("\"YQ\"", "YQ==")]
+    [InlineData("\"YWI\"", "YWI=")]
+    [InlineData("\"-_8=\"", "+/8=")]
+    [InlineData("\"-_8\"", "+/8=")]
+    [InlineData("\"+\\/8\"", "+/8=")]
+    [InlineData("\"YWFh\\nYQ==\\n\"", "YWFhYQ==")]
+    [InlineData("[97, 98]", "YWI=")]
+    public async Task Bytes_and_unused_choices_are_accepted_as_in_etcd(string bytes, string standard)
+    {
+        using var answer = await PostAsync("/v3/kv/txn", $$$"""
+            {"compare":[{"key":{{{bytes}}},"target":"CREATE","version":null,"create_revision":0,"value" : null}],
+             "success":[{"request_range":null,"request_put":{"key":{{{bytes}}},"value":{{{bytes}}} }},
+                        {"request_range":{"key":"{{{standard}}}"},"request_put":null}]}
+            """);
+        var read = answer.RootElement.GetProperty("responses")[1].GetProperty("response_range").GetProperty("kvs")[0];
+        Assert.Equal(standard, read.GetProperty("value").GetString());
+    }
+
+    [Theory]
     [InlineData("{")]
     [InlineData("""{"key":""")]
     [InlineData("nonsense")]
     [InlineData("""{"key":17}""")]
+    [InlineData("""{"key":"Y"}""")]
+    [InlineData("""{"key":"YQ="}""")]
+    [InlineData("""{"key":"Y\",\"key\":\"YQ"}""")]
+    [InlineData("""{"key":"\ud800"}""")]
+    [InlineData("""{"key":[256]}""")]
+    [InlineData("""{"key":[[97]]}""")]
     [InlineData("""{"key":"YQ==","limit":"many"}""")]
     [InlineData("[]")]
     [InlineData("""{"k\ud800ey":"YQ=="}""")]
