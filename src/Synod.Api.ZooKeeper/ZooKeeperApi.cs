@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Microsoft.AspNetCore.Connections;
 using Synod.Api.ZooKeeper.Connections;
+using Synod.Api.ZooKeeper.Monitoring;
 using Synod.Hosting;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
@@ -13,10 +15,12 @@ namespace Synod.Api.ZooKeeper;
 /// <summary>Serves the clients of ZooKeeper from a <see cref="ZooKeeperStore"/>.</summary>
 public sealed class ZooKeeperApi : IConnectionApi
 {
-    /// <summary>Room for the longest request, so that all APIs fit into a small node.</summary>
+    /// <summary>Room for the longest usual request, so that all APIs fit into a small node.</summary>
     private const long ShareBytesMin = 1 << 20;
 
     private readonly ConcurrentDictionary<ZooKeeperConnection, bool> _connections = new();
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private readonly TreeMetrics _metrics;
 
     /// <summary>Creates the API.</summary>
     /// <param name="node">The node. It must have the group of the store.</param>
@@ -27,11 +31,13 @@ public sealed class ZooKeeperApi : IConnectionApi
         ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(store);
         (Node, Store, ListenUrls, Clients) = (node, store, listenUrls, node.ContextOf(TreeState.Name));
-        Requests = new ByteBudget(Clients.Claim("requests", node.Memory.RequestsBytesMax, ShareBytesMin));
-        Answers = new ByteBudget(Clients.Claim("answers", node.Memory.AnswersBytesMax, ShareBytesMin));
+        var longest = Math.Max(ShareBytesMin, store.Options.RequestBytesMax);
+        Requests = new ByteBudget(Clients.Claim("requests", node.Memory.RequestsBytesMax, longest));
+        Answers = new ByteBudget(Clients.Claim("answers", node.Memory.AnswersBytesMax, longest));
         store.WatchShare = Clients.Claim("watches", node.Memory.WatchBacklogsBytesMax, ShareBytesMin);
         store.WatchShare.Used = () => store.Service.Watches.Bytes;
         Log = new ClientLog(node.Http.Loggers.CreateLogger("Synod.Api.ZooKeeper"));
+        _metrics = new TreeMetrics(this);
     }
 
     /// <inheritdoc/>
@@ -54,6 +60,13 @@ public sealed class ZooKeeperApi : IConnectionApi
     internal ByteBudget Answers { get; }
 
     internal ClientLog Log { get; }
+
+    internal Traffic Traffic { get; } = new();
+
+    internal TimeSpan Uptime => Stopwatch.GetElapsedTime(_startedAt);
+
+    /// <summary>Where the journal and the snapshots of the tree are.</summary>
+    internal string Directory => Path.GetFullPath(Path.Combine(Node.Options.DataDirectory, "groups", TreeState.Name));
 
     internal IEnumerable<ZooKeeperConnection> Connections => _connections.Select(static entry => entry.Key);
 
@@ -83,6 +96,7 @@ public sealed class ZooKeeperApi : IConnectionApi
         {
             connection.Close(null);
         }
+        _metrics.Dispose();
         return default;
     }
 }

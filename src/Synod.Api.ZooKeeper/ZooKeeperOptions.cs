@@ -1,8 +1,23 @@
+using Synod.Hosting.Limits;
+using Synod.ZooKeeper.Protocol;
+
 namespace Synod.Api.ZooKeeper;
 
 /// <summary>The settings of one member for ZooKeeper clients. They can differ between members.</summary>
 public sealed record ZooKeeperOptions
 {
+    /// <summary>The least <see cref="RequestBytesMax"/>. Clients need room for their passwords.</summary>
+    public const int RequestBytesLeast = 1024;
+
+    /// <summary>The largest <see cref="RequestBytesMax"/>. Members of all versions accept such a command.</summary>
+    public const int RequestBytesMost = MemoryBudget.RequestBytesMost;
+
+    /// <summary>
+    /// The longest request that this member takes from a client, like ZooKeeper's <c>jute.maxbuffer</c>. It applies the
+    /// writes of other members whatever their length.
+    /// </summary>
+    public int RequestBytesMax { get; init; } = Frames.BytesMax;
+
     /// <summary>Whether each read sees all acknowledged writes. Otherwise only a read after a sync does.</summary>
     public bool HasLinearizableReads { get; init; }
 

@@ -17,12 +17,14 @@ public sealed class ZooKeeperStore
 
     /// <summary>Creates the store.</summary>
     /// <exception cref="ArgumentOutOfRangeException">
-    /// The bounds of the session timeout contradict each other.
+    /// The bounds of the session timeout contradict each other, or the limit for requests is out of its range.
     /// </exception>
     public ZooKeeperStore(ZooKeeperOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.SessionTimeoutMin, options.SessionTimeoutMax);
+        ArgumentOutOfRangeException.ThrowIfLessThan(options.RequestBytesMax, ZooKeeperOptions.RequestBytesLeast);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.RequestBytesMax, ZooKeeperOptions.RequestBytesMost);
         Options = options;
         Group = new GroupOptions
         {

@@ -43,6 +43,12 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
     /// <summary>The connections that have a session.</summary>
     public IReadOnlyCollection<ClientHandler> Attached => _attached.Values;
 
+    /// <summary>The lengths of the commands that this member has applied.</summary>
+    public Tally CommandBytes { get; } = new();
+
+    /// <inheritdoc cref="SessionKeeper.TimeLeftOf"/>
+    public TimeSpan TimeLeftOf(Session session) => _keeper.TimeLeftOf(session);
+
     public override bool TakesSpace(ReadOnlySpan<byte> command) => command is [(byte)CommandKind.Writes, ..];
 
     public override void Start(IServiceHost host, IStateMachine state)
@@ -54,7 +60,11 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
 
     public override void Advance(Instant now) => _keeper.Advance(now);
 
-    public override void BeforeCommand(ReadOnlySpan<byte> command) => _keeper.BeforeCommand(command);
+    public override void BeforeCommand(ReadOnlySpan<byte> command)
+    {
+        CommandBytes.Add(command.Length);
+        _keeper.BeforeCommand(command);
+    }
 
     /// <summary>The watches would miss the changes in the snapshot. Clients restore them when they reconnect.</summary>
     public override void BeforeInstall() => CloseAll("this member fell behind, and its tree is replaced");

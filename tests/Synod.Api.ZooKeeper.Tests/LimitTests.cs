@@ -23,6 +23,20 @@ public sealed class LimitTests(ServerUnderTest server) : IClassFixture<ServerUnd
     }
 
     [Fact]
+    public async Task A_member_with_a_lower_limit_for_requests_applies_the_long_writes_of_another()
+    {
+        await using ServerUnderTest strict = new(),
+            generous = new() { Settings = new() { RequestBytesMax = ZooKeeperOptions.RequestBytesMost } };
+        await ServerUnderTest.StartClusterAsync(generous, strict);
+        using RawClient writer = await generous.OpenAsync(), reader = await strict.OpenAsync();
+        var data = new string('x', ZooKeeperOptions.RequestBytesMost - 25);
+        await writer.RunAsync(Call.Create("/long"), Call.Set("/long", data));
+        Assert.Equal(data, (await reader.RunAsync(new(OpCode.Sync, "/"), Call.Get("/long"))).Text);
+        await reader.Stream.WriteAsync(Call.Set("/long", data).ToFrame(9).AsMemory(0, 100));
+        await strict.WaitForLineAsync("7340032 bytes, and the limit is 1048575 (--zookeeper-max-request-bytes)");
+    }
+
+    [Fact]
     public async Task A_reply_above_the_limit_is_refused()
     {
         using var client = await server.OpenAsync();

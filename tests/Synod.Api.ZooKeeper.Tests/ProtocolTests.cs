@@ -213,11 +213,11 @@ public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<Server
     [Theory]
     [InlineData("ruok", "^imok$")]
     [InlineData("envi", @"\nzookeeper\.version=3\.8\.0-")]
-    [InlineData("conf", @"^(\w+=\d+\n)+\z")]
+    [InlineData("conf", @"^clientPort=\d+\n(\w+=[^\r\n]+\n)+serverId=1\n\z")]
     [InlineData("mntr", @"^(zk_\w+\t[^\t\n]+\n)+\z")]
     [InlineData("srvr", @"\nZxid: 0x\w+\nMode: standalone\nNode count: \d+\n")]
-    [InlineData("stat", @"\nClients:\n( /127.0.0.1:\d+\n)+\n")]
-    [InlineData("dump", "not in the whitelist")]
+    [InlineData("stat", @"\nClients:\n( /127.0.0.1:\d+\[\d\]\(queued=\d+,recved=\d+,sent=\d+\)\n)+\nLatency ")]
+    [InlineData("stmk", "not in the whitelist")]
     public async Task Four_letter_words_have_the_lines_that_tools_parse(string word, string pattern) =>
         Assert.Matches(new Regex(pattern), await RawClient.WordAsync(server.Port, word));
 
@@ -226,14 +226,18 @@ public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<Server
     {
         await using ServerUnderTest first = new(), second = new();
         ServerUnderTest[] members = [first, second];
-        second.Options =
-            second.Options with { Name = "n2", InitialCluster = [new("n2", second.Options.ListenPeerUrl)] };
-        var cluster = members.SelectMany(static each => each.Options.InitialCluster).ToList();
-        Array.ForEach(members, each => each.Options = each.Options with { InitialCluster = cluster });
-        await Task.WhenAll(members.Select(static each => each.StartAsync()));
+        await ServerUnderTest.StartClusterAsync(members);
         await ServerUnderTest.UntilAsync(async () =>
             (await Task.WhenAll(members.Select(static each => RawClient.WordAsync(each.Port, "mntr")))).Any(
                 static text => text.EndsWith("zk_followers\t1\nzk_synced_followers\t1\n", StringComparison.Ordinal)));
+        var (one, two) = (first.Options.ListenPeerUrl.Port, second.Options.ListenPeerUrl.Port);
+        Assert.Contains(
+            $"\nmembership: \nserver.1=127.0.0.1:{one}:{one}:participant\nserver.2=127.0.0.1:{two}:{two}:participant\n",
+            await RawClient.WordAsync(first.Port, "conf"), StringComparison.Ordinal);
+        using var client = await first.OpenAsync();
+        await ServerUnderTest.UntilAsync(async () =>
+            (await Task.WhenAll(members.Select(static each => RawClient.WordAsync(each.Port, "dump")))).Any(
+                text => text.Contains($"Sessions(1):\n0x{client.Session:x}\t600000ms\n", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -99,6 +99,30 @@ public sealed class RightsTests(ServerUnderTest server) : IClassFixture<ServerUn
             (await service.Node.QueryAsync(false, _ => service.State.Sessions.Find(anonymous.Session) is null)).Value);
     }
 
+    [Theory]
+    [InlineData("cons")]
+    [InlineData("dump")]
+    [InlineData("wchc")]
+    [InlineData("wchp")]
+    public async Task Only_root_gets_the_words_with_sessions_and_paths(string word) => Assert.Equal(
+        $"{word} is not executed because authentication is on. Use a certificate of a user with the role root.\n",
+        await RawClient.WordAsync(server.Port, word));
+
+    [Fact]
+    public async Task A_password_from_before_the_start_of_authentication_counts_on_its_open_connection()
+    {
+        await ChangeAsync(new(AccessAction.Disable));
+        using RawClient right = await server.OpenAsync(), wrong = await server.OpenAsync();
+        await right.RunAsync(Call.Digest("only:acls"), Call.Digest("early:secret"), Call.Create("/early"));
+        await wrong.RunAsync(Call.Digest("early:wrong"));
+        await AddUserAsync("early", AccessMode.Read);
+        await ChangeAsync(new(AccessAction.Enable));
+        await right.RunAsync(Call.Get("/early"));
+        Assert.Equal(ErrorCode.NoAuth, await right.ErrorAsync(Call.Delete("/early")));
+        await wrong.SendAsync(Call.Get("/early"));
+        Assert.Null(await wrong.ReceiveAsync());
+    }
+
     [Fact]
     public void A_subject_is_written_as_in_the_ACLs_of_ZooKeeper() => Assert.Equal(
         @"CN=ann,O=Tools\, Inc.,ST=Bern,C=CH",

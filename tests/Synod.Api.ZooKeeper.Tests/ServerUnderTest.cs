@@ -43,13 +43,25 @@ public sealed class ServerUnderTest : IAsyncLifetime, IAsyncDisposable
         SweepInterval = TimeSpan.FromHours(1),
     };
 
-    public static async Task UntilAsync(Func<Task<bool>> holds)
+    public static async Task UntilAsync(Func<Task<bool>> holds, TimeSpan? patience = null)
     {
-        using var deadline = new CancellationTokenSource(RawClient.Patience);
+        using var deadline = new CancellationTokenSource(patience ?? RawClient.Patience);
         while (!await holds())
         {
             await Task.Delay(10, deadline.Token);
         }
+    }
+
+    /// <summary>Starts the members as one cluster, and waits until all serve.</summary>
+    public static async Task StartClusterAsync(params ServerUnderTest[] members)
+    {
+        List<ClusterMember> cluster =
+            [.. members.Select(static (each, place) => new ClusterMember($"n{place + 1}", each.Options.ListenPeerUrl))];
+        foreach (var (member, entry) in members.Zip(cluster))
+        {
+            member.Options = member.Options with { Name = entry.Name, InitialCluster = cluster };
+        }
+        await Task.WhenAll(members.Select(static each => each.InitializeAsync()));
     }
 
     public async Task InitializeAsync()

@@ -17,10 +17,21 @@ namespace Synod.Api.ZooKeeper.Connections;
 /// </summary>
 internal sealed class ConnectionUser(ClientLogin login)
 {
+    /// <summary>The password of the user comes first, and those for ACLs after it.</summary>
+    private const int UncheckedMax = 4;
+
     private static readonly byte[] s_key = Encoding.ASCII.GetBytes(TreeState.Name);
+
+    /// <summary>A client sends a password once for a connection, so it is kept while authentication is off.</summary>
+    private readonly Queue<(string Name, string Password)> _unchecked = new();
 
     /// <summary>Further passwords are then only for ACLs, and must not count as failed logins.</summary>
     private bool _hasLoggedIn;
+
+    public bool IsRequired => login.IsRequired;
+
+    /// <summary>Whether <see cref="TryLogInAsync"/> must precede the next request.</summary>
+    public bool MustLogIn => _unchecked.Count > 0 && IsRequired;
 
     public TreeAccess Access => login.Rights switch
     {
@@ -43,19 +54,36 @@ internal sealed class ConnectionUser(ClientLogin login)
     /// <summary>Returns false if this member cannot know the present users.</summary>
     public async ValueTask<bool> TryCatchUpAsync() => await login.CatchUpAsync().ConfigureAwait(false) is null;
 
-    /// <summary>Looks at an auth request. Returns false if its password cannot be checked now.</summary>
-    public async Task<bool> TryLogInAsync(ReadOnlyMemory<byte> body, CancellationToken cancellation)
+    /// <summary>Looks at an auth request, and keeps its password for <see cref="TryLogInAsync"/>.</summary>
+    public void TakePassword(ReadOnlySpan<byte> body)
     {
-        var credentials = Encoding.UTF8.GetString(ClientIdentities.ReadCredentials(body.Span, out var scheme));
-        if (!login.IsRequired || (_hasLoggedIn && Access != TreeAccess.None) || !scheme.SequenceEqual(Acls.Digest)
-            || credentials.Split(':', 2) is not [var name, var password])
+        var credentials = ClientIdentities.ReadCredentials(body, out var scheme);
+        if (scheme.SequenceEqual(Acls.Digest) && credentials.Length <= ClientIdentities.BytesMax
+            && Encoding.UTF8.GetString(credentials).Split(':', 2) is [var name, var password]
+            && (IsRequired || _unchecked.Count < UncheckedMax) && !_unchecked.Contains((name, password)))
         {
-            return true;
+            _unchecked.Enqueue((name, password));
         }
-        // Wrong credentials are no error, because they can be meant only for ACLs.
-        var result = await login.LogInAsync(name, password, cancellation).ConfigureAwait(false);
-        _hasLoggedIn |= result.Failure is null;
-        return result.Failure is null or Failure.BadCredentials;
+    }
+
+    /// <summary>Checks the kept passwords in their order. Returns false if that is not possible now.</summary>
+    public async Task<bool> TryLogInAsync(CancellationToken cancellation)
+    {
+        while (_unchecked.TryDequeue(out var next))
+        {
+            if (_hasLoggedIn && Access != TreeAccess.None)
+            {
+                continue;
+            }
+            var result = await login.LogInAsync(next.Name, next.Password, cancellation).ConfigureAwait(false);
+            _hasLoggedIn |= result.Failure is null;
+            // Wrong credentials are no error, because they can be meant only for ACLs.
+            if (result.Failure is not (null or Failure.BadCredentials))
+            {
+                return false;
+            }
+        }
+        return true;
     }
 
     /// <summary>

@@ -13,7 +13,7 @@ namespace Synod.Api.ZooKeeper.Connections;
 /// </param>
 internal readonly record struct FrameRun(int Count, int Bytes, int? NextBytes, bool IsAuth)
 {
-    public static FrameRun In(ReadOnlySequence<byte> buffer)
+    public static FrameRun In(ReadOnlySequence<byte> buffer, int requestBytesMax)
     {
         var reader = new SequenceReader<byte>(buffer);
         for (var count = 0; ; count++)
@@ -23,7 +23,7 @@ internal readonly record struct FrameRun(int Count, int Bytes, int? NextBytes, b
             {
                 return new(count, bytes, null, false);
             }
-            if (length is < Request.HeaderBytes or > Frames.BytesMax || length > reader.Remaining)
+            if (length < Request.HeaderBytes || length > requestBytesMax || length > reader.Remaining)
             {
                 return new(count, bytes, length, false);
             }

@@ -1,15 +1,18 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
+using Synod.Api.ZooKeeper.Monitoring;
 using Synod.Hosting.Http;
 using Synod.Hosting.Serving;
 using Synod.Paxos;
 using Synod.ZooKeeper.Clients;
 using Synod.ZooKeeper.Protocol;
+using Synod.ZooKeeper.Sessions;
 
 namespace Synod.Api.ZooKeeper.Connections;
 
@@ -35,25 +38,40 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
     private readonly ZooKeeperApi _api;
     private readonly ConnectionThreads _threads;
     private readonly ConnectionOutbox _outbox;
-    private readonly ConnectionUser _user;
+    private readonly ConnectionWarnings _warnings;
     private readonly RequestMemory _memory;
     private readonly ClientHandler _handler;
     private readonly CancellationTokenSource _ending = new();
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private (Instant ArrivedAt, RequestResult Result, int Count, long Bytes) _ended;
-    private bool _hasWarned;
 
     public ZooKeeperConnection(ConnectionContext connection, ZooKeeperApi api)
     {
         (_connection, _api, _threads) = (connection, api, new ConnectionThreads(connection));
-        (_user, _memory) = (new ConnectionUser(api.Clients.LoginOf(connection)), new RequestMemory(api.Requests));
+        (User, _memory) = (new ConnectionUser(api.Clients.LoginOf(connection)), new RequestMemory(api.Requests));
         _handler = new ClientHandler(api.Store.Service, this, ConnectionUser.IdentitiesOf(connection));
         _outbox = new ConnectionOutbox(connection, _threads, api.Answers, _handler.Wake);
+        (_warnings, Figures) = (new ConnectionWarnings(api.Log, Address), new ConnectionFigures(Address, api.Traffic));
     }
 
     public EndPoint? Address => _connection.RemoteEndPoint;
 
-    public TreeAccess Access => _user.Access;
+    public int? Port => (_connection.LocalEndPoint as IPEndPoint)?.Port;
+
+    public ConnectionUser User { get; }
+
+    public TreeAccess Access => User.Access;
+
+    /// <summary>What ACLs must allow; null if none counts.</summary>
+    public ClientIdentities? Identities => Access == TreeAccess.Root ? null : _handler.Identities;
+
+    public Session? Session => _handler.Session;
+
+    public bool IsReading => Session is not null && _memory.HasRoom;
+
+    public ConnectionFigures Figures { get; }
+
+    private int RequestBytesMax => _api.Store.Options.RequestBytesMax;
 
     private PipeReader Input => _connection.Transport.Input;
 
@@ -83,14 +101,27 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
     public void Send(ReadOnlySpan<byte> frames)
     {
         _api.Clients.Requests.Sent(frames.Length);
-        if (frames.Length - Frames.LengthBytes > Frames.BytesMax)
+        Figures.CountSent(frames);
+        if (frames.Length - Frames.LengthBytes > Math.Max(Frames.BytesMax, RequestBytesMax))
         {
-            WarnOnce($"gets a reply of {frames.Length} bytes. It disconnects unless its jute.maxbuffer is above that");
+            _warnings.LongReply(frames.Length);
         }
         if (!_outbox.TryAdd(frames))
         {
             _handler.Disconnect("this member has no memory for its replies and events");
         }
+    }
+
+    /// <summary>Queues the answer to a four-letter word. Returns false if there is no memory for it.</summary>
+    public bool SendText(string text)
+    {
+        Figures.Traffic.CountSent(1);
+        if (_outbox.TryAdd(Encoding.UTF8.GetBytes(text)))
+        {
+            return true;
+        }
+        Close("this member has no memory for the answer to its four-letter word");
+        return false;
     }
 
     public void Ended(in Request request, ErrorCode error)
@@ -101,13 +132,8 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
             ErrorCode.QuotaExceeded => RequestResult.ServerError,
             _ => RequestResult.ClientError,
         };
-        if (error is ErrorCode.QuotaExceeded or ErrorCode.Marshalling)
-        {
-            WarnOnce(error == ErrorCode.Marshalling
-                ? $"is refused: its {request.Op} is malformed, or the reply exceeds {ReadRunner.ReplyBytesMax} bytes"
-                : $"is refused: its {request.Op} exceeds the memory for the tree or for watches. Delete nodes, or give "
-                    + "the members more memory");
-        }
+        _warnings.Ended(request.Op, error);
+        Figures.Ended(request);
         if ((request.ArrivedAt.Monotonic, result) != (_ended.ArrivedAt, _ended.Result))
         {
             CountEnded();
@@ -118,6 +144,7 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
     public void Flush()
     {
         _outbox.Flush();
+        Figures.Flushed(_api.Store.Service.State.Zxids.Last);
         CountEnded();
     }
 
@@ -141,18 +168,11 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
     {
         if (_ended.Count > 0)
         {
-            _api.Clients.Requests.Ended(_ended.Result, SystemClock.TimestampOf(_ended.ArrivedAt), _ended.Count);
+            var arrivedAt = SystemClock.TimestampOf(_ended.ArrivedAt);
+            _api.Clients.Requests.Ended(_ended.Result, arrivedAt, _ended.Count);
+            Figures.Traffic.CountLatency((long)Stopwatch.GetElapsedTime(arrivedAt).TotalMilliseconds, _ended.Count);
             _memory.Return(_ended.Bytes + (_ended.Count * RequestMemory.OverheadBytes));
             _ended = default;
-        }
-    }
-
-    private void WarnOnce(string trouble)
-    {
-        if (!_hasWarned)
-        {
-            _hasWarned = true;
-            _api.Log.Warn(Address, trouble);
         }
     }
 
@@ -186,13 +206,12 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
         _ending.CancelAfter(HandshakeWithin);
         var start = await ReadExactlyAsync(Frames.LengthBytes).ConfigureAwait(false);
         var length = BinaryPrimitives.ReadInt32BigEndian(start);
+        Figures.Traffic.CountReceived(1);
         if (length is < 0 or > Handshake.BytesMax)
         {
-            var text = await FourLetterWords.AnswerAsync(Encoding.ASCII.GetString(start), _api, _user, _connection)
+            var isWord = await FourLetterWords.TryAnswerAsync(Encoding.ASCII.GetString(start), _api, this)
                 .ConfigureAwait(false);
-            _outbox.TryAdd(Encoding.UTF8.GetBytes(text ?? ""));
-            Close(
-                text is null ? "it has sent no handshake of ZooKeeper. Check the port, and whether it has TLS" : null);
+            Close(isWord ? null : "it has sent no handshake of ZooKeeper. Check the port, and whether it has TLS");
             return false;
         }
         if (Handshake.Read(await ReadExactlyAsync(length).ConfigureAwait(false)) is not { } handshake)
@@ -205,7 +224,7 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
         {
             await Task.Delay(LeaderCheckEvery, _ending.Token).ConfigureAwait(false);
         }
-        if (!_api.IsServing || !await _user.TryCatchUpAsync().ConfigureAwait(false))
+        if (!_api.IsServing || !await User.TryCatchUpAsync().ConfigureAwait(false))
         {
             Close("this member has no leader");
             return false;
@@ -239,23 +258,25 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
     {
         var read = await Input.ReadAsync(_ending.Token).ConfigureAwait(false);
         await _threads.BeforeParsingAsync(read.Buffer.Length);
-        var run = FrameRun.In(read.Buffer);
+        var run = FrameRun.In(read.Buffer, RequestBytesMax);
         var frames = read.Buffer.Slice(0, run.Bytes).ToArray();
         var isLong = run is { Count: 0, NextBytes: > ShortFrameBytesMax };
         var end = read.Buffer.GetPosition(run.Bytes);
         Input.AdvanceTo(end, run.Count == 0 && !isLong ? read.Buffer.End : end);
-        if (run is { Count: 0, NextBytes: < Request.HeaderBytes or > Frames.BytesMax })
+        if (run.Count == 0 && (run.NextBytes < Request.HeaderBytes || run.NextBytes > RequestBytesMax))
         {
-            Close($"its request has {run.NextBytes} bytes, and the limit is {Frames.BytesMax}");
+            Close($"its request has {run.NextBytes} bytes, and the limit is {RequestBytesMax} "
+                + "(--zookeeper-max-request-bytes)");
             return false;
         }
         if (isLong)
         {
             await _threads.MoveToPoolAsync();
             frames = await ReadLongFrameAsync(Frames.LengthBytes + run.NextBytes!.Value).ConfigureAwait(false);
-            run = FrameRun.In(new ReadOnlySequence<byte>(frames));
+            run = FrameRun.In(new ReadOnlySequence<byte>(frames), RequestBytesMax);
         }
         _memory.Take((isLong ? 0 : run.Bytes) + (run.Count * RequestMemory.OverheadBytes));
+        Figures.Traffic.CountReceived(run.Count);
         if (run.Count > 0 && !await TryDeliverAsync(frames, run.IsAuth).ConfigureAwait(false))
         {
             Close("this member cannot check its user now");
@@ -282,15 +303,18 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
     private async ValueTask<bool> TryDeliverAsync(byte[] frames, bool isAuth)
     {
         _api.Clients.Requests.Received(frames.Length);
-        if (!await _user.TryCatchUpAsync().ConfigureAwait(false))
+        if (!await User.TryCatchUpAsync().ConfigureAwait(false))
         {
             return false;
         }
         if (isAuth)
         {
+            User.TakePassword(frames.AsSpan(Frames.LengthBytes + Request.HeaderBytes));
+        }
+        if (User.MustLogIn)
+        {
             await _threads.MoveToPoolAsync();
-            var body = frames.AsMemory(Frames.LengthBytes + Request.HeaderBytes);
-            if (!await _user.TryLogInAsync(body, _ending.Token).ConfigureAwait(false))
+            if (!await User.TryLogInAsync(_ending.Token).ConfigureAwait(false))
             {
                 return false;
             }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using System.Globalization;
 using System.Text;
 
 namespace Synod.Hosting.Metrics;
@@ -8,10 +7,6 @@ namespace Synod.Hosting.Metrics;
 /// <summary>Figures of the process: processor time, memory, file descriptors, garbage collection, threads.</summary>
 internal sealed class ProcessMetrics : IDisposable
 {
-    private const string DescriptorFolder = "/proc/self/fd";
-    private const string LimitsFile = "/proc/self/limits";
-    private const string DescriptorLimit = "Max open files";
-
     private readonly Meter _meter;
 
     /// <param name="scope">See <see cref="Http.HttpHost.MeterScope"/>.</param>
@@ -41,13 +36,10 @@ internal sealed class ProcessMetrics : IDisposable
         PrometheusText.Single(
             text, "process_start_time_seconds", "gauge", "Start, in seconds since 1970.",
             (process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds);
-        if (Directory.Exists(DescriptorFolder))
+        if (FileDescriptors.Read() is { } files)
         {
-            PrometheusText.Single(
-                text, "process_open_fds", "gauge", "Open file descriptors.",
-                Directory.EnumerateFileSystemEntries(DescriptorFolder).Count());
-            PrometheusText.Single(
-                text, "process_max_fds", "gauge", "The limit on open file descriptors.", DescriptorsMax());
+            PrometheusText.Single(text, "process_open_fds", "gauge", "Open file descriptors.", files.Open);
+            PrometheusText.Single(text, "process_max_fds", "gauge", "The limit on open file descriptors.", files.Limit);
         }
         PrometheusText.Single(
             text, "dotnet_gc_pause_seconds_total", "counter", "Time of all pauses of garbage collection.",
@@ -68,13 +60,4 @@ internal sealed class ProcessMetrics : IDisposable
     private static IEnumerable<Measurement<long>> Collections() => Enumerable.Range(0, GC.MaxGeneration + 1).Select(
         generation => new Measurement<long>(
             GC.CollectionCount(generation), new KeyValuePair<string, object?>("generation", generation)));
-
-    /// <summary>The soft limit: the first number of its line.</summary>
-    private static double DescriptorsMax()
-    {
-        var line = File.ReadLines(LimitsFile)
-            .First(line => line.StartsWith(DescriptorLimit, StringComparison.Ordinal));
-        var limit = line[DescriptorLimit.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[0];
-        return limit == "unlimited" ? double.PositiveInfinity : double.Parse(limit, CultureInfo.InvariantCulture);
-    }
 }

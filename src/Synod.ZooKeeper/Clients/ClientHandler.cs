@@ -34,7 +34,6 @@ internal sealed class ClientHandler
     private Moment _renewedAt;
     private Moment? _renewingSince;
     private long _turnBytes;
-    private bool _isSyncing;
     private bool _isUnflushed;
     private bool _hasHadAccess;
 
@@ -57,6 +56,9 @@ internal sealed class ClientHandler
     public Session? Session { get; private set; }
 
     public bool IsClosed { get; private set; }
+
+    /// <summary>Whether its next read waits for the leader.</summary>
+    public bool IsSyncing { get; private set; }
 
     private TreeAccess Access { get; set; }
 
@@ -168,7 +170,7 @@ internal sealed class ClientHandler
         {
             var reply = new JuteReader(reader.Buffer());
             (_, _, var error) = (reply.Int(), reply.Long(), (ErrorCode)reply.Int());
-            Port.Ended(write, error);
+            Port.Ended(write, error == ErrorCode.Ok && write.Op == OpCode.Multi ? Frames.ErrorOfParts(reply) : error);
         }
         reads?.ForEach(Answer);
         if (writes[^1].Op == OpCode.CloseSession)
@@ -266,7 +268,7 @@ internal sealed class ClientHandler
 
     private bool TryStep()
     {
-        if (IsEnding || _isSyncing || !_waiting.TryPeek(out var next) || !IsCovered(next)
+        if (IsEnding || IsSyncing || !_waiting.TryPeek(out var next) || !IsCovered(next)
             || !Port.CheckRoom(isPing: false))
         {
             return false;
@@ -285,7 +287,7 @@ internal sealed class ClientHandler
         }
         else if (needsSync)
         {
-            _isSyncing = true;
+            IsSyncing = true;
             _service.Node.Submit(new Sync(this, _waiting.Count));
         }
         else
@@ -391,7 +393,7 @@ internal sealed class ClientHandler
     {
         public override void Run(IStateMachine state)
         {
-            (client._synced, client._isSyncing) = (requests, false);
+            (client._synced, client.IsSyncing) = (requests, false);
             client.Wake();
         }
 

@@ -33,7 +33,7 @@ internal interface IClientPort
     /// <summary>Queues whole frames. The port closes the connection if it has no memory for them.</summary>
     void Send(ReadOnlySpan<byte> frames);
 
-    /// <summary>The request is answered, and its memory is free.</summary>
+    /// <summary>The request is answered, and its memory is free. A multi has the error of its failed part.</summary>
     void Ended(in Request request, ErrorCode error);
 
     /// <summary>The turn has ended: sends the queued frames.</summary>

@@ -16,6 +16,12 @@ internal enum WatchKinds
     Persistent = 4,
     Recursive = 8,
     Any = 15,
+
+    /// <summary>The kinds in ZooKeeper's table of data watches, which its four-letter words list.</summary>
+    OnData = Data | Persistent | Recursive,
+
+    /// <summary>The kinds in its table of child watches.</summary>
+    OnChildren = Children | Persistent | Recursive,
 }
 
 /// <summary>The watches of all connections of this member. One change gives a connection one event.</summary>
@@ -35,7 +41,23 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
     /// <summary>The pairs of a connection and a path.</summary>
     public int Count { get; private set; }
 
+    /// <summary>The number that ZooKeeper reports: a pair counts once for the data and once for the children.</summary>
+    public int CountByTable { get; private set; }
+
     public long Bytes { get; private set; }
+
+    /// <summary>The paths whose data are watched, each with its connections.</summary>
+    public IEnumerable<(byte[] Path, IEnumerable<ClientHandler> Clients)> DataWatchesByPath =>
+        _byPath.Dictionary.Values.Select(static watched => (watched.Path, Clients: watched.Clients
+                .Where(static each => (each.Value & WatchKinds.OnData) != 0).Select(static each => each.Key)))
+            .Where(static each => each.Clients.Any());
+
+    /// <summary>The connections that watch data, each with its paths.</summary>
+    public IEnumerable<(ClientHandler Client, IEnumerable<byte[]> Paths)> DataWatchesByClient =>
+        _byClient.Select(static each => (Client: each.Key, Paths: each.Value
+                .Where(watched => (watched.Clients[each.Key] & WatchKinds.OnData) != 0)
+                .Select(static watched => watched.Path)))
+            .Where(static each => each.Paths.Any());
 
     public WatchKinds KindsOf(ClientHandler client, ReadOnlySpan<byte> path) =>
         _byPath.TryGetValue(path, out var watched) ? watched.Clients.GetValueOrDefault(client) : WatchKinds.None;
@@ -102,6 +124,9 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
         _receivers.Clear();
     }
 
+    private static int TablesOf(WatchKinds kinds) =>
+        Math.Sign((int)(kinds & WatchKinds.OnData)) + Math.Sign((int)(kinds & WatchKinds.OnChildren));
+
     private void Collect(ReadOnlySpan<byte> path, WatchKinds once, WatchKinds staying)
     {
         if (!_byPath.TryGetValue(path, out var watched))
@@ -128,6 +153,7 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
         _recursive += ((kinds & WatchKinds.Recursive) - (before & WatchKinds.Recursive)) / (int)WatchKinds.Recursive;
         var added = Math.Sign((int)kinds) - Math.Sign((int)before);
         (Count, Bytes) = (Count + added, Bytes + (added * (OverheadBytes + watched.Path.Length)));
+        CountByTable += TablesOf(kinds) - TablesOf(before);
         if (kinds != WatchKinds.None)
         {
             watched.Clients[client] = kinds;

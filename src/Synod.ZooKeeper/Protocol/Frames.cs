@@ -7,7 +7,7 @@ internal static class Frames
 {
     public const int LengthBytes = sizeof(int);
 
-    /// <summary>The longest request, and by default the longest reply that clients accept.</summary>
+    /// <summary>By default the longest request, and the longest reply that clients accept.</summary>
     public const int BytesMax = 0xFFFFF;
 
     public const int PasswordBytes = 16;
@@ -69,6 +69,17 @@ internal static class Frames
         into.Int(-1);
         into.Bool(true);
         into.Int(-1);
+    }
+
+    /// <summary>The error of the part that has failed a multi, from the body of its reply.</summary>
+    public static ErrorCode ErrorOfParts(JuteReader reply)
+    {
+        var error = ErrorCode.Ok;
+        while (error == ErrorCode.Ok && TryReadPart(ref reply, out var op) && op == OpCode.Error)
+        {
+            error = (ErrorCode)reply.Int();
+        }
+        return error;
     }
 
     /// <summary>Reads the header of a part. Returns false at the end of the parts, and for malformed bytes.</summary>

@@ -64,6 +64,10 @@ internal sealed class SessionKeeper(IServiceHost host, TreeOptions options)
 
     public void Forget(long session) => _deadlines.Remove(session);
 
+    /// <summary>The time until a session expires without a renewal. Only the leader knows it.</summary>
+    public TimeSpan TimeLeftOf(Session session) =>
+        LifeOf(session) - (_clock - (_deadlines.GetValueOrDefault(session.Id)?.HeardAt ?? _clock));
+
     /// <summary>Called before each command. Commands of earlier leaders must not count as the open one.</summary>
     public void BeforeCommand(ReadOnlySpan<byte> command) =>
         _isProposing = _isProposing && !command.SequenceEqual(_proposed);

@@ -38,6 +38,12 @@ internal sealed class NodeTable
 
     public long Bytes { get; private set; }
 
+    /// <summary>The bytes of paths and data only.</summary>
+    public long ContentBytes { get; private set; }
+
+    /// <summary>The ephemeral nodes, in the order of their sessions.</summary>
+    public IEnumerable<(long Session, byte[] Path)> AllEphemerals => _ephemerals;
+
     public ulong Sum { get; private set; }
 
     public Znode? Find(ReadOnlySpan<byte> path) =>
@@ -182,6 +188,7 @@ internal sealed class NodeTable
     private void Account(Znode node, int sign)
     {
         Bytes += sign * node.Bytes;
+        ContentBytes += sign * (node.Path.Length + (node.Data?.Length ?? 0));
         Sum += (ulong)sign * node.Sum;
         var (set, key) = node.Kind == NodeKind.Ephemeral ? (_ephemerals, node.Owner) : (_expiring, node.SweptAfter);
         if (key is not null)

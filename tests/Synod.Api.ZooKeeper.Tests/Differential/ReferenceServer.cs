@@ -10,7 +10,7 @@ internal sealed class ReferenceServer : IAsyncDisposable
 
     private readonly Process _process;
 
-    private ReferenceServer(string directory)
+    private ReferenceServer(string directory, string[] moreSettings)
     {
         Assert.True(File.Exists(Jar), "This test needs the package zookeeper.");
         DataDirectory = Path.Combine(directory, "reference");
@@ -19,6 +19,7 @@ internal sealed class ReferenceServer : IAsyncDisposable
         [
             $"dataDir={DataDirectory}", $"clientPort={Port}", "clientPortAddress=127.0.0.1", "admin.enableServer=false",
             "maxSessionTimeout=600000", "extendedTypesEnabled=true", "forceSync=no", "snapCount=200", "preAllocSize=64",
+            "4lw.commands.whitelist=*", .. moreSettings,
         ]);
         _process = Process.Start(new ProcessStartInfo(
             "java",
@@ -40,9 +41,9 @@ internal sealed class ReferenceServer : IAsyncDisposable
 
     public string DataDirectory { get; }
 
-    public static async Task<ReferenceServer> StartAsync(string directory)
+    public static async Task<ReferenceServer> StartAsync(string directory, params string[] moreSettings)
     {
-        var server = new ReferenceServer(directory);
+        var server = new ReferenceServer(directory, moreSettings);
         try
         {
             await ServerUnderTest.UntilAsync(server.IsServingAsync);
