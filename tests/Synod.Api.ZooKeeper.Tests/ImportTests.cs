@@ -72,14 +72,69 @@ public sealed class ImportTests : IDisposable
         Assert.Contains("incomplete", Assert.Single(_notes), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_cut_log_is_imported_after_a_confirmation()
+    {
+        Assert.Throws<BackupException>(() => Read(_log[..(s_logBytes - 1)]));
+        Assert.Equal(3, ReadAfterConfirmation("log.2 ends within the record after 0x3").Zxids.Last);
+    }
+
+    [Fact]
+    public void A_snapshot_is_passed_over_without_a_confirmation_only_if_the_logs_have_its_writes()
+    {
+        Write("snapshot.4", [.. "ZKSN"u8]);
+        Assert.Equal(4, Read(_log).Zxids.Last);
+        Assert.EndsWith("snapshot.4 is not used: it is incomplete.", Assert.Single(_notes), StringComparison.Ordinal);
+        Write("snapshot.5", [.. "ZKSN"u8]);
+        Assert.Equal(4, ReadAfterConfirmation("The logs lack 0x5").Zxids.Last);
+    }
+
+    [Fact]
+    public void Logs_without_a_snapshot_must_begin_with_the_first_write()
+    {
+        Write("log.2", _log);
+        Assert.Contains(
+            "there is no snapshot. Name the dataDir too",
+            Assert.Throws<BackupException>(() => ZooKeeperFiles.Read([_directory.FullName], [], true)).Message,
+            StringComparison.Ordinal);
+        Write("log.2", [.. _log[..HeaderBytes], .. RecordOf(0x3_0000_0001)]);
+        Assert.Equal(5, ReadAfterConfirmation("do not begin with the first zxid").Nodes.Count);
+        Write("log.2", [.. _log[..HeaderBytes], .. RecordOf(0x1_0000_0001)]);
+        Assert.Equal(5, ZooKeeperFiles.Read([_directory.FullName], []).Nodes.Count);
+    }
+
+    [Fact]
+    public void Nodes_above_the_limit_for_requests_are_named()
+    {
+        Read([.. _log[..s_logBytes], .. RecordOf(5, new('x', 1_100_000)), .. RecordOf(6, new('x', 8_000_000))]);
+        Assert.Collection(
+            _notes,
+            static note => Assert.Contains(
+                "/5 (1100000 bytes). Start the members with --zookeeper-max-request-bytes 1100049 ", note,
+                StringComparison.Ordinal),
+            static note => Assert.Contains("7340032 bytes: /6 (8000000 bytes).", note, StringComparison.Ordinal));
+    }
+
     private static byte[] Bytes(params object?[] fields) => Call.FrameOf(fields)[Frames.LengthBytes..];
 
     private static object[] Node(string path, long owner = 0) => [path, "", -1L, 1L, 1L, 0L, 0L, 0, 0, 0, owner, 1L];
 
-    private static byte[] RecordOf(long zxid)
+    private static byte[] RecordOf(long zxid, string data = "data")
     {
-        var record = Bytes(Session, 1, zxid, 0L, (int)OpCode.Create, $"/{zxid}", "data", Ace.Open, false, (int)zxid);
+        var record = Bytes(Session, 1, zxid, 0L, (int)OpCode.Create, $"/{zxid}", data, Ace.Open, false, (int)zxid);
         return [.. Bytes((long)JuteStream.Adler32(record), record), 0x42];
+    }
+
+    private void Write(string name, byte[] bytes) => File.WriteAllBytes(Path.Combine(_directory.FullName, name), bytes);
+
+    private TreeState ReadAfterConfirmation(string doubt)
+    {
+        var refusal = Assert.Throws<BackupException>(() => ZooKeeperFiles.Read([_directory.FullName], [])).Message;
+        Assert.Contains(doubt, refusal, StringComparison.Ordinal);
+        Assert.Contains("--allow-missing-writes", refusal, StringComparison.Ordinal);
+        var tree = ZooKeeperFiles.Read([_directory.FullName], _notes, allowsMissingWrites: true);
+        Assert.Contains(_notes, note => note.Contains(doubt, StringComparison.Ordinal));
+        return tree;
     }
 
     private TreeState Read(byte[] log)

@@ -27,6 +27,20 @@ internal sealed class ImportedTree
 
     public ImportedTree() => _nodes = new(_state.Comparer);
 
+    /// <summary>The highest zxid in a node. That of the configuration belongs to no transaction.</summary>
+    public long NewestZxid => _nodes.Values.Where(static node => !Paths.Config.SequenceEqual(node.Path))
+        .Select(static node => Math.Max(node.Mzxid, node.Pzxid)).DefaultIfEmpty().Max();
+
+    /// <summary>The tree of a ZooKeeper before its first transaction.</summary>
+    public static ImportedTree Initial()
+    {
+        var tree = new ImportedTree();
+        tree.Add(new Znode([.. Paths.Root], [], Acls.Open));
+        tree.Add(new Znode([.. Paths.System], [], Acls.Open));
+        tree.Add(new Znode([.. Paths.Quota], [], Acls.Open));
+        return tree;
+    }
+
     public void ReadSnapshot(JuteStream file)
     {
         file.RequireHeader("ZKSN"u8);
@@ -135,6 +149,7 @@ internal sealed class ImportedTree
             notes.Add(
                 $"ACLs such as that of {TextOf(foreign)} have entries of SASL or a plugin, which match no client.");
         }
+        notes.AddRange(LongNodes.NotesOn(_nodes.Values));
         // Their passwords follow from their ids, so any client could take them over.
         foreach (var (id, timeout) in _timeouts)
         {

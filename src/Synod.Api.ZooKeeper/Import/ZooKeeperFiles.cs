@@ -4,7 +4,6 @@ using Synod.Hosting;
 using Synod.Hosting.Backup;
 using Synod.Hosting.Stores;
 using Synod.ZooKeeper;
-using Synod.ZooKeeper.Protocol;
 
 namespace Synod.Api.ZooKeeper.Import;
 
@@ -19,25 +18,37 @@ public sealed record ImportSummary(int Nodes, int Sessions, long Zxid, IReadOnly
 public static class ZooKeeperFiles
 {
     private const string Folder = "version-2";
-    private const byte EndOfRecord = 0x42;
+
+    /// <summary>The first transaction of a cluster. That of a single server is 1.</summary>
+    private const long FirstZxidOfCluster = 0x1_0000_0001;
 
     /// <summary>Creates the data directory of one member of a new cluster. Every member needs the same files.</summary>
     /// <param name="directories">The data directory of ZooKeeper, and that of its logs if it is another one.</param>
     /// <param name="node">Name, directory and members of the new cluster.</param>
     /// <param name="skippedZxids">The distance between the last old zxid and the first new one.</param>
     /// <exception cref="BackupException">A file is damaged or missing, or the new directory is not empty.</exception>
-    public static ImportSummary Import(IEnumerable<string> directories, NodeHostOptions node, long skippedZxids)
+    public static ImportSummary Import(IEnumerable<string> directories, NodeHostOptions node, long skippedZxids) =>
+        Import(directories, node, skippedZxids, allowsMissingWrites: false);
+
+    /// <summary>Creates the data directory of one member of a new cluster. Every member needs the same files.</summary>
+    /// <param name="directories">The data directory of ZooKeeper, and that of its logs if it is another one.</param>
+    /// <param name="node">Name, directory and members of the new cluster.</param>
+    /// <param name="skippedZxids">The distance between the last old zxid and the first new one.</param>
+    /// <param name="allowsMissingWrites">Whether to import files that may lack writes, as ZooKeeper would.</param>
+    /// <exception cref="BackupException">A file is damaged or missing, or the new directory is not empty.</exception>
+    public static ImportSummary Import(
+        IEnumerable<string> directories, NodeHostOptions node, long skippedZxids, bool allowsMissingWrites)
     {
         List<string> notes = [];
-        var tree = Read(directories, notes);
+        var tree = Read(directories, notes, allowsMissingWrites);
         var summary = new ImportSummary(tree.Nodes.Count, tree.Sessions.Count, tree.Zxids.Last, notes);
         ImportedGroup.Create(new ZooKeeperStore(new()).Group, tree, node, skippedZxids);
         return summary;
     }
 
-    internal static TreeState Read(IEnumerable<string> directories, List<string> notes)
+    internal static TreeState Read(
+        IEnumerable<string> directories, List<string> notes, bool allowsMissingWrites = false)
     {
-        var reading = "the files of ZooKeeper";
         try
         {
             var files = directories
@@ -46,37 +57,98 @@ public static class ZooKeeperFiles
                     : Directory.Exists(path) ? path
                     : throw new InvalidDataException($"{path} is no directory. Name the dataDir of zoo.cfg"))
                 .Distinct().SelectMany(Directory.GetFiles).ToList();
-            var (tree, logs) = (new ImportedTree(), Named("log", files));
-            if (Named("snapshot", files) is not [.., var (zxid, snapshot)])
+            List<string> doubts = [];
+            var (tree, zxid) = Read(Named("snapshot", files), Named("log", files), notes, doubts);
+            if (doubts.Count > 0 && !allowsMissingWrites)
             {
-                throw new InvalidDataException($"there is no snapshot. Name the directory that has {Folder}");
+                throw new InvalidDataException(
+                    $"writes may be missing. {string.Join(' ', doubts)} To import what is there, add "
+                    + "--allow-missing-writes");
             }
-            using (var stream = Open(reading = snapshot))
-            {
-                tree.ReadSnapshot(new JuteStream(stream));
-            }
-            // A snapshot can be long out of date, so a forgotten directory would silently lose writes.
-            reading = "the files of ZooKeeper";
-            if (logs.Count == 0)
-            {
-                throw new InvalidDataException("there is no log. If ZooKeeper has a dataLogDir, name it too");
-            }
-            foreach (var (_, log) in logs.Skip(logs.FindLastIndex(each => each.Zxid <= zxid)))
-            {
-                using var stream = Open(reading = log);
-                zxid = Replay(new JuteStream(stream), tree, zxid, notes);
-            }
-            reading = "the files of ZooKeeper";
-            return tree.Finish(zxid, notes);
+            notes.AddRange(doubts.Select(static doubt => $"Writes may be missing. {doubt}"));
+            return tree.Finish(doubts.Count > 0 ? Math.Max(zxid, tree.NewestZxid) : zxid, notes);
         }
-        catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (IsOfFile(e))
         {
-            throw new BackupException($"{reading}: {(e is EndOfStreamException ? "it is incomplete" : e.Message)}", e);
+            // The notes say why an older snapshot is used, for which the logs may not suffice.
+            throw new BackupException(
+                string.Join(' ', [$"the files of ZooKeeper: {e.Message.TrimEnd('.')}.", .. notes]), e);
         }
     }
 
+    private static (ImportedTree Tree, long Zxid) Read(
+        List<NamedFile> snapshots, List<NamedFile> logs, List<string> notes, List<string> doubts)
+    {
+        var (tree, snapshot) = ReadNewest(snapshots, notes);
+        if (snapshot is null && logs.Count == 0)
+        {
+            throw new InvalidDataException($"there is no snapshot and no log. Name the directory that has {Folder}");
+        }
+        var start = snapshot?.Zxid ?? 0;
+        var replay = new LogReplay(tree, start, notes);
+        replay.Expected.UnionWith(snapshots.Select(static each => each.Zxid).Where(zxid => zxid > start));
+        foreach (var log in logs.Skip(logs.FindLastIndex(each => each.Zxid <= start)))
+        {
+            try
+            {
+                using var stream = Open(log.Path);
+                replay.Apply(new JuteStream(stream));
+            }
+            catch (EndOfStreamException)
+            {
+                doubts.Add($"{log.Path} ends within the record after 0x{replay.Last:x}; copy it again if it is cut.");
+            }
+            catch (Exception e) when (IsOfFile(e))
+            {
+                var lacksStart = snapshots.Count == 0 && replay.First is null;
+                throw new InvalidDataException(
+                    $"{log.Path}: {e.Message}{(lacksStart ? ", and there is no snapshot. Name the dataDir too" : "")}",
+                    e);
+            }
+        }
+        // A snapshot can be long out of date, so a forgotten directory would silently lose writes.
+        doubts.AddRange(
+            logs.Count == 0 ? ["There is no log; if ZooKeeper has a dataLogDir, name it too."]
+            : snapshot is null && replay.First is not (1 or FirstZxidOfCluster)
+                ? ["There is no snapshot, and the logs do not begin with the first zxid; name the dataDir too."]
+            : replay.Expected.Count > 0
+                ? [$"The logs lack 0x{replay.Expected.Max():x}, at which an unreadable snapshot was taken."]
+            : replay.Last < tree.NewestZxid ? ["The snapshot is newer than the logs, so the last log is missing."]
+            : []);
+        return (tree, replay.Last);
+    }
+
+    /// <summary>
+    /// Like ZooKeeper, reads the newest snapshot that is valid. If all are incomplete, or ZooKeeper 3.4 has written
+    /// none yet, the logs begin at the initial tree.
+    /// </summary>
+    private static (ImportedTree Tree, NamedFile? Snapshot) ReadNewest(List<NamedFile> snapshots, List<string> notes)
+    {
+        var isDamaged = false;
+        foreach (var snapshot in Enumerable.Reverse(snapshots))
+        {
+            try
+            {
+                var tree = new ImportedTree();
+                using var stream = Open(snapshot.Path);
+                tree.ReadSnapshot(new JuteStream(stream));
+                return (tree, snapshot);
+            }
+            catch (Exception e) when (e is InvalidDataException or EndOfStreamException)
+            {
+                isDamaged |= e is InvalidDataException;
+                var cause = e is InvalidDataException ? e.Message : "it is incomplete";
+                notes.Add($"{snapshot.Path} is not used: {cause}.");
+            }
+        }
+        return isDamaged ? throw new InvalidDataException("no snapshot can be read") : (ImportedTree.Initial(), null);
+    }
+
+    private static bool IsOfFile(Exception e) =>
+        e is InvalidDataException or IOException or UnauthorizedAccessException;
+
     /// <summary>The files of one kind, in the order of the zxids in their names.</summary>
-    private static List<(long Zxid, string Path)> Named(string kind, List<string> files) =>
+    private static List<NamedFile> Named(string kind, List<string> files) =>
     [
         .. from path in files
            let parts = Path.GetFileName(path).Split('.')
@@ -84,7 +156,7 @@ public static class ZooKeeperFiles
                && long.TryParse(parts[1], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out _)
            let zxid = Convert.ToInt64(parts[1], 16)
            orderby zxid
-           select (zxid, path),
+           select new NamedFile(zxid, path),
     ];
 
     private static Stream Open(string path) => Path.GetExtension(path) switch
@@ -95,64 +167,5 @@ public static class ZooKeeperFiles
         _ => File.OpenRead(path),
     };
 
-    /// <returns>The last zxid.</returns>
-    private static long Replay(JuteStream log, ImportedTree tree, long last, List<string> notes)
-    {
-        log.RequireHeader("ZKLG"u8);
-        while (ReadRecord(log, last, notes) is { } record)
-        {
-            var reader = new JuteReader(record);
-            var (session, _, zxid, time) = (reader.Long(), reader.Int(), reader.Long(), reader.Long());
-            var op = (OpCode)reader.Int();
-            if (zxid <= last)
-            {
-                continue;
-            }
-            // The upper half is the epoch of a leader, whose first transaction has the number 1.
-            if (zxid != last + 1 && (zxid >> 32 == last >> 32 || (uint)zxid > 1))
-            {
-                throw new InvalidDataException($"the transactions between 0x{last:x} and 0x{zxid:x} are missing");
-            }
-            tree.Replay(op, reader.Rest, session, last = zxid, time);
-        }
-        return last;
-    }
-
-    /// <summary>
-    /// Returns null at the end. ZooKeeper writes zeros ahead, so after a crash only zeros follow the incomplete record.
-    /// No later file would show that records of the last log are missing, so all else is refused.
-    /// </summary>
-    private static byte[]? ReadRecord(JuteStream log, long last, List<string> notes)
-    {
-        var checksum = log.LongOrZero();
-        var (record, end) = checksum == 0 ? ([], 0) : (log.Buffer() ?? [], log.Byte());
-        if (end == EndOfRecord && JuteStream.Adler32(record) == checksum)
-        {
-            return record;
-        }
-        if (end != 0 || BeginsWithRecord(record, checksum) || !log.IsRestZero())
-        {
-            throw new InvalidDataException($"the record after 0x{last:x} is damaged");
-        }
-        if (checksum != 0)
-        {
-            notes.Add($"The record after 0x{last:x} is incomplete, as after a crash, and is left out.");
-        }
-        return null;
-    }
-
-    /// <summary>Whether a damaged length makes a whole record, and those after it, look like a part of one.</summary>
-    private static bool BeginsWithRecord(byte[] bytes, long checksum)
-    {
-        var sum = JuteStream.Adler32([]);
-        foreach (var each in bytes)
-        {
-            if (each == EndOfRecord && sum == checksum)
-            {
-                return true;
-            }
-            sum = JuteStream.Adler32([each], sum);
-        }
-        return false;
-    }
+    private sealed record NamedFile(long Zxid, string Path);
 }

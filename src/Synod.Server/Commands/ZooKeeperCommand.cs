@@ -24,9 +24,13 @@ internal static class ZooKeeperCommand
             Description = "ZooKeeper's dataDir, and its dataLogDir if it has one.",
             Arity = new ArgumentArity(1, 2),
         };
+        var allowsMissing = new Option<bool>("--allow-missing-writes")
+        {
+            Description = "Import files that may lack writes, such as a snapshot without its log.",
+        };
         var import = new Command("import", "Create one member of a new cluster from the files of ZooKeeper.")
         {
-            directories,
+            directories, allowsMissing,
         };
         var options = new RestoreOptions(import);
         HelpWithExamples.AddTo(import, Examples);
@@ -34,7 +38,8 @@ internal static class ZooKeeperCommand
         {
             var (node, output) = (options.ReadNode(parsed), parsed.InvocationConfiguration.Output);
             var summary = ZooKeeperFiles.Import(
-                parsed.GetRequiredValue(directories).Select(UserPath.Resolve), node, parsed.GetValue(options.Skip));
+                parsed.GetRequiredValue(directories).Select(UserPath.Resolve), node, parsed.GetValue(options.Skip),
+                parsed.GetValue(allowsMissing));
             output.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
                 $"Imported {summary.Nodes} nodes and {summary.Sessions} sessions, up to the zxid 0x{summary.Zxid:x}."));

@@ -36,12 +36,48 @@ public sealed class DifferentialTests(ServerUnderTest server, ITestOutputHelper 
         CheckFiles(Path.Combine(reference.DataDirectory, "version-2"));
     }
 
-    /// <summary>Every snapshot leads to the same tree, and damage or a missing log is noticed.</summary>
+    [Theory]
+    [Trait("Category", "Long")]
+    [InlineData("no snapshot")]
+    [InlineData("no log")]
+    [InlineData("half a snapshot")]
+    public async Task The_import_has_the_tree_that_ZooKeeper_starts_with(string state)
+    {
+        await using var imported = new ServerUnderTest();
+        await using var writer = await ReferenceServer.StartAsync(imported.Directory, "snapCount=20");
+        using var client = await RawClient.OpenAsync(writer.Port);
+        for (var number = 0; number < 100; number++)
+        {
+            await client.RunAsync(Call.Create($"/{number}"), Call.Create($"/{number / 3}/", CreateMode.Sequential));
+        }
+        await writer.KillAsync();
+        var files = new DirectoryInfo(Path.Combine(writer.DataDirectory, "version-2"));
+        if (state == "half a snapshot")
+        {
+            using var last = files.GetFiles("snapshot.*")
+                .MaxBy(static file => Convert.ToInt64(file.Extension[1..], 16))!.OpenWrite();
+            last.SetLength(last.Length / 2);
+        }
+        else
+        {
+            Array.ForEach(files.GetFiles($"{state[3..]}.*"), static file => file.Delete());
+        }
+
+        ZooKeeperFiles.Import([writer.DataDirectory], imported.Options, 1000, allowsMissingWrites: state == "no log");
+        await imported.InitializeAsync();
+        await using var reader = await ReferenceServer.StartAsync(imported.Directory, "snapshot.trust.empty=true");
+        using RawClient theirs = await RawClient.OpenAsync(reader.Port), ours = await imported.OpenAsync();
+        Assert.Equal(await DumpAsync(theirs, "/"), await DumpAsync(ours, "/"));
+    }
+
+    /// <summary>Every snapshot, and none, leads to the same tree. Damage or a missing log is noticed.</summary>
     private static void CheckFiles(string directory)
     {
         var sum = ReadFiles().EffectSum;
         foreach (var snapshot in Sorted("snapshot.*").Skip(1).Reverse())
         {
+            File.WriteAllBytes(snapshot, File.ReadAllBytes(snapshot)[..(int)(new FileInfo(snapshot).Length / 2)]);
+            Assert.Equal(sum, ReadFiles().EffectSum);
             File.Delete(snapshot);
             Assert.Equal(sum, ReadFiles().EffectSum);
         }
@@ -53,6 +89,8 @@ public sealed class DifferentialTests(ServerUnderTest server, ITestOutputHelper 
             packed.Write(File.ReadAllBytes(first));
         }
         File.Delete(first);
+        Assert.Equal(sum, ReadFiles().EffectSum);
+        File.Delete($"{first}.gz");
         Assert.Equal(sum, ReadFiles().EffectSum);
         File.Delete(logs[1]);
         Assert.Contains("are missing", Assert.Throws<BackupException>(ReadFiles).Message, StringComparison.Ordinal);
