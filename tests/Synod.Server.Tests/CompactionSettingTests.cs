@@ -16,6 +16,9 @@ public sealed class CompactionSettingTests
     [InlineData(null, "1h30m", 0, 5400)]
     [InlineData(null, "90s", 0, 90)]
     [InlineData(null, "0", 0, 0)]
+    [InlineData(null, "0s", 0, 0)]
+    [InlineData(null, "0.5h", 0, 1800)]
+    [InlineData(null, "30m1h2000ms", 0, 5402)]
     public void Mode_and_retention_mean_what_they_mean_to_etcd(
         string? mode, string? retention, long revisions, int seconds)
     {

@@ -58,6 +58,38 @@ public sealed class EtcdSettingsTests
     public void The_default_of_such_a_setting_is_accepted(string name, string value) =>
         Assert.Empty(Read(new() { [name] = value }, []).SettingsWithoutEffect);
 
+    [Theory]
+    [InlineData("10", 10UL)]
+    [InlineData("0", null)]
+    [InlineData("18446744073709551615", 1_000_000_000UL)]
+    [InlineData("10_000", 10_000UL)]
+    [InlineData("0x100", 256UL)]
+    [InlineData("+7", 7UL)]
+    [InlineData("1.5e+06", 1_500_000UL)]
+    public void Every_snapshot_count_of_etcd_is_accepted_in_each_spelling(string text, ulong? count) =>
+        Assert.Equal(count, Read(new() { ["snapshot-count"] = text }, []).Node.SnapshotCount);
+
+    [Theory]
+    [InlineData("1.5s", 1500)]
+    [InlineData(".5m", 30_000)]
+    [InlineData("1s1m", 61_000)]
+    [InlineData("200000us", 200)]
+    [InlineData("1.1h", 3_960_000)]
+    public void Times_are_read_as_in_Go(string text, int milliseconds) => Assert.Equal(
+        TimeSpan.FromMilliseconds(milliseconds),
+        Read(new() { ["watch-progress-notify-interval"] = text }, []).Node.WatchProgressInterval);
+
+    [Fact]
+    public void Switches_are_read_as_in_Go() => Assert.False(Read(new() { ["inline-work"] = "f" }, []).RunsInline);
+
+    [Fact]
+    public void A_larger_limit_for_requests_is_lowered_with_a_warning()
+    {
+        var options = Read(new() { ["max-request-bytes"] = "10000000000" }, []);
+        Assert.Equal(32 << 20, options.Node.RequestBytesMax);
+        Assert.Contains("lowered to 33554432", Assert.Single(options.Warnings), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Etcds_own_file_is_read()
     {

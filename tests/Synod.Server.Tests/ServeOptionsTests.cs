@@ -253,8 +253,7 @@ public sealed class ServeOptionsTests
     [InlineData(
         "initial-cluster", "default=http://0.0.0.0:1", "http://0.0.0.0:1: other nodes cannot reach a wildcard address")]
     [InlineData("initial-cluster-state", "old", "\"old\" is neither new nor existing")]
-    [InlineData("snapshot-count", "99", "\"99\" is not a whole number of writes from 100 to 1000000000")]
-    [InlineData("snapshot-count", "-1000", "\"-1000\" is not a whole number of writes from 100 to 1000000000")]
+    [InlineData("snapshot-count", "-1000", "\"-1000\" is not a whole number of writes")]
     [InlineData("heartbeat-interval", "0", "\"0\" is not a whole number of milliseconds from 1 to 10000")]
     [InlineData("heartbeat-interval", "10001", "\"10001\" is not a whole number of milliseconds from 1 to 10000")]
     [InlineData("election-timeout", "1s", "\"1s\" is not a whole number of milliseconds from 1 to 50000")]
@@ -265,6 +264,9 @@ public sealed class ServeOptionsTests
         "cors", "*,https://a.example/",
         "\"https://a.example/\" is neither * nor an origin such as https://console.example")]
     [InlineData("cors", "a.example", "\"a.example\" is neither * nor an origin such as https://console.example")]
+    [InlineData("snapshot-count", "10.000", "\"10.000\" is not a whole number of writes")]
+    [InlineData(
+        "zookeeper-max-request-bytes", "7340033", "\"7340033\" is not a whole number of bytes from 1024 to 7340032")]
     [InlineData("log-level", "loud", "\"loud\" is none of debug, info, warn, error")]
     [InlineData("log-format", "xml", "\"xml\" is neither text nor json")]
     public void A_bad_flag_is_one_line_that_names_it(string name, string value, string problem)

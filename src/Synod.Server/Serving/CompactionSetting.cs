@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Synod.KeyValue.Compaction;
 
 namespace Synod.Server.Serving;
@@ -7,7 +6,7 @@ namespace Synod.Server.Serving;
 /// <summary>
 /// Reads how much history to keep, as in etcd: a mode, and a number of hours, a time or a number of revisions.
 /// </summary>
-internal static partial class CompactionSetting
+internal static class CompactionSetting
 {
     /// <summary>Keep history by time. This is the default for a retention without a mode.</summary>
     private const string Periodic = "periodic";
@@ -73,22 +72,11 @@ internal static partial class CompactionSetting
         {
             period = TimeSpan.FromHours(hours);
         }
-        else if (Duration().Match(text) is { Success: true } match)
-        {
-            period = TimeSpan.FromHours(Part(match, "h")) + TimeSpan.FromMinutes(Part(match, "m"))
-                + TimeSpan.FromSeconds(Part(match, "s"));
-        }
-        else
+        else if (!DurationSetting.TryReadWithUnits(text, out period))
         {
             return false;
         }
         options = CompactionOptions.Off with { Period = period };
         return true;
     }
-
-    private static int Part(Match match, string unit) =>
-        match.Groups[unit].Success ? int.Parse(match.Groups[unit].ValueSpan, CultureInfo.InvariantCulture) : 0;
-
-    [GeneratedRegex(@"^(?=\d)((?<h>\d{1,5})h)?((?<m>\d{1,7})m)?((?<s>\d{1,8})s)?$", RegexOptions.CultureInvariant)]
-    private static partial Regex Duration();
 }

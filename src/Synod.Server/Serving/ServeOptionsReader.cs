@@ -20,7 +20,6 @@ internal sealed partial class ServeOptionsReader : ISettingReader
     /// <summary>etcd's limit.</summary>
     private const int ElectionMillisecondsMax = 50_000;
     private const int NameCharactersMax = 128;
-    private const ulong SnapshotCountLeast = 100;
     private const ulong SnapshotCountMost = 1_000_000_000;
 
     private static readonly NodeUrl DefaultClientUrl = new("localhost", 2379);
@@ -187,12 +186,16 @@ internal sealed partial class ServeOptionsReader : ISettingReader
 
     public bool ReadTruth(string setting, bool defaultValue)
     {
-        var text = ReadText(setting)?.ToUpperInvariant();
-        if (text is not (null or "" or "TRUE" or "1" or "FALSE" or "0"))
+        if (ReadText(setting) is not { Length: > 0 } text)
         {
-            Refuse(setting, $"\"{ReadText(setting)}\" is neither true nor false");
+            return defaultValue;
         }
-        return text is null or "" ? defaultValue : text is "TRUE" or "1";
+        var isOn = EtcdSettings.SwitchOf(text);
+        if (isOn is null)
+        {
+            Refuse(setting, $"\"{text}\" is neither true nor false");
+        }
+        return isOn == true;
     }
 
     private int ReadMilliseconds(string setting, int defaultValue, int most)
@@ -245,13 +248,11 @@ internal sealed partial class ServeOptionsReader : ISettingReader
         {
             return null;
         }
-        if (ulong.TryParse(value.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-            && count is >= SnapshotCountLeast and <= SnapshotCountMost)
+        if (ulong.TryParse(value.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var count))
         {
-            return count;
+            return count == 0 ? null : Math.Min(count, SnapshotCountMost); // As in etcd, 0 is the default.
         }
-        Refuse(ServeSettings.SnapshotCount,
-            $"\"{value.Text}\" is not a whole number of writes from {SnapshotCountLeast} to {SnapshotCountMost}");
+        Refuse(ServeSettings.SnapshotCount, $"\"{value.Text}\" is not a whole number of writes");
         return null;
     }
 
@@ -279,10 +280,13 @@ internal sealed partial class ServeOptionsReader : ISettingReader
         {
             return NodeHostOptions.RequestBytesDefault;
         }
-        if (int.TryParse(value.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes)
-            && bytes is >= 1 and <= MemoryBudget.LargeRequestBytesMost)
+        if (ulong.TryParse(value.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) && bytes > 0)
         {
-            return bytes;
+            if (bytes > MemoryBudget.LargeRequestBytesMost)
+            {
+                Warn(ServeSettings.MaxRequestBytes, $"it is lowered to {MemoryBudget.LargeRequestBytesMost}, the most");
+            }
+            return (int)Math.Min(bytes, MemoryBudget.LargeRequestBytesMost);
         }
         Refuse(ServeSettings.MaxRequestBytes,
             $"\"{value.Text}\" is not a whole number of bytes from 1 to {MemoryBudget.LargeRequestBytesMost}");

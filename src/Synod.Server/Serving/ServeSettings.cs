@@ -105,8 +105,9 @@ internal static class ServeSettings
             "Take a snapshot after this many writes. A snapshot above 1 MiB also waits until the writes are twice as "
             + "large as the last one. [default: 100000]"),
         new(QuotaBackendBytes, "BYTES",
-            "The store's quota, including history. Near it history is compacted; at the quota writes are refused. "
-            + "Keys and short values must also fit into three tenths of the memory. [default: 0: a third of the disk]"),
+            "The store's quota, including history. Near it history is compacted, unless the retention is 0; at the "
+            + "quota writes are refused. Keys and short values must also fit into three tenths of the memory. "
+            + "[default: 0: a third of the disk]"),
         new(MaxRequestBytes, "BYTES", "The size limit of a write request, up to 32 MiB. [default: 1572864]"),
         new(MaxTxnOps, "N", "The most comparisons of a transaction, and operations of each branch. [default: 128]"),
         new(Cors, "ORIGINS",

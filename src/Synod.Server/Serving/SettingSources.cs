@@ -94,7 +94,7 @@ internal sealed class SettingSources
             .Select(variable => new SettingValue(variables[variable], variable)).FirstOrDefault();
     }
 
-    /// <summary>Removes white space around a value, and resolves a path.</summary>
+    /// <summary>Removes white space around a value, resolves a path, and writes a number in digits.</summary>
     private void Clean(string name)
     {
         // The reader decides about the name and the token, because the id of the cluster depends on them.
@@ -104,6 +104,7 @@ internal sealed class SettingSources
         }
         var isPath = _settings.Find(name)?.ValueName is "DIR" or "FILE";
         var text = isPath ? UserPath.Resolve(value.Text) : value.Text.Trim();
+        text = _settings.Find(name)?.ValueName is "N" or "MS" or "BYTES" ? NumberSetting.ToDigits(text) : text;
         _values[name] = value with { Text = text };
         if (isPath && (text is ['~' or '"' or '\'', ..]
             || text != text.Trim() || text.AsSpan().ContainsAny('$', '\uFFFD')))

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Synod.Api.ZooKeeper;
 using Synod.Hosting;
 
@@ -9,6 +10,7 @@ internal sealed class ZooKeeperDescriptor() : ApiDescriptor("zookeeper", "zookee
     private const string TimeoutMin = "zookeeper-min-session-timeout";
     private const string TimeoutMax = "zookeeper-max-session-timeout";
     private const string SweepInterval = "zookeeper-sweep-interval";
+    private const string RequestBytes = "zookeeper-max-request-bytes";
 
     public override string Clients => "ZooKeeper clients";
 
@@ -28,6 +30,8 @@ internal sealed class ZooKeeperDescriptor() : ApiDescriptor("zookeeper", "zookee
         new(TimeoutMax, "TIME", "The longest session timeout that a ZooKeeper client gets. [default: 40s]"),
         new(SweepInterval, "TIME",
             "How often empty containers and nodes whose TTL has passed are deleted from the tree. [default: 1m]"),
+        new(RequestBytes, "BYTES",
+            "The longest request of a ZooKeeper client, like jute.maxbuffer; up to 7 MiB. [default: 1048575]"),
     ];
 
     public override string DevAdvice(IReadOnlyList<int> ports) => $"""
@@ -45,6 +49,7 @@ internal sealed class ZooKeeperDescriptor() : ApiDescriptor("zookeeper", "zookee
             SessionTimeoutMin = settings.ReadInterval(TimeoutMin, usual.SessionTimeoutMin),
             SessionTimeoutMax = settings.ReadInterval(TimeoutMax, usual.SessionTimeoutMax),
             SweepInterval = settings.ReadInterval(SweepInterval, usual.SweepInterval),
+            RequestBytesMax = ReadRequestBytes(settings) ?? usual.RequestBytesMax,
         };
         if (options.SessionTimeoutMin > options.SessionTimeoutMax)
         {
@@ -53,5 +58,23 @@ internal sealed class ZooKeeperDescriptor() : ApiDescriptor("zookeeper", "zookee
         }
         var store = new ZooKeeperStore(options);
         return new(urls) { Groups = [store.Group], Connections = node => new ZooKeeperApi(node, store, urls) };
+    }
+
+    private static int? ReadRequestBytes(ISettingReader settings)
+    {
+        if (settings.ReadText(RequestBytes) is not { } text)
+        {
+            return null;
+        }
+        if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes)
+            && bytes is >= ZooKeeperOptions.RequestBytesLeast and <= ZooKeeperOptions.RequestBytesMost)
+        {
+            return bytes;
+        }
+        settings.Refuse(
+            RequestBytes,
+            $"\"{text}\" is not a whole number of bytes from {ZooKeeperOptions.RequestBytesLeast} to "
+            + $"{ZooKeeperOptions.RequestBytesMost}");
+        return null;
     }
 }
