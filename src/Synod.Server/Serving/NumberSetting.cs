@@ -19,7 +19,7 @@ internal static class NumberSetting
                 : text;
         }
         // Without an exponent, a point can be meant to separate thousands.
-        var styles = plain.Contains('e', StringComparison.OrdinalIgnoreCase) ? NumberStyles.Float : NumberStyles.Integer;
+        var styles = plain.AsSpan().ContainsAny('e', 'E') ? NumberStyles.Float : NumberStyles.Integer;
         return decimal.TryParse(plain, styles, culture, out var number) && decimal.IsInteger(number)
             ? number.ToString("F0", culture)
             : text;
