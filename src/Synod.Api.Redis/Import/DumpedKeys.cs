@@ -1,8 +1,5 @@
-using System.Buffers;
 using System.Text;
-using Synod.Api.Redis.Changes;
-using Synod.Api.Redis.Protocol;
-using Synod.Registers;
+using Synod.Api.Redis.Import.Values;
 
 namespace Synod.Api.Redis.Import;
 
@@ -12,71 +9,68 @@ internal readonly record struct DumpedName(long Database, string Key)
     public byte[] Bytes => Encoding.Latin1.GetBytes(Key);
 }
 
-/// <summary>The content of a key, or what it is instead if a register cannot hold it.</summary>
-internal sealed record DumpedValue(RegisterEdit Register, string? Problem = null);
-
 /// <summary>
-/// The keys of a dump in memory. Commands run at the time 0, so a time to live is an absolute time, and no key expires
-/// in between. Otherwise a later PERSIST could come too late.
+/// The keys of a dump in memory. As in Redis, no key expires while the files are read. Otherwise a later PERSIST could
+/// come too late.
 /// </summary>
 internal sealed class DumpedKeys
 {
-    private const int ShownErrorMax = 100;
+    /// <summary>The latest time of expiry that a register can hold.</summary>
+    private const long ExpiresMax = long.MaxValue / TimeSpan.TicksPerMillisecond;
 
-    private readonly ArrayBufferWriter<byte> _answer = new();
+    private readonly SortedDictionary<long, Dictionary<string, DumpedValue>> _databases = [];
 
-    public Dictionary<DumpedName, DumpedValue> All { get; private set; } = [];
+    /// <summary>All keys, database by database.</summary>
+    public IEnumerable<(DumpedName Name, DumpedValue Value)> All => _databases.SelectMany(
+        static database => database.Value,
+        static (database, pair) => (new DumpedName(database.Key, pair.Key), pair.Value));
 
     /// <summary>What the dump has beside its keys.</summary>
     public SortedSet<string> Omissions { get; } = new(StringComparer.Ordinal);
 
-    public void AddOmission(string what) => Omissions.Add(what);
-
-    public void Refuse(DumpedName name, string problem) =>
-        All[name] = new DumpedValue(All.GetValueOrDefault(name)?.Register
-            ?? Empty(), All.GetValueOrDefault(name)?.Problem ?? problem);
-
-    /// <summary>
-    /// Runs a command on one key. Redis has recorded it as a success, so an error shows a difference.
-    /// </summary>
-    public void Run(DumpedName name, string command, IEnumerable<byte[]> arguments)
+    /// <summary>The value of a key, or null. Setting null or an empty value deletes the key.</summary>
+    public DumpedValue? this[DumpedName name]
     {
-        var value = All.GetValueOrDefault(name) ?? new DumpedValue(Empty());
-        if (value.Problem is not null)
+        get => Database(name.Database).GetValueOrDefault(name.Key);
+        set
         {
-            if (command == "pexpireat" && Numbers.TryRead(arguments.FirstOrDefault(), out long time) && time > 0)
+            if (value is { IsEmpty: false })
             {
-                value.Register.Expire(Math.Min(time, (long)TimeSpan.MaxValue.TotalMilliseconds - 1));
+                Database(name.Database)[name.Key] = value;
             }
-            else if (command == "persist")
+            else
             {
-                value.Register.Persist();
+                Database(name.Database).Remove(name.Key);
             }
-            return;
-        }
-        _answer.ResetWrittenCount();
-        var words = Command.Of(2, 0, [Encoding.ASCII.GetBytes(command), name.Bytes, .. arguments]);
-        RedisChanges.Execute(value.Register, words.Arguments, new ReplyWriter(_answer));
-        if (_answer.WrittenSpan is [(byte)'-', .. var error, _, _])
-        {
-            var shown = Encoding.UTF8.GetString(error[..Math.Min(error.Length, ShownErrorMax)]);
-            All[name] = value with { Problem = $"{command.ToUpperInvariant()} fails with {shown}" };
-        }
-        else if (value.Register.Exists)
-        {
-            All[name] = value;
-        }
-        else
-        {
-            All.Remove(name);
         }
     }
 
-    /// <summary>Gives keys other databases. The function returns null for those to delete.</summary>
-    public void Renumber(Func<long, long?> databaseOf) =>
-        All = All.Where(pair => databaseOf(pair.Key.Database) is not null)
-        .ToDictionary(pair => pair.Key with { Database = databaseOf(pair.Key.Database)!.Value },
-            static pair => pair.Value);
+    public void AddOmission(string what) => Omissions.Add(what);
 
-    private static RegisterEdit Empty() => new(default(RegisterView), now: 0);
+    /// <summary>Marks a key as unknown, together with its time of expiry. An earlier problem stays.</summary>
+    public void Refuse(DumpedName name, string problem) =>
+        this[name] = new UnknownValue((this[name] as UnknownValue)?.Problem ?? problem);
+
+    /// <summary>
+    /// Runs a command on one key. Redis has recorded it as a success, so an error makes the key unknown.
+    /// </summary>
+    public void Run(DumpedName name, string command, params byte[][] arguments)
+    {
+        var value = this[name] ?? DumpedValue.EmptyFor(command);
+        this[name] = value.TryApply(command, arguments) ? value : RegisterForm.Run(value, command, arguments);
+    }
+
+    /// <summary>Sets or removes the time of expiry of a key, if the key exists.</summary>
+    public void Expire(DumpedName name, long? time) =>
+        this[name]?.Expires = time is null ? null : Math.Clamp(time.Value, 1, ExpiresMax);
+
+    public void Flush() => _databases.Clear();
+
+    public void Flush(long database) => _databases.Remove(database);
+
+    public void Swap(long first, long second) =>
+        (_databases[first], _databases[second]) = (Database(second), Database(first));
+
+    private Dictionary<string, DumpedValue> Database(long number) =>
+        _databases.TryGetValue(number, out var keys) ? keys : _databases[number] = [];
 }

@@ -19,6 +19,23 @@ internal static class PackedLists
         return items;
     }
 
+    /// <summary>The form of a hash before Redis 2.6. Unused bytes can follow each value.</summary>
+    public static List<byte[]> ReadZipMap(RdbInput file)
+    {
+        var (input, items) = (new ByteCursor(file.String(), file), new List<byte[]>());
+        input.Take(1);
+        while (input.Byte() is not End and var head)
+        {
+            items.Add(input.Take(Length(head)).ToArray());
+            var (length, unused) = (Length(input.Byte()), input.Byte());
+            items.Add(input.Take(length).ToArray());
+            input.Take(unused);
+        }
+        return items;
+
+        long Length(byte first) => first < 0xFE ? first : RdbInput.Signed(input.Take(4));
+    }
+
     /// <summary>The form of Redis 6. Each item begins with the length of the one before it.</summary>
     public static List<byte[]> ReadZipList(RdbInput file)
     {

@@ -4,13 +4,20 @@ using Synod.Api.Redis.Protocol;
 
 namespace Synod.Api.Redis.Import;
 
-/// <summary>Reads a snapshot of Redis 6 to 8 or of Valkey.</summary>
+/// <summary>Reads a snapshot of Redis up to version 8 or of Valkey.</summary>
 internal sealed class RdbReader(Stream stream, DumpedKeys keys)
 {
     private const string FieldExpiry = "a hash whose fields expire";
+    private const int FirstVersionWithChecksum = 5;
+
+    /// <summary>A master ends a snapshot with so many hexadecimal digits, and <c>--rdb -</c> prints them.</summary>
+    private const int EndMarkBytes = 40;
 
     private readonly RdbInput _input = new(stream);
     private bool _isValkey;
+
+    /// <summary>Whether the snapshot says that it is the beginning of an append-only file.</summary>
+    public bool IsPreamble { get; private set; }
 
     /// <summary>Whether a snapshot begins at the position of the stream. The position stays.</summary>
     public static bool BeginsAt(Stream stream)
@@ -23,7 +30,12 @@ internal sealed class RdbReader(Stream stream, DumpedKeys keys)
     /// <summary>Reads up to the end of the snapshot. In an append-only file, commands follow it.</summary>
     public void Read()
     {
-        _isValkey = _input.Bytes((ulong)"REDIS0000".Length)[0] == 'V';
+        var header = _input.Bytes((ulong)"REDIS0000".Length);
+        _isValkey = header[0] == 'V';
+        if (!int.TryParse(header.AsSpan(^3), NumberStyles.None, CultureInfo.InvariantCulture, out var version))
+        {
+            throw _input.Damaged();
+        }
         var (database, expires) = (0L, default(long?));
         while (_input.Byte() is not 0xFF and var code)
         {
@@ -39,7 +51,8 @@ internal sealed class RdbReader(Stream stream, DumpedKeys keys)
                     _input.SkipLengths(code switch { 0xF8 => 1, 0xFB => 2, _ => 3 });
                     break;
                 case 0xFA: // A property of the server.
-                    _ = (_input.String(), _input.String());
+                    IsPreamble |= (Encoding.Latin1.GetString(_input.String()), _input.String())
+                        is ("aof-preamble" or "aof-base", [(byte)'1']);
                     break;
                 case 0xF9: // How often the next key is used.
                     _input.Byte();
@@ -58,10 +71,15 @@ internal sealed class RdbReader(Stream stream, DumpedKeys keys)
                     break;
             }
         }
-        var (sum, stored) = (_input.Sum, (ulong)_input.Int64());
+        var (sum, stored) = (_input.Sum, version < FirstVersionWithChecksum ? 0 : (ulong)_input.Int64());
         if (stored != sum && stored != 0) // Redis writes 0 if its checksums are switched off.
         {
             throw new InvalidDataException("the checksum of the RDB file is wrong; copy it again");
+        }
+        if (stream.Length - stream.Position == EndMarkBytes
+            && !_input.Bytes(EndMarkBytes).All(static next => char.IsAsciiHexDigit((char)next)))
+        {
+            stream.Position -= EndMarkBytes;
         }
     }
 
@@ -74,12 +92,9 @@ internal sealed class RdbReader(Stream stream, DumpedKeys keys)
         }
         else if (items.Count > 0)
         {
-            keys.Run(name, command, command == "zadd" ? items.Chunk(2).SelectMany(Enumerable.Reverse) : items);
+            keys.Run(name, command, [.. command == "zadd" ? items.Chunk(2).SelectMany(Enumerable.Reverse) : items]);
         }
-        if (expires is { } time)
-        {
-            keys.Run(name, "pexpireat", [RdbInput.TextOf(time)]);
-        }
+        keys.Expire(name, expires);
     }
 
     /// <summary>
@@ -94,6 +109,7 @@ internal sealed class RdbReader(Stream stream, DumpedKeys keys)
         4 => ("hset", Many(() => [_input.String(), _input.String()])),
         5 => ("zadd", Many(() => [_input.String(), ReadBinaryScore()])),
         7 => Skip("a value of a module", SkipModule),
+        9 => ("hset", PackedLists.ReadZipMap(_input)),
         10 => ("rpush", PackedLists.ReadZipList(_input)),
         11 => ("sadd", PackedLists.ReadIntegerSet(_input)),
         12 or 13 => (type == 12 ? "zadd" : "hset", PackedLists.ReadZipList(_input)),

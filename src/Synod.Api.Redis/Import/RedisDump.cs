@@ -1,9 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Synod.Api.Redis.Changes;
-using Synod.Api.Redis.Collections;
+using Synod.Api.Redis.Import.Values;
 using Synod.Api.Redis.Keys;
-using Synod.Api.Redis.Protocol;
 using Synod.Registers;
 
 namespace Synod.Api.Redis.Import;
@@ -14,10 +12,9 @@ namespace Synod.Api.Redis.Import;
 /// <param name="Commands">The commands that create it if it does not exist, each with its name and arguments.</param>
 public sealed record DumpedKey(int Database, ReadOnlyMemory<byte> Key, IReadOnlyList<IReadOnlyList<byte[]>> Commands);
 
-/// <summary>The data files of Redis 6 to 8 or of Valkey. All their keys are read into memory.</summary>
+/// <summary>The data files of Redis up to version 8 or of Valkey. All their keys are read into memory.</summary>
 public sealed class RedisDump
 {
-    private const int StringBytesMax = 1 << 20;
     private const int ShownKeyMax = 100;
 
     /// <summary>With more words, the command for a collection of 1 MiB could exceed the limit of a change.</summary>
@@ -26,25 +23,29 @@ public sealed class RedisDump
     private static readonly int KeyBytesMax = new RegisterOptions().KeyBytesMax;
 
     private readonly DumpedKeys _keys = new();
+    private readonly List<string> _warnings = [];
 
     private RedisDump()
     {
     }
 
+    /// <summary>One line for each end of a file that was ignored, as Redis ignores it.</summary>
+    public IReadOnlyList<string> Warnings => _warnings;
+
     /// <summary>
-    /// Whether a path is an RDB file, an append-only file that ends in <c>.aof</c>, or the manifest or directory of
-    /// such files.
+    /// Whether a path is an RDB file, an append-only file with <c>.aof</c> in its name, or the manifest or directory
+    /// of such files.
     /// </summary>
     public static bool IsDump(string path)
     {
-        if (Directory.Exists(path) || Path.GetExtension(path) is ".manifest")
+        if (AofManifest.IsAt(path))
         {
             return true;
         }
         // A pipe has no length. It must not be opened twice.
         var info = new FileInfo(path);
         var target = info.LinkTarget is null ? info : info.ResolveLinkTarget(returnFinalTarget: true);
-        var isNamedAof = info.Extension == ".aof";
+        var isNamedAof = IsNamedAof(path);
         if (target is not FileInfo { Exists: true, Length: > 0 })
         {
             return isNamedAof && target is FileInfo { Exists: true };
@@ -59,16 +60,18 @@ public sealed class RedisDump
     public static RedisDump Read(string path)
     {
         var dump = new RedisDump();
-        foreach (var part in PartsOf(path))
+        var hasManifest = AofManifest.IsAt(path);
+        if (!hasManifest)
+        {
+            AofManifest.RefusePart(path);
+        }
+        var parts = hasManifest ? AofManifest.PartsOf(path) : [path];
+        foreach (var part in parts)
         {
             using var file = File.OpenRead(part);
             try
             {
-                if (RdbReader.BeginsAt(file))
-                {
-                    new RdbReader(file, dump._keys).Read();
-                }
-                new AofReplay(dump._keys).Read(file);
+                dump.ReadPart(file, hasManifest || IsNamedAof(part), isLast: part == parts[^1]);
             }
             catch (InvalidDataException malformed)
             {
@@ -82,92 +85,51 @@ public sealed class RedisDump
     /// <param name="now">Keys that have expired at this time are left out.</param>
     public IEnumerable<string> Omissions(DateTimeOffset now) => _keys.Omissions.Concat(
         from pair in Alive(now)
-        let problem = ProblemOf(pair.Key, pair.Value)
+        let problem = ProblemOf(pair.Name, pair.Value)
         where problem is not null
         select string.Create(
-            CultureInfo.InvariantCulture, $"database {pair.Key.Database}, key \"{Show(pair.Key.Key)}\": {problem}"));
+            CultureInfo.InvariantCulture, $"database {pair.Name.Database}, key \"{Show(pair.Name.Key)}\": {problem}"));
 
     /// <summary>The keys that registers can hold.</summary>
     /// <param name="now">Keys that have expired at this time are left out.</param>
     public IEnumerable<DumpedKey> Keys(DateTimeOffset now) =>
         from pair in Alive(now)
-        where ProblemOf(pair.Key, pair.Value) is null
-        select new DumpedKey(
-            (int)pair.Key.Database, pair.Key.Bytes, [.. CommandsOf(pair.Key.Bytes, pair.Value.Register)]);
+        where ProblemOf(pair.Name, pair.Value) is null
+        select new DumpedKey((int)pair.Name.Database, pair.Name.Bytes, [.. CommandsOf(pair.Name.Bytes, pair.Value)]);
+
+    private static bool IsNamedAof(string path) =>
+        Path.GetFileName(path).Contains(".aof", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Typed commands and exports, which begin with ECHO, can have the same extension.</summary>
     private static bool BeginsAsAof(Stream file)
     {
         var start = new byte[16];
-        file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
+        file.Seek(-file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false), SeekOrigin.Current);
         return start.AsSpan().StartsWith("#TS:"u8)
             || (start[0] == '*' && !start.AsSpan().StartsWith("*2\r\n$4\r\nECHO"u8));
-    }
-
-    /// <summary>
-    /// A manifest has a line for each file: <c>file NAME seq 1 type b</c>. Files of the type h are obsolete.
-    /// </summary>
-    private static List<string> PartsOf(string path)
-    {
-        if (Directory.Exists(path))
-        {
-            path = Directory.GetFiles(path, "*.manifest") is [var only]
-                ? only : throw new InvalidDataException(
-                    $"{path} must have one file that ends in .manifest, as appendonlydir does");
-        }
-        if (Path.GetExtension(path) != ".manifest")
-        {
-            return [path];
-        }
-        using var stream = File.OpenRead(path);
-        var (manifest, parts) = (new CommandFile(stream), new List<(string Type, string Path)>());
-        while (manifest.Read() is { } line)
-        {
-            var pairs = line.Words.Select(Encoding.UTF8.GetString).Chunk(2)
-                .ToLookup(static pair => pair[0], static pair => pair[^1]);
-            parts.Add(
-                (pairs["type"].ToList(), pairs["file"].ToList()) is ([("b" or "i" or "h") and var type], [var name])
-                && name == Path.GetFileName(name) && !name.Contains('\0', StringComparison.Ordinal)
-                ? (type, Path.Combine(Path.GetDirectoryName(path)!, name))
-                : throw new InvalidDataException($"line {line.Line} of the manifest must name a file and its type"));
-        }
-        return parts.Count == 0
-            ? throw new InvalidDataException("the manifest is empty")
-            : [.. parts.Where(static part => part.Type != "h").OrderBy(static part => part.Type != "b")
-            .Select(static part => part.Path)];
     }
 
     private static string Show(string key) => string.Concat(key.Take(ShownKeyMax).Select(
         static next => next is >= ' ' and <= '~' and not ('"' or '\\') ? $"{next}" : $"\\x{(int)next:x2}"));
 
-    private static string? ProblemOf(DumpedName name, DumpedValue value) => value.Problem ?? (
+    private static string? ProblemOf(DumpedName name, DumpedValue value) => RegisterForm.ProblemOf(value) ?? (
         name.Database is < 0 or >= Databases.Count ? $"Synod has the databases 0 to {Databases.Count - 1}"
         : Databases.RegisterOf((int)name.Database, name.Bytes).Length > KeyBytesMax ? "a name of more than 16 KiB"
-        : value.Register.Value.Length > StringBytesMax ? "a string of more than 1 MiB"
         : null);
 
-    private static IEnumerable<IReadOnlyList<byte[]>> CommandsOf(byte[] key, RegisterEdit register)
+    private static IEnumerable<IReadOnlyList<byte[]>> CommandsOf(byte[] key, DumpedValue value)
     {
-        var expires = register.TimeToLive is { } time
-            ? RdbInput.TextOf(time.Ticks / TimeSpan.TicksPerMillisecond) : null;
-        if (register.Kind == ValueKind.String)
+        var name = Encoding.ASCII.GetBytes(DumpedValue.CreatorOf(value.Kind).ToUpperInvariant());
+        var expires = value.Expires is { } time ? RdbInput.TextOf(time) : null;
+        if (value is DumpedString)
         {
             byte[][] options = expires is null ? [] : ["PXAT"u8.ToArray(), expires];
-            yield return ["SET"u8.ToArray(), key, register.Value.ToArray(), .. options];
+            yield return [name, key, .. value.Words, .. options];
             yield break;
         }
-        var name = register.Kind switch
+        foreach (var part in value.Words.Chunk(WordsPerCommandMax))
         {
-            ValueKind.Hash => "HSET",
-            ValueKind.List => "RPUSH",
-            ValueKind.Set => "SADD",
-            _ => "ZADD",
-        };
-        var words = register.Kind != ValueKind.SortedSet ? Entries.Read(register) : new SortedSet(register).Members
-            .SelectMany(static pair => new[] { Encoding.ASCII.GetBytes(Numbers.TextOf(pair.Score)), pair.Member });
-        foreach (var part in words.Chunk(WordsPerCommandMax))
-        {
-            yield return [Encoding.ASCII.GetBytes(name), key, .. part];
+            yield return [name, key, .. part];
         }
         if (expires is not null)
         {
@@ -175,6 +137,31 @@ public sealed class RedisDump
         }
     }
 
-    private IEnumerable<KeyValuePair<DumpedName, DumpedValue>> Alive(DateTimeOffset now) => _keys.All.Where(
-        pair => pair.Value.Register.TimeToLive is not { } expires || expires > now - DateTimeOffset.UnixEpoch);
+    private void ReadPart(FileStream file, bool isAof, bool isLast)
+    {
+        var name = Path.GetFileName(file.Name);
+        if (RdbReader.BeginsAt(file))
+        {
+            var snapshot = new RdbReader(file, _keys);
+            snapshot.Read();
+            if (!isAof && !snapshot.IsPreamble && !BeginsAsAof(file) && file.Position < file.Length)
+            {
+                _warnings.Add(RdbReader.BeginsAt(file)
+                    ? throw new InvalidDataException("the file has several snapshots; import them one by one")
+                    : $"{name} has {file.Length - file.Position} bytes after its snapshot, which are ignored");
+                return;
+            }
+        }
+        if (AofReader.Read(file, _keys) is > 0 and var ignored)
+        {
+            _warnings.Add(isLast
+                ? $"{name} ends inside a command or transaction, so its last {ignored} bytes are ignored. A crash of "
+                    + "Redis leaves such a file; otherwise the copy is incomplete"
+                : throw new InvalidDataException(
+                    "the file ends inside a command or transaction, although another file follows; copy it again"));
+        }
+    }
+
+    private IEnumerable<(DumpedName Name, DumpedValue Value)> Alive(DateTimeOffset now) =>
+        _keys.All.Where(pair => pair.Value.Expires is not { } expires || expires > now.ToUnixTimeMilliseconds());
 }

@@ -17,11 +17,24 @@ public sealed class CommandFile(Stream stream)
     private const int WordsMax = 1 << 20;
     private const int WordBytesMax = 64 << 20;
 
+    /// <summary>The place at which an archive of tar names its format.</summary>
+    private const int TarNameOffset = 257;
+
     /// <summary>The longest typed line. It has room for the largest value with an escape for each byte.</summary>
     private const int LineBytesMax = RespLimits.CommandBytesMax;
 
     private readonly InlineCommand _typed = new();
     private long _linesEnded;
+    private bool _isAtEnd;
+
+    /// <summary>
+    /// Whether Redis has written the file. Then typed commands are damage, and a last command that lacks any byte is
+    /// left out, as Redis does after a crash.
+    /// </summary>
+    internal bool IsAppendOnly { get; init; }
+
+    /// <summary>Whether the last command of an append-only file was left out.</summary>
+    internal bool IsCut { get; private set; }
 
     /// <summary>Reads the next command; null at the end of the file.</summary>
     /// <exception cref="InvalidDataException">The message names the line and the cause.</exception>
@@ -29,14 +42,14 @@ public sealed class CommandFile(Stream stream)
     {
         for (var line = _linesEnded + 1; ReadLine() is { } bytes; line = _linesEnded + 1)
         {
-            var text = (line == 1 ? WithoutByteOrderMark(bytes) : bytes).Trim(" \t\r"u8);
+            var text = (line == 1 && !IsAppendOnly ? WithoutByteOrderMark(bytes) : bytes).Trim(" \t\r"u8);
             if (text is [(byte)'*', ..])
             {
-                return new FileCommand(line, ReadWords(line, text));
+                return IsAppendOnly ? ReadUnlessCut(line, text) : new FileCommand(line, ReadWords(line, text));
             }
             if (text is not ([] or [(byte)'#', ..]))
             {
-                return new FileCommand(line, Split(line, text));
+                return IsAppendOnly ? throw Damaged(line) : new FileCommand(line, Split(line, text));
             }
         }
         return null;
@@ -45,10 +58,17 @@ public sealed class CommandFile(Stream stream)
     private static ReadOnlySpan<byte> WithoutByteOrderMark(ReadOnlySpan<byte> line) => line switch
     {
         [0xEF, 0xBB, 0xBF, .. var rest] => rest,
+        [0x1F, 0x8B, ..] => throw Packed("gzip"),
+        [0x28, 0xB5, 0x2F, 0xFD, ..] => throw Packed("zstd"),
+        [0x04, 0x22, 0x4D, 0x18, ..] => throw Packed("lz4"),
+        [0xFD, (byte)'7', (byte)'z', ..] => throw Packed("xz"),
+        [(byte)'B', (byte)'Z', (byte)'h', ..] => throw Packed("bzip2"),
+        [(byte)'P', (byte)'K', 3, 4, ..] => throw Packed("zip"),
+        _ when line.IndexOf("\0ustar"u8) == TarNameOffset - 1 => throw Packed("tar"),
         [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] or [_, 0, ..] or [0, ..] =>
             throw Invalid(1, "the file is in UTF-16, or is not text; save it as UTF-8"),
         _ when line.StartsWith("REDIS0"u8) || line.StartsWith("VALKEY0"u8) =>
-            throw Invalid(1, "this is an RDB file, which has no commands; import it by its path, not through a pipe"),
+            throw Invalid(1, "this is an RDB file, which has no commands; save it, and import it by its path"),
         _ => line,
     };
 
@@ -61,6 +81,21 @@ public sealed class CommandFile(Stream stream)
         return _typed.TrySplit(text)
             ? [.. Enumerable.Range(0, _typed.Count).Select(index => _typed[index].ToArray())]
             : throw Invalid(line, "a quote is not closed, or no space follows it");
+    }
+
+    private FileCommand? ReadUnlessCut(long line, ReadOnlySpan<byte> header)
+    {
+        try
+        {
+            var words = ReadWords(line, header);
+            IsCut = _isAtEnd;
+            return IsCut ? null : new FileCommand(line, words);
+        }
+        catch (InvalidDataException) when (_isAtEnd)
+        {
+            IsCut = true;
+            return null;
+        }
     }
 
     private List<byte[]> ReadWords(long line, ReadOnlySpan<byte> header)
@@ -80,6 +115,7 @@ public sealed class CommandFile(Stream stream)
             var word = new byte[length];
             if (stream.ReadAtLeast(word, length, throwOnEndOfStream: false) < length)
             {
+                _isAtEnd = true;
                 throw Cut(line);
             }
             _linesEnded += word.AsSpan().Count((byte)'\n');
@@ -105,6 +141,7 @@ public sealed class CommandFile(Stream stream)
         {
             if (next < 0)
             {
+                _isAtEnd = true;
                 return bytes.Count == 0 ? null : [.. bytes];
             }
             if (bytes.Count == LineBytesMax)
@@ -118,6 +155,12 @@ public sealed class CommandFile(Stream stream)
 
     private static InvalidDataException Cut(long line) =>
         Invalid(line, "the file ends inside this command, so it is incomplete; copy or export it again");
+
+    private static InvalidDataException Damaged(long line) => Invalid(
+        line, "the file is damaged here; redis-check-aof --fix on a copy removes this line and all that follow");
+
+    private static InvalidDataException Packed(string program) =>
+        new($"the file is packed with {program}; unpack it, and import the result");
 
     private static InvalidDataException Invalid(long line, string cause) => new($"line {line}: {cause}");
 }

@@ -177,7 +177,7 @@ internal static class RegisterCommand
         var file = Text(
             "file",
             "A file of synod register export; a text file with one Redis command on each line; or the data of Redis "
-            + "or Valkey: an RDB file, a file that ends in .aof, or the directory appendonlydir.");
+            + "or Valkey: an RDB file, a file with .aof in its name, or the directory appendonlydir.");
         var skip = new Option<bool>("--skip-unsupported")
         {
             Description = "Import the data of Redis without the keys that registers cannot hold, such as streams.",

@@ -27,11 +27,37 @@ internal static class DumpImport
             throw new UserErrorException(
                 $"{e.Message.TrimEnd('.')}. No key was written", SynodCommandLine.ExitCodeFailure);
         }
+        catch (OutOfMemoryException)
+        {
+            throw OutOfMemory("No key was written");
+        }
     }
 
     /// <returns>The number of keys.</returns>
     public static async Task<long> RunAsync(RegisterClient client, RedisDump dump, bool skipsUnsupported,
         TextWriter progress)
+    {
+        foreach (var warning in dump.Warnings)
+        {
+            await progress.WriteLineAsync($"warning: {warning}").ConfigureAwait(false);
+        }
+        try
+        {
+            return await WriteAllAsync(client, dump, skipsUnsupported, progress).ConfigureAwait(false);
+        }
+        catch (OutOfMemoryException)
+        {
+            throw OutOfMemory("Some keys may have been written");
+        }
+    }
+
+    private static UserErrorException OutOfMemory(string state) => new(
+        "the import holds all keys in memory, and this process has too little; run it on a machine or in a container "
+        + $"with more memory. {state}",
+        SynodCommandLine.ExitCodeFailure);
+
+    private static async Task<long> WriteAllAsync(
+        RegisterClient client, RedisDump dump, bool skipsUnsupported, TextWriter progress)
     {
         var now = DateTimeOffset.UtcNow;
         var omissions = dump.Omissions(now).ToList();
