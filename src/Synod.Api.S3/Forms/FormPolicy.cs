@@ -1,6 +1,7 @@
-using System.Globalization;
+using System.Buffers.Text;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using Synod.Api.S3.Bodies;
 using Synod.Api.S3.Protocol;
@@ -9,7 +10,7 @@ using Synod.Api.S3.Settings;
 namespace Synod.Api.S3.Forms;
 
 /// <summary>What the signer of a form allows its holder to upload.</summary>
-internal sealed class FormPolicy
+internal sealed partial class FormPolicy
 {
     private const string Invalid = "InvalidPolicyDocument";
 
@@ -24,11 +25,16 @@ internal sealed class FormPolicy
 
     public FormPolicy(string base64)
     {
-        var bytes = new byte[base64.Length];
-        var text = Convert.TryFromBase64String(base64, bytes, out var length) && Utf8.IsValid(bytes)
-            ? Encoding.UTF8.GetString(bytes, 0, length)
+        // This decoder also takes line breaks, and needs no padding.
+        var forUrls = base64.Replace('+', '-').Replace('/', '_');
+        var text = Base64Url.IsValid(forUrls) && Base64Url.DecodeFromChars(forUrls) is var bytes && Utf8.IsValid(bytes)
+            ? Encoding.UTF8.GetString(bytes)
             : throw new S3Exception(400, Invalid, "The policy must be JSON in Base64.");
-        _expiration = StrictJson.Read(text, Invalid, Read);
+
+        // S3 defines two escapes that JSON lacks.
+        text = Escape().Replace(
+            text, static escape => escape.Value switch { @"\$" => "$", @"\v" => @"\u000b", var other => other });
+        _expiration = StrictJson.Read(text, Invalid, Read, allowsLastComma: true);
     }
 
     public long BytesMin { get; private set; }
@@ -62,6 +68,9 @@ internal sealed class FormPolicy
         }
     }
 
+    [GeneratedRegex(@"\\.")]
+    private static partial Regex Escape();
+
     private static long BytesOf(JsonElement value) =>
         S3Call.Number(value.ValueKind == JsonValueKind.String ? value.Text() : value.GetRawText())
         ?? throw new JsonException("content-length-range takes two whole numbers from 0.");
@@ -72,11 +81,8 @@ internal sealed class FormPolicy
         {
             Add(condition);
         }
-        return DateTimeOffset.TryParseExact(
-            policy.Needed("expiration").Text(), "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", CultureInfo.InvariantCulture,
-            DateTimeStyles.AssumeUniversal, out var time)
-            ? time
-            : throw new JsonException("The expiration must be a time such as 2030-01-31T12:00:00Z.");
+        return IsoTime.Read(policy.Needed("expiration").Text())
+            ?? throw new JsonException("The expiration must be a time such as 2030-01-31T12:00:00Z.");
     }
 
     private void Add(JsonElement condition)

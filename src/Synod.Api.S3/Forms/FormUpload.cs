@@ -118,7 +118,7 @@ internal static class FormUpload
     private static Task AnswerAsync(S3Call call, Dictionary<string, string> fields, string etag)
     {
         var (target, request) = (call.Target, call.Http.Request);
-        var location = $"{request.Scheme}://{request.Host.ToUriComponent()}{request.Path.ToUriComponent().TrimEnd('/')}"
+        var location = $"{call.Scheme}://{request.Host.ToUriComponent()}{request.Path.ToUriComponent().TrimEnd('/')}"
             + $"/{RequestTarget.EncodePath(target.Key)}";
         (call.Answer.ETag, call.Answer.Location) = (etag, location);
         var next = fields.GetValueOrDefault("success_action_redirect") ?? fields.GetValueOrDefault("redirect");

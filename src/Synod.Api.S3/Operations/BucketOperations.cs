@@ -12,9 +12,16 @@ internal static partial class BucketOperations
 {
     private const int ConfigurationBytesMax = 64 << 10;
 
+    /// <summary>The region that an empty <c>LocationConstraint</c> stands for.</summary>
+    private const string Region = "us-east-1";
+
     public static async Task ListAsync(S3Call call)
     {
         var countMax = Math.Clamp(call.Count("max-buckets", int.MaxValue), 1, int.MaxValue - 1);
+        // As in S3, only a request with parameters gets regions. Any region works, so each has all buckets.
+        var region = call.Target["bucket-region"]
+            ?? ((call.Target["max-buckets"] ?? call.Target["prefix"] ?? call.Target["continuation-token"]) is null
+                ? null : Region);
         Task sending;
         using (await call.ReserveBatchAsync())
         {
@@ -25,11 +32,20 @@ internal static partial class BucketOperations
                 .Select(static bucket => (bucket.Name, bucket.Created)).Take(countMax + 1).ToListAsync();
             sending = call.SendAsync(
                 "ListAllMyBucketsResult", Xml.Owner(),
-                Xml.Of("Buckets", found.Take(countMax).Select(static bucket =>
-                    new XElement("Bucket", Xml.Of("Name", bucket.Name), Xml.Of("CreationDate", bucket.Created)))),
+                Xml.Of("Buckets", found.Take(countMax).Select(bucket => new XElement(
+                    "Bucket", Xml.Of("Name", bucket.Name), Xml.Of("CreationDate", bucket.Created),
+                    Xml.Of("BucketRegion", region)))),
+                Xml.Of("Prefix", call.Target["prefix"]),
                 Xml.Of("ContinuationToken", found.Count > countMax ? found[countMax - 1].Name : null));
         }
         await sending; // A client that does not read must not keep the permit.
+    }
+
+    public static Task HeadAsync(S3Call call)
+    {
+        call.Answer["x-amz-bucket-region"] = Region;
+        call.Answer["x-amz-access-point-alias"] = "false";
+        return Task.CompletedTask;
     }
 
     /// <summary>Succeeds for an existing bucket too, so that a client can repeat it.</summary>
@@ -53,6 +69,8 @@ internal static partial class BucketOperations
             call.Demand(write: false, name, "", isPrefix: true);
         }
         await call.Catalog.UpdateBucketAsync(name, existing => existing is null ? Create()
+            : !call.HasRoleIn(name) && !new PublicAccess(existing, call.IsUser).MayWrite
+                ? throw new S3Exception(409, "BucketAlreadyExists", "The bucket exists, and no role of the user has it.")
             // Clients send their default, private, before each upload. So only another ACL counts as a request.
             : grants == Grants.None || grants == existing.Settings.Grants ? existing
             : throw new S3Exception(409, "BucketAlreadyExists", "The bucket exists, and has another ACL."));
@@ -82,9 +100,9 @@ internal static partial class BucketOperations
     public static async Task PutVersioningAsync(S3Call call, Bucket bucket)
     {
         var request = await Xml.ReadAsync(call);
-        var versioning = request.Text("Status") switch
+        var versioning = request.Text("Status")?.Trim() switch
         {
-            _ when request.Text("MfaDelete") == "Enabled" => throw S3Exception.Unsupported("MfaDelete"),
+            _ when request.Text("MfaDelete")?.Trim() == "Enabled" => throw S3Exception.Unsupported("MfaDelete"),
             "Enabled" => Versioning.Enabled,
             "Suspended" => Versioning.Suspended,
             _ => throw S3Exception.MalformedXml(),

@@ -39,7 +39,7 @@ internal static class DeleteOperations
                 results.AddRange(await Task.WhenAll(batch.Select(item => DeleteItemAsync(call, bucket, item))));
             }
         }
-        var isQuiet = request.Text("Quiet") == "true";
+        var isQuiet = request.Text("Quiet")?.Trim().ToLowerInvariant() is "true" or "1";
         await call.SendAsync("DeleteResult", results.Where(result => !isQuiet || result.Name == "Error"));
     }
 

@@ -63,6 +63,10 @@ internal static class GetOperations
         }
         var version = Find(record, id);
         ObjectHeaders.WriteVersion(call, version);
+        if (version.IsDeleteMarker && id is not null)
+        {
+            call.Answer.LastModified = version.Modified.ToString("R", CultureInfo.InvariantCulture);
+        }
         return !version.IsDeleteMarker ? version
             : id is null ? throw S3Exception.NoSuchKey()
             : throw new S3Exception(405, "MethodNotAllowed", "This version is a delete marker.");

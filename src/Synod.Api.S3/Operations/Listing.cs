@@ -1,4 +1,5 @@
 using System.Xml.Linq;
+using Synod.Api.S3.Bodies;
 using Synod.Api.S3.Protocol;
 using Synod.Blobs.Metadata;
 
@@ -25,7 +26,7 @@ internal sealed class Listing(S3Call call, Bucket bucket)
         var (isV2, token) = (query["list-type"] == "2", query["continuation-token"]);
         var after =
             (!isV2 ? query["marker"] : token is null or "" ? query["start-after"] : RequestTarget.Decode(token)) ?? "";
-        var withOwner = !isV2 || query["fetch-owner"] == "true";
+        var withOwner = !isV2 || "true".Equals(query["fetch-owner"], StringComparison.OrdinalIgnoreCase);
         await FillAsync(after, countMax, static record => record.Current is not null, (name, record) => name == after
             ? []
             : [new(name, null, new("Contents", Describe(name, record.Current!), withOwner ? Xml.Owner() : null))]);
@@ -65,7 +66,8 @@ internal sealed class Listing(S3Call call, Bucket bucket)
             .OrderBy(static upload => upload.Id, StringComparer.Ordinal)
             .Select(upload => new Entry(name, upload.Id, new(
                 "Upload", Name("Key", name), Xml.Of("UploadId", upload.Id), Xml.Owner(), Xml.Owner("Initiator"),
-                Xml.Of("StorageClass", "STANDARD"), Xml.Of("Initiated", upload.Draft.Modified)))));
+                Xml.Of("StorageClass", "STANDARD"), Xml.Of("Initiated", upload.Draft.Modified),
+                MultipartChecksums.Describe(upload.Draft)))));
         await SendAsync(
             "ListMultipartUploadsResult", Xml.Of("Bucket", bucket.Name), Xml.Of("MaxUploads", countMax),
             Name("KeyMarker", after), Xml.Of("UploadIdMarker", id), Name("NextKeyMarker", _next?.Name),
@@ -114,6 +116,8 @@ internal sealed class Listing(S3Call call, Bucket bucket)
         : [
             Name("Key", name), Xml.Of("LastModified", version.Modified), Xml.Of("ETag", Xml.Quote(version.ETag)),
             Xml.Of("Size", version.Size), Xml.Of("StorageClass", "STANDARD"),
+            .. StoredChecksums.Of(version) is { } checksum
+                ? Xml.ChecksumKind(checksum.Name, StoredChecksums.TypeOf(checksum)) : [],
         ];
 
     private sealed record Entry(string Name, string? Id, XElement Element);

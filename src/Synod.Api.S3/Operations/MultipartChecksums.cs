@@ -43,6 +43,14 @@ internal sealed class MultipartChecksums(S3Call call, ObjectKey key, XElement re
             ? Checksum.Prefix + algorithm.ToLowerInvariant()
             : null;
 
+    /// <summary>The type of the checksum that an upload has chosen, or null.</summary>
+    public static string? TypeFor(ObjectVersion draft) => ChosenFor(draft) is not { } header ? null
+        : StoredChecksums.Find(draft, StoredChecksums.TypeHeader)
+            ?? (header == Checksum.Prefix + "crc64nvme" ? StoredChecksums.Full : StoredChecksums.Composite);
+
+    public static XElement[] Describe(ObjectVersion draft) =>
+        ChosenFor(draft) is { } header ? Xml.ChecksumKind(header, TypeFor(draft)!) : [];
+
     /// <summary>Stands for a checksum in the metadata, which has no room for 10,000 whole ones.</summary>
     public static ulong FingerprintOf(Field checksum) => BinaryPrimitives.ReadUInt64LittleEndian(
         SHA256.HashData(Encoding.UTF8.GetBytes($"{checksum.Name}:{checksum.Value}")));
@@ -88,7 +96,7 @@ internal sealed class MultipartChecksums(S3Call call, ObjectKey key, XElement re
             && element.Name.LocalName.StartsWith(Checksum.ElementPrefix, StringComparison.Ordinal))
         .Select(static element => new Field(
             Checksum.Prefix + element.Name.LocalName[Checksum.ElementPrefix.Length..].ToLowerInvariant(),
-            element.Value));
+            element.Value.Trim()));
 
     /// <summary>
     /// A composite checksum is that of the parts' checksums. Only a CRC can cover the content itself.

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Xml.Linq;
 using Synod.Api.S3.Bodies;
 using Synod.Api.S3.Protocol;
+using Synod.Api.S3.Settings;
 using Synod.Blobs.Metadata;
 
 namespace Synod.Api.S3.Operations;
@@ -26,6 +27,8 @@ internal static class MultipartOperations
         };
         await call.Catalog.UpdateAsync(key, record => record.With(new Multipart(draft, [])));
         choice.ForEach(header => call.Answer[header.Name] = header.Value);
+        call.Answer[StoredChecksums.TypeHeader] = MultipartChecksums.TypeFor(draft);
+        Lifecycle.WriteAbort(call, bucket, draft);
         await call.SendAsync("InitiateMultipartUploadResult", Names(key), Xml.Of("UploadId", draft.UploadId));
     }
 
@@ -100,7 +103,7 @@ internal static class MultipartOperations
         await call.SendAsync(
             "CompleteMultipartUploadResult", Names(key), Xml.Of("ETag", Xml.Quote(version.ETag)),
             Xml.Checksums(version),
-            Xml.Of("Location", $"{call.Http.Request.Scheme}://{call.Header("host")}{call.Target.RawPath}"));
+            Xml.Of("Location", $"{call.Scheme}://{call.Header("host")}{call.Target.RawPath}"));
 
         bool IsResult(ObjectVersion v) => v.UploadId.Length > 0 && v.UploadId == call.Target["uploadId"]
             && v.ETag == etag;
@@ -113,16 +116,18 @@ internal static class MultipartOperations
     public static Task AbortAsync(S3Call call, ObjectKey key) =>
         call.Catalog.UpdateAsync(key, record => record.WithoutMultipart(Find(call, record).Id));
 
-    public static async Task ListPartsAsync(S3Call call, ObjectKey key)
+    public static async Task ListPartsAsync(S3Call call, Bucket bucket, ObjectKey key)
     {
         var upload = Find(call, await call.Catalog.ReadAsync(key));
         var (marker, countMax) = (call.Count("part-number-marker", 0), Listing.CountMaxOf(call, "max-parts"));
         var rest = upload.Parts.Where(part => part.Number > marker).ToList();
+        Lifecycle.WriteAbort(call, bucket, upload.Draft);
         await call.SendAsync(
             "ListPartsResult", Names(key), Xml.Of("UploadId", upload.Id), Xml.Owner(), Xml.Owner("Initiator"),
             Xml.Of("PartNumberMarker", marker), Xml.Of("MaxParts", countMax),
-            Xml.Of("IsTruncated", rest.Count > countMax),
-            Xml.Of("NextPartNumberMarker", rest.Take(countMax).LastOrDefault()?.Number),
+            Xml.Of("IsTruncated", rest.Count > countMax), Xml.Of("StorageClass", "STANDARD"),
+            MultipartChecksums.Describe(upload.Draft),
+            Xml.Of("NextPartNumberMarker", rest.Take(countMax).LastOrDefault()?.Number ?? marker),
             rest.Take(countMax).Select(static part => new XElement(
                 "Part", Xml.Of("PartNumber", part.Number), Xml.Of("LastModified", part.Modified),
                 Xml.Of("ETag", Xml.Quote(part.ETag)), Xml.Of("Size", part.Extent.Size))));
@@ -137,7 +142,7 @@ internal static class MultipartOperations
     /// <summary>The entity tag of the object that a completion describes; empty if a part has no valid tag.</summary>
     private static string ETagOf(XElement request)
     {
-        var tags = request.All("Part").Select(static part => part.Text("ETag")?.Trim('"') ?? "").ToList();
+        var tags = request.All("Part").Select(TagOf).ToList();
         if (!tags.All(static tag => tag.Length == 2 * MD5.HashSizeInBytes && tag.All(char.IsAsciiHexDigit)))
         {
             return "";
@@ -145,6 +150,8 @@ internal static class MultipartOperations
         var hash = CryptographicOperations.HashData(HashAlgorithmName.MD5, Convert.FromHexString(string.Concat(tags)));
         return $"{Convert.ToHexStringLower(hash)}-{tags.Count}";
     }
+
+    private static string TagOf(XElement part) => part.Text("ETag")?.Trim().Trim('"') ?? "";
 
     private static void CheckSize(S3Call call, ObjectVersion result)
     {
@@ -158,8 +165,8 @@ internal static class MultipartOperations
     {
         var stored = upload.Parts.ToDictionary(static part => (long)part.Number);
         var parts = request.All("Part").Select(named =>
-            stored.TryGetValue(S3Call.Number(named.Text("PartNumber")) ?? 0, out var part)
-            && part.ETag == named.Text("ETag")?.Trim('"')
+            stored.TryGetValue(S3Call.Number(named.Text("PartNumber")?.Trim()) ?? 0, out var part)
+            && part.ETag == TagOf(named)
                 ? part
                 : throw new S3Exception(400, "InvalidPart", "A part is missing, or has another entity tag.")).ToList();
         if (parts.Zip(parts.Skip(1)).Any(static pair => pair.First.Number >= pair.Second.Number))

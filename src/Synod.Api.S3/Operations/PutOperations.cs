@@ -26,6 +26,7 @@ internal static class PutOperations
         var version = await StoreAsync(call, bucket, upload, draft, body);
         await CommitAsync(call, bucket, upload, version with { Headers = [.. draft.Headers, .. body.Checksums] });
         body.WriteDigests();
+        call.Answer[StoredChecksums.TypeHeader] = body.Checksum is null ? null : StoredChecksums.Full;
     }
 
     public static async Task CopyAsync(S3Call call, Bucket bucket, ObjectKey key)

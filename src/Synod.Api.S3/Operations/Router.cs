@@ -65,7 +65,7 @@ internal static class Router
             _ when !call.IsUser => S3Exception.NotSigned(),
             ("POST", "", "delete") => null, // Each key is checked.
             ("PUT", "", null) => null, // Checked if the bucket is new. Clients send it before uploads.
-            ("HEAD", "", null) or ("GET", "", "location") => null, // Every user may know that a bucket exists.
+            ("HEAD", "", null) or ("GET", "", "location") when call.HasRoleIn(target.Bucket) => null,
             ("GET", "", null or "versions" or "uploads") =>
                 call.Refusal(write: false, target.Bucket, target["prefix"] ?? "", isPrefix: true),
             _ => call.Refusal(writes, target.Bucket, target.Key, isPrefix: target.Key.Length == 0),
@@ -74,7 +74,7 @@ internal static class Router
 
     private static Task OnBucket(S3Call call, Bucket bucket) => (call.Method, call.Target.Subresource) switch
     {
-        ("HEAD", null) => Task.CompletedTask,
+        ("HEAD", null) => BucketOperations.HeadAsync(call),
         ("GET", null) => new Listing(call, bucket).SendObjectsAsync(),
         ("GET", "versions") => new Listing(call, bucket).SendVersionsAsync(),
         ("GET", "uploads") => new Listing(call, bucket).SendUploadsAsync(),
@@ -105,7 +105,7 @@ internal static class Router
             ("DELETE", null) => DeleteOperations.DeleteAsync(call, bucket),
             ("POST", "uploads") => MultipartOperations.CreateAsync(call, bucket, key),
             ("PUT", "uploadId") => MultipartOperations.PutPartAsync(call, key),
-            ("GET", "uploadId") => MultipartOperations.ListPartsAsync(call, key),
+            ("GET", "uploadId") => MultipartOperations.ListPartsAsync(call, bucket, key),
             ("POST", "uploadId") => MultipartOperations.CompleteAsync(call, bucket, key),
             ("DELETE", "uploadId") => MultipartOperations.AbortAsync(call, key),
             ("GET" or "PUT" or "DELETE", "tagging") => TagOperations.OnObjectAsync(call, key),

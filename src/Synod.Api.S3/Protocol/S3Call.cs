@@ -15,6 +15,7 @@ using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
 using Synod.KeyValue.Access;
+using Synod.Transport.Tls;
 
 namespace Synod.Api.S3.Protocol;
 
@@ -54,6 +55,10 @@ internal sealed class S3Call(
 
     public string Method => http.Request.Method;
 
+    /// <summary>The scheme that the client has used. Kestrel does not know of the node's own TLS.</summary>
+    public string Scheme =>
+        http.Features.Get<TlsConnection>() is not null || Header("x-forwarded-proto") == "https" ? "https" : "http";
+
     public IHeaderDictionary Answer => http.Response.Headers;
 
     public RequestTarget Target { get; } =
@@ -81,7 +86,7 @@ internal sealed class S3Call(
     public string? Header(string name) =>
         http.Request.Headers.TryGetValue(name, out var value) ? value.ToString() : null;
 
-    public int Count(string parameter, int otherwise) => Target[parameter] is not { } text ? otherwise
+    public int Count(string parameter, int otherwise) => Target[parameter] is not { Length: > 0 } text ? otherwise
         : Number(text) is <= int.MaxValue and var number ? (int)number
         : throw S3Exception.Argument($"{parameter} must be a whole number from 0.");
 
@@ -94,6 +99,9 @@ internal sealed class S3Call(
         byte[] end = isPrefix ? [.. key[..^1], (byte)(key[^1] + 1)] : [];
         return write ? Rights.MayWrite(key, end) : Rights.MayRead(key, end);
     }
+
+    /// <summary>Whether a role of the caller covers any key of a bucket.</summary>
+    public bool HasRoleIn(string bucket) => Rights.MayUseAnyWith(Encoding.UTF8.GetBytes($"{RightsPrefix}{bucket}/"));
 
     /// <summary>Returns null if a role of the caller allows the use.</summary>
     public S3Exception? Refusal(bool write, string bucket, string name, bool isPrefix = false) =>

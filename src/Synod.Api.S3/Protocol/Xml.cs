@@ -52,6 +52,10 @@ internal static class Xml
         ? [Of(checksum), new("ChecksumType", StoredChecksums.TypeOf(checksum))]
         : [];
 
+    /// <summary>How listings name a checksum without its value.</summary>
+    public static XElement[] ChecksumKind(string header, string type) =>
+        [new("ChecksumAlgorithm", header[Checksum.Prefix.Length..].ToUpperInvariant()), new("ChecksumType", type)];
+
     public static IEnumerable<XElement> All(this XElement parent, string name) =>
         parent.Elements().Where(element => element.Name.LocalName == name);
 

@@ -10,6 +10,10 @@ internal static class Lifecycle
 {
     public const string Setting = "lifecycle";
 
+    /// <summary>It concerns only transitions, so it has no effect. Terraform waits until it reads its value.</summary>
+    public const string MinimumHeader = "x-amz-transition-default-minimum-object-size";
+
+    private const string MinimumDefault = "all_storage_classes_128K";
     private const int IdCharactersMax = 255;
     private const string Above = "ObjectSizeGreaterThan";
     private const string Below = "ObjectSizeLessThan";
@@ -42,6 +46,29 @@ internal static class Lifecycle
                 CultureInfo.InvariantCulture, $"expiry-date=\"{at:R}\", rule-id=\"{Uri.EscapeDataString(id)}\"");
         }
     }
+
+    /// <summary>Tells the client when a rule aborts its multipart upload.</summary>
+    public static void WriteAbort(S3Call call, Bucket bucket, ObjectVersion draft)
+    {
+        if (bucket.Settings.Lifecycle.Select(rule => (rule.Id, At: rule.AbortOf(call.Target.Key, draft.Modified)))
+            .Where(static each => each.At is not null).OrderBy(static each => each.At).FirstOrDefault()
+            is (var id, { } at))
+        {
+            call.Answer["x-amz-abort-date"] = at.ToString("R", CultureInfo.InvariantCulture);
+            call.Answer["x-amz-abort-rule-id"] = Uri.EscapeDataString(id);
+        }
+    }
+
+    /// <summary>The value of <see cref="MinimumHeader"/> to store; null for the default.</summary>
+    public static string? ReadMinimum(S3Call call) => call.Header(MinimumHeader) switch
+    {
+        null or "" or MinimumDefault => null,
+        "varies_by_storage_class" and var other => other,
+        _ => throw S3Exception.Request($"{MinimumHeader} must be {MinimumDefault} or varies_by_storage_class."),
+    };
+
+    public static void WriteMinimum(S3Call call, Bucket bucket) =>
+        call.Answer[MinimumHeader] = bucket.Settings.DocumentOf(MinimumHeader) ?? MinimumDefault;
 
     private static LifecycleRule ReadRule(XElement element, Func<string> newId)
     {
@@ -104,10 +131,7 @@ internal static class Lifecycle
         action is null ? 0 : (int)(action.Number(name, 1) ?? throw StrictXml.Malformed($"{name} is missing."));
 
     private static DateTimeOffset MidnightOf(string text) =>
-        DateTimeOffset.TryParseExact(
-            text, ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd"], CultureInfo.InvariantCulture,
-            DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var date)
-        && date.TimeOfDay == TimeSpan.Zero
+        IsoTime.Read(text) is { TimeOfDay.Ticks: 0 } date
             ? date
             : throw S3Exception.Argument("Date must be a midnight in UTC, such as 2030-01-31T00:00:00Z.");
 }

@@ -19,6 +19,10 @@ internal static class SettingOperations
         {
             var stored = bucket.Settings.DocumentOf(setting)
                 ?? throw new S3Exception(404, codeIfMissing, "The bucket has no such setting.");
+            if (setting == Lifecycle.Setting)
+            {
+                Lifecycle.WriteMinimum(call, bucket);
+            }
             await call.SendBytesAsync(
                 Encoding.UTF8.GetBytes(stored), setting == BucketPolicy.Setting ? "application/json" : Xml.ContentType);
             return;
@@ -29,17 +33,22 @@ internal static class SettingOperations
             call.Demand(write: false, bucket.Name, "", isPrefix: true);
         }
         var (document, rules) = call.Method == "PUT" ? await ReadAsync(call, bucket, setting) : (null, []);
-        await BucketOperations.ChangeAsync(call, bucket, current =>
+        var putsRules = setting == Lifecycle.Setting && document is not null;
+        var minimum = putsRules ? Lifecycle.ReadMinimum(call) : null;
+        var changed = await BucketOperations.ChangeAsync(call, bucket, current =>
             document is not null && setting == BucketPolicy.Setting && PublicAccessBlock.Of(current).RefusesPolicy
                 ? throw S3Exception.Denied("The bucket has BlockPublicPolicy.")
                 : current with
                 {
-                    Settings = current.Settings.With(setting, document) with
-                    {
-                        Lifecycle = setting == Lifecycle.Setting ? rules : current.Settings.Lifecycle,
-                    },
+                    Settings = setting != Lifecycle.Setting ? current.Settings.With(setting, document)
+                        : current.Settings.With(setting, document).With(Lifecycle.MinimumHeader, minimum)
+                            with { Lifecycle = rules },
                 },
             ignoresMemoryLimit: setting == PublicAccessBlock.Setting);
+        if (putsRules)
+        {
+            Lifecycle.WriteMinimum(call, changed);
+        }
         call.Http.Response.StatusCode = call.Method == "DELETE" || setting == BucketPolicy.Setting ? 204 : 200;
     }
 

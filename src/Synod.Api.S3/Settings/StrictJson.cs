@@ -9,11 +9,12 @@ internal static class StrictJson
     private static readonly JsonDocumentOptions Options = new() { AllowDuplicateProperties = false, MaxDepth = 8 };
 
     /// <summary>The function throws <see cref="JsonException"/> for a part that it does not understand.</summary>
-    public static T Read<T>(string text, string errorCode, Func<JsonElement, T> read)
+    public static T Read<T>(string text, string errorCode, Func<JsonElement, T> read, bool allowsLastComma = false)
     {
         try
         {
-            using var document = JsonDocument.Parse(text.TrimStart('\uFEFF'), Options);
+            using var document = JsonDocument.Parse(
+                text.TrimStart('\uFEFF'), Options with { AllowTrailingCommas = allowsLastComma });
             return read(document.RootElement);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)

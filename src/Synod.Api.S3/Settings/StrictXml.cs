@@ -45,8 +45,8 @@ internal static class StrictXml
 
     public static bool Truth(this XElement parent, string name) => parent.Word(name)?.ToLowerInvariant() switch
     {
-        null or "false" => false,
-        "true" => true,
+        null or "false" or "0" => false,
+        "true" or "1" => true,
         _ => throw Malformed($"{name} must be true or false."),
     };
 

@@ -37,6 +37,10 @@ public sealed record LifecycleRule(string Id)
     public DateTimeOffset? ExpiryOf(string key, ObjectVersion version) =>
         Selects(key, version) ? Date ?? EndOf(version.Modified, Days) : null;
 
+    /// <summary>When this rule aborts a multipart upload; null means never.</summary>
+    public DateTimeOffset? AbortOf(string key, DateTimeOffset initiated) =>
+        key.StartsWith(Prefix, StringComparison.Ordinal) ? EndOf(initiated, UploadDays) : null;
+
     /// <summary>Removes what has expired. The time must not be ahead of the true one.</summary>
     /// <param name="key">The name of the object.</param>
     /// <param name="record">The record of the object.</param>
@@ -53,7 +57,7 @@ public sealed record LifecycleRule(string Id)
         {
             Versions = [.. all.Where((version, place) => place <= NoncurrentKept || !Selects(key, version)
                 || !(EndOf(all[place - 1].Modified, NoncurrentDays) <= now))],
-            Multiparts = [.. record.Multiparts.Where(upload => !(EndOf(upload.Draft.Modified, UploadDays) <= now))],
+            Multiparts = [.. record.Multiparts.Where(upload => !(AbortOf(key, upload.Draft.Modified) <= now))],
         };
         return record.Versions switch
         {

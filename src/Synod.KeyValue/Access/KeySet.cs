@@ -42,6 +42,10 @@ internal sealed class KeySet
             || (interval.Key.SequenceCompareTo(end) < 0 && !interval.IsUnbounded && !EndsBefore(end, interval.RangeEnd));
     }
 
+    /// <summary>Whether the set has any key that begins with a prefix.</summary>
+    public bool HasAnyWith(byte[] prefix) => Covers(new KeyInterval(prefix, default))
+        || _parts.Exists(part => part.First.AsSpan().StartsWith(prefix));
+
     private static bool EndsBefore(byte[]? end, ReadOnlySpan<byte> key) =>
         end is not null && key.SequenceCompareTo(end) > 0;
 

@@ -54,6 +54,9 @@ public sealed class Rights
     public bool MayWrite(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd = default) =>
         IsRoot || _writable.Covers(new KeyInterval(key, rangeEnd));
 
+    /// <summary>Whether the caller may read or change at least one key that begins with a prefix.</summary>
+    public bool MayUseAnyWith(byte[] prefix) => IsRoot || _readable.HasAnyWith(prefix) || _writable.HasAnyWith(prefix);
+
     /// <summary>Whether the caller may see a lease with its keys: it may read all of them.</summary>
     public bool MayReadLease(long id, OrderedStore store) =>
         MayReadAll || (IsUser && store.AreKeysOfLeaseIn(id, _readable));

@@ -181,6 +181,11 @@ class Rules(InBucket):
         for call in ann.list_objects, ann.list_object_versions, ann.delete_bucket:
             self.fails("AccessDenied", call, Bucket=self.bucket)
         self.fails("AccessDenied", ann.create_bucket, Bucket="other")
+        s3.create_bucket(Bucket=self.bucket[:-1])
+        for call, code in (ann.head_bucket, "403"), (ann.get_bucket_location, "AccessDenied"), (
+                ann.create_bucket, "BucketAlreadyExists"):
+            call(Bucket=self.bucket)
+            self.fails(code, call, Bucket=self.bucket[:-1])
         self.fails("AccessDenied", ann.copy_object, Bucket=self.bucket, Key="ann/y", CopySource=self.key)
         self.assertIn("Errors", ann.delete_objects(Bucket=self.bucket, Delete={"Objects": [{"Key": "k"}]}))
         etcdctl("user passwd ann --interactive=false", "two\n")
