@@ -8,7 +8,14 @@ namespace Synod.Client.Commands;
 /// <param name="FailuresTolerated">How many ready voters can fail, as far as this member knows.</param>
 internal sealed record MemberState(string Phase, string Problem, int FailuresTolerated)
 {
+    /// <summary>The ids of the members that it hears; null if its release does not report them.</summary>
+    public IReadOnlyList<string?>? Connected { get; private init; }
+
     public static MemberState Read(JsonElement page) => new(
         page.GetProperty("state").GetString() ?? "", page.GetProperty("problem").GetString() ?? "",
-        page.GetProperty("failuresTolerated").GetInt32());
+        page.GetProperty("failuresTolerated").GetInt32())
+    {
+        Connected = page.TryGetProperty("connected", out var ids)
+            ? [.. ids.EnumerateArray().Select(static id => id.GetString())] : null,
+    };
 }

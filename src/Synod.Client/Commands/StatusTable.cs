@@ -10,6 +10,8 @@ namespace Synod.Client.Commands;
 internal sealed class StatusTable(
     IReadOnlyList<Uri> endpoints, TimeSpan timeout, ClientCredentials credentials, TextWriter output, TextWriter error)
 {
+    private const string Connected = "connected";
+
     private static readonly string[] Headings =
         ["ENDPOINT", "ID", "NAME", "VERSION", "API", "ROLE", "TERM", "INDEX", "DB SIZE", "STATE"];
 
@@ -76,8 +78,21 @@ internal sealed class StatusTable(
             row = Array.Find(given, asked => asked.Endpoint == endpoint)
                 ?? await AskAsync(client, endpoint, cancellation).ConfigureAwait(false);
         }
-        row ??= new Row(null, null, $"{member.Name}: the member has not announced a client address yet");
-        return row with { Name = member.Name };
+        return (row ?? WithoutAddress(member, given)) with { Name = member.Name };
+    }
+
+    /// <summary>An embedded member needs no client address. The members that have answered tell if it runs.</summary>
+    private static Row WithoutAddress(Member member, Row[] given)
+    {
+        var id = member.ID.ToString("x", CultureInfo.InvariantCulture);
+        if (Array.Find(given, row => row.State?.Connected?.Contains(id) == true)?.Status is { } witness)
+        {
+            var role = member.IsLearner ? "learner" : witness.Leader == member.ID ? "leader" : "follower";
+            return new Row(null, null, null) { Heard = (id, role) };
+        }
+        return new Row(null, null, given.Any(static row => row.State?.Connected is not null)
+            ? $"{member.Name}: the member has no client address, and is not connected to the given endpoints"
+            : $"{member.Name}: the member has not announced a client address yet");
     }
 
     private static async Task<Row> AskAsync(EtcdClient client, Uri endpoint, CancellationToken cancellation)
@@ -107,8 +122,9 @@ internal sealed class StatusTable(
         var lines = new List<string[]> { Headings };
         foreach (var row in rows)
         {
-            lines.Add(
-                row.Status is { } status ? Cells(row, status) : [row.Address, "", row.Name, "", "", "unreachable"]);
+            lines.Add(row.Status is { } status ? Cells(row, status)
+                : row.Heard is var (id, role) ? [row.Address, id, row.Name, "-", "-", role, "-", "-", "-", Connected]
+                : [row.Address, "", row.Name, "", "", "unreachable"]);
             if (row.Status is { Errors.Count: > 0 } faulty)
             {
                 await error.WriteLineAsync($"synod: {row.Address} reports: {string.Join(", ", faulty.Errors)}")
@@ -134,6 +150,10 @@ internal sealed class StatusTable(
         foreach (var row in rows.Where(static row => row.State is { Problem.Length: > 0 }))
         {
             yield return $"{row.Name} is not ready: {row.State!.Problem}";
+        }
+        foreach (var row in rows.Where(static row => row.Heard is not null))
+        {
+            yield return $"{row.Name} has no client address, so only its connection to other members is known.";
         }
         // A member that is cut off knows less than the leader.
         var best = Array.Find(rows, static row => row.Status is { } status && RoleOf(status) == "leader")?.State;
@@ -189,6 +209,13 @@ internal sealed class StatusTable(
     {
         json.WriteString("endpoint", row.Address);
         json.WriteString("name", row.Name);
+        if (row.Heard is var (id, role))
+        {
+            json.WriteString("id", id);
+            json.WriteString("role", role);
+            json.WriteString("state", Connected);
+            return;
+        }
         if (row.Status is not { } status)
         {
             json.WriteString("failure", row.Failure);
@@ -219,6 +246,9 @@ internal sealed class StatusTable(
 
         /// <summary>Null if the node reports none.</summary>
         public MemberState? State { get; init; }
+
+        /// <summary>What another member knows of a running member that cannot be asked.</summary>
+        public (string Id, string Role)? Heard { get; init; }
 
         public string Address => Endpoint?.Authority ?? "?";
     }

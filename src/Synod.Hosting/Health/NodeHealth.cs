@@ -19,6 +19,11 @@ internal sealed class NodeHealth(StateMachineNode keys, HostedStores stores, Tas
         NodeState.Of(
             keys.Status.Self, keys.Membership, [.. stores.Statuses], faulted.IsCompleted ? faulted.Result : null);
 
+    /// <summary>The public ids of the other members whose heartbeats arrive.</summary>
+    public IEnumerable<ulong> ConnectedMembers => keys.Members
+        .Where(member => member.Id != keys.Status.Self && keys.LastHeartbeatOf(member.Id) is not null)
+        .Select(static member => member.PublicId);
+
     /// <summary>
     /// The state for a probe. A joining node gets a moment, because it often lacks only one round trip.
     /// </summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Synod.Hosting.Http;
@@ -30,6 +31,12 @@ internal sealed class StatePage(NodeHealth health) : PlainPage
                 json.WriteString("condition", store.Condition.ToString().ToLowerInvariant());
                 json.WriteString("problem", store.Problem);
                 json.WriteEndObject();
+            }
+            json.WriteEndArray();
+            json.WriteStartArray("connected");
+            foreach (var member in health.ConnectedMembers)
+            {
+                json.WriteStringValue(member.ToString("x", CultureInfo.InvariantCulture));
             }
             json.WriteEndArray();
             json.WriteEndObject();
