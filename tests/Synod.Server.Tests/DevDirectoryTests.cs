@@ -53,6 +53,24 @@ public sealed class DevDirectoryTests : IDisposable
     }
 
     [Fact]
+    public void Fresh_keeps_a_directory_that_only_has_the_name_of_a_node()
+    {
+        var foreign = Directory.CreateDirectory(Path.Combine(_path, "n1", "member")).FullName;
+        Assert.Throws<UserErrorException>(() => DevDirectory.Open(Options(3) with { Fresh = true }));
+        Assert.True(Directory.Exists(foreign));
+    }
+
+    [Fact]
+    public void Only_the_owner_can_read_data_and_logs()
+    {
+        DevDirectory.Open(Options(1)).Dispose();
+        var node = Path.Combine(_path, "n1");
+        new DevNodeLog(node).Dispose();
+        Assert.All([node, Path.Combine(node, "log")], static path => Assert.True(
+            OperatingSystem.IsWindows() || !File.GetUnixFileMode(path).HasFlag(UnixFileMode.OtherRead)));
+    }
+
+    [Fact]
     public void A_second_supervisor_on_the_same_data_is_refused()
     {
         using (DevDirectory.Open(Options(1)))

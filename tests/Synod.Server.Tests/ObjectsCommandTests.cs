@@ -35,6 +35,11 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
         Assert.Equal(await File.ReadAllBytesAsync(Source), await File.ReadAllBytesAsync(Exported));
         Assert.Equal(Files(SourceBlobs), Files(ExportedBlobs));
         Assert.NotEmpty(Files(SourceBlobs));
+        foreach (var path in Directory.GetFiles(ExportedBlobs, "*.blob", SearchOption.AllDirectories)
+            .Append(Exported).Append(ExportedBlobs))
+        {
+            Assert.True(OperatingSystem.IsWindows() || !File.GetUnixFileMode(path).HasFlag(UnixFileMode.OtherRead), path);
+        }
 
         // Everything is there already.
         await ImportAsync(0, "imported 0 transactions");

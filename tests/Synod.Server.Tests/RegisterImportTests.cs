@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text;
 using Synod.Api.Redis.Protocol;
 using Synod.Server.CommandLine;
@@ -41,6 +42,19 @@ public sealed class RegisterImportTests
     {
         var refusal = Assert.Throws<UserErrorException>(() => RegisterImport.Check(FileOf(text)));
         Assert.StartsWith(cause, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_compressed_file_is_named_as_such()
+    {
+        using var file = new MemoryStream();
+        using (var gzip = new GZipStream(file, CompressionMode.Compress, leaveOpen: true))
+        {
+            gzip.Write("REDIS0011"u8);
+        }
+        file.Position = 0;
+        var refusal = Assert.Throws<UserErrorException>(() => RegisterImport.Check(file));
+        Assert.StartsWith("the file is packed with gzip", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Synod.Server.CommandLine;
 
 namespace Synod.Server.Archives;
 
@@ -10,7 +11,7 @@ internal sealed class ProgressLine(TextWriter output) : IDisposable
     private const int LineWidth = 79;
     private const double MegaByte = 1_000_000;
 
-    private readonly bool _isTerminal = output == Console.Error && !Console.IsErrorRedirected;
+    private readonly bool _isTerminal = output is MaskingWriter { IsTerminal: true };
     private readonly long _began = Stopwatch.GetTimestamp();
     private long _shown = Stopwatch.GetTimestamp();
     private bool _hasBar;

@@ -8,6 +8,10 @@ internal static class EndpointText
 {
     private const string UnixPrefix = "unix://";
 
+    /// <summary>The default of an option for endpoints. The help prints it, so it is masked.</summary>
+    public static string OfVariable(string name, string otherwise) =>
+        UrlSecrets.MaskEndpoints(Environment.GetEnvironmentVariable(name) ?? otherwise);
+
     /// <summary>Whether an address has the scheme with an s at its end.</summary>
     public static bool IsTls(string endpoint, string scheme) =>
         endpoint.StartsWith(scheme + "s://", StringComparison.Ordinal);

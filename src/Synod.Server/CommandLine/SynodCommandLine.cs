@@ -44,6 +44,12 @@ internal static class SynodCommandLine
     /// <summary>Parses the arguments and runs the command with its own output and error streams.</summary>
     public static async Task<int> RunAsync(IReadOnlyList<string> args, TextWriter output, TextWriter error)
     {
+        using var masked = new MaskingWriter(error);
+        return await ParseAndRunAsync(args, output, masked).ConfigureAwait(false);
+    }
+
+    private static async Task<int> ParseAndRunAsync(IReadOnlyList<string> args, TextWriter output, TextWriter error)
+    {
         // No response files, because a key or a value may begin with "@".
         var parsed = BuildRoot().Parse(
             ServeCommand.WithTwoDashes(args),

@@ -13,10 +13,10 @@ internal static class UnknownWords
     {
         if (MistypedOption(parsed, args) is { } option)
         {
-            return $"Unrecognized option '{option}'.{Question(parsed, option)} To use it as text, put -- before it.";
+            return $"Unrecognized option '{Shown(option)}'.{Question(parsed, option)} To use it as text, put -- before it.";
         }
         return parsed.UnmatchedTokens is [var word, ..]
-            ? $"Unrecognized command or argument '{word}'.{Question(parsed, word)}"
+            ? $"Unrecognized command or argument '{Shown(word)}'.{Question(parsed, word)}"
             : null;
     }
 
@@ -47,6 +47,9 @@ internal static class UnknownWords
             .SelectMany(name => names[name]).ToList();
         return nearest.Count > 0 ? $" Did you mean {string.Join(" or ", nearest)}?" : "";
     }
+
+    /// <summary>The value of a mistyped option can be a password.</summary>
+    private static string Shown(string word) => word.StartsWith('-') ? word.Split('=')[0] : word;
 
     private static string NameIn(string word) => word.TrimStart('-').Split('=')[0];
 }

@@ -29,7 +29,7 @@ internal static class AccessKeyCommand
         Description = $"The address of a node for S3 clients. The default is ${EndpointVariable}, if it is set.",
         HelpName = "url",
         Recursive = true,
-        DefaultValueFactory = _ => Environment.GetEnvironmentVariable(EndpointVariable) ?? "http://127.0.0.1:9000",
+        DefaultValueFactory = _ => EndpointText.OfVariable(EndpointVariable, "http://127.0.0.1:9000"),
     };
 
     public static Command Build()
@@ -57,7 +57,7 @@ internal static class AccessKeyCommand
         var credentials = new CredentialOptions(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var (login, text) = (credentials.Read(parsed), parsed.GetRequiredValue(Endpoint));
+            var (login, text) = (credentials.Read(parsed), UrlSecrets.MaskEndpoints(parsed.GetRequiredValue(Endpoint)));
             var url = text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text;
             if (!Uri.TryCreate(url, UriKind.Absolute, out var endpoint) || endpoint.Scheme is not ("http" or "https"))
             {

@@ -42,10 +42,12 @@ internal sealed class CertsCommand
             certs.Create("init", "Create the authority.", names: null, AuthorityDays, Init),
             certs.Create(
                 "member", "Issue or renew certificates of members.",
-                "NAME=HOST,HOST for each member. The loopback addresses are always included.", CertificateDays, Member),
+                "NAME=HOST,HOST for each member. The loopback addresses are always included.", CertificateDays, Member,
+                static (authority, entry) => EarlierCertificate.Check(authority, NameIn(entry), HostsIn(entry))),
             certs.Create(
                 "user", "Issue or renew certificates of clients.", "The names of the users.", CertificateDays,
-                static (authority, name, validity) => Issue(authority, name, [], validity)),
+                static (authority, name, validity) => Issue(authority, name, [], validity),
+                static (authority, name) => EarlierCertificate.Check(authority, name, [])),
             certs.Create("revoke", "Revoke all certificates of members or users.", "Their names.", days: null, Revoke),
         };
         HelpWithExamples.AddTo(command, Examples);
@@ -58,12 +60,13 @@ internal sealed class CertsCommand
         return $"created {authority.AuthorityFile}; keep ca.key secret and away from the members";
     }
 
-    private static string Member(CertificateAuthority authority, string entry, TimeSpan validity)
-    {
-        var parts = entry.Split('=', 2);
-        var hosts = parts is [_, var list] ? list.Split(',') : [];
-        return Issue(authority, parts[0], [.. hosts.Union(s_loopback)], validity);
-    }
+    private static string Member(CertificateAuthority authority, string entry, TimeSpan validity) =>
+        Issue(authority, NameIn(entry), HostsIn(entry), validity);
+
+    private static string NameIn(string entry) => entry.Split('=')[0];
+
+    private static string[] HostsIn(string entry) =>
+        [.. (entry.Split('=', 2) is [_, var list] ? list.Split(',') : []).Union(s_loopback)];
 
     private static string Issue(CertificateAuthority authority, string name, string[] hosts, TimeSpan validity)
     {
@@ -77,7 +80,9 @@ internal sealed class CertsCommand
         return $"{name}: revoked; copy {authority.RevocationFile} to every member";
     }
 
-    private Command Create(string verb, string description, string? names, int? days, Work work)
+    private Command Create(
+        string verb, string description, string? names, int? days, Work work,
+        Func<CertificateAuthority, string, string?>? check = null)
     {
         var command = new Command(verb, description) { _directory };
         var subjects = new Argument<string[]>("names") { Description = names, Arity = ArgumentArity.OneOrMore };
@@ -99,10 +104,16 @@ internal sealed class CertsCommand
             var authority = new CertificateAuthority(UserPath.Resolve(parsed.GetRequiredValue(_directory)));
             try
             {
-                foreach (var name in names is null ? [""] : parsed.GetRequiredValue(subjects))
+                var all = names is null ? [""] : parsed.GetRequiredValue(subjects);
+                var notes = Array.ConvertAll(all, name => check?.Invoke(authority, name));
+                foreach (var (name, note) in all.Zip(notes))
                 {
                     parsed.InvocationConfiguration.Output.WriteLine(
                         work(authority, name, TimeSpan.FromDays(parsed.GetValue(validity))));
+                    if (note is not null)
+                    {
+                        parsed.InvocationConfiguration.Error.WriteLine($"synod: {note}");
+                    }
                 }
                 return SynodCommandLine.ExitCodeDone;
             }

@@ -134,7 +134,8 @@ internal static class ClientCommands
             {
                 try
                 {
-                    return EtcdEndpoints.Parse(string.Join(',', result.Tokens.Select(token => token.Value)));
+                    return EtcdEndpoints.Parse(
+                        UrlSecrets.MaskEndpoints(string.Join(',', result.Tokens.Select(token => token.Value))));
                 }
                 catch (FormatException exception)
                 {
@@ -146,8 +147,7 @@ internal static class ClientCommands
             {
                 try
                 {
-                    return EtcdEndpoints.Parse(
-                        Environment.GetEnvironmentVariable(EndpointsVariable) ?? EndpointsDefault);
+                    return EtcdEndpoints.Parse(EndpointText.OfVariable(EndpointsVariable, EndpointsDefault));
                 }
                 catch (FormatException exception)
                 {
@@ -192,8 +192,8 @@ internal static class ClientCommands
         command.SetAction((parsed, cancellation) =>
         {
             var actions = new ClientActions(
-                parsed.GetRequiredValue(endpoints), TimeSpan.FromSeconds(parsed.GetValue(timeout)), Console.Out,
-                Console.Error)
+                parsed.GetRequiredValue(endpoints), TimeSpan.FromSeconds(parsed.GetValue(timeout)),
+                parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
             {
                 Credentials = credentials.Read(parsed),
             };

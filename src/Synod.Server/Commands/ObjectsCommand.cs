@@ -30,7 +30,7 @@ internal static class ObjectsCommand
             + $"The default is ${EndpointsVariable}, if it is set.",
         HelpName = "host:port,...",
         Recursive = true,
-        DefaultValueFactory = _ => Environment.GetEnvironmentVariable(EndpointsVariable) ?? EndpointsDefault,
+        DefaultValueFactory = _ => EndpointText.OfVariable(EndpointsVariable, EndpointsDefault),
     };
 
     private static readonly Option<string> Storage = new("--storage")
@@ -111,8 +111,12 @@ internal static class ObjectsCommand
                     $"the directory {directory} is not empty", SynodCommandLine.ExitCodeFailure);
             }
             ObjectExport export;
-            using (var stream = Create(unfinished))
+            using (var stream = PrivateFiles.Open(unfinished, FileMode.OpenOrCreate, BufferBytes))
             {
+                if (directory is not null)
+                {
+                    PrivateFiles.CreateDirectory(directory);
+                }
                 export = new ObjectExport(stream, directory is null ? null : BlobDirectory.Create(directory), copy);
                 export.Run();
                 FileSync.Run(stream);
@@ -127,21 +131,6 @@ internal static class ObjectsCommand
 
     private static Option<string?> BlobDirectoryOption(string description) =>
         new("--blob-dir") { Description = description, HelpName = "directory" };
-
-    private static FileStream Create(string path)
-    {
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.OpenOrCreate,
-            Access = FileAccess.ReadWrite,
-            BufferSize = BufferBytes,
-        };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite; // It has data of others.
-        }
-        return new FileStream(path, options);
-    }
 
     private static void Report(ParseResult parsed, string line, int missingBlobs)
     {

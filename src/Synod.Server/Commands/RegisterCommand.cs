@@ -32,7 +32,7 @@ internal static class RegisterCommand
         Description = $"Addresses for Redis clients, comma-separated, tried in order. The default is ${EndpointsVariable}, if it is set.",
         HelpName = "host:port,...",
         Recursive = true,
-        DefaultValueFactory = _ => Environment.GetEnvironmentVariable(EndpointsVariable) ?? EndpointsDefault,
+        DefaultValueFactory = _ => EndpointText.OfVariable(EndpointsVariable, EndpointsDefault),
     };
 
     public static Command Build()
@@ -221,16 +221,7 @@ internal static class RegisterCommand
     {
         try
         {
-            if (mode == FileMode.Open)
-            {
-                return File.OpenRead(path);
-            }
-            var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows())
-            {
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite; // It has data of others.
-            }
-            return new FileStream(path, options);
+            return mode == FileMode.Open ? File.OpenRead(path) : PrivateFiles.Open(path, mode);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -26,7 +26,7 @@ internal sealed class DevDirectory : IDisposable
     {
         try
         {
-            Directory.CreateDirectory(options.DataDirectory);
+            PrivateFiles.CreateDirectory(options.DataDirectory);
             var directory = new DevDirectory(TakeLock(options.DataDirectory));
             try
             {
@@ -72,15 +72,16 @@ internal sealed class DevDirectory : IDisposable
         if (options.Fresh)
         {
             // Delete only files of an earlier start: the directory may have other files in it.
-            File.Delete(clusterFile);
-            for (var number = 1; number <= DevOptions.NodesMax; number++)
+            var found = Enumerable.Range(1, DevOptions.NodesMax)
+                .Select(number => options.DirectoryOf(DevOptions.NameOf(number))).Where(Directory.Exists).ToList();
+            if (found.Count > 0 && !File.Exists(clusterFile))
             {
-                var node = options.DirectoryOf(DevOptions.NameOf(number));
-                if (Directory.Exists(node))
-                {
-                    Directory.Delete(node, recursive: true);
-                }
+                throw new UserErrorException(
+                    $"synod dev has not created {found[0]}, so --fresh keeps it; delete it, or use another --data-dir",
+                    SynodCommandLine.ExitCodeFailure);
             }
+            found.ForEach(static node => Directory.Delete(node, recursive: true));
+            File.Delete(clusterFile);
         }
         if (NodesIn(clusterFile) is { } nodes && nodes != options.Nodes)
         {
@@ -95,7 +96,7 @@ internal sealed class DevDirectory : IDisposable
         }
         foreach (var plan in options.Plans)
         {
-            Directory.CreateDirectory(options.DirectoryOf(plan.Name));
+            PrivateFiles.CreateDirectory(options.DirectoryOf(plan.Name));
         }
     }
 

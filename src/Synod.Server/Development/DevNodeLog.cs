@@ -1,3 +1,5 @@
+using Synod.Server.CommandLine;
+
 namespace Synod.Server.Development;
 
 /// <summary>The log file of one node. A full one is renamed to <c>log.old</c>.</summary>
@@ -53,5 +55,5 @@ internal sealed class DevNodeLog : IDisposable
         }
     }
 
-    private StreamWriter OpenWriter() => new(_path, append: true);
+    private StreamWriter OpenWriter() => new(PrivateFiles.Open(_path, FileMode.Append));
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Threading.Channels;
+using Synod.Server.CommandLine;
 
 namespace Synod.Server.Logging;
 
@@ -54,7 +55,7 @@ internal sealed class LogWriter : IDisposable
             {
                 while (reader.TryRead(out var line))
                 {
-                    _output.WriteLine(line);
+                    _output.WriteLine(UrlSecrets.Mask(line));
                 }
                 if (Interlocked.Exchange(ref _dropped, 0) is > 0 and var dropped)
                 {

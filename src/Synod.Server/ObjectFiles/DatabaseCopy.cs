@@ -20,8 +20,8 @@ internal sealed class DatabaseCopy(string endpoints, string storage, TextWriter 
     private static readonly TimeSpan ReportEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(2);
 
-    private readonly string[] _endpoints =
-        endpoints.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+    private readonly string[] _endpoints = UrlSecrets.MaskEndpoints(endpoints)
+        .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
     private readonly long _began = Stopwatch.GetTimestamp();
     private long _reported = Stopwatch.GetTimestamp();

@@ -112,8 +112,24 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
                 "the database has blobs; name a directory for them with --blob-dir", SynodCommandLine.ExitCodeFailure);
         }
         var path = blobs.PathOf(oid, tid);
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        using var stream = File.Create(path);
+        PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
+
+        // A file of an earlier run is replaced only by a complete one.
+        var unfinished = path + ".part";
+        if (Download(client, oid, tid, unfinished) is not { } bytes)
+        {
+            MissingBlobs++; // It was packed since.
+            File.Delete(unfinished);
+            return 0;
+        }
+        File.Move(unfinished, path, overwrite: true);
+        return bytes;
+    }
+
+    /// <summary>Returns the size, or null if the database lacks the blob.</summary>
+    private static long? Download(ZeoClient client, ulong oid, ulong tid, string path)
+    {
+        using var stream = PrivateFiles.Open(path, FileMode.Create);
         try
         {
             client.Ask(
@@ -138,7 +154,7 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
         }
         catch (ZeoErrorException e) when (e.IsMissing)
         {
-            MissingBlobs++; // It was packed since.
+            return null;
         }
         return stream.Length;
     }

@@ -39,7 +39,8 @@ internal sealed class RegisterClient : IAsyncDisposable
     public static async Task<RegisterClient> ConnectAsync(
         string endpoints, TimeSpan timeout, ClientCredentials credentials)
     {
-        var tried = endpoints.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var tried = UrlSecrets.MaskEndpoints(endpoints)
+            .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         foreach (var endpoint in tried)
         {
             var connectTimeout = endpoint == tried[^1] || timeout < ConnectTimeout ? timeout : ConnectTimeout;

@@ -14,7 +14,8 @@ internal sealed class ZeroMqDescriptor() : ApiDescriptor("zeromq", "tcp", 5555)
 
     public override string DevAdvice(IReadOnlyList<int> ports) => $"""
         ZeroMQ clients share the keys of etcd clients (package python3-zmq):
-          python3 samples/zeromq/synod_keys.py {LocalUrl(ports[0])} get greeting
+          python3 -c "import zmq; s = zmq.Context().socket(zmq.REQ); s.connect('{LocalUrl(ports[0])}'); \
+            s.send_multipart([b'get', b'', b'1', b'greeting']); print(s.recv_multipart())"
         """;
 
     public override ApiParts Read(IReadOnlyList<string> urls, ISettingReader settings) =>
