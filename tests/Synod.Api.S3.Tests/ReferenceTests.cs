@@ -60,7 +60,8 @@ public sealed class ReferenceTests(RunningStore store) : IClassFixture<RunningSt
         Assert.Equal((bucket, "us-east-1"), (buckets.Element("Prefix"), buckets.Element("BucketRegion")));
 
         await store.SendAsync(
-            $"PUT /{bucket}?versioning", "<VersioningConfiguration><Status> Enabled </Status></VersioningConfiguration>");
+            $"PUT /{bucket}?versioning",
+            "<VersioningConfiguration><Status> Enabled </Status></VersioningConfiguration>");
         var put = await store.SendAsync($"PUT /{bucket}/k", "", "x-amz-checksum-crc32: AAAAAA==");
         Assert.Equal("FULL_OBJECT", put.Header("x-amz-checksum-type"));
         foreach (var query in new[] { "max-keys=", "list-type=2&fetch-owner=True", "versions" })

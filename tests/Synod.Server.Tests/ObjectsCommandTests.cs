@@ -38,7 +38,8 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
         foreach (var path in Directory.GetFiles(ExportedBlobs, "*.blob", SearchOption.AllDirectories)
             .Append(Exported).Append(ExportedBlobs))
         {
-            Assert.True(OperatingSystem.IsWindows() || !File.GetUnixFileMode(path).HasFlag(UnixFileMode.OtherRead), path);
+            Assert.True(
+                OperatingSystem.IsWindows() || !File.GetUnixFileMode(path).HasFlag(UnixFileMode.OtherRead), path);
         }
 
         // Everything is there already.

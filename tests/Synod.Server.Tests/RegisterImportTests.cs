@@ -31,6 +31,7 @@ public sealed class RegisterImportTests
     [InlineData("\n# Nothing yet\n", "the file is empty")]
     [InlineData("SET a b\n\nSET a \"b\n", "line 3: a quote is not closed")]
     [InlineData("SET a b\rSET c d\r", "line 1: the line contains a carriage return")]
+    [InlineData("# Note\rSET a b\nSET c d", "line 1: the line contains a carriage return")]
     [InlineData("SET\u00A0a b", "line 1: the name of the command has a space")]
     [InlineData("S\0E\0T\0", "line 1: the file is in UTF-16")]
     [InlineData("SET a b\nmulti\nINCR a\n", "line 2: the file ends before the EXEC")]

@@ -47,7 +47,8 @@ public sealed class CommandFile(Stream stream)
             {
                 return IsAppendOnly ? ReadUnlessCut(line, text) : new FileCommand(line, ReadWords(line, text));
             }
-            if (text is not ([] or [(byte)'#', ..]))
+            // A comment with a carriage return can hide commands.
+            if (text is not ([] or [(byte)'#', ..]) || text.Contains((byte)'\r'))
             {
                 return IsAppendOnly ? throw Damaged(line) : new FileCommand(line, Split(line, text));
             }

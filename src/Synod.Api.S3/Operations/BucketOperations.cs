@@ -70,7 +70,8 @@ internal static partial class BucketOperations
         }
         await call.Catalog.UpdateBucketAsync(name, existing => existing is null ? Create()
             : !call.HasRoleIn(name) && !new PublicAccess(existing, call.IsUser).MayWrite
-                ? throw new S3Exception(409, "BucketAlreadyExists", "The bucket exists, and no role of the user has it.")
+                ? throw new S3Exception(
+                    409, "BucketAlreadyExists", "The bucket exists, and the user has no role in it.")
             // Clients send their default, private, before each upload. So only another ACL counts as a request.
             : grants == Grants.None || grants == existing.Settings.Grants ? existing
             : throw new S3Exception(409, "BucketAlreadyExists", "The bucket exists, and has another ACL."));

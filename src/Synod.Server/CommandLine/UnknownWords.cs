@@ -13,7 +13,8 @@ internal static class UnknownWords
     {
         if (MistypedOption(parsed, args) is { } option)
         {
-            return $"Unrecognized option '{Shown(option)}'.{Question(parsed, option)} To use it as text, put -- before it.";
+            return $"Unrecognized option '{Shown(option)}'.{Question(parsed, option)} "
+                + "To use it as text, put -- before it.";
         }
         return parsed.UnmatchedTokens is [var word, ..]
             ? $"Unrecognized command or argument '{Shown(word)}'.{Question(parsed, word)}"

@@ -23,6 +23,7 @@ internal static partial class UrlSecrets
     [GeneratedRegex("""(?<=^|,)[^,/]+(?=@)""")]
     private static partial Regex LoginWithoutScheme();
 
-    [GeneratedRegex("""(?<=[?&,;][\w-]{0,32}(password|secret|token|signature)=)[^\s"&]+""", RegexOptions.IgnoreCase, "")]
+    [GeneratedRegex(
+        """(?<=[?&,;][\w-]{0,32}(password|secret|token|signature)=)[^\s"&]+""", RegexOptions.IgnoreCase, "")]
     private static partial Regex Parameter();
 }

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Synod.Api.Redis.Tests.Import;
 
-/// <summary>Random commands on a few keys. Many of them fail or change nothing, so Redis does not record them.</summary>
+/// <summary>Random commands on a few keys. Redis does not record those that fail or change nothing.</summary>
 internal sealed class RandomCommands(Random random, bool hasUnsupported)
 {
     /// <summary>A time in the future, which <see cref="Age"/> moves to the past.</summary>
