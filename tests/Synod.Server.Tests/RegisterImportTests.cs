@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text;
 using Synod.Api.Redis.Protocol;
 using Synod.Server.CommandLine;
@@ -30,6 +31,7 @@ public sealed class RegisterImportTests
     [InlineData("\n# Nothing yet\n", "the file is empty")]
     [InlineData("SET a b\n\nSET a \"b\n", "line 3: a quote is not closed")]
     [InlineData("SET a b\rSET c d\r", "line 1: the line contains a carriage return")]
+    [InlineData("# Note\rSET a b\nSET c d", "line 1: the line contains a carriage return")]
     [InlineData("SET\u00A0a b", "line 1: the name of the command has a space")]
     [InlineData("S\0E\0T\0", "line 1: the file is in UTF-16")]
     [InlineData("SET a b\nmulti\nINCR a\n", "line 2: the file ends before the EXEC")]
@@ -41,6 +43,19 @@ public sealed class RegisterImportTests
     {
         var refusal = Assert.Throws<UserErrorException>(() => RegisterImport.Check(FileOf(text)));
         Assert.StartsWith(cause, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_compressed_file_is_named_as_such()
+    {
+        using var file = new MemoryStream();
+        using (var gzip = new GZipStream(file, CompressionMode.Compress, leaveOpen: true))
+        {
+            gzip.Write("REDIS0011"u8);
+        }
+        file.Position = 0;
+        var refusal = Assert.Throws<UserErrorException>(() => RegisterImport.Check(file));
+        Assert.StartsWith("the file is packed with gzip", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
