@@ -124,6 +124,18 @@ public sealed class RightsTests(ServerUnderTest server) : IClassFixture<ServerUn
     }
 
     [Fact]
+    public async Task A_watcher_with_a_password_gets_its_events_across_the_start_of_authentication()
+    {
+        await ChangeAsync(new(AccessAction.Disable));
+        using RawClient watcher = await server.OpenAsync(), writer = await server.OpenAsync();
+        await watcher.RunAsync(Call.Digest("reader:secret"), new(OpCode.AddWatch, "/across", 1));
+        await writer.RunAsync(Call.Digest("writer:secret"));
+        await ChangeAsync(new(AccessAction.Enable));
+        await writer.RunAsync(Call.Create("/across"));
+        Assert.Equal(["Created /across"], await watcher.EventsAsync());
+    }
+
+    [Fact]
     public void A_subject_is_written_as_in_the_ACLs_of_ZooKeeper() => Assert.Equal(
         @"CN=ann,O=Tools\, Inc.,ST=Bern,C=CH",
         ConnectionUser.SubjectOf(new X500DistinguishedName("CN=ann, O=\"Tools, Inc.\", S=Bern, C=CH")));

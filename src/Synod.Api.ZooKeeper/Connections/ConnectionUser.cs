@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Synod.Engine.Requests;
+using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
 using Synod.Transport.Tls;
 using Synod.ZooKeeper;
@@ -15,7 +16,7 @@ namespace Synod.Api.ZooKeeper.Connections;
 /// The user of a connection. The permission for the key <c>zookeeper</c> is the permission for the tree. A client logs
 /// in with its certificate, or with the scheme <c>digest</c>.
 /// </summary>
-internal sealed class ConnectionUser(ClientLogin login)
+internal sealed class ConnectionUser(ClientLogin login, Authenticator users)
 {
     /// <summary>The password of the user comes first, and those for ACLs after it.</summary>
     private const int UncheckedMax = 4;
@@ -28,10 +29,13 @@ internal sealed class ConnectionUser(ClientLogin login)
     /// <summary>Further passwords are then only for ACLs, and must not count as failed logins.</summary>
     private bool _hasLoggedIn;
 
+    /// <summary>A user's password before authentication is on. Events cannot wait for its check afterwards.</summary>
+    private (string Name, string Password)? _early;
+
     public bool IsRequired => login.IsRequired;
 
     /// <summary>Whether <see cref="TryLogInAsync"/> must precede the next request.</summary>
-    public bool MustLogIn => _unchecked.Count > 0 && IsRequired;
+    public bool MustLogIn => _early is not null || (_unchecked.Count > 0 && IsRequired);
 
     public TreeAccess Access => login.Rights switch
     {
@@ -63,13 +67,20 @@ internal sealed class ConnectionUser(ClientLogin login)
             && (IsRequired || _unchecked.Count < UncheckedMax) && !_unchecked.Contains((name, password)))
         {
             _unchecked.Enqueue((name, password));
+            _early = !IsRequired && !_hasLoggedIn && users.Access.Users.ContainsKey(name) ? (name, password) : null;
         }
     }
 
     /// <summary>Checks the kept passwords in their order. Returns false if that is not possible now.</summary>
     public async Task<bool> TryLogInAsync(CancellationToken cancellation)
     {
-        while (_unchecked.TryDequeue(out var next))
+        if (_early is var (name, password))
+        {
+            _early = null; // After a failure, the password is still in the queue.
+            var early = await login.LogInConnectionAsync(name, password, cancellation).ConfigureAwait(false);
+            _hasLoggedIn = !early.Caller.IsAnonymous;
+        }
+        while (IsRequired && _unchecked.TryDequeue(out var next))
         {
             if (_hasLoggedIn && Access != TreeAccess.None)
             {

@@ -48,7 +48,8 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
     public ZooKeeperConnection(ConnectionContext connection, ZooKeeperApi api)
     {
         (_connection, _api, _threads) = (connection, api, new ConnectionThreads(connection));
-        (User, _memory) = (new ConnectionUser(api.Clients.LoginOf(connection)), new RequestMemory(api.Requests));
+        User = new ConnectionUser(api.Clients.LoginOf(connection), api.Node.Authenticator);
+        _memory = new RequestMemory(api.Requests);
         _handler = new ClientHandler(api.Store.Service, this, ConnectionUser.IdentitiesOf(connection));
         _outbox = new ConnectionOutbox(connection, _threads, api.Answers, _handler.Wake);
         (_warnings, Figures) = (new ConnectionWarnings(api.Log, Address), new ConnectionFigures(Address, api.Traffic));
