@@ -13,6 +13,9 @@ internal readonly record struct RowKey(string Table, string Key) : IComparable<R
     /// <summary>The answers of commands with a request id.</summary>
     public const string Answers = "$answers";
 
+    /// <summary>Begins the names of the tables of <see cref="EnumNames"/>.</summary>
+    public const string Enums = "$enums/";
+
     /// <summary>It throws at half a surrogate pair. Otherwise two keys could have the same bytes.</summary>
     private static readonly UTF8Encoding s_text = new(false, throwOnInvalidBytes: true);
 
@@ -37,7 +40,10 @@ internal readonly record struct RowKey(string Table, string Key) : IComparable<R
 
 /// <summary>One stored value.</summary>
 /// <param name="Json">The value. The array never changes.</param>
-/// <param name="Upgrades">The number of upgrades that its writer had: the version of its format.</param>
+/// <param name="Upgrades">
+/// The number of upgrades that its writer had: the version of its format. A kept answer has the
+/// checksum of its enums here, or 0 if the release 0.2.0 has written it.
+/// </param>
 /// <param name="Stamp">The revision that wrote it; 0 until it is committed.</param>
 internal sealed record Row(byte[] Json, uint Upgrades, ulong Stamp = 0)
 {

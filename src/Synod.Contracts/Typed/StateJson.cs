@@ -15,7 +15,7 @@ internal sealed partial class StateJson
     public const BindingFlags DeclaredFields =
         BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    private const string TrimmedMembers = "It only looks for mistakes, and finds them in every run without trimming.";
+    public const string TrimmedMembers = "It only looks for mistakes, and finds them in every run without trimming.";
 
     private static readonly ConditionalWeakTable<JsonSerializerContext, StateJson> s_known = [];
 
@@ -40,6 +40,10 @@ internal sealed partial class StateJson
     /// <summary>The name of a field in the source, also if the compiler has generated the field.</summary>
     public static string NameOf(FieldInfo field) => field.Name is ['<', .. var rest] ? rest.Split('>')[0] : field.Name;
 
+    public static bool Stores(JsonPropertyInfo property, FieldInfo field) => NameOf(field).TrimStart('_').Equals(
+        ((property.AttributeProvider as MemberInfo)?.Name ?? property.Name).TrimStart('_'),
+        StringComparison.OrdinalIgnoreCase);
+
     public byte[] Write(object? value, Type type)
     {
         try
@@ -60,18 +64,35 @@ internal sealed partial class StateJson
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {
-            throw new StateFormatException($"{type.Name} cannot be read from {what}: {e.Message}{remedy}", e);
+            throw Unreadable(type, what, remedy, e);
         }
     }
 
-    public object Read(RowKey key, Row row, Type type, Func<JsonNode, JsonNode>[] upgrades)
+    /// <summary>Reads a value that another version of the type may have written.</summary>
+    /// <returns>The value, and its enums. The caller checks that these still have their names.</returns>
+    public (object? Value, List<StoredEnum> Enums) ReadStored(
+        byte[] json, Type type, string what, string remedy, params Func<JsonNode, JsonNode>[] upgrades)
     {
-        var json = row.Upgrades == upgrades.Length ? row.Json : Encoding.UTF8.GetBytes(upgrades[(int)row.Upgrades..]
-            .Aggregate(JsonNode.Parse(row.Json)!, static (value, upgrade) => upgrade(value)).ToJsonString());
-        return Read(
-            json, type, key.ToString(),
-            " Either a newer version of the application has written it, or the changed type needs an upgrade.")!;
+        if (upgrades.Length == 0 && JsonPlace.IsExact(type))
+        {
+            return (Read(json, type, what, remedy), []);
+        }
+        var node = upgrades.Aggregate(Parse(json), static (value, upgrade) => upgrade(value!));
+        var places = JsonPlace.AllOf(node, ContractOf(type));
+        try
+        {
+            var isChanged = places.Count(TypeChanges.Adapt) > 0 || upgrades.Length > 0;
+            json = isChanged ? Encoding.UTF8.GetBytes(node!.ToJsonString()) : json;
+        }
+        catch (Exception e) when (e is JsonException or NotSupportedException or ArgumentException)
+        {
+            throw Unreadable(type, what, remedy, e);
+        }
+        return (Read(json, type, what, remedy), StoredEnum.AllOf(places));
     }
+
+    public List<StoredEnum> EnumsOf(byte[] json, Type type) =>
+        JsonPlace.IsExact(type) ? [] : StoredEnum.AllOf(JsonPlace.AllOf(Parse(json), ContractOf(type)));
 
     /// <summary>Returns the JSON if a value that is read from it has the same content.</summary>
     public byte[] Verified(byte[] json, Type type)
@@ -86,6 +107,9 @@ internal sealed partial class StateJson
             $"{type.Name} changes at {FirstDifference(written, read)} when it is written as JSON and read. Give that "
             + "property a public setter or a constructor parameter. A Stack is read in reverse; use a List.");
     }
+
+    private static StateFormatException Unreadable(Type type, string what, string remedy, Exception cause) =>
+        new($"{type.Name} cannot be read from {what}: {cause.Message}{remedy}", cause);
 
     private static string FirstDifference(JsonNode? written, JsonNode? read) =>
         written is JsonObject before && read is JsonObject after
@@ -138,14 +162,12 @@ internal sealed partial class StateJson
         var isObject = contract.Kind == JsonTypeInfoKind.Object;
         for (var type = contract.Type; type is not null && (isObject || !IsOfRuntime(type)); type = type.BaseType)
         {
-            foreach (var name in type.GetFields(DeclaredFields).Select(NameOf))
+            foreach (var field in type.GetFields(DeclaredFields))
             {
-                if (!contract.Properties.Any(property => name.TrimStart('_').Equals(
-                    ((property.AttributeProvider as MemberInfo)?.Name ?? property.Name).TrimStart('_'),
-                    StringComparison.OrdinalIgnoreCase)))
+                if (!contract.Properties.Any(property => Stores(property, field)))
                 {
                     throw new StateFormatException(
-                        $"{contract.Type.Name}.{name} would not be stored: make it a public property.");
+                        $"{contract.Type.Name}.{NameOf(field)} would not be stored: make it a public property.");
                 }
             }
         }
@@ -184,6 +206,8 @@ internal sealed partial class StateJson
         comparer.Name is "ComparisonComparer`1" or "DelegateEqualityComparer`1";
 
     private static bool IsOfRuntime(Type type) => type.IsArray || type.Namespace?.Split('.')[0] == nameof(System);
+
+    private JsonNode? Parse(byte[] json) => JsonNode.Parse(json, null, new() { MaxDepth = _options.MaxDepth });
 
     private JsonTypeInfo ContractOf(Type type) => _options.TryGetTypeInfo(type, out var contract)
         ? contract

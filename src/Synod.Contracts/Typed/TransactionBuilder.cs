@@ -1,43 +1,4 @@
-using System.Buffers.Binary;
-using System.Runtime.CompilerServices;
-using System.Text;
-
 namespace Synod.Contracts.Typed;
-
-/// <summary>A command as it was at the call. Each attempt gets a new copy, because Apply may change it.</summary>
-/// <typeparam name="TState">The state machine.</typeparam>
-internal sealed class StoredCommand<TState>
-{
-    /// <summary>The most characters of a request id.</summary>
-    public const int RequestIdLengthMax = 256;
-
-    private readonly StateJson _json;
-    private readonly Type _type;
-    private readonly byte[] _bytes;
-
-    /// <exception cref="StateFormatException">It does not survive JSON, or its Apply is asynchronous.</exception>
-    public StoredCommand(StateJson json, ICommand<TState> command, string? requestId)
-    {
-        (_json, _type, AnswerType, RequestId) = (json, command.GetType(), command.AnswerType, requestId);
-        if (IsAsync(AnswerType))
-        {
-            throw new StateFormatException($"{_type.Name}.Apply must not be asynchronous. Wait before the command.");
-        }
-        _bytes = json.Verified(json.Write(command, _type), _type);
-    }
-
-    public Type AnswerType { get; }
-
-    public string? RequestId { get; }
-
-    /// <summary>Tells a retry from another command with the same request id.</summary>
-    public uint Checksum => Crc32C.Of(_bytes, Crc32C.Of(Encoding.UTF8.GetBytes(_type.Name)));
-
-    public ICommand<TState> Copy() => (ICommand<TState>)_json.Read(_bytes, _type)!;
-
-    private static bool IsAsync(Type type) =>
-        type.Namespace == "System.Threading.Tasks" || type.IsDefined(typeof(AsyncMethodBuilderAttribute), false);
-}
 
 /// <summary>What a command has returned or thrown. It holds only if its transaction is committed.</summary>
 internal readonly record struct Attempt(object? Answer, Exception? Error);
@@ -98,22 +59,17 @@ internal sealed class TransactionBuilder(TypedStateMachine machine, Rows committ
 
     private object? Run<TState>(StoredCommand<TState> command, UnitOfWork work, List<(RowKey, Row?)> changes)
     {
-        var json = machine.Json;
         var request = command.RequestId is { } id ? new RowKey(RowKey.Answers, id) : default(RowKey?);
-        if (request is not null && work.Find(request.Value) is { Json: var kept })
+        if (request is not null && work.Find(request.Value) is { } kept)
         {
-            return BinaryPrimitives.ReadUInt32LittleEndian(kept) == command.Checksum
-                ? json.Read(kept.AsSpan(sizeof(uint)), command.AnswerType)
-                : throw new InvalidOperationException($"Another command has the request id {command.RequestId}.");
+            return command.AnswerIn(kept);
         }
         var answer = command.Copy().Run((TState)(object)machine.With(work));
         work.Close(); // Writing JSON runs lazy sequences, and their changes would be lost.
         changes.AddRange(work.Changes());
         if (request is not null)
         {
-            byte[] record = [0, 0, 0, 0, .. json.Verified(json.Write(answer, command.AnswerType), command.AnswerType)];
-            BinaryPrimitives.WriteUInt32LittleEndian(record, command.Checksum);
-            changes.Add((request.Value, new Row(record, 0)));
+            changes.Add((request.Value, command.RowOf(answer)));
         }
         return answer;
     }

@@ -27,6 +27,8 @@ internal sealed class UnitOfWork(Rows rows, StateJson json, bool isReadOnly)
     /// <summary>Whether the command depends on the absence of keys that it has not named.</summary>
     public bool HasScanned { get; private set; }
 
+    private EnumNames Enums => field ??= new(Depend);
+
     public ImmutableSortedDictionary<string, Row> Scan(string table)
     {
         CheckOpen();
@@ -37,12 +39,7 @@ internal sealed class UnitOfWork(Rows rows, StateJson json, bool isReadOnly)
     public Row? Find(RowKey key)
     {
         CheckOpen();
-        if (!isReadOnly && !HasScanned)
-        {
-            _ = key.Bytes; // An invalid key must fail this command, and not the whole transaction.
-            Reads.Add(key);
-        }
-        return _rows.Find(key);
+        return Depend(key);
     }
 
     public bool TryGet<T>(RowKey key, Func<JsonNode, JsonNode>[] upgrades, [MaybeNullWhen(false)] out T value)
@@ -56,7 +53,7 @@ internal sealed class UnitOfWork(Rows rows, StateJson json, bool isReadOnly)
         }
         value = row is null
             ? default
-            : Hold(key, (T)json.Read(key, Known(key, row, upgrades), typeof(T), upgrades), upgrades);
+            : Hold(key, (T)Read(key, Known(key, row, upgrades), typeof(T), upgrades), upgrades);
         return row is not null;
     }
 
@@ -102,14 +99,45 @@ internal sealed class UnitOfWork(Rows rows, StateJson json, bool isReadOnly)
             }
             else if (json.Write(held.Value, held.Type) is var bytes && !bytes.AsSpan().SequenceEqual(held.Before))
             {
-                yield return (key, new Row(json.Verified(bytes, held.Type), (uint)held.Upgrades));
+                var row = new Row(json.Verified(bytes, held.Type), (uint)held.Upgrades);
+                Enums.Add(key, row.Upgrades, json.EnumsOf(bytes, held.Type));
+                yield return (key, row);
             }
+        }
+        foreach (var change in Enums.Changes)
+        {
+            yield return change;
         }
     }
 
     private static Row Known(RowKey key, Row row, Func<JsonNode, JsonNode>[] upgrades) =>
         row.Upgrades <= upgrades.Length ? row : throw new StateFormatException(
             $"A newer version of the application has written {key}. This instance needs its upgrades.");
+
+    private Row? Depend(RowKey key)
+    {
+        if (!isReadOnly && !HasScanned)
+        {
+            _ = key.Bytes; // An invalid key must fail this command, and not the whole transaction.
+            Reads.Add(key);
+        }
+        return _rows.Find(key);
+    }
+
+    private object Read(RowKey key, Row row, Type type, Func<JsonNode, JsonNode>[] upgrades)
+    {
+        var (value, enums) = json.ReadStored(
+            row.Json, type, key.ToString(),
+            " Either a newer version of the application has written it, or the changed type needs an upgrade.",
+            upgrades[(int)row.Upgrades..]);
+        // The threads of a read share this object, so each check has its own names.
+        (isReadOnly ? new EnumNames(Depend) : Enums).Check(key, row.Upgrades, enums);
+        if (!isReadOnly && row.Upgrades == upgrades.Length)
+        {
+            Enums.Add(key, row.Upgrades, enums);
+        }
+        return value!;
+    }
 
     private T Hold<T>(RowKey key, T value, Func<JsonNode, JsonNode>[] upgrades)
         where T : notnull
