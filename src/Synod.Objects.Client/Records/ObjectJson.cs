@@ -18,14 +18,16 @@ internal static class ObjectJson
         IncludeFields = true,
         NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        Converters = { new EnumNames.Converters() },
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { IncludeState, UnknownProperties.Include } },
     };
 
     /// <summary>Returns the properties of an object.</summary>
     /// <param name="value">The object.</param>
     /// <param name="references">Gets the references.</param>
-    public static byte[] Write(object value, ReferenceList references) => references.Use(
-        () => JsonSerializer.SerializeToUtf8Bytes(value, ContractOf(value.GetType()), Options));
+    public static byte[] Write(object value, ReferenceList references) => references.Enums.AppendTo(
+        references.Use(() => JsonSerializer.SerializeToUtf8Bytes(value, ContractOf(value.GetType()), Options)),
+        references.Unknown.Select(static unknown => unknown.Source.Enums));
 
     /// <summary>Returns the properties and the references of an object, including those that its class lacks.</summary>
     /// <param name="value">The object.</param>
@@ -51,6 +53,7 @@ internal static class ObjectJson
     /// <exception cref="ObjectStoreException">The properties do not fit the class.</exception>
     public static object Read(ReadOnlyMemory<byte> json, Type type, ReferenceList references)
     {
+        references.Enums.Read(json.Span);
         try
         {
             return references.Use(() => JsonSerializer.Deserialize(json.Span, ContractOf(type), Options))!;

@@ -54,6 +54,8 @@ internal sealed class ReferenceList(IEnumerable<Tracked> known, Func<Tracked, Tr
 
     public IReadOnlyList<Tracked> All => _references;
 
+    public EnumNames Enums { get; } = new();
+
     /// <summary>The unknown properties that were read or written with this list.</summary>
     public IEnumerable<UnknownProperties> Unknown => _unknown ?? Enumerable.Empty<UnknownProperties>();
 

@@ -1,0 +1,83 @@
+using System.Text.Json;
+using Synod.Objects.Client.Records;
+
+namespace Synod.Objects.Client.Tests;
+
+/// <summary>A program reads objects that another version of its enums has written.</summary>
+public sealed class ChangedEnumTests
+{
+    private readonly TestDatabase _database = new();
+
+    private enum Status { New, Paid, Cancelled }
+
+    private enum Inserted { New, Pending, Paid, Cancelled }
+
+    private enum Appended { New, Paid, Cancelled, Refunded }
+
+    private enum Renamed { New, Settled, Paid = Settled }
+
+    [Fact]
+    public async Task A_number_never_gets_another_name()
+    {
+        await WriteAsync<Order<Status>>(static order => order.Value = Status.Paid);
+        var refusal = await Assert.ThrowsAsync<ObjectStoreException>(ReadAsync<Inserted>);
+        Assert.Contains("1 is stored for Paid, but is Pending", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(Appended.Paid, await ReadAsync<Appended>());
+        Assert.Equal(Renamed.Settled, await ReadAsync<Renamed?>());
+    }
+
+    [Fact]
+    public async Task The_keys_of_a_map_are_checked()
+    {
+        await _database.Open<Counts<Status>>().WriteAsync(static counts => counts.Map.SetAsync(Status.Paid, 1));
+        await Assert.ThrowsAsync<ObjectStoreException>(() => _database.Open<Counts<Inserted>>()
+            .ReadAsync(static counts => counts.Map.GetAsync(Inserted.Pending)));
+    }
+
+    [Fact]
+    public async Task Older_programs_keep_members_and_names_that_they_lack()
+    {
+        await WriteAsync<Order<Appended>>(static order => order.Value = Appended.Refunded);
+        await WriteAsync<Order<Status>>(static order => order.Count++);
+        Assert.Equal(Appended.Refunded, await ReadAsync<Appended>());
+
+        await WriteAsync<Order<Status>>(static order => order.Value = Status.Paid);
+        await WriteAsync<Order>(static order => order.Count++);
+        Assert.Equal(Status.Paid, await ReadAsync<Status>());
+        await Assert.ThrowsAsync<ObjectStoreException>(ReadAsync<Inserted>);
+    }
+
+    [Fact]
+    public void Records_are_exchanged_with_the_release_which_has_plain_JSON()
+    {
+        var written = ObjectJson.Write(new Order<Status> { Value = Status.Paid }, new([], static each => each));
+        Assert.Equal(Status.Paid, JsonSerializer.Deserialize<Order<Status>>(written)!.Value);
+        var read = ObjectJson.Read("""{"Value":1}"""u8.ToArray(), typeof(Order<Status>), new([], static each => each));
+        Assert.Equal(Status.Paid, ((Order<Status>)read).Value);
+    }
+
+    private Task WriteAsync<TRoot>(Action<TRoot> change)
+        where TRoot : class, new() => _database.Open<TRoot>().WriteAsync(root =>
+        {
+            change(root);
+            return Task.CompletedTask;
+        });
+
+    private Task<T?> ReadAsync<T>() => _database.Open<Order<T>>().ReadAsync(static o => Task.FromResult(o.Value));
+
+    private class Order
+    {
+        public int Count { get; set; }
+    }
+
+    private sealed class Order<T> : Order
+    {
+        public T? Value { get; set; }
+    }
+
+    private sealed class Counts<T>
+        where T : notnull
+    {
+        public PersistentMap<T, int> Map { get; } = new();
+    }
+}
