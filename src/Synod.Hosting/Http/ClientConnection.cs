@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Synod.Hosting.Threads;
+using Synod.Transport;
 
 namespace Synod.Hosting.Http;
 
@@ -34,7 +35,8 @@ internal sealed class ClientConnection : ConnectionContext, IConnectionSocketFea
     /// <exception cref="SocketException">The client has closed the connection already.</exception>
     public ClientConnection(Socket socket, SocketConnectionContextFactory kestrelTransports, ClientConnections clients)
     {
-        (LocalEndPoint, RemoteEndPoint) = (socket.LocalEndPoint, socket.RemoteEndPoint);
+        LocalEndPoint = AddressFamilies.Unmapped(socket.LocalEndPoint);
+        RemoteEndPoint = AddressFamilies.Unmapped(socket.RemoteEndPoint);
         (_stream, _kestrelTransports, _clients) = (new NetworkStream(socket), kestrelTransports, clients);
         ConnectionClosed = _closed.Token;
         Features.Set<IConnectionSocketFeature>(this);

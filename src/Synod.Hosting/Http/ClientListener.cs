@@ -12,6 +12,9 @@ internal sealed class ClientListenerFactory(ClientConnections clients, SocketCon
     /// <summary>The most connections that the operating system holds until they are accepted.</summary>
     private const int Backlog = 512;
 
+    /// <summary>All addresses that will be opened.</summary>
+    public IReadOnlyList<string> Urls { get; set; } = [];
+
     /// <inheritdoc/>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
@@ -22,7 +25,7 @@ internal sealed class ClientListenerFactory(ClientConnections clients, SocketCon
         Socket socket;
         try
         {
-            socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
+            socket = KestrelSetup.Bind(endpoint, Urls);
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {

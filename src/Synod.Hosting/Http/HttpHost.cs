@@ -32,6 +32,7 @@ public sealed class HttpHost : IAsyncDisposable
     private readonly ApiRequests _requests;
     private readonly KestrelLoggers _kestrelLoggers;
     private readonly SocketConnectionContextFactory _sockets;
+    private readonly ClientListenerFactory _listeners;
     private readonly KestrelServer _server;
     private readonly List<IHttpApi> _apis = [];
     private readonly List<ConnectionEndpoint> _endpoints = [];
@@ -63,8 +64,8 @@ public sealed class HttpHost : IAsyncDisposable
                 MaxReadBufferSize = Math.Min(KestrelSetup.UnreadBytesPerConnection(options), ReadBufferBytesMax),
             },
             _kestrelLoggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
-        _server = new KestrelServer(
-            Options.Create(kestrel), new ClientListenerFactory(clients, _sockets), _kestrelLoggers);
+        _listeners = new ClientListenerFactory(clients, _sockets);
+        _server = new KestrelServer(Options.Create(kestrel), _listeners, _kestrelLoggers);
         _process = new ProcessMetrics(MeterScope);
         _meter = clients.CreateMeter(MeterScope);
         _requests = new ApiRequests(_meter);
@@ -149,6 +150,7 @@ public sealed class HttpHost : IAsyncDisposable
             .. _options.ListenUrls, .. _endpoints.SelectMany(endpoint => endpoint.Api.ListenUrls),
             .. _dedicated.SelectMany(static api => api.ListenUrls),
         ];
+        _listeners.Urls = urls;
         try
         {
             if (urls.Count > 0) // Kestrel without addresses would listen on port 5000.

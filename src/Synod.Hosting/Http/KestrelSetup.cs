@@ -1,6 +1,9 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Synod.Hosting.Threads;
+using Synod.Transport;
 using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Http;
@@ -76,6 +79,13 @@ internal static class KestrelSetup
     public static int UnreadBytesPerConnection(HttpHostOptions options) => (int)Math.Clamp(
         options.UnreadBytesMax / options.ConnectionsMax, ConnectionWindowBytesMin, ConnectionWindowBytesMax);
 
+    /// <summary>Creates the socket for one address of a server.</summary>
+    /// <param name="address">The address.</param>
+    /// <param name="urls">All addresses of the server.</param>
+    public static Socket Bind(EndPoint address, IEnumerable<string> urls) => address is IPEndPoint port
+        ? AddressFamilies.Bind(port, urls.Select(EndPointOf).OfType<IPEndPoint>())
+        : SocketTransportOptions.CreateDefaultBoundListenSocket(address);
+
     /// <summary>Adds an address.</summary>
     /// <param name="kestrel">The options of a server that is not started.</param>
     /// <param name="url">The address.</param>
@@ -146,6 +156,11 @@ internal static class KestrelSetup
             configure(listen);
         }
     }
+
+    private static IPEndPoint? EndPointOf(string url) =>
+        Uri.TryCreate(url, UriKind.Absolute, out var uri) && IPAddress.TryParse(uri.DnsSafeHost, out var address)
+            ? new IPEndPoint(address, uri.Port)
+            : null;
 
     /// <summary>Kestrel asks for optional services; there are none.</summary>
     private sealed class NoServices : IServiceProvider

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Synod.Hosting.Cluster;
+using Synod.Transport;
 
 namespace Synod.Hosting.Http;
 
@@ -24,8 +25,7 @@ internal static class ListenProbe
                 try
                 {
                     // The socket is bound but does not listen, so no client can connect yet.
-                    using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-                    socket.Bind(new IPEndPoint(address, url.Port));
+                    using var socket = AddressFamilies.Bind(new IPEndPoint(address, url.Port));
                 }
                 catch (SocketException e)
                 {

@@ -45,10 +45,9 @@ internal sealed class MetricsListener : IHttpApplication<HttpContext>, IDisposab
         kestrel.Limits.MaxConcurrentConnections = ConnectionsMax;
         kestrel.Limits.Http2.MaxStreamsPerConnection = StreamsPerConnectionMax;
         kestrel.Limits.KeepAliveTimeout = IdleConnection;
+        var sockets = new SocketTransportOptions { CreateBoundListenSocket = at => KestrelSetup.Bind(at, urls) };
         _server = new KestrelServer(
-            Options.Create(kestrel),
-            new SocketTransportFactory(Options.Create(new SocketTransportOptions()), loggers),
-            loggers);
+            Options.Create(kestrel), new SocketTransportFactory(Options.Create(sockets), loggers), loggers);
     }
 
     /// <summary>The addresses on which it listens. Port 0 is replaced by the selected port.</summary>

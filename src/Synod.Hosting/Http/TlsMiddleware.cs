@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net.Security;
 using Microsoft.AspNetCore.Connections;
 using Synod.Engine.Requests;
+using Synod.Transport;
 using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Http;
@@ -74,7 +75,8 @@ internal sealed class TlsMiddleware(TlsEndpoint tls, bool isHttp, ConnectionDele
         try
         {
             return await tls.AcceptClientAsync(
-                new TransportStream(connection.Transport), connection.RemoteEndPoint, isHttp ? s_http : null,
+                new TransportStream(connection.Transport), AddressFamilies.Unmapped(connection.RemoteEndPoint),
+                isHttp ? s_http : null,
                 connection.Abort, timeout.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
@@ -29,6 +30,8 @@ internal readonly record struct ZmqPart(ReadOnlyMemory<byte> Bytes, bool HasMore
 /// </summary>
 internal sealed unsafe class ZmqSocket : SafeHandleZeroOrMinusOneIsInvalid
 {
+    private const string AllOfIPv4 = "tcp://0.0.0.0:";
+    private const string AllOfIPv6 = "tcp://[::]:";
     private const int SourceFileDescriptor = 2;
     private const int EndpointBytesMax = 1024;
 
@@ -79,11 +82,14 @@ internal sealed unsafe class ZmqSocket : SafeHandleZeroOrMinusOneIsInvalid
         }
     }
 
-    /// <summary>Listens on an address and returns it with its actual port.</summary>
+    /// <summary>Listens on an address and returns it with its actual port. A wildcard takes IPv4 and IPv6.</summary>
     public string Bind(string endpoint)
     {
-        Set(ZmqOption.IPv6, IsV6(endpoint));
-        if (LibZmq.Bind(this, endpoint) != 0)
+        var host = endpoint[..(endpoint.LastIndexOf(':') + 1)];
+        var isWildcard = host is AllOfIPv4 or AllOfIPv6;
+        var bound = isWildcard ? (Socket.OSSupportsIPv6 ? AllOfIPv6 : AllOfIPv4) + endpoint[host.Length..] : endpoint;
+        Set(ZmqOption.IPv6, IsV6(bound));
+        if (LibZmq.Bind(this, bound) != 0)
         {
             throw new ZeroMqException(
                 $"cannot listen for peers on {endpoint}: {ZmqError.Last()}; stop the process that uses the address or "
@@ -92,7 +98,8 @@ internal sealed unsafe class ZmqSocket : SafeHandleZeroOrMinusOneIsInvalid
         var text = stackalloc byte[EndpointBytesMax];
         nuint bytes = EndpointBytesMax;
         Check(LibZmq.GetOption(this, (int)ZmqOption.LastEndpoint, text, &bytes), "ZMQ_LAST_ENDPOINT");
-        return Marshal.PtrToStringUTF8((nint)text)!;
+        var actual = Marshal.PtrToStringUTF8((nint)text)!;
+        return isWildcard ? host + actual[(actual.LastIndexOf(':') + 1)..] : actual;
     }
 
     /// <summary>Connects in the background. Returns false if the address is malformed.</summary>

@@ -34,16 +34,10 @@ internal sealed class Listener(
     {
         foreach (var endPoint in options.Listen)
         {
-            var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            _sockets.Add(socket);
             try
             {
-                if (endPoint.Address.Equals(IPAddress.IPv6Any))
-                {
-                    socket.DualMode = true;
-                }
-                socket.Bind(endPoint);
-                socket.Listen(Backlog);
+                _sockets.Add(AddressFamilies.Bind(endPoint, options.Listen));
+                _sockets[^1].Listen(Backlog);
             }
             catch (SocketException problem)
             {
@@ -51,7 +45,9 @@ internal sealed class Listener(
                 throw new PortUnavailableException(endPoint, problem);
             }
         }
-        EndPoints = [.. _sockets.Select(socket => (IPEndPoint)socket.LocalEndPoint!)];
+        EndPoints = [.. options.Listen.Zip(
+            _sockets, static (asked, socket) =>
+                new IPEndPoint(asked.Address, ((IPEndPoint)socket.LocalEndPoint!).Port))];
     }
 
     /// <summary>Accepts connections until cancelled.</summary>

@@ -14,7 +14,7 @@ internal sealed class PeerSocket(Socket raw, TlsConnection? tls) : IDisposable
     /// <summary>The decrypted bytes; null without TLS.</summary>
     public SslStream? Tls => tls?.Stream;
 
-    public EndPoint? RemoteEndPoint => raw.RemoteEndPoint;
+    public EndPoint? RemoteEndPoint => AddressFamilies.Unmapped(raw.RemoteEndPoint);
 
     /// <summary>Secures a connection that this node has opened, if the address asks for TLS.</summary>
     /// <exception cref="AuthenticationException">The TLS handshake failed.</exception>
@@ -39,7 +39,9 @@ internal sealed class PeerSocket(Socket raw, TlsConnection? tls) : IDisposable
             return new PeerSocket(socket, null);
         }
         var secured = await options.Tls!
-            .AcceptMemberAsync(new NetworkStream(socket), socket.RemoteEndPoint, socket.Dispose, cancellation)
+            .AcceptMemberAsync(
+                new NetworkStream(socket), AddressFamilies.Unmapped(socket.RemoteEndPoint), socket.Dispose,
+                cancellation)
             .ConfigureAwait(false);
         return secured is null ? null : new PeerSocket(socket, secured);
     }
