@@ -54,7 +54,7 @@ internal static class DiscoverySettings
         {
             throw new NodeStartException(ApplicationWording.Of(wrong));
         }
-        var name = options.Name == SynodNodeOptions.NameDefault ? Environment.MachineName : options.Name;
+        var name = NameOf(options);
         return host with
         {
             Name = name,
@@ -64,6 +64,10 @@ internal static class DiscoverySettings
             Discovery = discovery,
         };
     }
+
+    /// <summary>The name with which an instance asks to join.</summary>
+    public static string NameOf(SynodNodeOptions options) =>
+        options.Name == SynodNodeOptions.NameDefault ? Environment.MachineName : options.Name;
 
     private static string? ServiceOf(SynodNodeOptions options) =>
         options.Discover?.Trim() is { } text && text.StartsWith(ServicePrefix, StringComparison.OrdinalIgnoreCase)

@@ -48,8 +48,10 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
             Client.Requests, (options.Members.Count > 0 || options.Discovers) && options.Network is null);
     }
 
-    /// <summary>The name of this node.</summary>
-    public string Name => _options.Name;
+    /// <summary>The name of this node. With discovery, it is the one under which the members list this node.</summary>
+    public string Name => !_options.Discovers ? _options.Name
+        : _host?.Store is { } store && store.Membership.List?.Find(store.Status.Self) is { } own ? own.Name
+        : DiscoverySettings.NameOf(_options);
 
     /// <summary>Everything that a cluster offers, through this node.</summary>
     public SynodClient Client { get; }

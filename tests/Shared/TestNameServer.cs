@@ -16,9 +16,19 @@ internal sealed class TestNameServer : IDisposable
     private const ushort TypeAaaa = 28;
     private const ushort TypeSrv = 33;
 
-    private readonly UdpClient _socket = new(new IPEndPoint(IPAddress.Loopback, 0));
+    private readonly UdpClient _socket;
 
-    public TestNameServer() => _ = ServeAsync();
+    public TestNameServer(IPEndPoint? address = null)
+    {
+        _socket = new(address ?? new IPEndPoint(IPAddress.Loopback, 0));
+        _ = ServeAsync();
+    }
+
+    /// <summary>The number of an SRV target for which the server fails.</summary>
+    public int? FailingTarget { get; set; }
+
+    /// <summary>The time that each answer takes.</summary>
+    public TimeSpan Delay { get; init; }
 
     public EndPoint Address => _socket.Client.LocalEndPoint!;
 
@@ -38,6 +48,7 @@ internal sealed class TestNameServer : IDisposable
             while (true)
             {
                 var question = await _socket.ReceiveAsync();
+                await Task.Delay(Delay);
                 await _socket.SendAsync(Answer(question.Buffer), question.RemoteEndPoint);
             }
         }
@@ -51,9 +62,9 @@ internal sealed class TestNameServer : IDisposable
     {
         var (all, nameEnd) = (Instances, Array.IndexOf(question, (byte)0, HeaderBytes) + 1);
         var type = BinaryPrimitives.ReadUInt16BigEndian(question.AsSpan(nameEnd));
-        var named = int.TryParse(question.AsSpan(HeaderBytes + 1, question[HeaderBytes]), out var index)
-            ? all?.Skip(index).Take(1)
-            : all;
+        var isTarget = int.TryParse(question.AsSpan(HeaderBytes + 1, question[HeaderBytes]), out var index);
+        all = isTarget && index == FailingTarget ? null : all;
+        var named = isTarget ? all?.Skip(index).Take(1) : all;
         var records = (named ?? [])
             .Select((instance, place) => type == TypeSrv
                 ? [0, 0, 0, 0, .. Number(instance.Port), .. Label($"{place}"), .. Label("target"), 0]

@@ -36,6 +36,45 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_target_that_cannot_be_looked_up_prevents_a_founding_but_no_joining()
+    {
+        await using var platform = new Platform(output) { Configure = options => options.Founders = 1 };
+        platform.Stale.Add(new(IPAddress.Loopback, TestPorts.Take()));
+        platform.Names.FailingTarget = 1;
+        var first = await platform.StartAsync();
+        Assert.Contains("1.target. cannot be looked up", first.Problem, StringComparison.Ordinal);
+        Assert.Null(first.Host);
+
+        platform.Stale.Clear();
+        platform.Publish();
+        await Platform.ReadyAsync(first);
+        await platform.StartReadyAsync(1); // It is the failing target itself.
+        Assert.Equal(2, Platform.ListOf(first).Members.Count);
+    }
+
+    [Fact]
+    public async Task A_slow_name_server_only_delays_a_founding()
+    {
+        // The three questions for SRV, A and AAAA together take longer than a round waits.
+        using var names = new TestNameServer { Delay = TimeSpan.FromSeconds(1.3) };
+        var port = TestPorts.Take();
+        names.Instances = [new(IPAddress.IPv6Loopback, port)];
+        await using var platform = new Platform(output);
+        await platform.StartReadyAsync(1, options => (options.Founders, options.Discover, options.ListenUrl) =
+            (1, $"srv://{names.Address}/_synod._tcp.test", $"https://[::1]:{port}"));
+    }
+
+    [Fact]
+    public async Task An_instance_without_a_name_has_the_one_that_the_members_list()
+    {
+        await using var platform = new Platform(output) { Configure = options => options.Founders = 1 };
+        var first = (await platform.StartReadyAsync(1, options => options.Name = SynodNodeOptions.NameDefault))[0];
+        var second = (await platform.StartReadyAsync(1, options => options.Name = SynodNodeOptions.NameDefault))[0];
+        Assert.Equal(Environment.MachineName, first.Name);
+        Assert.Equal([first.Name, second.Name], Platform.ListOf(second).Members.Select(member => member.Name));
+    }
+
+    [Fact]
     public async Task A_deployment_that_adds_a_state_machine_is_not_held_up_by_the_health_check()
     {
         await using var platform = new Platform(output);

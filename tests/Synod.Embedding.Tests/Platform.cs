@@ -27,6 +27,8 @@ internal sealed class Platform(ITestOutputHelper output) : IAsyncDisposable
     /// <summary>Addresses that the name server lists although no instance has them.</summary>
     public List<IPEndPoint> Stale { get; } = [];
 
+    public TestNameServer Names => _names;
+
     public static MemberList ListOf(SynodNode node) => node.Host!.Store.Membership.List!;
 
     public static Task ReadyAsync(params IEnumerable<SynodNode> nodes) => Waiting.UntilAsync(

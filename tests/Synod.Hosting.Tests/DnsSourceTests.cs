@@ -24,7 +24,7 @@ public sealed class DnsSourceTests
     {
         using var names = new TestNameServer { Instances = null };
         Assert.True(DnsSource.TryParse($"dns://{names.Address}/shop.test", out var source, out _));
-        await Assert.ThrowsAsync<IOException>(() => source.FindAsync(default));
+        await Assert.ThrowsAnyAsync<IOException>(() => source.FindAsync(default));
     }
 
     [Theory]

@@ -77,10 +77,6 @@ internal sealed class DiscoveredStart(NodeHostOptions options, DiscoveryOptions 
         tls.Load(node, log);
         var greeter = new Greeter(discovery, tls.Peers!);
         var own = await FindOwnUrlAsync(greeter, directory, cancellation).ConfigureAwait(false);
-        if (node.ListenPeerUrl.IsWildcard && own.Host.Contains(':', StringComparison.Ordinal))
-        {
-            node = node with { ListenPeerUrl = node.ListenPeerUrl with { Host = "::" } };
-        }
         node = node with
         {
             AdvertiseClientUrls =
@@ -163,7 +159,7 @@ internal sealed class DiscoveredStart(NodeHostOptions options, DiscoveryOptions 
         while (true)
         {
             var (listed, problem) = await greeter.ListAsync(cancellation).ConfigureAwait(false);
-            var step = await RoundAsync(search, greeter, listed, cancellation).ConfigureAwait(false);
+            var step = await RoundAsync(search, greeter, listed, problem is null, cancellation).ConfigureAwait(false);
             // Once a member is found, silent addresses must not delay the rounds.
             for (var until = _clock.Now + options.ElectionTimeout * 5; step is AskToJoin(var member)
                 && _clock.Now < until;)
@@ -190,9 +186,12 @@ internal sealed class DiscoveredStart(NodeHostOptions options, DiscoveryOptions 
         }
     }
 
-    /// <summary>A round ends early with a member that has a leader.</summary>
+    /// <summary>
+    /// A round ends early with a member that has a leader. An incomplete list is greeted, but the search takes it as
+    /// empty, so it founds no cluster.
+    /// </summary>
     private async Task<SearchStep> RoundAsync(
-        ClusterSearch search, Greeter greeter, List<string> listed, CancellationToken cancellation)
+        ClusterSearch search, Greeter greeter, List<string> listed, bool isComplete, CancellationToken cancellation)
     {
         using var round = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var asked = Decide(() => search.Addresses(_clock.Now, listed))
@@ -210,7 +209,7 @@ internal sealed class DiscoveredStart(NodeHostOptions options, DiscoveryOptions 
         var answers = results.Where(static each => each.Value.Answer is not null)
             .ToDictionary(static each => each.Key, static each => each.Value.Answer!);
         return Decide(() => search.Take(
-            _clock.Now, listed, answers,
+            _clock.Now, isComplete ? listed : [], answers,
             address => results.GetValueOrDefault(address).Problem ?? "it has just called"));
     }
 

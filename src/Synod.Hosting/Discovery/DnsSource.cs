@@ -14,6 +14,9 @@ public sealed class DnsSource
 
     private const int DnsPort = 53;
 
+    /// <summary>The default of the system's resolver.</summary>
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(5);
+
     /// <param name="Name">The name to look up, or an IP address.</param>
     /// <param name="Port">The port of the instances; null if SRV records have it.</param>
     /// <param name="Server">The name server; null for those of the system.</param>
@@ -56,14 +59,37 @@ public sealed class DnsSource
 
     /// <summary>Looks up all names. One that does not exist has no instances.</summary>
     /// <exception cref="IOException">A name server does not answer, or fails.</exception>
-    public async Task<IReadOnlyList<NodeUrl>> FindAsync(CancellationToken cancellationToken) =>
-        [.. (await Task.WhenAll(_queries.Select(query => FindAsync(query, cancellationToken))).ConfigureAwait(false))
-            .SelectMany(static found => found).Distinct()];
+    public Task<IReadOnlyList<NodeUrl>> FindAsync(CancellationToken cancellationToken) =>
+        GatherAsync(_queries.Select(query => (query.Name, FindAsync(query, cancellationToken))));
 
     private static LookupClientOptions Configure(LookupClientOptions options)
     {
-        (options.UseCache, options.Timeout, options.Retries) = (false, TimeSpan.FromSeconds(1), 1);
+        (options.UseCache, options.Timeout, options.Retries) = (false, QueryTimeout, 1);
         return options;
+    }
+
+    /// <exception cref="IncompleteListException">A lookup has failed. It has the addresses of the others.</exception>
+    private static async Task<IReadOnlyList<NodeUrl>> GatherAsync(
+        IEnumerable<(string Name, Task<IReadOnlyList<NodeUrl>> Found)> lookups)
+    {
+        var (all, problem) = (new List<NodeUrl>(), (string?)null);
+        foreach (var (name, found) in lookups.ToList())
+        {
+            try
+            {
+                all.AddRange(await found.ConfigureAwait(false));
+            }
+            catch (IncompleteListException e)
+            {
+                all.AddRange(e.Found);
+                problem ??= e.Message;
+            }
+            catch (Exception e) when (e is IOException or SocketException or DnsResponseException or ArgumentException)
+            {
+                problem ??= $"{name} cannot be looked up: {e.Message}";
+            }
+        }
+        return problem is null ? [.. all.Distinct()] : throw new IncompleteListException(problem, [.. all.Distinct()]);
     }
 
     private static Query? Parse(string text)
@@ -91,34 +117,26 @@ public sealed class DnsSource
             : null;
     }
 
-    private static async Task<IEnumerable<NodeUrl>> FindAsync(Query query, CancellationToken cancellation)
+    private static async Task<IReadOnlyList<NodeUrl>> FindAsync(Query query, CancellationToken cancellation)
     {
-        try
+        if (query.Port is { } port)
         {
-            if (query.Port is { } port)
-            {
-                return await ResolveAsync(query, query.Name, port, cancellation).ConfigureAwait(false);
-            }
-            var services = await AskAsync(query, query.Name, QueryType.SRV, cancellation).ConfigureAwait(false);
-            var found = await Task.WhenAll(services.Answers.SrvRecords().Select(
-                service => ResolveAsync(query, service.Target.Value, service.Port, cancellation)))
-                    .ConfigureAwait(false);
-            return found.SelectMany(static urls => urls);
+            return await ResolveAsync(query, query.Name, port, cancellation).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is SocketException or DnsResponseException or ArgumentException)
-        {
-            throw new IOException($"{query.Name} cannot be looked up: {e.Message}", e);
-        }
+        var services = await AskAsync(query, query.Name, QueryType.SRV, cancellation).ConfigureAwait(false);
+        return await GatherAsync(services.Answers.SrvRecords().Select(
+            service => (service.Target.Value, ResolveAsync(query, service.Target.Value, service.Port, cancellation))))
+                .ConfigureAwait(false);
     }
 
-    /// <summary>IPv6 counts only for a name without IPv4, because an instance listens on one of the two.</summary>
-    private static async Task<IEnumerable<NodeUrl>> ResolveAsync(
+    /// <summary>IPv6 counts only for a name without IPv4, because an instance has one address for its peers.</summary>
+    private static async Task<IReadOnlyList<NodeUrl>> ResolveAsync(
         Query query, string name, int port, CancellationToken cancellation)
     {
         var all = await AddressesAsync(query, name, cancellation).ConfigureAwait(false);
         var hasVersion4 = Array.Exists(all, static address => address.AddressFamily == AddressFamily.InterNetwork);
-        return all.Where(address => !hasVersion4 || address.AddressFamily == AddressFamily.InterNetwork)
-            .Select(address => new NodeUrl(address.ToString(), port) { IsTls = true });
+        return [.. all.Where(address => !hasVersion4 || address.AddressFamily == AddressFamily.InterNetwork)
+            .Select(address => new NodeUrl(address.ToString(), port) { IsTls = true })];
     }
 
     private static async Task<IPAddress[]> AddressesAsync(Query query, string name, CancellationToken cancellation)
@@ -147,6 +165,6 @@ public sealed class DnsSource
         var answer = await query.Client.QueryAsync(name, type, cancellationToken: cancellation).ConfigureAwait(false);
         return answer.Header.ResponseCode is DnsHeaderResponseCode.NoError or DnsHeaderResponseCode.NotExistentDomain
             ? answer
-            : throw new IOException($"{name} cannot be looked up: {answer.ErrorMessage}");
+            : throw new IOException(answer.ErrorMessage);
     }
 }

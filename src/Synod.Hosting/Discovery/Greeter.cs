@@ -9,23 +9,26 @@ namespace Synod.Hosting.Discovery;
 internal sealed class Greeter(DiscoveryOptions options, TlsEndpoint tls)
 {
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>The addresses with their scheme; none after a problem.</summary>
+    private Task<(List<string> Listed, string? Problem)>? _lookup;
+
+    /// <summary>
+    /// The addresses with their scheme. After a problem, some or all are missing. A slow lookup continues, and a later
+    /// call gets its result, so that the caller can greet the instances that it knows meanwhile.
+    /// </summary>
     public async Task<(List<string> Listed, string? Problem)> ListAsync(CancellationToken cancellation)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(AnswerTimeout);
-        try
+        var lookup = _lookup ??= LookUpAsync(cancellation);
+        await ((Task)lookup.WaitAsync(AnswerTimeout, cancellation))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
+        if (!lookup.IsCompleted)
         {
-            var found = await options.Find(limit.Token).WaitAsync(limit.Token).ConfigureAwait(false);
-            return ([.. found.Select(static url => (url with { IsTls = true }).ToString())], null);
+            return ([], "the discovery has not answered yet");
         }
-#pragma warning disable CA1031 // The source can be the application's code, and the caller logs the problem.
-        catch (Exception e) when (!cancellation.IsCancellationRequested)
-#pragma warning restore CA1031
-        {
-            return ([], $"the discovery has failed: {(limit.IsCancellationRequested ? "no answer" : e.Message)}");
-        }
+        _lookup = null;
+        return await lookup.ConfigureAwait(false);
     }
 
     public async Task<(Greeting? Answer, string Problem)> GreetAsync(
@@ -52,5 +55,26 @@ internal sealed class Greeter(DiscoveryOptions options, TlsEndpoint tls)
                 : "";
             return (null, e is IOException ? e.Message + hint : "no answer");
         }
+    }
+
+    private async Task<(List<string> Listed, string? Problem)> LookUpAsync(CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(LookupTimeout);
+        try
+        {
+            return (WithScheme(await options.Find(limit.Token).WaitAsync(limit.Token).ConfigureAwait(false)), null);
+        }
+#pragma warning disable CA1031 // The source can be the application's code, and the caller logs the problem.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            return (
+                WithScheme((e as IncompleteListException)?.Found ?? []),
+                $"the discovery has failed: {(limit.IsCancellationRequested ? "no answer" : e.Message)}");
+        }
+
+        static List<string> WithScheme(IEnumerable<NodeUrl> found) =>
+            [.. found.Select(static url => (url with { IsTls = true }).ToString())];
     }
 }
