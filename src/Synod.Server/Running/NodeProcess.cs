@@ -3,7 +3,6 @@ using Synod.Api.Console;
 using Synod.Api.Console.Files;
 using Synod.Api.Etcd.Hosting;
 using Synod.Contracts;
-using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Server.CommandLine;
@@ -49,8 +48,15 @@ internal static class NodeProcess
             WatchStandardInput(stop);
         }
         ThreadPolicy.RunsInline = options.RunsInline;
+        using var manager = new ServiceManager(Environment.GetEnvironmentVariable);
+        if (manager.Trouble is { } trouble)
+        {
+            log.ServiceManagerUnreachable(trouble);
+        }
+        var reports = new ReportedNode(manager);
+        await using var reportsEnd = reports.ConfigureAwait(false);
         int? exitCode;
-        while ((exitCode = await RunNodeAsync(options, loggers, log, stop.Task).ConfigureAwait(false)) is null)
+        while ((exitCode = await RunNodeAsync(options, reports, loggers, log, stop.Task).ConfigureAwait(false)) is null)
         {
             log.StartsAgain();
         }
@@ -59,7 +65,7 @@ internal static class NodeProcess
 
     /// <returns>The exit code; null if the node must look for its cluster again.</returns>
     private static async Task<int?> RunNodeAsync(
-        ServeOptions options, ILoggerFactory loggers, ILogger log, Task<string> stop)
+        ServeOptions options, ReportedNode reports, ILoggerFactory loggers, ILogger log, Task<string> stop)
     {
         NodeHost node;
         try
@@ -69,7 +75,9 @@ internal static class NodeProcess
             {
                 api.Check?.Invoke(log);
             }
-            node = await StartAsync(WithApis(options), loggers, stop).ConfigureAwait(false);
+            var discovery = options.Node.Discovery is { } given ? given with { Waiting = reports.Waits } : null;
+            node = await StartAsync(WithApis(options) with { Discovery = discovery }, loggers, stop)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stop.IsCompleted)
         {
@@ -99,27 +107,16 @@ internal static class NodeProcess
             log.StartFailed(broken.ToString());
             return SynodCommandLine.ExitCodeFailure;
         }
-        using var manager = new ServiceManager(Environment.GetEnvironmentVariable);
-        if (manager.Trouble is { } trouble)
-        {
-            log.ServiceManagerUnreachable(trouble);
-        }
-        using var reportsEnd = new CancellationTokenSource();
         await using (node.ConfigureAwait(false))
         {
-            var reports = new ServiceReports(
-                manager, () => node.State.Phase == NodePhase.Ready, () => node.TimeSinceProgress, TimeProvider.System)
-            {
-                Detail = () => node.HasLeader ? node.State.ToString().ReplaceLineEndings(" ") : null,
-            }.RunAsync(reportsEnd.Token);
+            reports.Runs(node);
             var ended = await Task.WhenAny(stop, node.Faulted).ConfigureAwait(false);
-            await reportsEnd.CancelAsync().ConfigureAwait(false);
-            await reports.ConfigureAwait(false);
             if (ended == node.Faulted && node.MayStartAgain)
             {
+                reports.StartsAgain();
                 return null;
             }
-            manager.ReportStopping();
+            await reports.StopAsync().ConfigureAwait(false);
             if (ended == node.Faulted)
             {
                 var fault = await node.Faulted.ConfigureAwait(false);

@@ -18,7 +18,7 @@ internal sealed class ServiceReports(
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StatusInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Returns the state of a node that has a leader but is not ready; null if it has no leader.</summary>
+    /// <summary>Returns what a node that is not ready lacks; null if it only waits for a leader.</summary>
     public Func<string?> Detail { get; init; } = static () => null;
 
     private string Status => isReady() ? "serving" : Detail() ?? "waiting for other members";
