@@ -135,6 +135,7 @@ def check(synod: str) -> None:
     validate(str(DEPLOY / "application.yaml"))
     assert not succeeds("helm", "template", "synod", CHART), "the image is required"
     assert not succeeds("helm", "template", "synod", CHART, "--set=image=synod:1,replicas=5"), "unknown values fail"
+    assert succeeds("helm", "template", "synod", CHART, "--set=image=synod:1,enabled=true"), "a parent's condition"
     run(synod, "certs", "init")
     run(synod, "certs", "member", f"synod={','.join(map(address_of, range(MEMBERS)))}")
     run(synod, "certs", "user", "root")
