@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Synod.Objects.Client.Channels;
 using Synod.Objects.Client.Remote;
 
@@ -6,6 +7,8 @@ namespace Synod.Objects.Client;
 /// <summary>Opens databases of objects.</summary>
 public static class ObjectStore
 {
+    internal const string UsesReflection = "An object store reads and creates the stored classes by reflection.";
+
     /// <summary>Opens a database on servers. The first transaction connects.</summary>
     /// <typeparam name="TRoot">
     /// The class of the object from which all others are reached. Always use the same one.
@@ -17,6 +20,7 @@ public static class ObjectStore
     /// <param name="storage">The name of the database on the servers.</param>
     /// <param name="options">The settings; null for the defaults.</param>
     /// <exception cref="FormatException">An address is malformed.</exception>
+    [RequiresUnreferencedCode(UsesReflection), RequiresDynamicCode(UsesReflection)]
     public static ObjectStore<TRoot> Connect<TRoot>(
         string servers, string storage = "1", ObjectStoreOptions? options = null)
         where TRoot : class, new()
@@ -28,10 +32,12 @@ public static class ObjectStore
     /// <summary>Creates an empty database in the memory of this process, for tests.</summary>
     /// <typeparam name="TRoot">The class of the object from which all others are reached.</typeparam>
     /// <param name="options">The settings; null for the defaults.</param>
+    [RequiresUnreferencedCode(UsesReflection), RequiresDynamicCode(UsesReflection)]
     public static ObjectStore<TRoot> InMemory<TRoot>(ObjectStoreOptions? options = null)
         where TRoot : class, new() => new(new MemoryChannel(), options ?? new());
 
     /// <summary>Opens a database on servers that are reached in another way.</summary>
+    [RequiresUnreferencedCode(UsesReflection), RequiresDynamicCode(UsesReflection)]
     internal static ObjectStore<TRoot> Open<TRoot>(
         IReadOnlyList<IServer> servers, string storage, ObjectStoreOptions? options)
         where TRoot : class, new() =>

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Synod.Api.Zeo.Databases;
 using Synod.DependencyInjection;
@@ -35,6 +36,7 @@ public static class ObjectStoreNodeExtensions
     /// <param name="name">The name with which the database was added.</param>
     /// <param name="options">The settings; null for the defaults.</param>
     /// <exception cref="ArgumentException">The node has no such database.</exception>
+    [RequiresUnreferencedCode(ObjectStore.UsesReflection), RequiresDynamicCode(ObjectStore.UsesReflection)]
     public static ObjectStore<TRoot> OpenObjectStore<TRoot>(
         this SynodNode node, string name, ObjectStoreOptions? options = null)
         where TRoot : class, new()
@@ -51,6 +53,7 @@ public static class ObjectStoreNodeExtensions
     /// <param name="name">The name with which the database was added.</param>
     /// <param name="options">The settings; null for the defaults.</param>
     /// <exception cref="ArgumentException">The nodes have no such database.</exception>
+    [RequiresUnreferencedCode(ObjectStore.UsesReflection), RequiresDynamicCode(ObjectStore.UsesReflection)]
     public static ObjectStore<TRoot> OpenObjectStore<TRoot>(
         this SynodTestCluster cluster, string name, ObjectStoreOptions? options = null)
         where TRoot : class, new()
@@ -70,6 +73,7 @@ public static class ObjectStoreNodeExtensions
     /// <param name="builder">The node.</param>
     /// <param name="name">The name: letters, digits, <c>-</c> and <c>_</c>.</param>
     /// <param name="options">The settings; null for the defaults.</param>
+    [RequiresUnreferencedCode(ObjectStore.UsesReflection), RequiresDynamicCode(ObjectStore.UsesReflection)]
     public static SynodNodeBuilder AddObjectStore<TRoot>(
         this SynodNodeBuilder builder, string name, ObjectStoreOptions? options = null)
         where TRoot : class, new()
@@ -81,6 +85,7 @@ public static class ObjectStoreNodeExtensions
         return builder;
     }
 
+    [RequiresUnreferencedCode(ObjectStore.UsesReflection), RequiresDynamicCode(ObjectStore.UsesReflection)]
     private static ObjectStore<TRoot> Open<TRoot>(
         IReadOnlyList<Func<SynodNode>> nodes, string name, ObjectStoreOptions? options)
         where TRoot : class, new() => nodes.All(node => node().Options.Additions.ContainsKey(name))

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Orleans;
 using Orleans.Runtime;
 using Synod.Client;
@@ -6,15 +7,16 @@ using Synod.Client;
 namespace Synod.Orleans;
 
 /// <summary>The value of a silo's key: what the table stores about the silo, as JSON.</summary>
+/// <remarks>Generated code skips the initializer of an absent <c>init</c> property, so those have setters.</remarks>
 internal sealed record SiloRecord
 {
     public required SiloStatus Status { get; init; }
 
     public int ProxyPort { get; init; }
 
-    public string HostName { get; init; } = "";
+    public string HostName { get; set; } = "";
 
-    public string SiloName { get; init; } = "";
+    public string SiloName { get; set; } = "";
 
     public string? RoleName { get; init; }
 
@@ -26,7 +28,7 @@ internal sealed record SiloRecord
 
     public DateTime AliveTime { get; init; }
 
-    public IReadOnlyList<Suspicion> Suspicions { get; init; } = [];
+    public IReadOnlyList<Suspicion> Suspicions { get; set; } = [];
 
     public static StoredValue Encode(MembershipEntry entry) => JsonSerializer.SerializeToUtf8Bytes(new SiloRecord
     {
@@ -44,11 +46,11 @@ internal sealed record SiloRecord
             .. (entry.SuspectTimes ?? []).Select(
                 static suspicion => new Suspicion(suspicion.Item1.ToParsableString(), suspicion.Item2)),
         ],
-    });
+    }, SiloJson.Default.SiloRecord);
 
     public static MembershipEntry Decode(SiloAddress silo, StoredValue value)
     {
-        var row = JsonSerializer.Deserialize<SiloRecord>(value.Bytes.Span)!;
+        var row = JsonSerializer.Deserialize(value.Bytes.Span, SiloJson.Default.SiloRecord)!;
         return new MembershipEntry
         {
             SiloAddress = silo,
@@ -72,3 +74,6 @@ internal sealed record SiloRecord
     /// <summary>The vote of a silo that another one is dead.</summary>
     internal sealed record Suspicion(string Silo, DateTime Time);
 }
+
+[JsonSerializable(typeof(SiloRecord))]
+internal sealed partial class SiloJson : JsonSerializerContext;

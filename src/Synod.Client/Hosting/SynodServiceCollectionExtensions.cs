@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -46,7 +47,9 @@ public static class SynodServiceCollectionExtensions
     /// <typeparam name="T">The work. Each leadership creates it in a scope of its own.</typeparam>
     /// <param name="services">The services.</param>
     /// <param name="name">The name of the election; that of the type by default.</param>
-    public static IServiceCollection AddLeaderElected<T>(this IServiceCollection services, string? name = null)
+    public static IServiceCollection AddLeaderElected<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
+        this IServiceCollection services, string? name = null)
         where T : class, ILeaderElected
     {
         ArgumentException.ThrowIfNullOrEmpty(name ?? typeof(T).Name, nameof(name));

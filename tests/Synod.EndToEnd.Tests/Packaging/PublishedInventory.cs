@@ -17,9 +17,17 @@ internal static class PublishedInventory
         File.Copy(Path.Combine(sample, "Inventory.cs"), Path.Combine(directory, "Inventory.cs"));
         await File.WriteAllTextAsync(
             Path.Combine(directory, "Program.cs"),
-            (await File.ReadAllTextAsync(Path.Combine(sample, "Program.cs"))).Replace(
-                "var app =", "builder.Services.AddServiceDiscovery().AddSynodCache();\nvar app =",
-                StringComparison.Ordinal));
+            (await File.ReadAllTextAsync(Path.Combine(sample, "Program.cs")))
+                .Replace("var app =", "Calls.AddTo(builder.Services);\nvar app =", StringComparison.Ordinal)
+                .Replace(
+                    "app.Run();",
+                    """
+                    app.MapGet("/calls", () => Calls.RunAsync(app.Services));
+                    app.MapGet("/cleanup", () => app.Configuration["Cleanup"] ?? "");
+                    app.Run();
+                    """,
+                    StringComparison.Ordinal));
+        await File.WriteAllTextAsync(Path.Combine(directory, "Calls.cs"), DocumentedCalls.Source);
         await File.WriteAllTextAsync(
             Path.Combine(directory, "inventory.csproj"),
             $"""
@@ -43,8 +51,10 @@ internal static class PublishedInventory
         // First one fixed member, then the same directory with discovery.
         var peer = $"127.0.0.1:{TestPorts.Take()}";
         string[] settings = ["--Synod:Name=n1", $"--Synod:Members:n1=http://{peer}", "--Synod:RequestTimeout=00:01:00"];
-        await RunAsync(directory, settings, async send =>
+        await RunAsync(directory, [.. settings, $"--Synod:ClientUrl=http://127.0.0.1:{TestPorts.Take()}"], async send =>
         {
+            await UntilAsync(async () => await send("GET", "cleanup", "") == "runs");
+            Assert.Equal(DocumentedCalls.Expected, await send("GET", "calls", ""));
             Assert.Equal("5", await send("POST", "stock/pen?count=5&delivery=d1", ""));
             Assert.Equal("true", await send("PUT", "orders/o1?item=pen&count=2", ""));
             Assert.Equal("false", await send("PUT", "orders/o2?item=pen&count=4", ""));

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 
 namespace Synod.Simulation.Planted;
@@ -9,6 +10,7 @@ internal static class PrivateFields
 
     public static T PartOf<T>(object owner) => (T)FieldOf<T>(owner).GetValue(owner)!;
 
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Only untrimmed tests plant bugs.")]
     public static FieldInfo FieldOf<T>(object owner) =>
         owner.GetType().GetFields(Private).Single(static field => field.FieldType == typeof(T));
 }

@@ -1,0 +1,130 @@
+namespace Synod.EndToEnd.Tests.Packaging;
+
+/// <summary>Source code that makes the calls of docs/embedding.md and docs/state-machine.md.</summary>
+internal static class DocumentedCalls
+{
+    /// <summary>What its route answers.</summary>
+    public const string Expected =
+        "keys 2 2, lock, b leads, member m, cached, secret, n1, restored 2, client, 1 EUR Paid";
+
+    public const string Source = """
+        using System.Text.Json.Serialization;
+        using Microsoft.AspNetCore.DataProtection;
+        using Microsoft.Extensions.Caching.Distributed;
+        using Synod;
+        using Synod.Client;
+        using Synod.Contracts.Typed;
+
+        internal static class Calls
+        {
+            public static void AddTo(IServiceCollection services)
+            {
+                services.AddServiceDiscovery().AddSynodCache().AddLeaderElected<Cleanup>();
+                services.AddDataProtection().PersistKeysToSynod();
+            }
+
+            public static async Task<string> RunAsync(IServiceProvider services)
+            {
+                var node = services.GetRequiredService<SynodNode>();
+                var keys = services.GetRequiredService<IKeys>();
+                var leases = services.GetRequiredService<ILeases>();
+                await using var lease = await leases.GrantAsync(TimeSpan.FromMinutes(1));
+                await using var held = await services.GetRequiredService<ILocks>().AcquireAsync("lock");
+                var first = (await keys.PutAsync("k/a", "1", lease)).EnsureDone().Revision;
+                (await keys.CompareAndSetAsync("k/a", first, "2")).EnsureDone();
+                (await keys.CommitAsync(new KeyTransaction().IfHeld(held).Put("k/b", "2"))).EnsureDone();
+                (await keys.DeleteAsync("k/c")).EnsureDone();
+                var change = await keys.WatchAsync("k/b", first).FirstAsync();
+                var listed = await keys.ListAsync(KeyRange.Prefix("k/"));
+
+                var elections = services.GetRequiredService<IElections>();
+                await using var leadership = await elections.CampaignAsync("election", "a");
+                (await leadership.ProclaimAsync("b")).EnsureDone();
+                var groups = services.GetRequiredService<IGroups>();
+                await using var membership = await groups.JoinAsync("group", "member", "m");
+                await services.GetRequiredService<IBarriers>().ArriveAsync("barrier", 1);
+
+                var cache = services.GetRequiredService<IDistributedCache>();
+                await cache.SetStringAsync("entry", "cached");
+                var protector = services.GetRequiredService<IDataProtectionProvider>().CreateProtector("test");
+                await node.Members.RemoveAsync("absent");
+
+                return string.Join(
+                    ", ", $"keys {listed.Entries.Count} {change.Entry.Value}", held.Name,
+                    $"{(await elections.ObserveAsync("election").FirstAsync()).Value} leads",
+                    $"member {(await groups.ObserveAsync("group").FirstAsync())[0].Value}",
+                    await cache.GetStringAsync("entry"), protector.Unprotect(protector.Protect("secret")),
+                    (await node.Members.ListAsync())[0].Name, await RestoreAsync(node),
+                    await ConnectAsync(services.GetRequiredService<IConfiguration>()["Synod:ClientUrl"]),
+                    await ChangeTypesAsync());
+            }
+
+            private static async Task<string> RestoreAsync(SynodNode node)
+            {
+                var backup = new MemoryStream();
+                await node.BackupAsync(backup);
+                await SynodNode.VerifyBackupAsync(new MemoryStream(backup.ToArray()));
+                var options = new SynodNodeOptions { Name = "restored" }.AddStateMachine<Inventory>("inventory");
+                await SynodNode.RestoreAsync(new MemoryStream(backup.ToArray()), options);
+                await using var restored = await SynodNode.StartAsync(options);
+                return $"restored {(await restored.Keys.GetAsync("k/b")).Value}";
+            }
+
+            private static async Task<string> ConnectAsync(string url)
+            {
+                await using var services = new ServiceCollection().AddSynodClient(url).BuildServiceProvider();
+                var keys = services.GetRequiredService<IKeys>();
+                (await keys.PutAsync("remote", "client")).EnsureDone();
+                return $"{(await keys.GetAsync("remote")).Value}";
+            }
+
+            private static async Task<string> ChangeTypesAsync()
+            {
+                await using var cluster = await SynodTestCluster.StartAsync(3, options =>
+                {
+                    options.RequestTimeout = TimeSpan.FromMinutes(1);
+                    options.AddStateMachine<Orders>("orders");
+                });
+                await cluster.Nodes[0].StateMachine<Orders>("orders").ExecuteAsync(new Pay(), "id");
+                await cluster.StopAsync(0);
+                await cluster.RestartAsync(0);
+                return await cluster.Nodes[0].StateMachine<Orders>("orders").ReadAsync(
+                    state => $"{state.Total.Value} {state.Newer["a"].Currency} {state.Newer["a"].Status}");
+            }
+        }
+
+        internal sealed class Cleanup(IKeys keys) : ILeaderElected
+        {
+            public Task RunAsync(ILeadership leadership, CancellationToken stoppingToken) =>
+                keys.PutAsync("config/Cleanup", "runs", stoppingToken);
+        }
+
+        internal enum Status { New, Paid }
+
+        internal sealed record Order(Status Status);
+
+        internal sealed record NewerOrder(Status Status)
+        {
+            public string Currency { get; init; } = "EUR";
+        }
+
+        internal sealed class Orders() : TypedStateMachine(OrdersJson.Default)
+        {
+            public Cell<long> Total => Cell("total", 0L);
+            public Table<Order> Older => Table<Order>("orders");
+            public Table<NewerOrder> Newer => Table<NewerOrder>("orders", order => order);
+        }
+
+        internal sealed record Pay : ICommand<Orders, Order>
+        {
+            public Order Apply(Orders state)
+            {
+                state.Total.Value++;
+                return state.Older["a"] = new(Status.Paid);
+            }
+        }
+
+        [JsonSerializable(typeof(Pay)), JsonSerializable(typeof(Order)), JsonSerializable(typeof(NewerOrder))]
+        internal sealed partial class OrdersJson : JsonSerializerContext;
+        """;
+}
