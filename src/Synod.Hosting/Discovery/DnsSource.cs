@@ -22,8 +22,8 @@ public sealed class DnsSource
     /// <param name="Server">The name server; null for those of the system.</param>
     private sealed record Query(string Name, int? Port, IPEndPoint? Server)
     {
-        public LookupClient Client => field ??= new LookupClient(
-            Configure(Server is null ? new LookupClientOptions() : new LookupClientOptions(Server)));
+        public LookupClient Client => field ??=
+            new LookupClient(Configure(Server is null ? SystemServers() : new LookupClientOptions(Server)));
     }
 
     private readonly List<Query> _queries = [];
@@ -61,6 +61,12 @@ public sealed class DnsSource
     /// <exception cref="IOException">A name server does not answer, or fails.</exception>
     public Task<IReadOnlyList<NodeUrl>> FindAsync(CancellationToken cancellationToken) =>
         GatherAsync(_queries.Select(query => (query.Name, FindAsync(query, cancellationToken))));
+
+    /// <summary>DnsClient asks the network interfaces except loopback. Without one, it misses resolv.conf.</summary>
+    private static LookupClientOptions SystemServers() =>
+        NameServer.ResolveNameServers(fallbackToGooglePublicDns: false).Count > 0
+            ? new()
+            : new(NameServer.ResolveNameServersNative().ToArray()) { AutoResolveNameServers = true };
 
     private static LookupClientOptions Configure(LookupClientOptions options)
     {
