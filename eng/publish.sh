@@ -35,7 +35,7 @@ native=${NativeExecutable:-$(can_link && echo possible || echo false)}
 
 # Checksums, sizes and names of everything that the executable is made from.
 list_sources() {
-  find src tools eng/BrowserExplorer.targets Directory.Build.props Directory.Packages.props global.json -type f \
+  find src tools eng/*.targets eng/Version.props Directory.* global.json -type f \
     ! -path '*/bin/*' ! -path '*/obj/*' ! -name packages.lock.json -exec cksum {} + | LC_ALL=C sort
   echo "SkipBrowserExplorer=${SkipBrowserExplorer:-} native=$native"
 }
