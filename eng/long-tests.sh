@@ -74,6 +74,10 @@ run_long_tests() {
     dotnet test tests/Synod.ZooKeeper.Tests -c Release --no-build --nologo --filter Trees_show_nothing_wrong
   run_long "40,000 random requests, compared with ZooKeeper" env SYNOD_LENGTH=20 \
     dotnet test tests/Synod.Api.ZooKeeper.Tests -c Release --no-build --nologo --filter DifferentialTests
+  run_long "Imports of random files, compared with ZooKeeper" \
+    dotnet test tests/Synod.Api.ZooKeeper.Tests -c Release --no-build --nologo --filter Category=Long
+  run_long "Imports of random files, compared with Redis" \
+    dotnet test tests/Synod.Api.Redis.Tests -c Release --no-build --nologo --filter Category=Long
   run_long "The slowest worlds of the explorer" \
     dotnet test tests/Synod.Explorer.Tests -c Release --no-build --nologo --filter Category=Long
   run_long "100 deployments of instances with discovery" \

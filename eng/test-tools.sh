@@ -12,6 +12,7 @@ test_tools=(
   'python3-zmq|/usr/bin/python3 -c "import zmq"'
   'zookeeper|test -f /usr/share/java/zookeeper.jar && command -v java'
   'python3-kazoo|/usr/bin/python3 -c "import kazoo"'
+  'zktop|command -v zktop'
   'chromium|command -v chromium'
   'python3-boto3|/usr/bin/python3 -c "import boto3"'
   'awscli|command -v aws'
