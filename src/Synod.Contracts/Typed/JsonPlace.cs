@@ -15,6 +15,10 @@ namespace Synod.Contracts.Typed;
 /// </param>
 internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeInfo Contract, string Path)
 {
+    /// <summary>False if the part refers to another one.</summary>
+    public bool CanBeReadAlone => Contract.Options.ReferenceHandler != ReferenceHandler.Preserve
+        || !Node.ToJsonString().Contains("\"$ref\"", StringComparison.Ordinal);
+
     private JsonPlace? Outer { get; init; }
 
     /// <summary>Lists the parts of a value, inner ones first, except those of exact types.</summary>
@@ -34,6 +38,10 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
         property.Set is not null || property.AssociatedParameter is not null
         || (property.Get is not null && JsonObjectCreationHandling.Populate == (property.ObjectCreationHandling
             ?? owner.PreferredPropertyObjectCreationHandling ?? owner.Options.PreferredObjectCreationHandling));
+
+    public object Read() => Node.Deserialize(Declared)!;
+
+    public JsonNode? Rewrite() => JsonSerializer.SerializeToNode(Read(), Declared);
 
     /// <summary>The name under which this object has a property; null if it lacks the property.</summary>
     public string? StoredNameOf(JsonPropertyInfo property) =>

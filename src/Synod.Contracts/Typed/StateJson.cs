@@ -81,7 +81,12 @@ internal sealed partial class StateJson
         var places = JsonPlace.AllOf(node, ContractOf(type));
         try
         {
-            var isChanged = places.Count(TypeChanges.Adapt) > 0 || upgrades.Length > 0;
+            var isChanged = upgrades.Length > 0;
+            foreach (var place in places)
+            {
+                NarrowedTypes.Check(place);
+                isChanged |= ChangedProperties.Adapt(place);
+            }
             json = isChanged ? Encoding.UTF8.GetBytes(node!.ToJsonString()) : json;
         }
         catch (Exception e) when (e is JsonException or NotSupportedException or ArgumentException)

@@ -2,8 +2,10 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Synod.Contracts.Typed;
 using Synod.Objects.Client.Sessions;
 
 namespace Synod.Objects.Client.Records;
@@ -56,12 +58,26 @@ internal static class ObjectJson
         references.Enums.Read(json.Span);
         try
         {
-            return references.Use(() => JsonSerializer.Deserialize(json.Span, ContractOf(type), Options))!;
+            var value = references.Use(() => JsonSerializer.Deserialize(json.Span, ContractOf(type), Options))!;
+            CheckHolds(ContractOf(type), JsonNode.Parse(json.Span), references);
+            return value;
         }
         catch (JsonException e)
         {
             throw new ObjectStoreException($"A stored object does not fit the class {type}: {e.Message}", e);
         }
+    }
+
+    /// <summary>Makes sure that a type holds all of a stored value.</summary>
+    /// <exception cref="JsonException">It would round a number, or drop an item.</exception>
+    public static void CheckHolds(Type type, JsonNode? stored, ReferenceList references)
+    {
+        // The check reads parts again. Their unknown properties must not count as those of the record.
+        new ReferenceList(references.All, static reference => reference).Use(() =>
+        {
+            JsonPlace.AllOf(stored, Options.GetTypeInfo(type)).ForEach(NarrowedTypes.Check);
+            return true;
+        });
     }
 
     /// <summary>Makes sure that an object will be read as the same class.</summary>

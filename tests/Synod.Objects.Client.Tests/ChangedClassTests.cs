@@ -3,8 +3,8 @@ using Synod.Objects.Client.Records;
 
 namespace Synod.Objects.Client.Tests;
 
-/// <summary>A program reads objects that another version of its enums has written.</summary>
-public sealed class ChangedEnumTests
+/// <summary>A program reads objects that another version of its types has written.</summary>
+public sealed class ChangedClassTests
 {
     private readonly TestDatabase _database = new();
 
@@ -24,6 +24,21 @@ public sealed class ChangedEnumTests
         Assert.Contains("1 is stored for Paid, but is Pending", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(Appended.Paid, await ReadAsync<Appended>());
         Assert.Equal(Renamed.Settled, await ReadAsync<Renamed?>());
+    }
+
+    [Fact]
+    public async Task A_narrower_type_loses_nothing()
+    {
+        await WriteAsync<Order<List<double>>>(static order => order.Value = [0.5, 0.5]);
+        Assert.Equal([0.5f, 0.5f], await ReadAsync<List<float>>());
+        await Assert.ThrowsAsync<ObjectStoreException>(ReadAsync<HashSet<double>>);
+        await WriteAsync<Order<List<double>>>(static order => order.Value = [1e300]);
+        await Assert.ThrowsAsync<ObjectStoreException>(ReadAsync<List<float>>);
+
+        var other = new TestDatabase();
+        await other.Open<Values<double>>().WriteAsync(static values => values.Map.SetAsync(1, Math.PI));
+        await Assert.ThrowsAsync<ObjectStoreException>(
+            () => other.Open<Values<float>>().ReadAsync(static values => values.Map.GetAsync(1)));
     }
 
     [Fact]
@@ -73,6 +88,11 @@ public sealed class ChangedEnumTests
     private sealed class Order<T> : Order
     {
         public T? Value { get; set; }
+    }
+
+    private sealed class Values<T>
+    {
+        public PersistentMap<int, T> Map { get; } = new();
     }
 
     private sealed class Counts<T>
