@@ -77,7 +77,7 @@ internal sealed class LocalFeed : IDisposable
         await File.WriteAllTextAsync(Path.Combine(program, "Program.cs"), code);
         await File.WriteAllTextAsync(
             Path.Combine(program, "program.csproj"),
-            $"""
+            """
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
@@ -86,11 +86,9 @@ internal sealed class LocalFeed : IDisposable
                 <Nullable>enable</Nullable>
                 <UseAppHost>false</UseAppHost>
               </PropertyGroup>
-              <ItemGroup>
-                <PackageReference Include="{package}" Version="*" />
-              </ItemGroup>
             </Project>
             """);
+        await DotnetAsync("add", program, "package", package);
         return await DotnetAsync("run", "--project", program);
     }
 

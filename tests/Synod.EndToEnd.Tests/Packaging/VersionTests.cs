@@ -1,0 +1,63 @@
+using System.Text.Json.Nodes;
+
+namespace Synod.EndToEnd.Tests.Packaging;
+
+/// <summary>NuGet caches a package by its version, so different code must not share one.</summary>
+public sealed class VersionTests : IDisposable
+{
+    private readonly LocalFeed _feed = new();
+    private string _release = "";
+
+    public void Dispose() => _feed.Dispose();
+
+    [Fact]
+    public async Task The_version_counts_commits_and_changes_with_every_source()
+    {
+        await WriteAsync("eng/Version.targets", await File.ReadAllTextAsync(Path.Combine(SynodExecutable.Root, "eng/Version.targets")));
+        await WriteAsync("src/A/A.proj", """<Project><Import Project="../../eng/Version.targets" /></Project>""");
+        await WriteAsync("src/B/Code.cs", "first");
+        await GitAsync("init");
+        _release = await CommitAsync();
+        var released = await VersionsAsync();
+        Assert.Matches(@"^3\.4\.0\.\d+$", released.Package);
+        Assert.Equal("3.4.0", released.Program);
+
+        await WriteAsync("src/B/Code.cs", "second");
+        var edited = await VersionsAsync();
+        Assert.NotEqual(released.Package, edited.Package);
+        Assert.Equal("3.4.0-modified", edited.Program);
+
+        await CommitAsync();
+        Assert.Equal((edited.Package.Replace("3.4.0.", "3.4.1.", StringComparison.Ordinal), "3.4.1"), await VersionsAsync());
+
+        // An archive of the sources has no history, and the results of a build are no sources.
+        Directory.Delete(Path.Combine(_feed.Directory, ".git"), recursive: true);
+        await WriteAsync("src/B/obj/Generated.cs", "built");
+        Assert.Equal((edited.Package, edited.Package), await VersionsAsync());
+    }
+
+    private async Task<(string Package, string Program)> VersionsAsync()
+    {
+        var properties = JsonNode.Parse(await _feed.DotnetAsync(
+            "msbuild", "src/A/A.proj", "-t:SetPackageVersion,SetProgramVersion",
+            $"-p:Version=3.4.0,ReleaseCommit={_release},ShowsItsVersion=true",
+            "-getProperty:PackageVersion,InformationalVersion"))!["Properties"]!;
+        return ((string)properties["PackageVersion"]!, (string)properties["InformationalVersion"]!);
+    }
+
+    private async Task<string> CommitAsync()
+    {
+        await GitAsync("add", "eng", "src");
+        await GitAsync("-c", "user.name=test", "-c", "user.email=test@example.invalid", "commit", "--no-gpg-sign", "-m", "Change");
+        return (await GitAsync("rev-parse", "HEAD")).Trim();
+    }
+
+    private Task<string> GitAsync(params string[] arguments) => _feed.RunAsync("git", arguments);
+
+    private Task WriteAsync(string file, string text)
+    {
+        var path = Path.Combine(_feed.Directory, file);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        return File.WriteAllTextAsync(path, text);
+    }
+}
