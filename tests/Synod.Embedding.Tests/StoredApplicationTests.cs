@@ -66,8 +66,10 @@ public sealed class StoredApplicationTests : IDisposable
             }
             for (var i = 0; i < options.StateMachines.Count; i++)
             {
-                options.StateMachines[i] =
-                    options.StateMachines[i] with { Snapshots = new() { EveryDecrees = 30, JournalPerSnapshotMin = 0 } };
+                options.StateMachines[i] = options.StateMachines[i] with
+                {
+                    Snapshots = new() { EveryDecrees = 30, JournalPerSnapshotMin = 0 },
+                };
             }
             // The addresses of the members are part of the cluster's identity.
             Enumerable.Range(1, 3).ToList().ForEach(member => options.Members[$"n{member}"] = $"http://127.181.9.{member}:2380");

@@ -55,13 +55,15 @@ public sealed class RecoveredNumberTests(ITestOutputHelper output)
             print(zk.exists("/lock").czxid - {session[0]}, old.client_id[0] == {session[1]})
             """));
 
-        async Task<long> NumberAsync(params string[] command) => long.Parse(await stores.RedisAsync(node, command), null);
+        async Task<long> NumberAsync(params string[] command) =>
+            long.Parse(await stores.RedisAsync(node, command), null);
 
         async Task<long> VersionAsync() =>
             long.Parse((await stores.RedisAsync(node, "getver", "text")).Split('\n').Single(line => line != "x"), null);
 
         async Task<long> RevisionOfAsync(string key) => (long)JsonNode.Parse(
-            (await RunningCommand.EtcdctlAsync(node.ClientUrl, "get", key, "-w", "json")).Output)!["kvs"]![0]!["mod_revision"]!;
+            (await RunningCommand.EtcdctlAsync(node.ClientUrl, "get", key, "-w", "json")).Output)!
+            ["kvs"]![0]!["mod_revision"]!;
 
         async Task<string> KazooAsync(string statements)
         {

@@ -13,7 +13,8 @@ public sealed class VersionTests : IDisposable
     [Fact]
     public async Task The_version_counts_commits_and_changes_with_every_source()
     {
-        await WriteAsync("eng/Version.targets", await File.ReadAllTextAsync(Path.Combine(SynodExecutable.Root, "eng/Version.targets")));
+        const string Targets = "eng/Version.targets";
+        await WriteAsync(Targets, await File.ReadAllTextAsync(Path.Combine(SynodExecutable.Root, Targets)));
         await WriteAsync("src/A/A.proj", """<Project><Import Project="../../eng/Version.targets" /></Project>""");
         await WriteAsync("src/B/Code.cs", "first");
         await GitAsync("init");
@@ -28,7 +29,8 @@ public sealed class VersionTests : IDisposable
         Assert.Equal("3.4.0-modified", edited.Program);
 
         await CommitAsync();
-        Assert.Equal((edited.Package.Replace("3.4.0.", "3.4.1.", StringComparison.Ordinal), "3.4.1"), await VersionsAsync());
+        Assert.Equal(
+            (edited.Package.Replace("3.4.0.", "3.4.1.", StringComparison.Ordinal), "3.4.1"), await VersionsAsync());
 
         // An archive of the sources has no history, and the results of a build are no sources.
         Directory.Delete(Path.Combine(_feed.Directory, ".git"), recursive: true);
@@ -48,7 +50,8 @@ public sealed class VersionTests : IDisposable
     private async Task<string> CommitAsync()
     {
         await GitAsync("add", "eng", "src");
-        await GitAsync("-c", "user.name=test", "-c", "user.email=test@example.invalid", "commit", "--no-gpg-sign", "-m", "Change");
+        await GitAsync(
+            "-c", "user.name=test", "-c", "user.email=test@example.invalid", "commit", "--no-gpg-sign", "-m", "Change");
         return (await GitAsync("rev-parse", "HEAD")).Trim();
     }
 

@@ -40,7 +40,8 @@ internal sealed record Store(
     ];
 
     private static Store TreeOf(AllStores clients) => new("tree",
-        async (node, name) => (await clients.KazooAsync(node, $"zk.create('/{name}')", connectSeconds: 5)).ExitCode == 0,
+        async (node, name) =>
+            (await clients.KazooAsync(node, $"zk.create('/{name}')", connectSeconds: 5)).ExitCode == 0,
         async (node, name) => (await clients.KazooAsync(node, $"zk.sync('/'); zk.get('/{name}')")).ExitCode == 0);
 
     /// <summary>Long enough to be stored in a chunk.</summary>

@@ -95,7 +95,8 @@ public sealed class StoredServerTests(ITestOutputHelper output)
         await RunAsync("backup", PathOf(Backup), "--endpoints", first.ClientUrl);
         await Task.WhenAll(cluster.Nodes.Take(2).Select(node => node.KillAsync()));
         Assert.EndsWith(
-            $" {format}", File.ReadLines(Path.Combine(first.DataDirectory, "identity")).First(), StringComparison.Ordinal);
+            $" {format}", File.ReadLines(Path.Combine(first.DataDirectory, "identity")).First(),
+            StringComparison.Ordinal);
         DirectoryArchive.Pack(cluster.TemporaryDirectory, archive);
 
         string PathOf(string name) => Path.Combine(cluster.TemporaryDirectory, name);

@@ -76,7 +76,7 @@ public class TransactionWorldTests
     public void A_mistake_of_the_host_is_found(HostMistake mistake, string property) =>
         Violates(property, Faulty with { Mistake = mistake, Read = 'b' });
 
-    /// <summary>The recovery begins at a first lock that is not chosen yet, and gets its answer after the commit.</summary>
+    /// <summary>The recovery begins at a first lock that is not chosen yet, and hears after the commit.</summary>
     [Fact]
     public void An_answer_covers_only_the_intents_that_were_found_before_its_question() => WorldAssert.IsViolated(
         new TransactionWorld(new("ab") { TimeoutsMax = 1, RecoveriesMax = 1, Mistake = HostMistake.ReusesAnswer }),

@@ -61,7 +61,7 @@ internal sealed class RecoveringNode(TransactionRegisters registers, Transaction
         Send(hasAsked: true);
     }
 
-    /// <summary>The step or its answer is lost. A step that happens later is like that of a second, slow node.</summary>
+    /// <summary>The step or its answer is lost. A step that happens later is like that of a slow node.</summary>
     public void TimeOut(int r)
     {
         (_sent[r], _replies[r]) = (0, 0);

@@ -101,8 +101,9 @@ internal sealed class TransactionRegisters
         for (var r = 0; r < Count; r++)
         {
             var (t, write) = (reader.ReadByte() - 1, reader.ReadOptionalValue());
+            write = write is { } bytes ? ValueOf(bytes.Span[0]) : default(Value?);
             States[r] = new TransactionState(
-                t < 0 ? null : new Intent(IdOf(t), PrimaryOf(t, r), write is { } w ? ValueOf(w.Span[0]) : default(Value?)),
+                t < 0 ? null : new Intent(IdOf(t), PrimaryOf(t, r), write),
                 Array.ConvertAll(reader.ReadBytes().ToArray(), static id => new CommitRecord(IdOf(id - 1), default)));
         }
     }

@@ -143,7 +143,8 @@ public sealed class TransactionWorld : IWorld
             foreach (var r in _registers.Used[t])
             {
                 var (sent, late, mayBeSeen) = _steps[t, r];
-                var waits = _coordinators[t].Phase == CoordinatorPhase.Waiting && _registers.States[r].Obstacle is not null;
+                var waits = _coordinators[t].Phase == CoordinatorPhase.Waiting
+                    && _registers.States[r].Obstacle is not null;
                 Add(Deliver, 0, t, r, sent != 0 && !waits);
                 Add(TimeOut, 0, t, r, sent != 0 && late == 0 && mayTimeOut);
                 Add(DeliverLate, 0, t, r, late != 0);
@@ -268,7 +269,7 @@ public sealed class TransactionWorld : IWorld
         }
     }
 
-    /// <summary>A write that is not applied yet needs its intent, and the record and list that let any node apply it.</summary>
+    /// <summary>A write that is not applied yet needs its intent, and the record and list that name it.</summary>
     private bool IsAtomic(int t)
     {
         var (states, used, id) = (_registers.States, _registers.Used[t], IdOf(t));

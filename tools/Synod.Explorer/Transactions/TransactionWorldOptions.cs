@@ -19,7 +19,7 @@ public enum HostMistake
     /// <summary>A recovery gets none of the keys in a commit record, so it forgets the record too early.</summary>
     IgnoresKeys,
 
-    /// <summary>A recovery asks the primary only once, and uses that answer for the intents that it finds later.</summary>
+    /// <summary>A recovery asks the primary only once, and uses that answer for intents that it finds later.</summary>
     ReusesAnswer,
 
     /// <summary>A read returns the content although a staged write is in doubt.</summary>
