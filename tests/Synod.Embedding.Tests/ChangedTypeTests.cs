@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Synod.Contracts;
@@ -25,6 +26,18 @@ public sealed partial class ChangedTypeTests
 
     [Flags]
     internal enum OtherRights { Read = 1, Delete = 2, Write = 4 }
+
+    [Flags]
+    internal enum Access { None = 0, Read = 1, Write = 2, All = Read | Write }
+
+    [Flags]
+    internal enum MoreAccess { None = 0, Read = 1, Write = 2, Delete = 4, All = Read | Write | Delete }
+
+    internal enum Level { Low, Highest = 1, Medium = Highest }
+
+    internal enum MoreLevels { Low, Medium, High, Highest = High }
+
+    internal enum SwappedLevels { Medium, Low, Highest = Low }
 
     private State View => (State)_replica.ViewOf(_replica.Rows);
 
@@ -115,6 +128,84 @@ public sealed partial class ChangedTypeTests
     }
 
     [Fact]
+    public void A_new_flag_may_join_a_combination()
+    {
+        Assert.Equal(MoreAccess.Read | MoreAccess.Write, After<Access, MoreAccess>(Access.All));
+        Assert.Equal(Access.All, After<MoreAccess, Access>(MoreAccess.Read | MoreAccess.Write));
+        Assert.Throws<StateFormatException>(() => After<MoreAccess, Access>(MoreAccess.All));
+    }
+
+    [Fact]
+    public void A_second_name_may_move_to_a_new_member()
+    {
+        Assert.Equal(MoreLevels.Medium, After<Level, MoreLevels>(Level.Medium));
+        Assert.Throws<StateFormatException>(() => View.Of<SwappedLevels>()["a"]);
+        Assert.Equal(Level.Medium, After<MoreLevels, Level>(MoreLevels.Medium));
+    }
+
+    [Fact]
+    public void The_version_before_a_rename_works_with_a_table_that_the_later_one_has_begun()
+    {
+        Assert.Equal(Status.Paid, After<Box<Renamed>, Box<Status>>(new(Renamed.Settled)).Value);
+        Change(s => s.Of<Box<Status>>()["b"] = new(Status.New));
+    }
+
+    [Fact]
+    public void A_renamed_member_stays_a_key()
+    {
+        Assert.Equal(1, Released<Dictionary<Renamed, int>>("""{"Paid":1}""")[Renamed.Settled]);
+        Assert.Equal(1, Released<Dictionary<Renamed, int>>("""{"Settled":1}""")[Renamed.Settled]);
+        Refused<Dictionary<Renamed, int>>("""{"Paid":1,"Settled":2}""", "key");
+    }
+
+    [Fact]
+    public void An_upgrade_can_set_the_numbers_with_the_serializer()
+    {
+        static JsonNode Convert(JsonNode box) => JsonSerializer.SerializeToNode(
+            new Box<Inserted>(Enum.Parse<Inserted>(box.Deserialize<Box<Status>>()!.Value.ToString())))!;
+        Change(s => s.Of<Box<Status>>()["a"] = new(Status.Paid));
+        Assert.Equal(Inserted.Paid, View.Of<Box<Inserted>>(Convert)["a"].Value);
+        Assert.Throws<StateFormatException>(() => View.Of<Box<Inserted>>(box => box.DeepClone())["a"]);
+    }
+
+    [Fact]
+    public void A_number_that_an_upgrade_sets_keeps_its_name_in_later_versions()
+    {
+        static JsonNode Pay(JsonNode box) => new JsonObject { ["Value"] = 1 };
+        Store(new("rows", "a"), new("{}"u8.ToArray(), 0));
+        Change(s => s.Of<Box<Status>>(Pay)["b"] = new(Status.New));
+        Assert.Equal(Status.Paid, View.Of<Box<Status>>(Pay)["a"].Value);
+        Assert.Throws<StateFormatException>(() => View.Of<Box<Inserted>>(Pay)["a"]);
+        Assert.Throws<StateFormatException>(() => View.Of<Box<Inserted>>(Pay, box => box)["a"]);
+    }
+
+    [Fact]
+    public void Collections_of_numbers_in_quotes_are_read()
+    {
+        Assert.Equal([7], After<Quoted, Quoted>(new([7], new() { [1] = 2 })).Ids);
+        Assert.Equal([7], Released<Quoted>("""{"Sums":{"1":"2"},"Ids":["7"]}""").Ids);
+    }
+
+    [Fact]
+    public void A_null_that_JSON_omits_is_not_replaced_by_the_initializer()
+    {
+        Assert.Equal("EUR", Released<Omitting>("{}").Currency);
+        Assert.Null(After<Omitting, Omitting>(new() { Currency = null! }).Currency);
+    }
+
+    [Fact]
+    public void A_calculated_property_sees_the_initializer_of_a_new_one() =>
+        Assert.Equal(3, Released<Calculating>("{}").Letters);
+
+    [Fact]
+    public void Rows_of_the_present_type_cost_little_more_than_their_JSON()
+    {
+        Assert.InRange(CostOf(new Box<List<double>>([.. Enumerable.Range(0, 100).Select(i => i / 3.0)])), 0, 4);
+        Assert.InRange(CostOf(new Box<List<Priced>>([.. Enumerable.Repeat(new Priced("pen"), 20)])), 0, 4);
+        Assert.InRange(CostOf(new Box<ConsoleKey>(ConsoleKey.A)), 0, 20);
+    }
+
+    [Fact]
     public void A_kept_answer_has_its_meaning_or_fails()
     {
         Assert.Equal(Status.Paid, Run(new Ask<Status>(), "id"));
@@ -132,6 +223,22 @@ public sealed partial class ChangedTypeTests
     {
         Store(new("rows", "a"), new(Encoding.UTF8.GetBytes(json), 0));
         return View.Of<T>()["a"];
+    }
+
+    /// <summary>The memory that a read allocates, as a multiple of that for the serializer alone.</summary>
+    private double CostOf<T>(T value)
+        where T : notnull
+    {
+        After<T, T>(value);
+        var (table, json) = (View.Of<T>(), _replica.Rows.Find(new("rows", "a"))!.Json);
+        return (double)BytesOf(() => table["a"]) / BytesOf(() => _replica.Json.Read(json, typeof(T)));
+
+        static long BytesOf(Func<object?> read)
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            read();
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
     }
 
     private void Refused<T>(string json, string reason)
@@ -223,6 +330,22 @@ public sealed partial class ChangedTypeTests
     internal sealed record OtherDefault(
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Count = 1);
 
+    [JsonNumberHandling(JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowReadingFromString)]
+    internal sealed record Quoted(HashSet<long> Ids, Dictionary<int, long> Sums);
+
+    internal sealed record Omitting
+    {
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string Currency { get; init; } = "EUR";
+    }
+
+    internal sealed record Calculating
+    {
+        public string Currency { get; init; } = "EUR";
+
+        public int Letters => Currency.Length;
+    }
+
     internal sealed class LostSetter
     {
         public int Count { get; }
@@ -252,6 +375,17 @@ public sealed partial class ChangedTypeTests
     [JsonSerializable(typeof(Tree<Inserted>))]
     [JsonSerializable(typeof(Rights))]
     [JsonSerializable(typeof(OtherRights))]
+    [JsonSerializable(typeof(Access))]
+    [JsonSerializable(typeof(MoreAccess))]
+    [JsonSerializable(typeof(Level))]
+    [JsonSerializable(typeof(MoreLevels))]
+    [JsonSerializable(typeof(SwappedLevels))]
+    [JsonSerializable(typeof(Quoted))]
+    [JsonSerializable(typeof(Omitting))]
+    [JsonSerializable(typeof(Calculating))]
+    [JsonSerializable(typeof(Box<List<double>>))]
+    [JsonSerializable(typeof(Box<ConsoleKey>))]
+    [JsonSerializable(typeof(Dictionary<Renamed, int>))]
     [JsonSerializable(typeof(Shape))]
     [JsonSerializable(typeof(Sparse))]
     [JsonSerializable(typeof(OtherDefault))]

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json.Nodes;
 
@@ -7,7 +9,7 @@ namespace Synod.Contracts.Typed;
 /// <summary>
 /// Keeps the names that the numbers of enums have in a table, so that a changed enum cannot give them another meaning.
 /// The names are rows of their own, because instances of the release 0.2.0 read only numbers in the application's rows.
-/// Each path and number of upgrades has one row, such as <c>{"0":"New","1":"Paid"}</c>. It only grows.
+/// Each path and number of upgrades has one row, such as <c>{"0":"New","1":"Paid|Settled"}</c>. It only grows.
 /// </summary>
 /// <param name="find">Reads a row, so that the command depends on it.</param>
 internal sealed class EnumNames(Func<RowKey, Row?> find)
@@ -15,64 +17,74 @@ internal sealed class EnumNames(Func<RowKey, Row?> find)
     private const string Remedy = "Keep the numbers and names of its members, and add new ones at the end. To rename "
         + "one, keep the old name as a second one. Otherwise add an upgrade that sets the new numbers.";
 
-    private readonly SortedDictionary<RowKey, JsonObject> _names = [];
-    private readonly SortedSet<RowKey> _changed = [];
+    private static readonly Row s_none = new("{}"u8.ToArray(), 0);
+    private static readonly ConditionalWeakTable<byte[], Parsed> s_parsed = [];
 
-    public IEnumerable<(RowKey Key, Row? Row)> Changes =>
-        _changed.Select(key => (key, (Row?)new Row(Encoding.UTF8.GetBytes(_names[key].ToJsonString()), 0)));
+    private readonly SortedDictionary<RowKey, Row> _changed = [];
 
-    /// <summary>Checks that the values of a row still have their names.</summary>
-    /// <exception cref="StateFormatException">One has another name, or none.</exception>
-    public void Check(RowKey row, uint upgrades, List<StoredEnum> values)
+    public IEnumerable<(RowKey Key, Row? Row)> Changes => _changed.Select(static each => (each.Key, (Row?)each.Value));
+
+    /// <summary>Checks that a value of a row still has its name. The threads of a read can call it together.</summary>
+    /// <exception cref="StateFormatException">It has another name, or none.</exception>
+    public void Check(RowKey row, StoredEnum value)
     {
-        foreach (var value in values)
+        var (stored, members) = (NamesAt(KeyOf(row, value)).Names, EnumMembers.Of(value.Type));
+        foreach (var number in members.PartsOf(value.Number))
         {
-            foreach (var (number, name) in Read(NamesAt(KeyOf(row, upgrades, value))))
+            if (stored.TryGetValue(number, out var names) && !members.Agrees(number, names))
             {
-                if (value.Has(number) && !value.Members().Contains((number, name)))
-                {
-                    throw new StateFormatException(
-                        $"{row} has {name} at {value.Path}, but that is not {number} in {value.Type.Name}. Either a "
-                        + $"newer version of the application has written it, or the enum has changed. {Remedy}");
-                }
+                throw new StateFormatException(
+                    $"{row} has {names[0]} at {value.Path}, but that is not {number} in {value.Type.Name}. Either a "
+                    + $"newer version of the application has written it, or the enum has changed. {Remedy}");
             }
         }
     }
 
-    /// <summary>Stores the names of all members of the enums, so the rows of earlier releases are protected.</summary>
+    /// <summary>Stores the names of all members of the enum, so the rows of earlier releases are protected.</summary>
     /// <exception cref="StateFormatException">A number already has another name.</exception>
-    public void Add(RowKey row, uint upgrades, List<StoredEnum> values)
+    public void Add(RowKey row, StoredEnum value)
     {
-        foreach (var value in values.DistinctBy(static value => value.Path))
+        var key = KeyOf(row, value);
+        var (stored, members) = (NamesAt(key), EnumMembers.Of(value.Type));
+        if (stored.CompleteFor.ContainsKey(members))
         {
-            var key = KeyOf(row, upgrades, value);
-            var names = NamesAt(key);
-            foreach (var member in value.Members().GroupBy(static m => m.Number, static m => m.Name))
+            return;
+        }
+        SortedDictionary<Int128, string[]> all = new(stored.Names);
+        foreach (var (number, names) in members.Names)
+        {
+            if (!all.TryAdd(number, names) && !members.Agrees(number, all[number]))
             {
-                var number = member.Key.ToString(CultureInfo.InvariantCulture);
-                if ((string?)names[number] is not { } stored)
-                {
-                    names[number] = member.First();
-                    _changed.Add(key);
-                }
-                else if (!member.Contains(stored))
-                {
-                    throw new StateFormatException(
-                        $"{row} cannot be used, because {number} at {value.Path} is stored for {stored}, but is "
-                        + $"{member.First()} in {value.Type.Name}. {Remedy}");
-                }
+                throw new StateFormatException(
+                    $"{row} cannot be used, because {number} at {value.Path} is stored for {all[number][0]}, but is "
+                    + $"{names[0]} in {value.Type.Name}. {Remedy}");
             }
         }
+        if (all.Count == stored.Names.Count)
+        {
+            stored.CompleteFor[members] = true;
+            return;
+        }
+        var json = new JsonObject(all.Select(static each => KeyValuePair.Create<string, JsonNode?>(
+            each.Key.ToString(CultureInfo.InvariantCulture), string.Join(EnumMembers.Separator, each.Value))));
+        _changed[key] = new Row(Encoding.UTF8.GetBytes(json.ToJsonString()), 0);
     }
 
-    private static IEnumerable<(Int128 Number, string Name)> Read(JsonObject names) =>
-        names.Select(static each => (Int128.Parse(each.Key, CultureInfo.InvariantCulture), (string)each.Value!));
-
-    private static RowKey KeyOf(RowKey row, uint upgrades, StoredEnum value) => new(
+    private static RowKey KeyOf(RowKey row, StoredEnum value) => new(
         row.Table == RowKey.Cells ? $"{RowKey.Enums}{row.Table}/{row.Key}" : RowKey.Enums + row.Table,
-        string.Create(CultureInfo.InvariantCulture, $"{upgrades}{value.Path}"));
+        string.Create(CultureInfo.InvariantCulture, $"{value.Upgrades}{value.Path}"));
 
-    private JsonObject NamesAt(RowKey key) => _names.TryGetValue(key, out var names)
-        ? names
-        : _names[key] = find(key) is { } row ? JsonNode.Parse(row.Json)!.AsObject() : [];
+    private Parsed NamesAt(RowKey key) =>
+        s_parsed.GetValue((_changed.GetValueOrDefault(key) ?? find(key) ?? s_none).Json, static json => new(json));
+
+    /// <summary>A row of names. It is parsed once, because each read of the table needs it.</summary>
+    private sealed class Parsed(byte[] json)
+    {
+        public Dictionary<Int128, string[]> Names { get; } = JsonNode.Parse(json)!.AsObject().ToDictionary(
+            static each => Int128.Parse(each.Key, CultureInfo.InvariantCulture),
+            static each => ((string)each.Value!).Split(EnumMembers.Separator));
+
+        /// <summary>The enums of which it has all members.</summary>
+        public ConcurrentDictionary<EnumMembers, bool> CompleteFor { get; } = [];
+    }
 }

@@ -17,11 +17,17 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
 {
     private JsonPlace? Outer { get; init; }
 
-    /// <summary>Lists the parts of a value, inner ones first, except those of exact types.</summary>
-    public static List<JsonPlace> AllOf(JsonNode? value, JsonTypeInfo contract)
+    /// <summary>Whether its property has a format for numbers, which its own contract cannot read.</summary>
+    public bool HasOwnNumbers { get; private init; }
+
+    /// <summary>Lists the parts of a value, inner ones first. It skips the types that are not wanted.</summary>
+    public static List<JsonPlace> AllOf(JsonNode? value, JsonTypeInfo contract, Func<Type, bool> isWanted)
     {
         List<JsonPlace> all = [];
-        Add(all, value, contract.Type, contract.Options, "$", null);
+        if (value is not null && isWanted(contract.Type))
+        {
+            Add(all, new(value, contract.Type, "$", false), contract.Options, isWanted, null);
+        }
         return all;
     }
 
@@ -47,10 +53,10 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
         converter is null || converter.GetType().Assembly == typeof(JsonConverter).Assembly;
 
     private static void Add(
-        List<JsonPlace> all, JsonNode? node, Type type, JsonSerializerOptions options, string path, JsonPlace? outer)
+        List<JsonPlace> all, Part part, JsonSerializerOptions options, Func<Type, bool> isWanted, JsonPlace? outer)
     {
-        type = Nullable.GetUnderlyingType(type) ?? type;
-        if (node is null || IsExact(type) || !options.TryGetTypeInfo(type, out var declared)
+        var (node, type, path, hasOwnNumbers) = part;
+        if (node is null || !options.TryGetTypeInfo(Nullable.GetUnderlyingType(type) ?? type, out var declared)
             || !IsBuiltIn(declared.Converter))
         {
             return;
@@ -67,25 +73,28 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
         {
             path = same.Contract.Type == contract.Type ? same.Path : path;
         }
-        var place = new JsonPlace(node, declared, contract, path) { Outer = outer };
-        foreach (var (inner, innerType, innerPath) in place.Parts())
+        var place = new JsonPlace(node, declared, contract, path) { Outer = outer, HasOwnNumbers = hasOwnNumbers };
+        foreach (var inner in place.Parts(isWanted))
         {
-            Add(all, inner, innerType, options, innerPath, place);
+            Add(all, inner, options, isWanted, place);
         }
         all.Add(place);
     }
 
-    private IEnumerable<(JsonNode? Node, Type Type, string Path)> Parts()
+    private IEnumerable<Part> Parts(Func<Type, bool> isWanted)
     {
         if (Contract.Kind == JsonTypeInfoKind.Object && Node is JsonObject)
         {
             return from property in Contract.Properties
+                   where isWanted(property.PropertyType)
                    where !property.IsExtensionData && IsRead(property, Contract) && IsBuiltIn(property.CustomConverter)
                    let name = StoredNameOf(property)
                    where name is not null
-                   select (Node[name], property.PropertyType, $"{Path}.{name}");
+                   select new Part(
+                       Node[name], property.PropertyType, $"{Path}.{name}",
+                       (property.NumberHandling ?? Contract.NumberHandling) is not null);
         }
-        if (Contract.ElementType is not { } element || IsExact(element))
+        if (Contract.ElementType is not { } element || !isWanted(element))
         {
             return [];
         }
@@ -96,6 +105,8 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
             (JsonTypeInfoKind.Enumerable, JsonObject described) => described["$values"] as JsonArray,
             _ => Node as JsonArray,
         };
-        return (items ?? []).Select(item => (item, element, path));
+        return (items ?? []).Select(item => new Part(item, element, path, HasOwnNumbers));
     }
+
+    private readonly record struct Part(JsonNode? Node, Type Type, string Path, bool HasOwnNumbers);
 }

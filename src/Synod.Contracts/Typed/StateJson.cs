@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
@@ -33,7 +32,10 @@ internal sealed partial class StateJson
             RespectRequiredConstructorParameters = true,
             Converters = { new ExactText() },
         };
+        Stored = new StoredJson(this, context, _options);
     }
+
+    public StoredJson Stored { get; }
 
     public static StateJson Of(JsonSerializerContext context) => s_known.GetValue(context, static c => new(c));
 
@@ -43,6 +45,13 @@ internal sealed partial class StateJson
     public static bool Stores(JsonPropertyInfo property, FieldInfo field) => NameOf(field).TrimStart('_').Equals(
         ((property.AttributeProvider as MemberInfo)?.Name ?? property.Name).TrimStart('_'),
         StringComparison.OrdinalIgnoreCase);
+
+    public static StateFormatException Unreadable(Type type, string what, string remedy, Exception cause) =>
+        new($"{type.Name} cannot be read from {what}: {cause.Message}{remedy}", cause);
+
+    public JsonTypeInfo ContractOf(Type type) => _options.TryGetTypeInfo(type, out var contract)
+        ? contract
+        : throw new StateFormatException($"Add [JsonSerializable(typeof({type.Name}))] to {_context}.");
 
     public byte[] Write(object? value, Type type)
     {
@@ -68,32 +77,6 @@ internal sealed partial class StateJson
         }
     }
 
-    /// <summary>Reads a value that another version of the type may have written.</summary>
-    /// <returns>The value, and its enums. The caller checks that these still have their names.</returns>
-    public (object? Value, List<StoredEnum> Enums) ReadStored(
-        byte[] json, Type type, string what, string remedy, params Func<JsonNode, JsonNode>[] upgrades)
-    {
-        if (upgrades.Length == 0 && JsonPlace.IsExact(type))
-        {
-            return (Read(json, type, what, remedy), []);
-        }
-        var node = upgrades.Aggregate(Parse(json), static (value, upgrade) => upgrade(value!));
-        var places = JsonPlace.AllOf(node, ContractOf(type));
-        try
-        {
-            var isChanged = places.Count(TypeChanges.Adapt) > 0 || upgrades.Length > 0;
-            json = isChanged ? Encoding.UTF8.GetBytes(node!.ToJsonString()) : json;
-        }
-        catch (Exception e) when (e is JsonException or NotSupportedException or ArgumentException)
-        {
-            throw Unreadable(type, what, remedy, e);
-        }
-        return (Read(json, type, what, remedy), StoredEnum.AllOf(places));
-    }
-
-    public List<StoredEnum> EnumsOf(byte[] json, Type type) =>
-        JsonPlace.IsExact(type) ? [] : StoredEnum.AllOf(JsonPlace.AllOf(Parse(json), ContractOf(type)));
-
     /// <summary>Returns the JSON if a value that is read from it has the same content.</summary>
     public byte[] Verified(byte[] json, Type type)
     {
@@ -107,9 +90,6 @@ internal sealed partial class StateJson
             $"{type.Name} changes at {FirstDifference(written, read)} when it is written as JSON and read. Give that "
             + "property a public setter or a constructor parameter. A Stack is read in reverse; use a List.");
     }
-
-    private static StateFormatException Unreadable(Type type, string what, string remedy, Exception cause) =>
-        new($"{type.Name} cannot be read from {what}: {cause.Message}{remedy}", cause);
 
     private static string FirstDifference(JsonNode? written, JsonNode? read) =>
         written is JsonObject before && read is JsonObject after
@@ -206,12 +186,6 @@ internal sealed partial class StateJson
         comparer.Name is "ComparisonComparer`1" or "DelegateEqualityComparer`1";
 
     private static bool IsOfRuntime(Type type) => type.IsArray || type.Namespace?.Split('.')[0] == nameof(System);
-
-    private JsonNode? Parse(byte[] json) => JsonNode.Parse(json, null, new() { MaxDepth = _options.MaxDepth });
-
-    private JsonTypeInfo ContractOf(Type type) => _options.TryGetTypeInfo(type, out var contract)
-        ? contract
-        : throw new StateFormatException($"Add [JsonSerializable(typeof({type.Name}))] to {_context}.");
 
     /// <summary>The usual converter writes U+FFFD for half a surrogate pair, so different keys become equal.</summary>
     private sealed class ExactText : JsonConverter<string>

@@ -38,10 +38,10 @@ internal sealed class StoredCommand<TState>
     /// <summary>The row that keeps the answer for a retry.</summary>
     public Row RowOf(object? answer)
     {
-        var written = _json.Verified(_json.Write(answer, AnswerType), AnswerType);
+        var written = _json.Stored.Verified(answer, _json.Write(answer, AnswerType), AnswerType);
         byte[] record = [0, 0, 0, 0, .. written];
         BinaryPrimitives.WriteUInt32LittleEndian(record, Checksum);
-        return new Row(record, ChecksumWith(_json.EnumsOf(written, AnswerType)));
+        return new Row(record, ChecksumWith(_json.Stored.EnumsOf(written, AnswerType, 0)));
     }
 
     /// <exception cref="InvalidOperationException">The row belongs to another command.</exception>
@@ -56,13 +56,13 @@ internal sealed class StoredCommand<TState>
                 + "application may have carried out this one.");
         }
         var what = $"the answer to the request id {RequestId}";
-        var (answer, enums) = _json.ReadStored(kept.Json[sizeof(uint)..], AnswerType, what, Remedy);
+        var (answer, enums) = _json.Stored.Read(new(kept.Json[sizeof(uint)..], 0), AnswerType, [], what, Remedy);
         return kept.Upgrades == 0 || kept.Upgrades == ChecksumWith(enums) ? answer : throw new StateFormatException(
             $"{AnswerType.Name} cannot be read from {what}: an enum in it or in {_type.Name} has changed.{Remedy}");
     }
 
     private uint ChecksumWith(List<StoredEnum> answer) =>
-        StoredEnum.ChecksumOf(answer.Concat(_json.EnumsOf(_bytes, _type)));
+        StoredEnum.ChecksumOf(answer.Concat(_json.Stored.EnumsOf(_bytes, _type, 0)));
 
     private static bool IsAsync(Type type) =>
         type.Namespace == "System.Threading.Tasks" || type.IsDefined(typeof(AsyncMethodBuilderAttribute), false);

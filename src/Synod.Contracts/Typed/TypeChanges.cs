@@ -15,6 +15,9 @@ namespace Synod.Contracts.Typed;
 /// </summary>
 internal static class TypeChanges
 {
+    /// <summary>What reflection says of each property. It is slow, and all old rows of a table need it.</summary>
+    private static readonly ConditionalWeakTable<JsonPropertyInfo, Declaration> s_declarations = [];
+
     /// <summary>Checks one part of a stored value, and adds the initial values of new properties to it.</summary>
     /// <returns>Whether the part was changed.</returns>
     /// <exception cref="JsonException">The type would read another value.</exception>
@@ -26,6 +29,7 @@ internal static class TypeChanges
                 CheckScalar(place, value);
                 return false;
             case var _ when HasReferences(place):
+            case (not JsonTypeInfoKind.Object, _) when place.HasOwnNumbers:
                 return false;
             case (JsonTypeInfoKind.Enumerable, JsonArray items):
                 CheckCount(place, items);
@@ -42,6 +46,11 @@ internal static class TypeChanges
                 return false;
         }
     }
+
+    /// <summary>Whether JSON omits a null of the property, although its absence reads as its initializer.</summary>
+    public static bool HidesNull(JsonPropertyInfo property) =>
+        property is { Get: not null, IsGetNullable: false, AssociatedParameter.IsMemberInitializer: true }
+        && !property.PropertyType.IsValueType && OmitsNull(DeclarationOf(property).Condition);
 
     /// <summary>A part that refers to another one cannot be read alone.</summary>
     private static bool HasReferences(JsonPlace place) =>
@@ -79,11 +88,12 @@ internal static class TypeChanges
         }
     }
 
-    /// <summary>The text of a local time depends on the machine, so it may differ.</summary>
+    /// <summary>The text of a local time depends on the machine, and an enum can have second names.</summary>
     private static void CheckKeys(JsonPlace place, JsonObject entries)
     {
         var type = place.Contract.KeyType!;
         if (type != typeof(string) && type != typeof(DateTime) && Rewrite(place) is JsonObject read
+            && (!type.IsEnum || read.Count < entries.Count)
             && entries.FirstOrDefault(entry => !read.ContainsKey(entry.Key)).Key is { } lost)
         {
             throw new JsonException($"{place.Path} has the key {lost}, which a {type.Name} would change.");
@@ -97,7 +107,7 @@ internal static class TypeChanges
         foreach (var property in place.Contract.Properties)
         {
             if (property is not { Get: { } get, IsExtensionData: false } || place.StoredNameOf(property) is not null
-                || !(JsonPlace.IsRead(property, place.Contract) || HasField(property)))
+                || !(JsonPlace.IsRead(property, place.Contract) || DeclarationOf(property).HasField))
             {
                 continue;
             }
@@ -131,14 +141,13 @@ internal static class TypeChanges
     }
 
     /// <summary>Whether a writer with this type omits null or 0. An absent property then has that value.</summary>
-    private static bool MayBeOmitted(JsonPropertyInfo property)
-    {
-        var condition = property.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: false)
-            is [JsonIgnoreAttribute own] ? own.Condition : property.Options.DefaultIgnoreCondition;
-        return property.IsGetNullable
-            ? condition is JsonIgnoreCondition.WhenWritingDefault or JsonIgnoreCondition.WhenWritingNull
-            : condition is JsonIgnoreCondition.WhenWritingDefault && property.PropertyType.IsValueType;
-    }
+    private static bool MayBeOmitted(JsonPropertyInfo property) => property.IsGetNullable
+        ? OmitsNull(DeclarationOf(property).Condition)
+        : DeclarationOf(property).Condition is JsonIgnoreCondition.WhenWritingDefault
+            && property.PropertyType.IsValueType;
+
+    private static bool OmitsNull(JsonIgnoreCondition condition) =>
+        condition is JsonIgnoreCondition.WhenWritingDefault or JsonIgnoreCondition.WhenWritingNull;
 
     /// <summary>An object as its constructor leaves it.</summary>
     private static object Create(JsonPlace place)
@@ -171,7 +180,7 @@ internal static class TypeChanges
         foreach (var property in place.Contract.Properties)
         {
             if (property.Get is not null && !JsonPlace.IsRead(property, place.Contract)
-                && place.StoredNameOf(property) is { } name && HasField(property)
+                && place.StoredNameOf(property) is { } name && DeclarationOf(property).HasField
                 && !JsonNode.DeepEquals(members[name], (read ??= Rewrite(place))![property.Name]))
             {
                 throw new JsonException($"{place.Path}.{name} has no public setter for its stored value.");
@@ -179,7 +188,13 @@ internal static class TypeChanges
         }
     }
 
+    private static Declaration DeclarationOf(JsonPropertyInfo property) => s_declarations.GetValue(property, Reflect);
+
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = StateJson.TrimmedMembers)]
-    private static bool HasField(JsonPropertyInfo property) => property.DeclaringType
-        .GetFields(StateJson.DeclaredFields).Any(field => StateJson.Stores(property, field));
+    private static Declaration Reflect(JsonPropertyInfo property) => new(
+        property.DeclaringType.GetFields(StateJson.DeclaredFields).Any(field => StateJson.Stores(property, field)),
+        property.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: false)
+            is [JsonIgnoreAttribute own] ? own.Condition : property.Options.DefaultIgnoreCondition);
+
+    private sealed record Declaration(bool HasField, JsonIgnoreCondition Condition);
 }

@@ -99,8 +99,8 @@ internal sealed class UnitOfWork(Rows rows, StateJson json, bool isReadOnly)
             }
             else if (json.Write(held.Value, held.Type) is var bytes && !bytes.AsSpan().SequenceEqual(held.Before))
             {
-                var row = new Row(json.Verified(bytes, held.Type), (uint)held.Upgrades);
-                Enums.Add(key, row.Upgrades, json.EnumsOf(bytes, held.Type));
+                var row = new Row(json.Stored.Verified(held.Value, bytes, held.Type), (uint)held.Upgrades);
+                json.Stored.EnumsOf(bytes, held.Type, row.Upgrades).ForEach(value => Enums.Add(key, value));
                 yield return (key, row);
             }
         }
@@ -126,15 +126,16 @@ internal sealed class UnitOfWork(Rows rows, StateJson json, bool isReadOnly)
 
     private object Read(RowKey key, Row row, Type type, Func<JsonNode, JsonNode>[] upgrades)
     {
-        var (value, enums) = json.ReadStored(
-            row.Json, type, key.ToString(),
-            " Either a newer version of the application has written it, or the changed type needs an upgrade.",
-            upgrades[(int)row.Upgrades..]);
-        // The threads of a read share this object, so each check has its own names.
-        (isReadOnly ? new EnumNames(Depend) : Enums).Check(key, row.Upgrades, enums);
-        if (!isReadOnly && row.Upgrades == upgrades.Length)
+        var (value, enums) = json.Stored.Read(
+            row, type, upgrades, key.ToString(),
+            " Either a newer version of the application has written it, or the changed type needs an upgrade.");
+        foreach (var each in enums)
         {
-            Enums.Add(key, row.Upgrades, enums);
+            Enums.Check(key, each);
+            if (!isReadOnly && each.Upgrades == upgrades.Length)
+            {
+                Enums.Add(key, each);
+            }
         }
         return value!;
     }

@@ -1,0 +1,103 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>The JSON of rows and kept answers, which another version of their type may have written.</summary>
+internal sealed class StoredJson(StateJson plain, JsonSerializerContext context, JsonSerializerOptions options)
+{
+    private readonly ConcurrentDictionary<Type, bool> _hasEnums = [];
+
+    /// <summary>They also write the nulls for which <see cref="TypeChanges.HidesNull"/> is true.</summary>
+    private readonly JsonSerializerOptions _withNulls =
+        new(options) { TypeInfoResolver = options.TypeInfoResolver!.WithAddedModifier(ShowNulls) };
+
+    /// <returns>The value, and its enums. The caller checks that these still have their names.</returns>
+    /// <exception cref="StateFormatException">The type would read another value than the stored one.</exception>
+    public (object? Value, List<StoredEnum> Enums) Read(
+        Row row, Type type, Func<JsonNode, JsonNode>[] upgrades, string what, string remedy)
+    {
+        var isPresent = row.Upgrades == upgrades.Length;
+        if (isPresent && JsonPlace.IsExact(type))
+        {
+            return (plain.Read(row.Json, type, what, remedy), []);
+        }
+        if (isPresent && TryReadUnchanged(row.Json, type, out var unchanged))
+        {
+            return (unchanged, EnumsOf(row.Json, type, row.Upgrades));
+        }
+        var upgraded = new UpgradedJson(Parse(row.Json), row.Upgrades, upgrades, HasEnums(type));
+        var places = JsonPlace.AllOf(upgraded.Node, plain.ContractOf(type), static each => !JsonPlace.IsExact(each));
+        byte[] json;
+        try
+        {
+            var isChanged = places.Count(TypeChanges.Adapt) > 0 || !isPresent;
+            json = isChanged ? Encoding.UTF8.GetBytes(upgraded.Node!.ToJsonString()) : row.Json;
+        }
+        catch (Exception e) when (e is JsonException or NotSupportedException or ArgumentException)
+        {
+            throw StateJson.Unreadable(type, what, remedy, e);
+        }
+        return (plain.Read(json, type, what, remedy), StoredEnum.AllOf(places, upgraded.UpgradesOf));
+    }
+
+    /// <summary>Returns the JSON to store. It has an omitted null if an initializer would replace that.</summary>
+    /// <exception cref="StateFormatException">The value does not survive JSON.</exception>
+    public byte[] Verified(object? value, byte[] json, Type type)
+    {
+        plain.Verified(json, type);
+        var withNulls = WriteWithNulls(value, type);
+        return withNulls.Length == json.Length || json.AsSpan().SequenceEqual(
+            plain.Write(Read(new(json, 0), type, [], "its own JSON", "").Value, type)) ? json : withNulls;
+    }
+
+    public List<StoredEnum> EnumsOf(byte[] json, Type type, uint upgrades) => HasEnums(type)
+        ? StoredEnum.AllOf(JsonPlace.AllOf(Parse(json), plain.ContractOf(type), HasEnums), _ => upgrades)
+        : [];
+
+    private static void ShowNulls(JsonTypeInfo contract)
+    {
+        foreach (var property in contract.Properties.Where(TypeChanges.HidesNull))
+        {
+            property.ShouldSerialize = static (_, _) => true;
+        }
+    }
+
+    /// <summary>A value that gives the stored JSON again has lost nothing. This saves the slow comparison.</summary>
+    private bool TryReadUnchanged(byte[] json, Type type, out object? value)
+    {
+        try
+        {
+            value = plain.Read(json, type);
+            return WriteWithNulls(value, type).AsSpan().SequenceEqual(json);
+        }
+#pragma warning disable CA1031 // An accessor can fail at an absent property. The comparison adds it, or throws.
+        catch (Exception)
+#pragma warning restore CA1031
+        {
+            value = null;
+            return false;
+        }
+    }
+
+    private byte[] WriteWithNulls(object? value, Type type) =>
+        JsonSerializer.SerializeToUtf8Bytes(value, _withNulls.GetTypeInfo(type));
+
+    private bool HasEnums(Type type) => _hasEnums.GetOrAdd(type, static (each, self) => self.FindsEnum(each, []), this);
+
+    /// <summary>It asks the context, because the options would refuse types that a converter hides.</summary>
+    private bool FindsEnum(Type type, HashSet<Type> seen)
+    {
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        return type.IsEnum || (seen.Add(type) && context.GetTypeInfo(type) is { } contract
+            && contract.Properties.Select(static property => property.PropertyType).Append(contract.ElementType)
+                .Concat(contract.PolymorphismOptions?.DerivedTypes.Select(static each => each.DerivedType) ?? [])
+                .Any(inner => inner is not null && FindsEnum(inner, seen)));
+    }
+
+    private JsonNode? Parse(byte[] json) => JsonNode.Parse(json, null, new() { MaxDepth = options.MaxDepth });
+}
