@@ -16,6 +16,15 @@ public sealed class ChangedEnumTests
 
     private enum Renamed { New, Settled, Paid = Settled }
 
+    [Flags]
+    private enum Access { Read = 1, Write = 2, All = Read | Write }
+
+    [Flags]
+    private enum MoreAccess { Read = 1, Write = 2, Delete = 4, All = Read | Write | Delete }
+
+    [Flags]
+    private enum OtherAccess { Read = 1, Delete = 2, All = Read | Delete }
+
     [Fact]
     public async Task A_number_never_gets_another_name()
     {
@@ -24,6 +33,30 @@ public sealed class ChangedEnumTests
         Assert.Contains("1 is stored for Paid, but is Pending", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(Appended.Paid, await ReadAsync<Appended>());
         Assert.Equal(Renamed.Settled, await ReadAsync<Renamed?>());
+    }
+
+    [Fact]
+    public async Task A_new_flag_may_join_a_combination()
+    {
+        await WriteAsync<Order<Access>>(static order => order.Value = Access.All);
+        Assert.Equal(MoreAccess.Read | MoreAccess.Write, await ReadAsync<MoreAccess>());
+        await WriteAsync<Order<MoreAccess>>(static order => order.Value = MoreAccess.All);
+        await WriteAsync<Order<Access>>(static order => order.Count++);
+        Assert.Equal(MoreAccess.All, await ReadAsync<MoreAccess>());
+    }
+
+    [Fact]
+    public async Task The_name_of_a_combination_does_not_hide_a_changed_flag()
+    {
+        await WriteAsync<Order<Access>>(static order => order.Value = Access.All);
+        await Assert.ThrowsAsync<ObjectStoreException>(ReadAsync<OtherAccess>);
+    }
+
+    [Fact]
+    public async Task The_version_before_a_rename_reads_what_the_later_one_writes()
+    {
+        await WriteAsync<Order<Renamed>>(static order => order.Value = Renamed.Settled);
+        Assert.Equal(Status.Paid, await ReadAsync<Status>());
     }
 
     [Fact]

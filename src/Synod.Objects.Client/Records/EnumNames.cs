@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Synod.Contracts.Typed;
 
 namespace Synod.Objects.Client.Records;
 
@@ -19,6 +21,12 @@ internal sealed class EnumNames
 
     private readonly SortedSet<string> _entries = new(StringComparer.Ordinal);
 
+    /// <summary>The values that are noted or checked. A record often has the same one many times.</summary>
+    private readonly HashSet<(EnumMembers, Int128)> _seen = [];
+
+    /// <summary>The names that were read, by number. Several enums of a record can have the same number.</summary>
+    private ILookup<string, string[]>? _stored;
+
     /// <summary>False if the record can have enum values without an entry. Such a record gets no names.</summary>
     private bool _isComplete = true;
 
@@ -35,6 +43,9 @@ internal sealed class EnumNames
         }
         _entries.UnionWith(Encoding.UTF8.GetString(text).Split(Separator, StringSplitOptions.RemoveEmptyEntries));
         _isComplete = _entries.Count > 0;
+        _stored = !_isComplete ? null : _entries.Select(static entry => entry.Split('=')).ToLookup(
+            static entry => entry[0],
+            static entry => entry[^1].Split(EnumMembers.Separator, StringSplitOptions.RemoveEmptyEntries));
     }
 
     /// <summary>Returns the text with the names at its end.</summary>
@@ -61,28 +72,30 @@ internal sealed class EnumNames
         return json;
     }
 
-    private static string EntryOf<T>(T value)
-        where T : struct, Enum => $"{value:D}={value}";
-
-    private void Check<T>(T value)
-        where T : struct, Enum
+    /// <summary>A number without a name gets an entry too, so that those of other enums do not count for it.</summary>
+    private void Add(EnumMembers members, Int128 value)
     {
-        if (_entries.Count == 0 || _entries.Contains(EntryOf(value)))
+        foreach (var number in members.PartsOf(value))
         {
-            return;
+            var names = string.Join(EnumMembers.Separator, members.Names.GetValueOrDefault(number, []));
+            _entries.Add(string.Create(CultureInfo.InvariantCulture, $"{number}={names}"));
         }
-        var number = $"{value:D}";
-        List<string> names = [.. _entries.Select(static entry => entry.Split('='))
-            .Where(entry => entry[0] == number).Select(static entry => entry[^1])];
-        List<T> meanings = [.. names.Where(static name => Enum.TryParse<T>(name, out _)).Select(Enum.Parse<T>)];
-        // An older program keeps a member that it does not know as a number.
-        var isUnknown = meanings.Count == 0 && value.ToString() == number;
-        if (names.Count > 0 && !meanings.Contains(value) && !isUnknown)
+    }
+
+    private void Check(Type type, EnumMembers members, Int128 value)
+    {
+        foreach (var number in members.PartsOf(value))
         {
-            throw new JsonException(
-                $"{number} is stored for {string.Join(" or ", names)}, but is {value} in {typeof(T).Name}. Keep the "
-                + "numbers of its members, and add new ones at the end. To rename one, keep the old name as a second "
-                + "one.");
+            var stored = _stored?[number.ToString(CultureInfo.InvariantCulture)] ?? [];
+            // An older program keeps a member that it does not know as a number.
+            if (stored.Any() && !stored.Any(names => names.Length == 0 || members.Agrees(number, names)
+                || !(members.Names.ContainsKey(number) || names.Any(name => Enum.IsDefined(type, name)))))
+            {
+                throw new JsonException(
+                    $"{number} is stored for {string.Join(" or ", stored.Select(static names => names[0]))}, but is "
+                    + $"{members.Names.GetValueOrDefault(number)?[0] ?? "no member"} in {type.Name}. Keep the numbers "
+                    + "of its members, and add new ones at the end. To rename one, keep the old name as a second one.");
+            }
         }
     }
 
@@ -101,19 +114,29 @@ internal sealed class EnumNames
     private sealed class Converter<T> : JsonConverter<T>
         where T : struct, Enum
     {
+        private readonly EnumMembers _members = EnumMembers.Of(typeof(T));
+
         private readonly JsonConverter<T> _usual =
             (JsonConverter<T>)JsonSerializerOptions.Default.GetConverter(typeof(T));
 
         public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
             var value = _usual.Read(ref reader, typeToConvert, options);
-            ReferenceList.Current.Enums.Check(value);
+            var (names, number) = (ReferenceList.Current.Enums, EnumMembers.NumberOf(value));
+            if (names._seen.Add((_members, number)))
+            {
+                names.Check(typeof(T), _members, number);
+            }
             return value;
         }
 
         public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options)
         {
-            ReferenceList.Current.Enums._entries.Add(EntryOf(value));
+            var (names, number) = (ReferenceList.Current.Enums, EnumMembers.NumberOf(value));
+            if (names._seen.Add((_members, number)))
+            {
+                names.Add(_members, number);
+            }
             _usual.Write(writer, value, options);
         }
 
