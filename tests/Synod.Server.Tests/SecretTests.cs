@@ -14,6 +14,7 @@ public sealed class SecretTests : IDisposable
     [InlineData("at redis://:pw@h:1, redis://u:p@s/s,w@h", "at redis://***@h:1, redis://***@h")]
     [InlineData("http://a:1,https://pw@b/x", "http://a:1,https://***@b/x")]
     [InlineData("""{"a":"http://h?db=1&password=pw","b":"c@d"}""", """{"a":"http://h?db=1&password=***","b":"c@d"}""")]
+    [InlineData("""{"a":"http://h?db=1\u0026token=pw"}""", """{"a":"http://h?db=1\u0026token=***"}""")]
     [InlineData("unix:///run/user@1 ipc://@name http://h:1/a@b key \"user:ann@example.com\"", null)]
     public void Only_the_secrets_of_URLs_are_masked_in_a_log(string line, string? masked)
     {

@@ -24,6 +24,6 @@ internal static partial class UrlSecrets
     private static partial Regex LoginWithoutScheme();
 
     [GeneratedRegex(
-        """(?<=[?&,;][\w-]{0,32}(password|secret|token|signature)=)[^\s"&]+""", RegexOptions.IgnoreCase, "")]
+        """(?<=([?&,;]|\\u0026)[\w-]{0,32}(password|secret|token|signature)=)[^\s"&]+""", RegexOptions.IgnoreCase, "")]
     private static partial Regex Parameter();
 }
