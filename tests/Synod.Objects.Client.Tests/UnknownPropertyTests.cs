@@ -36,6 +36,14 @@ public sealed class UnknownPropertyTests
     }
 
     [Fact]
+    public async Task A_class_with_empty_extension_data_can_have_references()
+    {
+        await ChangeAsync<Extensible>(static order => order.Buyer = new Person("tom"));
+        await ChangeAsync<Extensible>(static order => order.Buyer = new Person("ann"));
+        Assert.Equal(2, _database.Commits.Count);
+    }
+
+    [Fact]
     public async Task Reading_unknown_properties_is_no_change()
     {
         await StoreAsync();

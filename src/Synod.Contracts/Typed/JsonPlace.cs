@@ -15,10 +15,18 @@ namespace Synod.Contracts.Typed;
 /// </param>
 internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeInfo Contract, string Path)
 {
-    private JsonPlace? Outer { get; init; }
+    /// <summary>False if the part refers to another one.</summary>
+    public bool CanBeReadAlone => Contract.Options.ReferenceHandler != ReferenceHandler.Preserve
+        || !Node.ToJsonString().Contains("\"$ref\"", StringComparison.Ordinal);
 
     /// <summary>Whether its property has a format for numbers, which its own contract cannot read.</summary>
     public bool HasOwnNumbers { get; private init; }
+
+    private JsonPlace? Outer { get; init; }
+
+    /// <summary>Lists the parts of a value, inner ones first, except those of exact types.</summary>
+    public static List<JsonPlace> AllOf(JsonNode? value, JsonTypeInfo contract) =>
+        AllOf(value, contract, static type => !IsExact(Nullable.GetUnderlyingType(type) ?? type));
 
     /// <summary>Lists the parts of a value, inner ones first. It skips the types that are not wanted.</summary>
     public static List<JsonPlace> AllOf(JsonNode? value, JsonTypeInfo contract, Func<Type, bool> isWanted)
@@ -40,6 +48,10 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
         property.Set is not null || property.AssociatedParameter is not null
         || (property.Get is not null && JsonObjectCreationHandling.Populate == (property.ObjectCreationHandling
             ?? owner.PreferredPropertyObjectCreationHandling ?? owner.Options.PreferredObjectCreationHandling));
+
+    public object Read() => Node.Deserialize(Declared)!;
+
+    public JsonNode? Rewrite() => JsonSerializer.SerializeToNode(Read(), Declared);
 
     /// <summary>The name under which this object has a property; null if it lacks the property.</summary>
     public string? StoredNameOf(JsonPropertyInfo property) =>

@@ -12,7 +12,7 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
 {
     private readonly ConcurrentDictionary<Type, bool> _hasEnums = [];
 
-    /// <summary>They also write the nulls for which <see cref="TypeChanges.HidesNull"/> is true.</summary>
+    /// <summary>They also write the nulls for which <see cref="ChangedProperties.HidesNull"/> is true.</summary>
     private readonly JsonSerializerOptions _withNulls =
         new(options) { TypeInfoResolver = options.TypeInfoResolver!.WithAddedModifier(ShowNulls) };
 
@@ -31,11 +31,16 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
             return (unchanged, EnumsOf(row.Json, type, row.Upgrades));
         }
         var upgraded = new UpgradedJson(Parse(row.Json), row.Upgrades, upgrades, HasEnums(type));
-        var places = JsonPlace.AllOf(upgraded.Node, plain.ContractOf(type), static each => !JsonPlace.IsExact(each));
+        var places = JsonPlace.AllOf(upgraded.Node, plain.ContractOf(type));
         byte[] json;
         try
         {
-            var isChanged = places.Count(TypeChanges.Adapt) > 0 || !isPresent;
+            var isChanged = !isPresent;
+            foreach (var place in places)
+            {
+                NarrowedTypes.Check(place);
+                isChanged |= ChangedProperties.Adapt(place);
+            }
             json = isChanged ? Encoding.UTF8.GetBytes(upgraded.Node!.ToJsonString()) : row.Json;
         }
         catch (Exception e) when (e is JsonException or NotSupportedException or ArgumentException)
@@ -61,7 +66,7 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
 
     private static void ShowNulls(JsonTypeInfo contract)
     {
-        foreach (var property in contract.Properties.Where(TypeChanges.HidesNull))
+        foreach (var property in contract.Properties.Where(ChangedProperties.HidesNull))
         {
             property.ShouldSerialize = static (_, _) => true;
         }

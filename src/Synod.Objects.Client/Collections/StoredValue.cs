@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Synod.Objects.Client.Records;
 using Synod.Objects.Client.Sessions;
@@ -34,10 +35,20 @@ internal readonly record struct StoredValue<T>
     {
         /// <inheritdoc/>
         public override StoredValue<T> Read(
-            ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            IsReference && reader.TokenType == JsonTokenType.Number
-                ? new(ReferenceList.Current[reader.GetInt32()])
-                : new(JsonSerializer.Deserialize<T>(ref reader, options)!);
+            ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        {
+            if (IsReference && reader.TokenType == JsonTokenType.Number)
+            {
+                return new(ReferenceList.Current[reader.GetInt32()]);
+            }
+            var again = reader;
+            var value = JsonSerializer.Deserialize<T>(ref reader, options)!;
+            if (ReferenceList.Current.ChecksTypes)
+            {
+                ObjectJson.CheckHolds(typeof(T), JsonNode.Parse(ref again));
+            }
+            return new(value);
+        }
 
         /// <inheritdoc/>
         public override void Write(Utf8JsonWriter writer, StoredValue<T> value, JsonSerializerOptions options)

@@ -30,7 +30,7 @@ internal sealed class EnumNames
     /// <summary>False if the record can have enum values without an entry. Such a record gets no names.</summary>
     private bool _isComplete = true;
 
-    private static ReadOnlySpan<byte> Digits => " \t\r\n"u8;
+    public static ReadOnlySpan<byte> Digits => " \t\r\n"u8;
 
     /// <summary>Takes the names from the end of a stored text.</summary>
     public void Read(ReadOnlySpan<byte> json)

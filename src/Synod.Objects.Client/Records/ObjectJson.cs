@@ -2,8 +2,10 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Synod.Contracts.Typed;
 using Synod.Objects.Client.Sessions;
 
 namespace Synod.Objects.Client.Records;
@@ -26,8 +28,7 @@ internal static class ObjectJson
     /// <param name="value">The object.</param>
     /// <param name="references">Gets the references.</param>
     public static byte[] Write(object value, ReferenceList references) => references.Enums.AppendTo(
-        references.Use(() => JsonSerializer.SerializeToUtf8Bytes(value, ContractOf(value.GetType()), Options)),
-        references.Unknown.Select(static unknown => unknown.Source.Enums));
+        Serialize(value, references), references.Unknown.Select(static unknown => unknown.Source.Enums));
 
     /// <summary>Returns the properties and the references of an object, including those that its class lacks.</summary>
     /// <param name="value">The object.</param>
@@ -56,13 +57,28 @@ internal static class ObjectJson
         references.Enums.Read(json.Span);
         try
         {
-            return references.Use(() => JsonSerializer.Deserialize(json.Span, ContractOf(type), Options))!;
+            var value = references.Use(() => JsonSerializer.Deserialize(json.Span, ContractOf(type), Options))!;
+            if (!GivesAgain(value, json.Span))
+            {
+                // The check reads parts again. Their unknown properties must not count as those of the record.
+                new ReferenceList(references.All, static each => each) { ChecksTypes = true }.Use(() =>
+                {
+                    CheckHolds(ContractOf(type), JsonNode.Parse(json.Span));
+                    return JsonSerializer.Deserialize(json.Span, ContractOf(type), Options);
+                });
+            }
+            return value;
         }
         catch (JsonException e)
         {
             throw new ObjectStoreException($"A stored object does not fit the class {type}: {e.Message}", e);
         }
     }
+
+    /// <summary>Makes sure that a type holds all of a stored value.</summary>
+    /// <exception cref="JsonException">It would round a number, or drop an item.</exception>
+    public static void CheckHolds(Type type, JsonNode? stored) =>
+        JsonPlace.AllOf(stored, Options.GetTypeInfo(type)).ForEach(NarrowedTypes.Check);
 
     /// <summary>Makes sure that an object will be read as the same class.</summary>
     /// <exception cref="ArgumentException">
@@ -76,6 +92,27 @@ internal static class ObjectJson
             throw new ArgumentException(
                 $"{reference} needs [JsonDerivedType(typeof({value.Name}), \"a name\")], because a reference to it leads to a "
                 + $"{value.Name}.");
+        }
+    }
+
+    private static byte[] Serialize(object value, ReferenceList references)
+    {
+        references.IsWritten = true;
+        return references.Use(() => JsonSerializer.SerializeToUtf8Bytes(value, ContractOf(value.GetType()), Options));
+    }
+
+    /// <summary>An object that gives the stored JSON again has lost nothing. This saves the slow comparison.</summary>
+    private static bool GivesAgain(object value, ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            return json.TrimEnd(EnumNames.Digits).SequenceEqual(Serialize(value, new([], static each => each)));
+        }
+#pragma warning disable CA1031 // An object that cannot be written may still be read. A commit reports the exception.
+        catch (Exception)
+#pragma warning restore CA1031
+        {
+            return false;
         }
     }
 

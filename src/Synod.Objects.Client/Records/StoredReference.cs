@@ -56,6 +56,12 @@ internal sealed class ReferenceList(IEnumerable<Tracked> known, Func<Tracked, Tr
 
     public EnumNames Enums { get; } = new();
 
+    /// <summary>False if a record is read with this list.</summary>
+    public bool IsWritten { get; set; }
+
+    /// <summary>Whether the values in collections are compared with their types while they are read.</summary>
+    public bool ChecksTypes { get; init; }
+
     /// <summary>The unknown properties that were read or written with this list.</summary>
     public IEnumerable<UnknownProperties> Unknown => _unknown ?? Enumerable.Empty<UnknownProperties>();
 

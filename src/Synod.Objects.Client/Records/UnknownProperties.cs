@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -39,8 +40,12 @@ internal sealed class UnknownProperties(Type owner, Dictionary<string, JsonEleme
             {
                 own.Get = value =>
                 {
-                    Note(All.GetValue(value, _ => new(type.Type, [])));
-                    return get(value);
+                    var rest = get(value);
+                    if (!ReferenceList.Current.IsWritten || (rest is IEnumerable all && all.Cast<object>().Any()))
+                    {
+                        Note(All.GetValue(value, _ => new(type.Type, [])));
+                    }
+                    return rest;
                 };
             }
             return;

@@ -3,8 +3,8 @@ using Synod.Objects.Client.Records;
 
 namespace Synod.Objects.Client.Tests;
 
-/// <summary>A program reads objects that another version of its enums has written.</summary>
-public sealed class ChangedEnumTests
+/// <summary>A program reads objects that another version of its types has written.</summary>
+public sealed class ChangedClassTests
 {
     private readonly TestDatabase _database = new();
 
@@ -60,6 +60,38 @@ public sealed class ChangedEnumTests
     }
 
     [Fact]
+    public async Task A_narrower_type_loses_nothing()
+    {
+        await WriteAsync<Order<List<double>>>(static order => order.Value = [0.5, 0.5]);
+        Assert.Equal([0.5f, 0.5f], await ReadAsync<List<float>>());
+        await Assert.ThrowsAsync<ObjectStoreException>(ReadAsync<HashSet<double>>);
+        await WriteAsync<Order<List<double>>>(static order => order.Value = [1e300]);
+        await Assert.ThrowsAsync<ObjectStoreException>(ReadAsync<List<float>>);
+
+        var other = new TestDatabase();
+        await other.Open<Values<double>>().WriteAsync(static values => values.Map.SetAsync(1, Math.PI));
+        await Assert.ThrowsAsync<ObjectStoreException>(
+            () => other.Open<Values<float>>().ReadAsync(static values => values.Map.GetAsync(1)));
+    }
+
+    [Fact]
+    public void An_object_of_the_present_class_costs_little_more_than_its_JSON()
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(
+            new Order<List<double>> { Value = [.. Enumerable.Range(0, 200).Select(static i => i / 3.0)] });
+        var stored = BytesOf(() => ObjectJson.Read(json, typeof(Order<List<double>>), new([], static each => each)));
+        Assert.InRange(stored / BytesOf(() => JsonSerializer.Deserialize<Order<List<double>>>(json)), 0, 4);
+
+        static double BytesOf(Func<object?> read)
+        {
+            read();
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            read();
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    [Fact]
     public async Task The_keys_of_a_map_are_checked()
     {
         await _database.Open<Counts<Status>>().WriteAsync(static counts => counts.Map.SetAsync(Status.Paid, 1));
@@ -106,6 +138,11 @@ public sealed class ChangedEnumTests
     private sealed class Order<T> : Order
     {
         public T? Value { get; set; }
+    }
+
+    private sealed class Values<T>
+    {
+        public PersistentMap<int, T> Map { get; } = new();
     }
 
     private sealed class Counts<T>

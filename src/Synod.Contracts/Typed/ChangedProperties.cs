@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -9,11 +8,8 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>
-/// Finds where System.Text.Json would read another value than the stored one, because the type has changed since.
-/// <see cref="EnumNames"/> does this for enums.
-/// </summary>
-internal static class TypeChanges
+/// <summary>Handles the properties that a type has gained since a value was stored, or can no longer set.</summary>
+internal static class ChangedProperties
 {
     /// <summary>What reflection says of each property. It is slow, and all old rows of a table need it.</summary>
     private static readonly ConditionalWeakTable<JsonPropertyInfo, Declaration> s_declarations = [];
@@ -23,82 +19,20 @@ internal static class TypeChanges
     /// <exception cref="JsonException">The type would read another value.</exception>
     public static bool Adapt(JsonPlace place)
     {
-        switch (place.Contract.Kind, place.Node)
+        if (place is not { Contract.Kind: JsonTypeInfoKind.Object, Node: JsonObject members } || !place.CanBeReadAlone)
         {
-            case (JsonTypeInfoKind.None, JsonValue value):
-                CheckScalar(place, value);
-                return false;
-            case var _ when HasReferences(place):
-            case (not JsonTypeInfoKind.Object, _) when place.HasOwnNumbers:
-                return false;
-            case (JsonTypeInfoKind.Enumerable, JsonArray items):
-                CheckCount(place, items);
-                return false;
-            case (JsonTypeInfoKind.Dictionary, JsonObject entries):
-                CheckKeys(place, entries);
-                return false;
-            case (JsonTypeInfoKind.Object, JsonObject members):
-                var count = members.Count;
-                AddInitialValues(place, members);
-                CheckUnreadProperties(place, members);
-                return members.Count > count;
-            default:
-                return false;
+            return false;
         }
+        var count = members.Count;
+        AddInitialValues(place, members);
+        CheckUnreadProperties(place, members);
+        return members.Count > count;
     }
 
     /// <summary>Whether JSON omits a null of the property, although its absence reads as its initializer.</summary>
     public static bool HidesNull(JsonPropertyInfo property) =>
         property is { Get: not null, IsGetNullable: false, AssociatedParameter.IsMemberInitializer: true }
         && !property.PropertyType.IsValueType && OmitsNull(DeclarationOf(property).Condition);
-
-    /// <summary>A part that refers to another one cannot be read alone.</summary>
-    private static bool HasReferences(JsonPlace place) =>
-        place.Contract.Options.ReferenceHandler == ReferenceHandler.Preserve
-        && place.Node.ToJsonString().Contains("\"$ref\"", StringComparison.Ordinal);
-
-    private static object Read(JsonPlace place) => place.Node.Deserialize(place.Declared)!;
-
-    private static JsonNode? Rewrite(JsonPlace place) => JsonSerializer.SerializeToNode(Read(place), place.Declared);
-
-    private static void CheckScalar(JsonPlace place, JsonValue value)
-    {
-        var type = place.Contract.Type;
-        if (value.GetValueKind() == JsonValueKind.Number
-            && (type == typeof(double) || type == typeof(float) || type == typeof(decimal) || type == typeof(Half))
-            && Rewrite(place) is { } read && read.GetValueKind() == JsonValueKind.Number
-            && !JsonNode.DeepEquals(value, read))
-        {
-            throw new JsonException($"{place.Path} is {value}, which a {type.Name} would round to {read}.");
-        }
-        if (type == typeof(DateTimeOffset) && value.TryGetValue(out DateTime time)
-            && time.Kind == DateTimeKind.Unspecified)
-        {
-            throw new JsonException($"{place.Path} has no offset, so its time would depend on the machine.");
-        }
-    }
-
-    private static void CheckCount(JsonPlace place, JsonArray items)
-    {
-        var type = place.Contract.Type;
-        if (!type.IsArray && !(type.IsGenericType && type.GetGenericTypeDefinition() == typeof(List<>))
-            && Read(place) is IEnumerable read && read.Cast<object>().Count() < items.Count)
-        {
-            throw new JsonException($"{place.Path} has equal items, which a set would drop.");
-        }
-    }
-
-    /// <summary>The text of a local time depends on the machine, and an enum can have second names.</summary>
-    private static void CheckKeys(JsonPlace place, JsonObject entries)
-    {
-        var type = place.Contract.KeyType!;
-        if (type != typeof(string) && type != typeof(DateTime) && Rewrite(place) is JsonObject read
-            && (!type.IsEnum || read.Count < entries.Count)
-            && entries.FirstOrDefault(entry => !read.ContainsKey(entry.Key)).Key is { } lost)
-        {
-            throw new JsonException($"{place.Path} has the key {lost}, which a {type.Name} would change.");
-        }
-    }
 
     /// <summary>Generated code sets an absent <c>init</c> property to null or 0, in place of its initializer.</summary>
     private static void AddInitialValues(JsonPlace place, JsonObject members)
@@ -152,7 +86,7 @@ internal static class TypeChanges
     /// <summary>An object as its constructor leaves it.</summary>
     private static object Create(JsonPlace place)
     {
-        var (read, properties) = (Read(place), place.Contract.Properties);
+        var (read, properties) = (place.Read(), place.Contract.Properties);
         if (place.Contract.ConstructorAttributeProvider is not ConstructorInfo constructor
             || !properties.Any(static property => property.AssociatedParameter is { IsMemberInitializer: true }))
         {
@@ -181,7 +115,7 @@ internal static class TypeChanges
         {
             if (property.Get is not null && !JsonPlace.IsRead(property, place.Contract)
                 && place.StoredNameOf(property) is { } name && DeclarationOf(property).HasField
-                && !JsonNode.DeepEquals(members[name], (read ??= Rewrite(place))![property.Name]))
+                && !JsonNode.DeepEquals(members[name], (read ??= place.Rewrite())![property.Name]))
             {
                 throw new JsonException($"{place.Path}.{name} has no public setter for its stored value.");
             }
