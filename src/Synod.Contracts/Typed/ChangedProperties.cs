@@ -11,6 +11,9 @@ namespace Synod.Contracts.Typed;
 /// <summary>Handles the properties that a type has gained since a value was stored, or can no longer set.</summary>
 internal static class ChangedProperties
 {
+    /// <summary>What reflection says of each property. It is slow, and all old rows of a table need it.</summary>
+    private static readonly ConditionalWeakTable<JsonPropertyInfo, Declaration> s_declarations = [];
+
     /// <summary>Checks one part of a stored value, and adds the initial values of new properties to it.</summary>
     /// <returns>Whether the part was changed.</returns>
     /// <exception cref="JsonException">The type would read another value.</exception>
@@ -26,6 +29,11 @@ internal static class ChangedProperties
         return members.Count > count;
     }
 
+    /// <summary>Whether JSON omits a null of the property, although its absence reads as its initializer.</summary>
+    public static bool HidesNull(JsonPropertyInfo property) =>
+        property is { Get: not null, IsGetNullable: false, AssociatedParameter.IsMemberInitializer: true }
+        && !property.PropertyType.IsValueType && OmitsNull(DeclarationOf(property).Condition);
+
     /// <summary>Generated code sets an absent <c>init</c> property to null or 0, in place of its initializer.</summary>
     private static void AddInitialValues(JsonPlace place, JsonObject members)
     {
@@ -33,7 +41,7 @@ internal static class ChangedProperties
         foreach (var property in place.Contract.Properties)
         {
             if (property is not { Get: { } get, IsExtensionData: false } || place.StoredNameOf(property) is not null
-                || !(JsonPlace.IsRead(property, place.Contract) || HasField(property)))
+                || !(JsonPlace.IsRead(property, place.Contract) || DeclarationOf(property).HasField))
             {
                 continue;
             }
@@ -67,14 +75,13 @@ internal static class ChangedProperties
     }
 
     /// <summary>Whether a writer with this type omits null or 0. An absent property then has that value.</summary>
-    private static bool MayBeOmitted(JsonPropertyInfo property)
-    {
-        var condition = property.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: false)
-            is [JsonIgnoreAttribute own] ? own.Condition : property.Options.DefaultIgnoreCondition;
-        return property.IsGetNullable
-            ? condition is JsonIgnoreCondition.WhenWritingDefault or JsonIgnoreCondition.WhenWritingNull
-            : condition is JsonIgnoreCondition.WhenWritingDefault && property.PropertyType.IsValueType;
-    }
+    private static bool MayBeOmitted(JsonPropertyInfo property) => property.IsGetNullable
+        ? OmitsNull(DeclarationOf(property).Condition)
+        : DeclarationOf(property).Condition is JsonIgnoreCondition.WhenWritingDefault
+            && property.PropertyType.IsValueType;
+
+    private static bool OmitsNull(JsonIgnoreCondition condition) =>
+        condition is JsonIgnoreCondition.WhenWritingDefault or JsonIgnoreCondition.WhenWritingNull;
 
     /// <summary>An object as its constructor leaves it.</summary>
     private static object Create(JsonPlace place)
@@ -107,7 +114,7 @@ internal static class ChangedProperties
         foreach (var property in place.Contract.Properties)
         {
             if (property.Get is not null && !JsonPlace.IsRead(property, place.Contract)
-                && place.StoredNameOf(property) is { } name && HasField(property)
+                && place.StoredNameOf(property) is { } name && DeclarationOf(property).HasField
                 && !JsonNode.DeepEquals(members[name], (read ??= place.Rewrite())![property.Name]))
             {
                 throw new JsonException($"{place.Path}.{name} has no public setter for its stored value.");
@@ -115,7 +122,13 @@ internal static class ChangedProperties
         }
     }
 
+    private static Declaration DeclarationOf(JsonPropertyInfo property) => s_declarations.GetValue(property, Reflect);
+
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = StateJson.TrimmedMembers)]
-    private static bool HasField(JsonPropertyInfo property) => property.DeclaringType
-        .GetFields(StateJson.DeclaredFields).Any(field => StateJson.Stores(property, field));
+    private static Declaration Reflect(JsonPropertyInfo property) => new(
+        property.DeclaringType.GetFields(StateJson.DeclaredFields).Any(field => StateJson.Stores(property, field)),
+        property.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: false)
+            is [JsonIgnoreAttribute own] ? own.Condition : property.Options.DefaultIgnoreCondition);
+
+    private sealed record Declaration(bool HasField, JsonIgnoreCondition Condition);
 }

@@ -13,6 +13,8 @@ internal static class NarrowedTypes
     {
         switch (place.Contract.Kind, place.Node)
         {
+            case (not JsonTypeInfoKind.None, _) when place.HasOwnNumbers:
+                break;
             case (JsonTypeInfoKind.None, JsonValue value):
                 CheckScalar(place, value);
                 break;
@@ -53,11 +55,12 @@ internal static class NarrowedTypes
         }
     }
 
-    /// <summary>The text of a local time depends on the machine, so it may differ.</summary>
+    /// <summary>The text of a local time depends on the machine, and an enum can have second names.</summary>
     private static void CheckKeys(JsonPlace place, JsonObject entries)
     {
         var type = place.Contract.KeyType!;
         if (type != typeof(string) && type != typeof(DateTime) && place.Rewrite() is JsonObject read
+            && (!type.IsEnum || read.Count < entries.Count)
             && entries.FirstOrDefault(entry => !read.ContainsKey(entry.Key)).Key is { } lost)
         {
             throw new JsonException($"{place.Path} has the key {lost}, which a {type.Name} would change.");

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using Synod.Contracts.Typed;
 using Synod.Objects.Client.Records;
 using Synod.Objects.Client.Sessions;
 
@@ -44,9 +43,9 @@ internal readonly record struct StoredValue<T>
             }
             var again = reader;
             var value = JsonSerializer.Deserialize<T>(ref reader, options)!;
-            if (!JsonPlace.IsExact(typeof(T)))
+            if (ReferenceList.Current.ChecksTypes)
             {
-                ObjectJson.CheckHolds(typeof(T), JsonNode.Parse(ref again), ReferenceList.Current);
+                ObjectJson.CheckHolds(typeof(T), JsonNode.Parse(ref again));
             }
             return new(value);
         }
