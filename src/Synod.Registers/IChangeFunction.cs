@@ -76,7 +76,8 @@ public interface IChangeFunction
     /// to the version of every register, because it cannot tell which of its values were chosen.
     /// </summary>
     /// <param name="payload">The payload.</param>
+    /// <param name="version">The version of the register with this payload, before it is raised.</param>
     /// <param name="count">What is added to each version.</param>
     /// <returns>The new payload.</returns>
-    ReadOnlyMemory<byte> MoveVersions(ReadOnlyMemory<byte> payload, ulong count) => payload;
+    ReadOnlyMemory<byte> MoveVersions(ReadOnlyMemory<byte> payload, ulong version, ulong count) => payload;
 }

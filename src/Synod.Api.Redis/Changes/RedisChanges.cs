@@ -35,8 +35,8 @@ public sealed class RedisChanges : IChangeFunction
     }
 
     /// <inheritdoc/>
-    public ReadOnlyMemory<byte> MoveVersions(ReadOnlyMemory<byte> payload, ulong count) =>
-        Locks.LockCommands.MoveToken(payload, count);
+    public ReadOnlyMemory<byte> MoveVersions(ReadOnlyMemory<byte> payload, ulong version, ulong count) =>
+        Locks.LockCommands.MoveToken(payload, version, count);
 
     /// <summary>
     /// Executes a change. Returns false if its edits must be discarded; the outcome is an error then.

@@ -115,14 +115,19 @@ internal static class LockCommands
         register.Exists && owner.SequenceEqual(register.Value[TokenBytes..]);
 
     /// <summary>Raises the token in the payload of a lock. Any other payload stays as it is.</summary>
-    public static ReadOnlyMemory<byte> MoveToken(ReadOnlyMemory<byte> payload, ulong count)
+    /// <remarks>
+    /// <c>synod recover</c> also gets the registers of programs with a change function of their own. So the first byte
+    /// is not enough: the token must be a version that this register can have had.
+    /// </remarks>
+    public static ReadOnlyMemory<byte> MoveToken(ReadOnlyMemory<byte> payload, ulong version, ulong count)
     {
-        if (payload.Span is not [(byte)ValueKind.Lock, .. var content])
+        if (payload.Span is not [(byte)ValueKind.Lock, .. var content]
+            || !BinaryPrimitives.TryReadUInt64LittleEndian(content, out var token) || token == 0 || token > version)
         {
             return payload;
         }
         var moved = payload.ToArray();
-        BinaryPrimitives.WriteUInt64LittleEndian(moved.AsSpan(1), BinaryPrimitives.ReadUInt64LittleEndian(content) + count);
+        BinaryPrimitives.WriteUInt64LittleEndian(moved.AsSpan(1), token + count);
         return moved;
     }
 

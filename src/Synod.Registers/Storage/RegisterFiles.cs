@@ -103,9 +103,14 @@ public sealed class RegisterFiles
 
         (ulong, ReadOnlyMemory<byte>?) Move(ulong version, ReadOnlyMemory<byte>? payload)
         {
-            version += version == 0 ? 0 : count;
-            highest = Math.Max(highest, version);
-            return (version, payload is { } bytes && function is not null ? function.MoveVersions(bytes, count) : payload);
+            // No client has written this. A staged list of keys has no version, and is not for the function.
+            if (version == 0)
+            {
+                return (version, payload);
+            }
+            highest = Math.Max(highest, version + count);
+            return (version + count,
+                payload is { } bytes && function is not null ? function.MoveVersions(bytes, version, count) : payload);
         }
     }
 
