@@ -37,8 +37,11 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     /// <summary>The budget does not count shorter answers, so other clients get them when it is used up.</summary>
     private const int SmallBytes = 4096;
 
-    /// <summary>A batch may hold this much even with a smaller budget: the values that one transaction reads.</summary>
-    private const int HeldBytesMax = RespLimits.AnswerBytesMax + (1 << 20);
+    /// <summary>
+    /// While longer answers wait for an earlier command, only the first command starts. So a batch holds little more than
+    /// the values of one start, which the <see cref="PipelineOrder"/> limits.
+    /// </summary>
+    private const int WaitingBytesMax = 1 << 20;
 
     private readonly List<IPendingReply> _replies = [];
     private readonly List<IKeyCall> _waiting = [];
@@ -93,6 +96,10 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
             return true;
         }
         var (count, isTransaction) = _waiting.Count == 1 ? (1, false) : _order.Next(_waiting, allowsTransactions);
+        if (Interlocked.Read(ref _heldBytes) > WaitingBytesMax)
+        {
+            count = Math.Min(count, PipelineOrder.EndOfCommand(_waiting, 0));
+        }
         IsShort = _waiting.Count <= ThreadPolicy.AnswersMax;
         if (isTransaction)
         {
@@ -159,24 +166,19 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     }
 
     /// <summary>Reserves memory for a value until <see cref="Release"/>. Any thread may call this method.</summary>
-    /// <returns>Null, or why there is no memory. Only a lack that other clients cause is temporary.</returns>
-    public RegisterFailure? Hold(int bytes)
+    /// <returns>False if the answers of other clients need too much memory.</returns>
+    public bool TryHold(int bytes)
     {
         if (bytes <= SmallBytes)
         {
-            return null;
+            return true;
         }
-        var held = Interlocked.Read(ref _heldBytes);
-        if (held + bytes > Math.Max(HeldBytesMax, answers.BytesMax))
+        if (!answers.TryTakeMore(bytes, Interlocked.Read(ref _heldBytes)))
         {
-            return RegisterFailure.TooLarge;
-        }
-        if (!answers.TryTakeMore(bytes, held))
-        {
-            return RegisterFailure.TooManyRequests;
+            return false;
         }
         Interlocked.Add(ref _heldBytes, bytes);
-        return null;
+        return true;
     }
 
     /// <summary>Frees the memory of a value that was written.</summary>

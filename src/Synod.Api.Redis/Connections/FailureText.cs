@@ -19,7 +19,7 @@ internal static class FailureText
             "TRYAGAIN too many requests wait on this node or for these keys; the command was not executed",
         RegisterFailure.TooLarge =>
             "ERR the key, the value or the answer exceeds the maximum allowed size (keys 16 KiB, values 1 MiB, "
-                + "an answer 32 MiB, all values of a transaction or pipeline 33 MiB); the command was not executed",
+                + "an answer 32 MiB, all values of a transaction 33 MiB); the command was not executed",
         RegisterFailure.NoQuorum =>
             "CLUSTERDOWN no quorum of nodes answered in time; the command was not executed",
         RegisterFailure.NotServing =>

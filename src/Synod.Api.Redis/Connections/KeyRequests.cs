@@ -179,9 +179,9 @@ internal sealed class KeyRead(
         {
             TakeFailure(RegisterFailure.TooLarge);
         }
-        else if (batch.Hold(bytes) is { } failure)
+        else if (!batch.TryHold(bytes))
         {
-            TakeFailure(failure);
+            TakeFailure(RegisterFailure.TooManyRequests);
         }
         else
         {

@@ -62,6 +62,20 @@ public sealed class PipelineOrderTests : IRegisterNode
         Assert.Equal(expected, string.Join(' ', rounds.Where(static round => round != "")));
     }
 
+    [Fact]
+    public void No_further_read_starts_while_long_answers_wait_for_an_earlier_command()
+    {
+        var batch = new CommandBatch(this, new ByteBudget(1 << 20), isOrdered: false);
+        foreach (var key in (string[])["a", "b"])
+        {
+            var command = Command.Of(2, 0, "get"u8.ToArray(), Encoding.ASCII.GetBytes(key));
+            batch.Add((IKeyCall)new KeyRead(batch, command.Memory(1), command, CommandTable.Find("get"u8)!));
+        }
+        Assert.True(batch.TryHold(2 << 20));
+        Assert.True(batch.TryStart());
+        Assert.Single(_running);
+    }
+
     private static string TextOf(ReadOnlyMemory<byte> key) => Encoding.ASCII.GetString(key.Span);
 
     void IRegisterNode.Submit(RegisterRequest request) => _running.Add(request);

@@ -61,10 +61,16 @@ public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
     {
         Assert.Matches("^-ERR .*an answer 32 MiB", _client.Ask(["MGET", .. Enumerable.Repeat("k", 40)]));
         Assert.Equal(0, Answers.Used!());
-        _client.Send([.. Enumerable.Repeat(RespClient.Encode("STRLEN", "k"), 40).SelectMany(static bytes => bytes)]);
-        Assert.All(Enumerable.Range(0, 40), _ => Assert.Matches("^(1000000|-ERR .*pipeline 33 MiB)", _client.Read()));
         Assert.StartsWith(
             "-ERR the names have more", _client.Ask("PUBSUB", "NUMSUB", Value, Value), StringComparison.Ordinal);
+    }
+
+    /// <summary>A library that shares one connection sends the commands of independent callers like this.</summary>
+    [Fact]
+    public void A_read_does_not_fail_because_of_the_others_in_its_pipeline()
+    {
+        _client.Send([.. Enumerable.Repeat(RespClient.Encode("STRLEN", "k"), 200).SelectMany(static bytes => bytes)]);
+        Assert.All(Enumerable.Range(0, 200), _ => Assert.Equal("1000000", _client.Read()));
     }
 
     [Fact]
