@@ -10,10 +10,10 @@ internal interface INumberedState
     long LastNumber { get; }
 
     /// <summary>
-    /// Raises the numbers of the last writes. They were applied with their first numbers, because one of them can compare
-    /// the number of another. The state takes no further command, and only writes a snapshot.
+    /// Skips numbers before the last writes. They were applied with their first numbers, because one of them can
+    /// compare the number of another. The state takes no further command, and only writes a snapshot.
     /// </summary>
-    /// <param name="certain">The last number of a write that is known to be chosen.</param>
+    /// <param name="certain">The last number of a write that is known to be chosen. A higher one exists.</param>
     /// <param name="count">What is added to each higher number.</param>
     void MoveNumbers(long certain, long count);
 }

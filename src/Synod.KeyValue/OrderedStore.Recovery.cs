@@ -10,7 +10,7 @@ public sealed partial class OrderedStore : INumberedState
 
     void INumberedState.MoveNumbers(long certain, long count)
     {
-        if (_space.Revision > certain && count > 0)
+        if (count > 0)
         {
             // A candidate of a lock waits for the keys below its own revision. It would overlook one that has moved.
             foreach (var lease in LeasesOfCandidatesAfter(certain))

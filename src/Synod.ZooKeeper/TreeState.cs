@@ -91,11 +91,6 @@ internal sealed class TreeState : IStateMachine, INumberedState
 
     public void MoveNumbers(long certain, long count)
     {
-        if (Zxids.Last == certain)
-        {
-            return;
-        }
-
         // The id of a session is a zxid too, and its client must not get another.
         Sessions.All.Where(session => session.Id > certain && session.Id <= Zxids.Last).ToList().ForEach(End);
         foreach (var stored in Nodes.Copy().Where(static stored => !stored.IsNone))

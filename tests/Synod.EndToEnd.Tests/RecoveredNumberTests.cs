@@ -42,6 +42,8 @@ public sealed class RecoveredNumberTests(ITestOutputHelper output)
 
         Assert.Equal(certain, await RevisionOfAsync("certain"));
         Assert.InRange(await RevisionOfAsync("uncertain"), certain + Skipped, long.MaxValue);
+        await cluster.PutEventuallyAsync("later", "x"); // The manual tells a later restore to expect one jump.
+        Assert.InRange(await RevisionOfAsync("later"), certain + Skipped, certain + (2 * Skipped));
         Assert.InRange(await VersionAsync(), version + Skipped, long.MaxValue);
         Assert.InRange(await NumberAsync("ttl", "text"), 3000, 3600);
         var moved = await NumberAsync("extend", "lock", "owner", "3600000");

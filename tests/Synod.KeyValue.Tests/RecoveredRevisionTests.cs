@@ -26,7 +26,7 @@ public sealed class RecoveredRevisionTests
 
         Assert.Equal(
             $"range [{TestStore.Line("certain", "a", 2, 2, 1, 0)}{TestStore.Line("changed", "b", 3, count + 5, 2, 0)}"
-            + $"{TestStore.Line("created", "b", count + 6, count + 7, 2, 7)}] count 3 more False @{(2 * count) + 8}",
+            + $"{TestStore.Line("created", "b", count + 6, count + 7, 2, 7)}] count 3 more False @{count + 8}",
             recovered.Read(new Get("\0", "\0")));
     }
 
@@ -49,7 +49,6 @@ public sealed class RecoveredRevisionTests
     private TestStore Recover(long certain, long count)
     {
         ((INumberedState)_store.Store).MoveNumbers(certain, count);
-        _store.Store.SkipRevisions(count);
         return new TestStore(SnapshotTests.Install(_store.Store.OpenCursor(), sliceBytes: 64, static () => { }));
     }
 }

@@ -76,12 +76,10 @@ public static class RecoveredNumbers
             {
                 var alone = await RunAloneAsync(NodeDirectory.Adopt(below), group, note, revisions)
                     .ConfigureAwait(false);
-                group.SkipNumbers?.Invoke(alone.State.Machine, revisions);
                 SkipSlots(alone, below);
                 (alone.State.Machine as IDisposable)?.Dispose();
             }
             var node = await RunAloneAsync(directory, group: null, note, revisions).ConfigureAwait(false);
-            node.State.Store.SkipRevisions(revisions);
             SkipSlots(node, files);
             note.Delete();
             return node.State.Store.CurrentRevision;
@@ -110,8 +108,8 @@ public static class RecoveredNumbers
     }
 
     /// <summary>
-    /// Runs the keys or a group without ports, until all that this member had accepted is applied. The writes that were
-    /// not known to be chosen get higher numbers.
+    /// Runs the keys or a group without ports, until all that this member had accepted is applied. Then it skips their
+    /// numbers. The writes that were not known to be chosen get higher ones.
     /// </summary>
     private static async Task<StateMachineNode> RunAloneAsync(
         NodeDirectory directory, GroupOptions? group, RecoveryNote note, long skipped)
@@ -146,7 +144,20 @@ public static class RecoveredNumbers
             && node.Configuration.Number == node.Membership.List!.Number);
         node.Stop();
         TurnUntil(() => node.IsFlushed);
-        numbered?.MoveNumbers(certain, skipped);
+
+        // The numbers jump only once, because an operator adds this jump to the bump of a later restore.
+        if (numbered is not null && numbered.LastNumber > certain)
+        {
+            numbered.MoveNumbers(certain, skipped);
+        }
+        else if (group is null)
+        {
+            node.State.Store.SkipRevisions(skipped);
+        }
+        else
+        {
+            group.SkipNumbers?.Invoke(node.State.Machine, skipped);
+        }
         return node;
 
         void TurnUntil(Func<bool> isDone)

@@ -47,12 +47,11 @@ internal sealed partial class KeySpace
         }
     }
 
-    /// <summary>Adds a count to all revisions above one. <see cref="SkipRevisions"/> must follow.</summary>
+    /// <summary>Adds a count to all revisions above one, and compacts everything before the last.</summary>
     public void MoveRevisions(long above, long count)
     {
-        Check.That(count >= 0 && !HasChanged);
         Versions.MoveRevisions(above, count);
-        Revision = checked(Revision + count);
+        SkipRevisions(count);
     }
 
     /// <summary>
