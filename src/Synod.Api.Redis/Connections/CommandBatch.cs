@@ -38,8 +38,8 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     private const int SmallBytes = 4096;
 
     /// <summary>
-    /// While longer answers wait for an earlier command, only the first command starts. So a batch holds little more than
-    /// the values of one start, which the <see cref="PipelineOrder"/> limits.
+    /// While longer answers wait for an earlier command, only the first command starts. So a batch holds little more
+    /// than the values of one start, which the <see cref="PipelineOrder"/> limits.
     /// </summary>
     private const int WaitingBytesMax = 1 << 20;
 
