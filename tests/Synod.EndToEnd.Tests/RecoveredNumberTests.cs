@@ -21,7 +21,6 @@ public sealed class RecoveredNumberTests(ITestOutputHelper output)
         await stores.WaitUntilServingAsync(cluster.Nodes);
         await cluster.PutEventuallyAsync("certain", "x");
         var certain = await RevisionOfAsync("certain");
-        await cluster.PutEventuallyAsync("uncertain", "x");
         await stores.RedisAsync(node, "set", "text", "x", "ex", "3600");
         var token = await NumberAsync("lock", "lock", "owner", "3600000");
         var version = await VersionAsync();
@@ -29,6 +28,9 @@ public sealed class RecoveredNumberTests(ITestOutputHelper output)
             zxid = zk.create("/lock", include_data=True)[1].czxid
             print(zxid, zk.client_id[0], zk.client_id[1].hex())
             """)).Split(' ');
+
+        // It comes last, because an idle log soon records that its last write is chosen.
+        await cluster.PutEventuallyAsync("uncertain", "x");
         await node.KillAsync();
 
         // After a power failure, only the next record of a journal tells that the last write was chosen.
