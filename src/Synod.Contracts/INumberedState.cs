@@ -2,7 +2,7 @@ namespace Synod.Contracts;
 
 /// <summary>
 /// A state that gives its writes growing numbers, which clients see. A member that is recovered alone also applies the
-/// writes that it had only accepted. The lost members may have chosen other writes, and shown the same numbers for them.
+/// writes that it had only accepted. The lost members may have shown the same numbers for other writes.
 /// </summary>
 internal interface INumberedState
 {

@@ -98,7 +98,8 @@ internal sealed class TreeState : IStateMachine, INumberedState
             var node = stored.Read(Nodes);
             if (Math.Max(node.Mzxid, node.Pzxid) > certain)
             {
-                Nodes.Put(node, node with { Czxid = Move(node.Czxid), Mzxid = Move(node.Mzxid), Pzxid = Move(node.Pzxid) });
+                Nodes.Put(
+                    node, node with { Czxid = Move(node.Czxid), Mzxid = Move(node.Mzxid), Pzxid = Move(node.Pzxid) });
             }
         }
         Zxids.Skip(count, after: certain);

@@ -24,13 +24,20 @@ public sealed class RecoveredNumberTests(ITestOutputHelper output)
         await stores.RedisAsync(node, "set", "text", "x", "ex", "3600");
         var token = await NumberAsync("lock", "lock", "owner", "3600000");
         var version = await VersionAsync();
-        var session = (await KazooAsync("""
-            zxid = zk.create("/lock", include_data=True)[1].czxid
+
+        // An idle log records after 1.25 s that its last write is chosen. So the node must freeze before that.
+        var session = (await KazooAsync($$"""
+            import os, signal, time, urllib.request
+            opener, began = urllib.request.build_opener(urllib.request.ProxyHandler({})), -1
+            while time.monotonic() - began > 1:
+                os.kill({{node.ProcessId}}, signal.SIGCONT)
+                zk.delete("/lock", recursive=True)
+                began = time.monotonic()
+                zxid = zk.create("/lock", include_data=True)[1].czxid
+                opener.open("{{node.ClientUrl}}/v3/kv/put", b'{"key": "{{Convert.ToBase64String("uncertain"u8)}}"}')
+                os.kill({{node.ProcessId}}, signal.SIGSTOP)
             print(zxid, zk.client_id[0], zk.client_id[1].hex())
             """)).Split(' ');
-
-        // It comes last, because an idle log soon records that its last write is chosen.
-        await cluster.PutEventuallyAsync("uncertain", "x");
         await node.KillAsync();
 
         // After a power failure, only the next record of a journal tells that the last write was chosen.

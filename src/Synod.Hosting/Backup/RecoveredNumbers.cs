@@ -96,7 +96,8 @@ public static class RecoveredNumbers
         QuorumRecovery.WriteSnapshot(node, slot, OfflineFiles.OpenSnapshot(files, slot));
     }
 
-    private static void SkipRounds(LockedDirectory files, DataIdentity identity, ulong rounds, IChangeFunction? function)
+    private static void SkipRounds(
+        LockedDirectory files, DataIdentity identity, ulong rounds, IChangeFunction? function)
     {
         if (RegisterHost.MarkersOf(RegisterHostOptions.DefaultName)
             .Any(name => File.Exists(Path.Combine(files.Path, name))))

@@ -26,7 +26,7 @@ internal sealed class RecoveryNote
 
     private string FullName => Path.Combine(_files.Path, Name);
 
-    /// <summary>Stores the last certain number of a group, unless an earlier attempt has. Returns the stored one.</summary>
+    /// <summary>Stores the last certain number of a group, or returns that of an earlier attempt.</summary>
     public long Keep(uint group, long certain)
     {
         var start = string.Create(CultureInfo.InvariantCulture, $"{group} ");
