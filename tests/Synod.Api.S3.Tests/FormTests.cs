@@ -18,6 +18,7 @@ public sealed class FormTests(RunningStore store) : IClassFixture<RunningStore>
         Assert.Contains("multipart/form-data", answer.Element("Message"));
     }
 
+    [Claim("32")]
     [Fact]
     public async Task The_name_of_the_file_is_put_into_every_field()
     {
@@ -30,6 +31,21 @@ public sealed class FormTests(RunningStore store) : IClassFixture<RunningStore>
         Assert.Equal(
             ("a.txt", "attachment; filename=a.txt"),
             (stored.Header("x-amz-meta-name"), stored.Header("content-disposition")));
+    }
+
+    [Claim("32")]
+    [Theory]
+    [InlineData("200", "200", "")]
+    [InlineData("201", "201", "k")]
+    [InlineData("204", "204", "")]
+    [InlineData("404", "204", "")]
+    public async Task A_form_chooses_the_status_of_its_answer(string asked, string status, string describedKey)
+    {
+        var bucket = await store.NewBucketAsync();
+        var form = Form("a.txt", "x", ("key", "k"), ("success_action_status", asked));
+        var answer = await store.SendAsync($"POST /{bucket}", form, $"Content-Type: {Type}");
+        Assert.Equal((status, describedKey), (answer.Outcome, answer.Element("Key")));
+        Assert.Equal("x", await store.ReadAsync($"/{bucket}/k"));
     }
 
     [Fact]

@@ -47,6 +47,7 @@ public sealed partial class ChangedTypeTests
         Assert.Equal(0, After<Sparse, Sparse>(new() { Count = 0 }).Count);
     }
 
+    [Claim("16")]
     [Fact]
     public void A_type_that_would_read_another_value_fails()
     {
@@ -64,6 +65,7 @@ public sealed partial class ChangedTypeTests
         Refused<Priced>("""{"Item":1}""", "cannot be read");
     }
 
+    [Claim("16")]
     [Fact]
     public void A_type_that_reads_the_same_value_needs_no_upgrade()
     {
@@ -74,6 +76,15 @@ public sealed partial class ChangedTypeTests
         Assert.Equal(0, Released<LostSetter>("""{"Count":0,"Calculated":7}""").Count);
         Assert.Equal(Appended.Paid, After<Box<Status>, Box<Appended>>(new(Status.Paid)).Value);
         Assert.Equal(Renamed.Settled, After<Box<Status>, Box<Renamed>>(new(Status.Paid)).Value);
+    }
+
+    [Claim("16")]
+    [Fact]
+    public void A_long_reads_every_int_and_an_int_only_the_longs_that_it_can_hold()
+    {
+        Assert.Equal(int.MinValue, After<Box<int>, Box<long>>(new(int.MinValue)).Value);
+        Assert.Equal(5, After<Box<long>, Box<int>>(new(5)).Value);
+        Assert.Throws<StateFormatException>(() => After<Box<long>, Box<int>>(new(int.MaxValue + 1L)));
     }
 
     [Fact]
@@ -245,6 +256,8 @@ public sealed partial class ChangedTypeTests
     [JsonSerializable(typeof(Box<Renamed>))]
     [JsonSerializable(typeof(Box<List<Priced>>))]
     [JsonSerializable(typeof(Box<Size?>))]
+    [JsonSerializable(typeof(Box<int>))]
+    [JsonSerializable(typeof(Box<long>))]
     [JsonSerializable(typeof(Box<double>))]
     [JsonSerializable(typeof(Box<float>))]
     [JsonSerializable(typeof(Box<DateTimeOffset>))]
