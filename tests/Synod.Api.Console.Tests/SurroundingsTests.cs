@@ -87,6 +87,7 @@ public sealed class SurroundingsTests(Site site) : BrowserTest(site)
         await SeeAsync("Groups", "h1");
     }
 
+    [Claim("14")]
     [Fact]
     public async Task The_console_works_with_blocked_site_data_and_a_password_in_the_address()
     {

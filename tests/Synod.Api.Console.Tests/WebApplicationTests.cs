@@ -29,6 +29,7 @@ public sealed class WebApplicationTests(Site site) : BrowserTest(site)
                                                [{k: v} for k, v in fields.items()])}))
         """;
 
+    [Claim("32")]
     [Fact]
     public async Task A_page_uploads_by_put_and_by_form_and_shows_only_public_pictures()
     {

@@ -235,6 +235,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
         Assert.Equal(new NodeId(2), _api.Node.Status.Leader);
     }
 
+    [Claim("11")]
     [Fact]
     public async Task Health_pages_run_serializable_and_linearizable_reads()
     {

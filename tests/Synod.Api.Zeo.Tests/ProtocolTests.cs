@@ -5,6 +5,7 @@ namespace Synod.Api.Zeo.Tests;
 public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<ServerUnderTest>
 {
     /// <summary>What the Python client sends and gets when it opens an empty database, byte by byte.</summary>
+    [Claim("33")]
     [Fact]
     public void A_recorded_session_gets_the_recorded_answers()
     {

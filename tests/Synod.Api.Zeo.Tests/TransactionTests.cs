@@ -115,6 +115,7 @@ public sealed class TransactionTests : IAsyncLifetime
         Assert.Equal(300, numbers.Distinct().Count(static number => number != "#0"));
     }
 
+    [Claim("35")]
     [Fact]
     public void A_transaction_is_listed_and_undone()
     {

@@ -73,6 +73,7 @@ public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<Server
         Assert.Equal([false, false, true, false], areEvents);
     }
 
+    [Claim("26")]
     [Fact]
     public async Task Restored_watches_fire_before_the_reply_if_they_have_missed_a_change()
     {
@@ -110,6 +111,7 @@ public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<Server
         await client.RunAsync(new(OpCode.CheckWatches, "/kinds", 4), new(OpCode.CheckWatches, "/kinds", 3));
     }
 
+    [Claim("26")]
     [Fact]
     public async Task No_watch_reveals_a_protected_node()
     {
@@ -187,6 +189,7 @@ public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<Server
         Assert.Equal(["ChildrenChanged /many"], other.TakeEvents());
     }
 
+    [Claim("26")]
     [Fact]
     public async Task A_silent_session_expires_with_its_ephemerals()
     {
@@ -210,6 +213,7 @@ public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<Server
         Assert.Equal(ErrorCode.Unimplemented, await client.ErrorAsync(Call.Create("/zookeeper/quota/a")));
     }
 
+    [Claim("26")]
     [Theory]
     [InlineData("ruok", "^imok$")]
     [InlineData("envi", @"\nzookeeper\.version=3\.8\.0-")]

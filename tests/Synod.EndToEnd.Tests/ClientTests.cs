@@ -16,6 +16,7 @@ public sealed class ClientTests(ITestOutputHelper output)
     private const int OperationsMax = 128;
 
     [Scenario("L2", "L10")]
+    [Claim("1")]
     [Fact]
     public async Task Etcdctl_works_unchanged_against_any_node()
     {
@@ -70,6 +71,7 @@ public sealed class ClientTests(ITestOutputHelper output)
         Assert.Equal(["old", "new", "newer"], seen);
     }
 
+    [Claim("1")]
     [Fact]
     public async Task Python_etcd3_works_unchanged()
     {

@@ -25,6 +25,7 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
         await node.WaitForLineAsync("cluster is founded");
     }
 
+    [Claim("12")]
     [Fact]
     [Trait("Category", "Long")]
     public async Task A_service_manager_hears_of_a_server_that_waits_for_others()

@@ -10,6 +10,7 @@ namespace Synod.EndToEnd.Tests;
 /// <summary>The NuGet package <c>dotnet-etcd</c>, unchanged, against three real processes.</summary>
 public sealed class DotnetEtcdTests(ITestOutputHelper output)
 {
+    [Claim("1")]
     [Fact]
     public async Task The_NuGet_client_dotnet_etcd_works_unchanged()
     {

@@ -14,6 +14,7 @@ public sealed class EtcdSnapshotTests(ITestOutputHelper output)
 {
     private const int OperationsPerRequest = 100;
 
+    [Claim("4", "5")]
     [Fact]
     public async Task A_store_moves_from_etcd_to_Synod_and_back_with_keys_revisions_and_leases()
     {

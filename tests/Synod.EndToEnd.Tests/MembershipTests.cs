@@ -43,6 +43,7 @@ public sealed class MembershipTests(ITestOutputHelper output) : IDisposable
         await RedisAsync(successors[2], "x", "get", "kept");
     }
 
+    [Claim("2", "3")]
     [Fact]
     public async Task Etcdctl_grows_a_cluster_of_one_and_a_wrong_address_costs_no_quorum()
     {
@@ -117,6 +118,7 @@ public sealed class MembershipTests(ITestOutputHelper output) : IDisposable
     }
 
     [Checklist("11", "12")]
+    [Claim("10")]
     [Theory]
     [InlineData("zeroed")]
     [InlineData("cut")]

@@ -40,6 +40,7 @@ public sealed class MonitoringTests(ITestOutputHelper output)
         ("process_resident_memory_bytes", []),
     ];
 
+    [Claim("8")]
     [Fact]
     public async Task Every_series_that_etcds_alerts_and_dashboards_use_is_there_with_its_labels()
     {

@@ -6,6 +6,7 @@ namespace Synod.EndToEnd.Tests;
 /// <summary>The npm package <c>etcd3</c>, unchanged, against three real processes.</summary>
 public sealed class NpmClientTests(ITestOutputHelper output)
 {
+    [Claim("1")]
     [Fact]
     public async Task The_npm_client_etcd3_works_unchanged()
     {

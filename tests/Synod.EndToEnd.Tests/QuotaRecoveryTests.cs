@@ -13,6 +13,7 @@ public sealed partial class QuotaRecoveryTests(ITestOutputHelper output)
 
     private string _url = "";
 
+    [Claim("7")]
     [Theory]
     [InlineData(null, true)]
     [InlineData("0", true)]

@@ -24,6 +24,7 @@ public sealed class RedisSentinelTests(ITestOutputHelper output)
 
     private readonly int _port = TestPorts.Take();
 
+    [Claim("19")]
     [Fact]
     public async Task A_listener_hears_of_the_next_master_which_stays_when_the_first_returns()
     {

@@ -161,6 +161,7 @@ public sealed class RedisTransactionTests(ITestOutputHelper output)
         }
     }
 
+    [Claim("20")]
     [Fact]
     [Trait("Category", "Long")]
     public async Task A_Cluster_client_with_TLS_fails_over_when_its_master_is_killed()

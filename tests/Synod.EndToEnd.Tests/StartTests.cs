@@ -70,6 +70,7 @@ public sealed class StartTests(ITestOutputHelper output)
         Assert.Contains(cluster.Nodes[1].Name, row, StringComparison.Ordinal);
     }
 
+    [Claim("12")]
     [Fact]
     public async Task A_service_manager_hears_when_the_node_serves_and_when_it_stops()
     {

@@ -17,6 +17,7 @@ public sealed class ZeroMqClientTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => Directory.Delete(_sockets, recursive: true);
 
+    [Claim("37")]
     [Fact]
     public async Task A_copy_of_a_subtree_gets_every_change_once_while_nodes_are_killed()
     {

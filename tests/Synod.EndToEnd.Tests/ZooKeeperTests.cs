@@ -19,10 +19,12 @@ public sealed partial class ZooKeeperTests(ITestOutputHelper output)
 
     private string Servers => $"127.0.0.1:{_tens}1,127.0.0.1:{_tens}2,127.0.0.1:{_tens}3";
 
+    [Claim("25")]
     [Fact]
     public Task The_recipes_of_kazoo_keep_their_rules_while_members_are_killed() =>
         RunWithKillsAsync(Python, Path.Combine(s_clients, "recipes.py"), Servers);
 
+    [Claim("25")]
     [Fact]
     [Trait("Category", "Long")]
     public Task The_recipes_of_Curator_keep_their_rules_while_members_are_killed()

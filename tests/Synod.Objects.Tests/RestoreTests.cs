@@ -23,6 +23,7 @@ public sealed class RestoreTests : IDisposable
         Assert.Equal("e", _objects.Load(1));
     }
 
+    [Claim("36")]
     [Fact]
     public void Nothing_is_restored_if_a_transaction_is_unknown_or_out_of_order()
     {

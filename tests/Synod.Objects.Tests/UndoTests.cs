@@ -39,6 +39,7 @@ public sealed class UndoTests : IDisposable
         Assert.Equal("a", _objects.Load(1));
     }
 
+    [Claim("35")]
     [Fact]
     public void Several_transactions_are_undone_together_from_the_newest_on()
     {

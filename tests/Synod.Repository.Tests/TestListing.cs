@@ -76,7 +76,7 @@ internal static partial class TestListing
         }
     }
 
-    [GeneratedRegex("""\[(?<attribute>Checklist|Scenario)\((?<numbers>[^)]*)\)\](?=.*?\b(?:void|Task) (?<name>\w+)\()""", RegexOptions.Singleline)]
+    [GeneratedRegex("""\[(?<attribute>Checklist|Scenario|Claim)\((?<numbers>[^)]*)\)\](?=.*?\b(?:void|Task) (?<name>\w+)\()""", RegexOptions.Singleline)]
     private static partial Regex Listing();
 
     [GeneratedRegex("\"([^\"]+)\"")]

@@ -1,18 +1,36 @@
+using System.Text.RegularExpressions;
+
 namespace Synod.Repository.Tests;
 
-/// <summary>tests/checklist.md and tests/scenarios.md list the tests that carry their attributes.</summary>
-public sealed class TestListingTests
+/// <summary>The checklist, the scenarios and the claims list the tests that carry their attributes.</summary>
+public sealed partial class TestListingTests
 {
+    private const string Claims = "tests/claims.md";
+
     [Theory]
     [InlineData("tests/checklist.md", "Checklist")]
     [InlineData("tests/scenarios.md", "Scenario")]
-    public void A_page_lists_the_tests_that_name_it(string path, string attribute)
+    [InlineData(Claims, "Claim")]
+    public void A_page_lists_the_tests_that_name_it(string path, string attribute) =>
+        Approval.Check(path, Generate(path, attribute));
+
+    [Fact]
+    public void A_claim_has_a_test_and_is_still_on_its_page()
     {
-        var tests = Repository.Files("tests", ".cs")
-            .Where(file => !file.StartsWith("tests/Synod.Repository.Tests/", StringComparison.Ordinal))
-            .SelectMany(file => TestListing.Find(attribute, file, Repository.Read(file)));
-        var page = Repository.Read(path).ReplaceLineEndings("\n");
-        Approval.Check(path, TestListing.Update(page, tests));
+        var claims = Generate(Claims, "Claim").Split("\n### ")[1..];
+        Assert.NotEmpty(claims);
+        Assert.All(claims, static claim =>
+        {
+            Assert.True(claim.Contains("\n- [", StringComparison.Ordinal), "No test has this claim's attribute.");
+            var quotations = Quotation().Matches(claim);
+            Assert.True(quotations.Count > 0, "The claim has no line \"> [PAGE](../PAGE): quotation\".");
+            foreach (var (page, words) in quotations.Select(each => (each.Groups[1].Value, each.Groups[2].Value)))
+            {
+                Assert.True(
+                    Repository.Read(page).Contains(words, StringComparison.Ordinal),
+                    $"{page} no longer says \"{words}\". Quote the new sentence in {Claims}, or remove the claim.");
+            }
+        });
     }
 
     [Fact]
@@ -50,4 +68,15 @@ public sealed class TestListingTests
             () => TestListing.Update("### 1: One\n", [new("7", "A", "t.cs")]));
         Assert.EndsWith(": 7", error.Message, StringComparison.Ordinal);
     }
+
+    private static string Generate(string path, string attribute)
+    {
+        var tests = Repository.Files("tests", ".cs")
+            .Where(file => !file.StartsWith("tests/Synod.Repository.Tests/", StringComparison.Ordinal))
+            .SelectMany(file => TestListing.Find(attribute, file, Repository.Read(file)));
+        return TestListing.Update(Repository.Read(path).ReplaceLineEndings("\n"), tests);
+    }
+
+    [GeneratedRegex(@"^> \[[^]]+\]\(\.\./([^)]+)\): (.+)$", RegexOptions.Multiline)]
+    private static partial Regex Quotation();
 }

@@ -62,6 +62,7 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
         await UntilAsync(() => snapshots.Taken == 2);
     }
 
+    [Claim("6")]
     [Fact]
     public async Task The_gateway_can_be_switched_off()
     {
@@ -70,6 +71,7 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
         Assert.Contains("true", await _http.GetStringAsync($"{_url}/health"), StringComparison.Ordinal);
     }
 
+    [Claim("6")]
     [Fact]
     public async Task A_client_that_answers_no_ping_is_disconnected()
     {

@@ -34,6 +34,7 @@ public sealed class ServiceManagerTests : IDisposable
         Assert.Equal("STOPPING=1\n", Receive());
     }
 
+    [Claim("12")]
     [Fact]
     public void The_watchdog_is_fed_twice_as_often_as_it_asks_and_only_by_the_process_that_it_watches()
     {

@@ -124,6 +124,7 @@ public sealed class TreeStateTests
             Run(Call.Multi([.. Enumerable.Repeat(pair, pairs).SelectMany(each => each)])).Body).Int() != OpCode.Error;
     }
 
+    [Claim("26")]
     [Fact]
     public void A_sweep_deletes_only_emptied_containers_and_childless_nodes_after_their_TTL()
     {
@@ -140,6 +141,7 @@ public sealed class TreeStateTests
             TreeListing.Of(_state, "/", "", 10, isRoot: false)!.Select(static node => node.Path));
     }
 
+    [Claim("28")]
     [Fact]
     public void A_full_tree_refuses_only_what_lets_it_grow()
     {

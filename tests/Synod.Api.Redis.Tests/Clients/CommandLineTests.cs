@@ -8,6 +8,7 @@ public sealed class CommandLineTests(RedisUnderTest server) : IClassFixture<Redi
 {
     private string Port => server.Port.ToString(CultureInfo.InvariantCulture);
 
+    [Claim("17")]
     [Fact]
     public async Task Redis_cli_works()
     {
@@ -30,6 +31,7 @@ public sealed class CommandLineTests(RedisUnderTest server) : IClassFixture<Redi
         Assert.Equal(names, output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 
+    [Claim("17")]
     [Fact]
     public async Task Redis_benchmark_works_with_and_without_pipelining()
     {

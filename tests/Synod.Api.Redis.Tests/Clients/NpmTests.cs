@@ -7,6 +7,7 @@ namespace Synod.Api.Redis.Tests.Clients;
 /// <summary>The npm package <c>ioredis</c>.</summary>
 public sealed class NpmTests(RedisUnderTest server) : IClassFixture<RedisUnderTest>
 {
+    [Claim("17")]
     [Fact]
     public async Task The_npm_client_ioredis_works()
     {

@@ -6,6 +6,7 @@ namespace Synod.Api.Redis.Tests.Clients;
 /// <summary>Debian's python3-redis.</summary>
 public sealed class PythonTests(RedisUnderTest server) : IClassFixture<RedisUnderTest>
 {
+    [Claim("17", "24")]
     [Fact]
     public async Task Python_redis_and_its_lock_work()
     {

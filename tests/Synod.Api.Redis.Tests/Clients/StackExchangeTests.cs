@@ -7,6 +7,7 @@ namespace Synod.Api.Redis.Tests.Clients;
 /// <summary>The .NET client that most programs use, and locks on top of it.</summary>
 public sealed class StackExchangeTests(RedisUnderTest server) : IClassFixture<RedisUnderTest>
 {
+    [Claim("17")]
     [Theory]
     [InlineData("resp2")]
     [InlineData("resp3")]
@@ -30,6 +31,7 @@ public sealed class StackExchangeTests(RedisUnderTest server) : IClassFixture<Re
         Assert.True(await database.KeyDeleteAsync(key));
     }
 
+    [Claim("17")]
     [Fact]
     public async Task Transactions_with_a_condition_work()
     {
@@ -44,6 +46,7 @@ public sealed class StackExchangeTests(RedisUnderTest server) : IClassFixture<Re
         }
     }
 
+    [Claim("24")]
     [Fact]
     public async Task Locks_of_DistributedLock_exclude_each_other()
     {
@@ -57,6 +60,7 @@ public sealed class StackExchangeTests(RedisUnderTest server) : IClassFixture<Re
         Assert.NotNull(again);
     }
 
+    [Claim("24")]
     [Fact]
     public async Task Locks_of_StackExchange_can_be_extended_and_released_by_their_owner_only()
     {

@@ -105,6 +105,7 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
         Assert.Equal("[\"message\", \"news\", \"second\"]", subscriber.Read());
     }
 
+    [Claim("23")]
     [Fact]
     public void Scripts_and_cursors_work_on_other_nodes_after_their_node_has_gone()
     {

@@ -12,6 +12,7 @@ namespace Synod.Api.ZooKeeper.Tests.Differential;
 /// </summary>
 public sealed class DifferentialTests(ServerUnderTest server, ITestOutputHelper output) : IClassFixture<ServerUnderTest>
 {
+    [Claim("26")]
     [Fact]
     public async Task Random_requests_get_the_replies_and_events_of_ZooKeeper_and_its_files_are_imported()
     {

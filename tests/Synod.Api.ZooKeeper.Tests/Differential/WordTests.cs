@@ -16,6 +16,7 @@ public sealed partial class WordTests(ServerUnderTest server) : IClassFixture<Se
         "zk_global_sessions", "zk_outstanding_requests",
     ];
 
+    [Claim("26", "27")]
     [Fact]
     public async Task Words_show_the_sessions_nodes_and_watches_that_ZooKeeper_shows()
     {

@@ -13,6 +13,7 @@ public sealed class FullRegistersTests(ITestOutputHelper output)
 
     private string[] Flags => ["--listen-redis-urls", $"redis://127.0.0.1:{_redis.Number}"];
 
+    [Claim("22")]
     [Fact]
     public async Task A_small_member_that_gets_the_registers_later_limits_all_and_only_growth_is_refused()
     {

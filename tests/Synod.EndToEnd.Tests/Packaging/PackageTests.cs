@@ -68,6 +68,7 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
         Assert.Contains("the silo has joined", silo, StringComparison.Ordinal);
     }
 
+    [Claim("15")]
     [Theory]
     [Trait("Category", "Long")]
     [InlineData("PublishTrimmed")]

@@ -23,6 +23,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
 
     public static TheoryData<string> Releases => [First, "f150dd30"];
 
+    [Claim("13")]
     [Theory]
     [MemberData(nameof(Releases))]
     public async Task Every_store_takes_writes_in_every_mixture_and_loses_none(string commit)

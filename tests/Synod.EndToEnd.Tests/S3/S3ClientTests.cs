@@ -7,6 +7,7 @@ namespace Synod.EndToEnd.Tests.S3;
 /// <summary>Unchanged S3 clients, with authentication on.</summary>
 public sealed class S3ClientTests(ITestOutputHelper output)
 {
+    [Claim("29")]
     [Fact]
     public async Task The_AWS_SDK_streams_signed_payloads_and_parts_through_one_node_and_reads_through_another()
     {
@@ -33,6 +34,7 @@ public sealed class S3ClientTests(ITestOutputHelper output)
         Assert.Equal("BucketNotEmpty", refusal.ErrorCode);
     }
 
+    [Claim("29")]
     [Theory]
     [InlineData("/usr/bin/python3", "boto3_rules.py", "-v")]
     [InlineData("bash", "tools.sh", "aws")]

@@ -89,6 +89,7 @@ public sealed class EtcdRightsTests(ITestOutputHelper output)
         await Assert.AllAsync(lines, async line => Assert.Contains(Denied, await secured.EtcdctlAsync("alice", line)));
     }
 
+    [Claim("2")]
     [Fact]
     public async Task Tokens_and_users_reach_all_members_a_new_member_and_a_restored_backup()
     {
