@@ -55,7 +55,9 @@ internal static class ChangedProperties
             var path = $"{place.Path}.{property.Name}";
             if (mayBeOmitted)
             {
-                throw new JsonException($"{path} is absent, which can mean null or 0, but its default is {initial}.");
+                throw new JsonException(
+                    $"{path} is absent, which can mean null or 0, but its default is {initial}. A property with "
+                    + "JsonIgnore must have no other default.");
             }
             if (!property.Options.TryGetTypeInfo(property.PropertyType, out var contract)
                 || (isInit && property.CustomConverter is not null))

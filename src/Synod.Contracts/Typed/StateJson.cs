@@ -51,7 +51,7 @@ internal sealed partial class StateJson
 
     public JsonTypeInfo ContractOf(Type type) => _options.TryGetTypeInfo(type, out var contract)
         ? contract
-        : throw new StateFormatException($"Add [JsonSerializable(typeof({type.Name}))] to {_context}.");
+        : throw new StateFormatException($"Add [JsonSerializable(typeof({SourceNameOf(type)}))] to {_context}.");
 
     public byte[] Write(object? value, Type type)
     {
@@ -88,8 +88,13 @@ internal sealed partial class StateJson
         var (written, read) = (JsonNode.Parse(json), JsonNode.Parse(again));
         return JsonNode.DeepEquals(written, read) ? json : throw new StateFormatException(
             $"{type.Name} changes at {FirstDifference(written, read)} when it is written as JSON and read. Give that "
-            + "property a public setter or a constructor parameter. A Stack is read in reverse; use a List.");
+            + "property a public setter or a constructor parameter. If JsonIgnore omits it, remove its initializer. "
+            + "A Stack is read in reverse; use a List.");
     }
+
+    private static string SourceNameOf(Type type) => type.IsGenericType
+        ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(SourceNameOf))}>"
+        : type.Name;
 
     private static string FirstDifference(JsonNode? written, JsonNode? read) =>
         written is JsonObject before && read is JsonObject after
