@@ -75,7 +75,7 @@ public sealed class RedisApi : IConnectionApi
         {
             new ConnectionCommands(members, _subscriptions).All,
             new ChannelCommands(members, _subscriptions, _publisher).All,
-            new SentinelCommands(addresses, names).All,
+            new SentinelCommands(members, addresses, names).All,
             new ClusterCommands(addresses).All,
             new ClientCommands(_sessions).All,
             new ServerInfo(options, _time, () => _sessions.Count, node, scans).All,

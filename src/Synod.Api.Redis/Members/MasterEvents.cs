@@ -6,7 +6,10 @@ using Synod.Hosting.Relay;
 
 namespace Synod.Api.Redis.Members;
 
-/// <summary>Sends <c>+switch-master</c> to this node's subscribers. Jedis changes its master only then.</summary>
+/// <summary>
+/// Tells this node's subscribers of a new master. Jedis moves only on <c>+switch-master</c>. node-redis does not hear
+/// that, and asks once after <c>+sdown</c>, so both events wait until the new master is named.
+/// </summary>
 internal sealed class MasterEvents(
     NodeAddresses addresses, MasterNames names, Subscriptions subscriptions,
     IEnumerable<KeyValuePair<long, ClientSession>> sessions)
@@ -17,19 +20,26 @@ internal sealed class MasterEvents(
         var asked = names.Asked;
         var sessionOf = sessions.DistinctBy(static pair => pair.Key)
             .ToDictionary(static pair => pair.Value.Subscriber, static pair => pair.Value);
-        subscriptions.SendHere(SentinelChannels.SwitchMaster, (subscriber, topic) =>
-            sessionOf.TryGetValue(subscriber, out var session) && SwitchOf(session, before) is { } change
+        Send(SentinelChannels.Down, static (name, old, _) => $"master {name} {old}");
+        Send(SentinelChannels.SwitchMaster, static (name, old, next) => $"{name} {old} {next}");
+
+        void Send(ReadOnlyMemory<byte> channel, Func<string, string, string, string> textOf) =>
+            subscriptions.SendHere(channel, (subscriber, topic) =>
+                sessionOf.TryGetValue(subscriber, out var session) && SwitchOf(session, before) is var (old, next)
                 // A pattern can belong to an application. It gets no event unless some client uses Sentinel.
                 ? (topic.Kind == ChannelKind.Pattern ? asked : asked.Union([MasterNames.Listed]))
-                    .Select(name => Encoding.Latin1.GetBytes($"{name} {change}"))
+                    .Select(name => Encoding.Latin1.GetBytes(textOf(name, old, next)))
                 : []);
     }
+
+    private static string TextOf(NodeAddress node) =>
+        string.Create(CultureInfo.InvariantCulture, $"{node.Host} {node.Port}");
 
     /// <summary>
     /// The old and the new address, or null if the client need not move. Any member that stops serving counts as an old
     /// master, because a client stays on it if it has missed an event, or has asked a member of 0.2.0.
     /// </summary>
-    private string? SwitchOf(ClientSession session, RelayView before)
+    private (string Old, string Next)? SwitchOf(ClientSession session, RelayView before)
     {
         var (earlier, nodes) = (addresses.For(session, before), addresses.For(session));
         if (nodes.Count == 0 || addresses.MasterOf(nodes, session) is not { IsServing: true } master)
@@ -41,7 +51,6 @@ internal sealed class MasterEvents(
         {
             old = earlier.Find(node => node.IsServing && !nodes.Exists(n => n.IsServing && n.Number == node.Number));
         }
-        return old == default
-            ? null : string.Create(CultureInfo.InvariantCulture, $"{old.Host} {old.Port} {master.Host} {master.Port}");
+        return old == default ? null : (TextOf(old), TextOf(master));
     }
 }

@@ -11,13 +11,18 @@ internal sealed class MasterNames
     /// <summary>The name in the list of masters. It is that of Redis's example.</summary>
     public const string Listed = "mymaster";
 
-    /// <summary>A further name replaces the one that was not asked for the longest time.</summary>
     private const int NamesMax = 64;
+
+    /// <summary>A name has one entry for each user that has asked for it.</summary>
+    private const int EntriesMax = 1024;
 
     private const int NameBytesMax = 256;
 
+    /// <summary>Longer names of users are cut, so that all entries fit into one message.</summary>
+    private const int UserCharactersMax = 128;
+
     private readonly Lock _gate = new();
-    private readonly List<string> _names = [];
+    private readonly List<Entry> _entries = [];
     private readonly MemberMessages _members;
 
     public MasterNames(MemberMessages members)
@@ -25,62 +30,69 @@ internal sealed class MasterNames
         _members = members;
         members.Handle(MemberMessage.KeepMasterNames, fields =>
         {
-            foreach (var name in fields)
+            for (var i = 0; i + 1 < fields.Count; i += 2)
             {
-                AddHere(name.Span);
+                var (user, name) = (fields[i], fields[i + 1]);
+                AddHere(new Entry(Encoding.UTF8.GetString(user.Span), Encoding.Latin1.GetString(name.Span)));
             }
             return default;
         });
-        members.HaveChanged += _ => Share(Asked); // A member that has restarted has no names.
+        members.HaveChanged += _ => Share(Entries); // A member that has restarted has no names.
     }
 
     /// <summary>Each character is one byte.</summary>
-    public string[] Asked
+    public string[] Asked => [.. Entries.Select(static entry => entry.Name).Distinct()];
+
+    private Entry[] Entries
     {
         get
         {
             lock (_gate)
             {
-                return [.. _names];
+                return [.. _entries];
             }
         }
     }
 
-    public void Add(ReadOnlySpan<byte> name)
+    /// <summary>A name with a space is ignored, because events are split there.</summary>
+    public void Add(string user, ReadOnlySpan<byte> name)
     {
-        if (AddHere(name))
+        if (name.Length > NameBytesMax || name.Contains((byte)' '))
         {
-            Share([Encoding.Latin1.GetString(name)]);
+            return;
+        }
+        var entry = new Entry(user[..Math.Min(user.Length, UserCharactersMax)], Encoding.Latin1.GetString(name));
+        if (AddHere(entry))
+        {
+            Share([entry]);
         }
     }
 
-    /// <summary>Returns whether the name is new. One with a space is ignored, because events are split there.</summary>
-    private bool AddHere(ReadOnlySpan<byte> bytes)
+    /// <summary>Returns whether the entry is new.</summary>
+    private bool AddHere(Entry entry)
     {
-        if (bytes.Length > NameBytesMax || bytes.Contains((byte)' '))
-        {
-            return false;
-        }
-        var name = Encoding.Latin1.GetString(bytes);
         lock (_gate)
         {
-            var isNew = !_names.Remove(name);
-            _names.Add(name);
-            if (_names.Count > NamesMax)
+            var isNew = !_entries.Remove(entry);
+            _entries.Add(entry);
+            while (isNew && (_entries.Count > EntriesMax || Asked.Length > NamesMax))
             {
-                _names.RemoveAt(0);
+                // The user with the most names loses its oldest. Otherwise any user could end the events of the others.
+                _entries.Remove(_entries.GroupBy(static each => each.User).MaxBy(Enumerable.Count)!.First());
             }
             return isNew;
         }
     }
 
     /// <summary>A member that misses the message gets the names at the next change of the members.</summary>
-    private void Share(string[] names)
+    private void Share(Entry[] entries)
     {
-        if (names.Length > 0)
+        if (entries.Length > 0)
         {
-            _ = _members.SendAsync(
-                MemberMessage.KeepMasterNames, [.. names.Select(static name => Encoding.Latin1.GetBytes(name))]);
+            _ = _members.SendAsync(MemberMessage.KeepMasterNames, [.. entries.SelectMany(static entry =>
+                new[] { Encoding.UTF8.GetBytes(entry.User), Encoding.Latin1.GetBytes(entry.Name) })]);
         }
     }
+
+    private readonly record struct Entry(string User, string Name);
 }

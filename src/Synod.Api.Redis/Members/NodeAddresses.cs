@@ -14,8 +14,10 @@ internal readonly record struct NodeAddress(uint Number, string Host, int Port, 
     /// <summary>Whether the other members can give this address to the client too.</summary>
     public bool IsShared { get; init; }
 
-    /// <summary>The name in the 40 digits that clients expect.</summary>
-    public string Id => Number.ToString("x40", CultureInfo.InvariantCulture);
+    public string Id => IdOf(Number);
+
+    /// <summary>The name of a member in the 40 digits that clients expect.</summary>
+    public static string IdOf(uint number) => number.ToString("x40", CultureInfo.InvariantCulture);
 }
 
 /// <summary>Finds the addresses of the members for one client. Each member's note has its start and its URLs.</summary>

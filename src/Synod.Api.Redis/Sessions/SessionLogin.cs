@@ -59,7 +59,7 @@ internal sealed class SessionLogin(ClientLogin login, ConnectionContext connecti
         {
             await CheckEarlyPasswordAsync().ConfigureAwait(false);
         }
-        return channel.Span.SequenceEqual(SentinelChannels.SwitchMaster.Span)
+        return SentinelChannels.HasEvents(channel.Span)
             ? Rights.IsUser
             : await login.CatchUpAsync().ConfigureAwait(false) is null && Rights.MayRead(channel.Span);
     }

@@ -154,11 +154,45 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
         Change(() => _network.Restart(0));
         Assert.Equal($"[\"message\", \"+switch-master\", \"shop {Change01}\"]", plain.Read());
         Assert.Equal($"[\"message\", \"+switch-master\", \"mymaster {Change01}\"]", plain.Read());
+        Assert.Equal("[\"pmessage\", \"*\", \"+sdown\", \"master shop node0.test 6379\"]", pattern.Read());
         Assert.Equal($"[\"pmessage\", \"*\", \"+switch-master\", \"shop {Change01}\"]", pattern.Read());
         Change(() => CreateApi(0));
         Change(_network.ConnectAll);
         Assert.All([1, 2], node => Assert.Equal("[\"node1.test\", \"6380\"]", Connect(node).Ask(Question)));
         Assert.Equal("[\"pong\", \"\"]", plain.Ask("PING"));
+    }
+
+    [Fact]
+    public void The_next_master_is_named_when_a_listener_hears_that_the_old_one_is_down()
+    {
+        var (client, listener) = (Connect(1), Connect(1));
+        Assert.Contains("node0.test", client.Ask("SENTINEL MASTER shop"), StringComparison.Ordinal);
+        listener.Ask("PSUBSCRIBE [-+]sdown");
+        Change(() => _network.Isolate(0));
+        Assert.EndsWith("\"+sdown\", \"master shop node0.test 6379\"]", listener.Read(), StringComparison.Ordinal);
+        Assert.Contains("node1.test", client.Ask("SENTINEL MASTER shop"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_sentinel_counts_a_lost_member_as_known_but_not_as_usable()
+    {
+        var (lost, client) = (Connect(0), Connect(1));
+        Assert.StartsWith("+OK 3 usable", client.Ask("SENTINEL CKQUORUM shop"), StringComparison.Ordinal);
+        Change(() => _network.Isolate(0));
+        Assert.All(
+            ["SENTINEL MASTERS", "SENTINEL MASTER shop"],
+            question => Assert.Matches("\"num-other-sentinels\", \"2\"", client.Ask(question)));
+        Assert.StartsWith("+OK 2 usable", client.Ask("SENTINEL CKQUORUM shop"), StringComparison.Ordinal);
+        Assert.StartsWith("-NOQUORUM 1 usable", lost.Ask("SENTINEL CKQUORUM shop"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_sentinel_has_the_id_under_which_the_others_list_it()
+    {
+        var (first, second) = (Connect(0), Connect(1));
+        var id = $"\"runid\", {first.Ask("SENTINEL MYID")}";
+        Assert.Contains(id, second.Ask("SENTINEL SENTINELS shop"), StringComparison.Ordinal);
+        Assert.DoesNotContain(id, first.Ask("SENTINEL SENTINELS shop"), StringComparison.Ordinal);
     }
 
     [Fact]
