@@ -220,6 +220,7 @@ public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<Server
     [InlineData("conf", @"^clientPort=\d+\n(\w+=[^\r\n]+\n)+serverId=1\n\z")]
     [InlineData("mntr", @"^(zk_\w+\t[^\t\n]+\n)+\z")]
     [InlineData("srvr", @"\nZxid: 0x\w+\nMode: standalone\nNode count: \d+\n")]
+    [InlineData("srvr", @"^Zookeeper version: 3\.8\.0-[A-Za-z0-9.-]+, built on \d\d/\d\d/\d{4} \d\d:\d\d UTC\nLatency")]
     [InlineData("stat", @"\nClients:\n( /127.0.0.1:\d+\[\d\]\(queued=\d+,recved=\d+,sent=\d+\)\n)+\nLatency ")]
     [InlineData("stmk", "not in the whitelist")]
     public async Task Four_letter_words_have_the_lines_that_tools_parse(string word, string pattern) =>

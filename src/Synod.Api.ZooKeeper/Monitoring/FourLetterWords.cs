@@ -11,8 +11,12 @@ namespace Synod.Api.ZooKeeper.Monitoring;
 /// <summary>The text commands of monitoring tools. These read lines by position, so the order is ZooKeeper's.</summary>
 internal static class FourLetterWords
 {
-    /// <summary>Clients choose their operations by the number at the start.</summary>
-    public static readonly string Version = $"3.8.0-synod-{ProductVersion.Text}";
+    /// <summary>
+    /// Clients choose their operations by the number at the start. go-zookeeper refuses a plus, and needs a date in
+    /// this form. The date is that of ZooKeeper 3.8.0.
+    /// </summary>
+    public static readonly string Version =
+        $"3.8.0-synod-{ProductVersion.Text.Replace('+', '-')}, built on 02/25/2022 08:49 UTC";
 
     private const string NotServing = "This ZooKeeper instance is not currently serving requests\n";
 
