@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using KeraLua;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
+using Synod.Api.Redis.Sessions;
 
 namespace Synod.Api.Redis.Scripts;
 
@@ -68,7 +69,8 @@ internal sealed class ScriptSandbox : IDisposable
         _lua.PushCFunction(_calls.ToError);
         _lua.PushCFunction(_calls.ReportCaught);
         _lua.PushCFunction(_calls.ReportMissing);
-        Require(_lua.PCall(4, 1, 0));
+        _lua.PushString(ServerInfo.RedisVersion);
+        Require(_lua.PCall(5, 1, 0));
         _globals = _lua.Ref(LuaRegistry.Index);
     }
 

@@ -114,6 +114,7 @@ for _, name in ipairs { 'find', 'match', 'gmatch' } do
     return raw(subject, text(pattern), first, plain)
   end
 end
+string.gfind = string.gmatch
 
 local function with_whole_numbers(raw)
   return function(...)

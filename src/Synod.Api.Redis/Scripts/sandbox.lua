@@ -1,7 +1,7 @@
 -- Prepares the libraries of a new interpreter, once, before any script runs.
 -- "call" executes a command of Redis: it returns the answer, or nil and the error.
 -- A call back from C into Lua cannot be interrupted, so functions that do that are replaced or removed.
-local call, to_error, report_caught, report_missing = ...
+local call, to_error, report_caught, report_missing, version = ...
 local error, ipairs, type, pairs, next = error, ipairs, type, pairs, next
 local setmetatable, raw_tostring, to_text, whole = setmetatable, tostring, __number_to_text, __whole_number
 local find, sub, raw_gsub, raw_sort = __raw.find, __raw.sub, string.gsub, table.sort
@@ -110,6 +110,12 @@ end
 
 _G.unpack, table.getn = unpack, function(list) return #list end
 
+function table.maxn(list)
+  local max = 0
+  for key in next, list do max = math_type(key) and key > max and key or max end
+  return max
+end
+
 -- Scripts treat the errors of redis.call as texts.
 local error_text = {
   __tostring = function(problem) return problem.err end,
@@ -117,7 +123,9 @@ local error_text = {
 }
 
 local sha1hex = __sha1hex
+local major, minor, patch = version:match('(%d+)%.(%d+)%.(%d+)')
 redis = {
+  REDIS_VERSION = version, REDIS_VERSION_NUM = whole(major) << 16 | whole(minor) << 8 | whole(patch),
   LOG_DEBUG = 0, LOG_VERBOSE = 1, LOG_NOTICE = 2, LOG_WARNING = 3, REPL_ALL = 3, REPL_NONE = 0,
   call = function(...)
     local answer, problem = call(...)

@@ -41,7 +41,7 @@ public sealed class ConversionTests(RedisUnderTest synod, RealRedis redis)
         ("string.char", "i i"),
         ("string.find string.match", "s s i"),
         ("string.find", "s s 1 true"),
-        ("string.gmatch", "s s"),
+        ("string.gmatch string.gfind", "s s"),
         ("string.gsub", "s s s|1222 2 s i|s s tostring|1222 2 tostring i|'a' 'a' function()return(4/2)end"),
         ("string.format", "s|'%s' n|'%5.2s' n|'%q' n|'%.2f' n|'%g' n|'%e' n"),
         ("string.format", "'%d' i|'%3i' i|'%x' i|'%u' i|'%s%d%g' s i n"),
@@ -49,6 +49,7 @@ public sealed class ConversionTests(RedisUnderTest synod, RealRedis redis)
         ("table.insert", "t i 'v'|t s"),
         ("table.remove", "t i"),
         ("table.sort table.getn cjson.encode cmsgpack.pack", "t"),
+        ("table.maxn", "t|s|{1,[7.5]=1,[-9]=1,['9']=1}"),
         ("cjson.encode cmsgpack.pack", "s"),
         ("bit.tobit bit.bnot bit.bswap bit.tohex", "n"),
         ("bit.band bit.bor bit.bxor bit.lshift bit.rshift bit.arshift bit.rol bit.ror bit.tohex", "n i"),
@@ -112,6 +113,15 @@ public sealed class ConversionTests(RedisUnderTest synod, RealRedis redis)
     {
         using var client = new RespClient(synod.Port);
         Assert.Equal(answer, client.Ask("EVAL", script, "0", "99", "100"));
+    }
+
+    [Fact]
+    public void A_script_sees_the_version_that_the_server_reports()
+    {
+        using var client = new RespClient(synod.Port);
+        Assert.Equal(
+            $"[\"7.0.15\", {0x07_00_0f}]",
+            client.Ask("EVAL", "return {redis.REDIS_VERSION, redis.REDIS_VERSION_NUM}", "0"));
     }
 
     /// <summary>The releases of Synod take these arguments, which Redis refuses. Scripts may rely on that.</summary>
