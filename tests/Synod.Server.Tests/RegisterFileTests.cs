@@ -63,6 +63,18 @@ public sealed class RegisterFileTests : IAsyncLifetime
         Assert.Equal((0, ""), await RunAsync("scan"));
     }
 
+    [Trait("Category", "Long")] // The client waits 10 seconds for its last endpoint.
+    [Fact]
+    public async Task An_import_that_finds_no_node_says_how_to_name_another()
+    {
+        await File.WriteAllTextAsync(FilePath, "SET color red");
+        using var text = new StringWriter();
+        string[] arguments =
+            ["register", "import", FilePath, "--endpoints", $"127.0.0.1:{ServerUnderTest.FreeUrl().Port}"];
+        Assert.Equal(1, await SynodCommandLine.RunAsync(arguments, text, text));
+        Assert.Contains("--endpoints or SYNOD_REDIS_ENDPOINTS", text.ToString(), StringComparison.Ordinal);
+    }
+
     private async Task<(int Code, string Text)> RunAsync(params string[] arguments)
     {
         using var text = new StringWriter();

@@ -68,8 +68,9 @@ internal sealed class RegisterClient : IAsyncDisposable
             }
         }
         throw new UserErrorException(
-            $"no node answers at {string.Join(", ", tried)}. Registers are served with --listen-redis-urls; synod dev "
-            + "sets it. With TLS or users, check --cacert, --cert, --key and --user",
+            $"no node answers at {string.Join(", ", tried)}. Name other addresses with --endpoints or "
+            + "SYNOD_REDIS_ENDPOINTS. Registers are served with --listen-redis-urls; synod dev sets it. With TLS or "
+            + "users, check --cacert, --cert, --key and --user",
             SynodCommandLine.ExitCodeFailure);
     }
 
