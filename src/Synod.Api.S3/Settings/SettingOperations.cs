@@ -41,8 +41,10 @@ internal static class SettingOperations
                 : current with
                 {
                     Settings = setting != Lifecycle.Setting ? current.Settings.With(setting, document)
-                        : current.Settings.With(setting, document).With(Lifecycle.MinimumHeader, minimum)
-                            with { Lifecycle = rules },
+                        : current.Settings.With(setting, document).With(Lifecycle.MinimumHeader, minimum) with
+                        {
+                            Lifecycle = rules,
+                        },
                 },
             ignoresMemoryLimit: setting == PublicAccessBlock.Setting);
         if (putsRules)

@@ -12,19 +12,19 @@ internal sealed class EnumMembers
     private static readonly ConditionalWeakTable<Type, EnumMembers> s_known = [];
 
     private readonly bool _isFlags;
-    private readonly Dictionary<Int128, string[]> _all;
+    private readonly SortedDictionary<Int128, string[]> _all;
 
     private EnumMembers(Type type)
     {
         _isFlags = type.IsDefined(typeof(FlagsAttribute), inherit: false);
-        _all = Enum.GetValuesAsUnderlyingType(type).Cast<object>().Select(NumberOf).Zip(Enum.GetNames(type))
+        _all = new(Enum.GetValuesAsUnderlyingType(type).Cast<object>().Select(NumberOf).Zip(Enum.GetNames(type))
             .GroupBy(static member => member.First, static member => member.Second)
-            .ToDictionary(static names => names.Key, static names => names.Order(StringComparer.Ordinal).ToArray());
-        Names = _all.Where(member => !PartsOf(member.Key).Skip(1).Any(_all.ContainsKey)).ToDictionary();
+            .ToDictionary(static names => names.Key, static names => names.Order(StringComparer.Ordinal).ToArray()));
+        Names = new(_all.Where(member => !PartsOf(member.Key).Skip(1).Any(_all.ContainsKey)).ToDictionary());
     }
 
     /// <summary>It omits combinations of named flags, because a member such as <c>All</c> grows with them.</summary>
-    public Dictionary<Int128, string[]> Names { get; }
+    public SortedDictionary<Int128, string[]> Names { get; }
 
     public static EnumMembers Of(Type type) => s_known.GetValue(type, static each => new(each));
 

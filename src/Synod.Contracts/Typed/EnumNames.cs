@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -46,7 +45,7 @@ internal sealed class EnumNames(Func<RowKey, Row?> find)
     {
         var key = KeyOf(row, value);
         var (stored, members) = (NamesAt(key), EnumMembers.Of(value.Type));
-        if (stored.CompleteFor.ContainsKey(members))
+        if (stored.CompleteFor.TryGetValue(members, out _))
         {
             return;
         }
@@ -62,7 +61,7 @@ internal sealed class EnumNames(Func<RowKey, Row?> find)
         }
         if (all.Count == stored.Names.Count)
         {
-            stored.CompleteFor[members] = true;
+            stored.CompleteFor.TryAdd(members, null);
             return;
         }
         var json = new JsonObject(all.Select(static each => KeyValuePair.Create<string, JsonNode?>(
@@ -80,11 +79,11 @@ internal sealed class EnumNames(Func<RowKey, Row?> find)
     /// <summary>A row of names. It is parsed once, because each read of the table needs it.</summary>
     private sealed class Parsed(byte[] json)
     {
-        public Dictionary<Int128, string[]> Names { get; } = JsonNode.Parse(json)!.AsObject().ToDictionary(
+        public SortedDictionary<Int128, string[]> Names { get; } = new(JsonNode.Parse(json)!.AsObject().ToDictionary(
             static each => Int128.Parse(each.Key, CultureInfo.InvariantCulture),
-            static each => ((string)each.Value!).Split(EnumMembers.Separator));
+            static each => ((string)each.Value!).Split(EnumMembers.Separator)));
 
         /// <summary>The enums of which it has all members.</summary>
-        public ConcurrentDictionary<EnumMembers, bool> CompleteFor { get; } = [];
+        public ConditionalWeakTable<EnumMembers, object?> CompleteFor { get; } = [];
     }
 }

@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -10,7 +10,7 @@ namespace Synod.Contracts.Typed;
 /// <summary>The JSON of rows and kept answers, which another version of their type may have written.</summary>
 internal sealed class StoredJson(StateJson plain, JsonSerializerContext context, JsonSerializerOptions options)
 {
-    private readonly ConcurrentDictionary<Type, bool> _hasEnums = [];
+    private readonly ConditionalWeakTable<Type, StrongBox<bool>> _hasEnums = [];
 
     /// <summary>They also write the nulls for which <see cref="ChangedProperties.HidesNull"/> is true.</summary>
     private readonly JsonSerializerOptions _withNulls =
@@ -92,13 +92,19 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
     private byte[] WriteWithNulls(object? value, Type type) =>
         JsonSerializer.SerializeToUtf8Bytes(value, _withNulls.GetTypeInfo(type));
 
-    private bool HasEnums(Type type) => _hasEnums.GetOrAdd(type, static (each, self) => self.FindsEnum(each, []), this);
+    private bool HasEnums(Type type) =>
+        _hasEnums.GetOrAdd(type, static (each, self) => new(self.FindsEnum(each, [])), this).Value;
 
     /// <summary>It asks the context, because the options would refuse types that a converter hides.</summary>
-    private bool FindsEnum(Type type, HashSet<Type> seen)
+    private bool FindsEnum(Type type, List<Type> seen)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
-        return type.IsEnum || (seen.Add(type) && context.GetTypeInfo(type) is { } contract
+        if (seen.Contains(type))
+        {
+            return false;
+        }
+        seen.Add(type);
+        return type.IsEnum || (context.GetTypeInfo(type) is { } contract
             && contract.Properties.Select(static property => property.PropertyType).Append(contract.ElementType)
                 .Concat(contract.PolymorphismOptions?.DerivedTypes.Select(static each => each.DerivedType) ?? [])
                 .Any(inner => inner is not null && FindsEnum(inner, seen)));

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -10,7 +11,7 @@ namespace Synod.Contracts.Typed;
 /// </summary>
 internal sealed class UpgradedJson
 {
-    private readonly Dictionary<JsonNode, uint> _upgradesOf = [];
+    private readonly ConditionalWeakTable<JsonNode, StrongBox<uint>> _upgradesOf = [];
     private readonly uint _present;
 
     /// <param name="stored">The value of the row.</param>
@@ -20,7 +21,7 @@ internal sealed class UpgradedJson
     public UpgradedJson(JsonNode? stored, uint from, Func<JsonNode, JsonNode>[] upgrades, bool hasEnums)
     {
         (Node, _present) = (stored, (uint)upgrades.Length);
-        var numbers = hasEnums && from < _present ? Note([], from) : null;
+        var numbers = hasEnums && from < _present ? Note(before: null, from) : null;
         for (var next = from; next < _present; next++)
         {
             Node = upgrades[next](Node!);
@@ -30,7 +31,7 @@ internal sealed class UpgradedJson
 
     public JsonNode? Node { get; }
 
-    public uint UpgradesOf(JsonNode number) => _upgradesOf.GetValueOrDefault(number, _present);
+    public uint UpgradesOf(JsonNode number) => _upgradesOf.TryGetValue(number, out var found) ? found.Value : _present;
 
     private static IEnumerable<(string Path, JsonValue Number)> NumbersIn(JsonNode? node, string path) => node switch
     {
@@ -42,13 +43,13 @@ internal sealed class UpgradedJson
     };
 
     /// <summary>An equal number that comes from other JSON is a copy, which the upgrade has not converted.</summary>
-    private Dictionary<string, JsonValue> Note(Dictionary<string, JsonValue> before, uint upgrades)
+    private SortedDictionary<string, JsonValue> Note(SortedDictionary<string, JsonValue>? before, uint upgrades)
     {
-        Dictionary<string, JsonValue> after = [];
+        SortedDictionary<string, JsonValue> after = new(StringComparer.Ordinal);
         foreach (var (path, number) in NumbersIn(Node, ""))
         {
-            var original = number.TryGetValue(out JsonElement _) ? before.GetValueOrDefault(path) : null;
-            _upgradesOf.TryAdd(number, JsonNode.DeepEquals(original, number) ? _upgradesOf[original!] : upgrades);
+            var original = number.TryGetValue(out JsonElement _) ? before?.GetValueOrDefault(path) : null;
+            _upgradesOf.TryAdd(number, new(JsonNode.DeepEquals(original, number) ? UpgradesOf(original!) : upgrades));
             after[path] = number;
         }
         return after;
