@@ -39,7 +39,11 @@ public sealed partial class WordTests(ServerUnderTest server) : IClassFixture<Se
                 TimeSpan.FromSeconds(20)));
             Assert.True(late is null, $"seed {seed}, ZooKeeper:\n{expected}\nSynod:\n{actual}\n{late}");
         }
-        Assert.Equal(await ZktopAsync(reference.Port), await ZktopAsync(server.Port));
+        // ZooKeeper sometimes resets the connection before zktop has closed its side. Synod gets only one attempt.
+        var shown = "";
+        await ServerUnderTest.UntilAsync(
+            async () => (shown = await ZktopAsync(reference.Port)) != "unavailable\n", TimeSpan.FromSeconds(60));
+        Assert.Equal(shown, await ZktopAsync(server.Port));
         Assert.Subset((await theirs.FiguresAsync()).Keys.ToHashSet(), (await ours.FiguresAsync()).Keys.ToHashSet());
     }
 
