@@ -69,6 +69,8 @@ run_long_tests() {
   done
   run_long "$((seeds / 20)) worlds with freezing peers" \
     random_worlds CatchUpWorldTests SYNOD_SEEDS="$((seeds / 20))"
+  run_long "32 lives of a cluster" random_worlds A_cluster_stays_quick SYNOD_SEEDS=32
+  run_long "Lives of a cluster with known defects" random_worlds A_judge_finds_a_known_defect
   run_long "The slow scenarios with all their seeds" random_worlds 'DiskTests|RecoveryTests|LeaderTests' SYNOD_SEEDS=8
   run_long "$((seeds / 10)) worlds of ZooKeeper's tree" env SYNOD_SEEDS="$((seeds / 10))" \
     dotnet test tests/Synod.ZooKeeper.Tests -c Release --no-build --nologo --filter Trees_show_nothing_wrong

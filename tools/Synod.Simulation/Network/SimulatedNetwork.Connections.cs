@@ -140,6 +140,12 @@ internal sealed partial class SimulatedNetwork
         Tell(link.AtHigh, link.Low, link.Lane, "connection replaced");
         link.Failures = 0;
         link.Connection++;
+        if (_conditions[link.Low, link.High].Line.BytesPerSecond > 0)
+        {
+            _conditions[link.Low, link.High].Line.Clear(link.Lane);
+            _conditions[link.High, link.Low].Line.Clear(link.Lane);
+            link.LastToLow = link.LastToHigh = default;
+        }
         link.AtLow = low;
         link.AtHigh = high;
         _scheduler.Note(TraceKind.LinkUp, (ulong)((link.Low << 4) | link.High), (ulong)link.Lane);

@@ -101,7 +101,8 @@ internal sealed partial class SimulatedNetwork
     internal bool Send(SimulatedPeers from, int to, PeerLane lane, ReadOnlySpan<byte> frame)
     {
         var link = Between(from.Machine, to, lane);
-        if (link.EndAt(from.Machine) != from)
+        var conditions = _conditions[from.Machine, to];
+        if (link.EndAt(from.Machine) != from || conditions.Line.TryEnqueue(Now, lane, frame.Length) is not { } queued)
         {
             return false;
         }
@@ -113,16 +114,15 @@ internal sealed partial class SimulatedNetwork
             _scheduler.Say($"n{from.Machine + 1} -> n{to + 1} {PacketText.Of(bytes)}");
         }
         var forged = Forge is null ? bytes : Forge(from.Machine, to, lane, bytes);
-        var conditions = _conditions[from.Machine, to];
         if (forged is null || lane == conditions.LostLane || _chance.Happens(conditions.Loss)
             || (conditions.PassesOnlyVotes && !HasOnlyVotes(forged)))
         {
             return true;
         }
-        Travel(link, link.Connection, from.Machine, to, forged, inOrder: !conditions.Reorders);
+        Travel(link, link.Connection, from.Machine, to, forged, inOrder: !conditions.Reorders, queued);
         if (_chance.Happens(conditions.Duplication))
         {
-            Travel(link, link.Connection, from.Machine, to, forged, inOrder: false);
+            Travel(link, link.Connection, from.Machine, to, forged, inOrder: false, queued);
         }
         return true;
     }
@@ -131,7 +131,7 @@ internal sealed partial class SimulatedNetwork
     internal void Inject(int from, int to, PeerLane lane, byte[] frame)
     {
         var link = Between(from, to, lane);
-        Travel(link, link.Connection, from, to, frame, inOrder: false);
+        Travel(link, link.Connection, from, to, frame, inOrder: false, queued: TimeSpan.Zero);
     }
 
     /// <summary>A frame that is there without having travelled: for planted bugs.</summary>
@@ -146,7 +146,7 @@ internal sealed partial class SimulatedNetwork
         return !hasOther;
     }
 
-    private void Travel(Link link, ulong connection, int from, int to, byte[] frame, bool inOrder)
+    private void Travel(Link link, ulong connection, int from, int to, byte[] frame, bool inOrder, TimeSpan queued)
     {
         var conditions = _conditions[from, to];
         if (conditions.Stops(link.Lane))
@@ -157,7 +157,7 @@ internal sealed partial class SimulatedNetwork
             }
             return;
         }
-        var when = _scheduler.Now + TravelTime(conditions);
+        var when = _scheduler.Now + queued + TravelTime(conditions);
         if (inOrder)
         {
             var last = to == link.Low ? link.LastToLow : link.LastToHigh;

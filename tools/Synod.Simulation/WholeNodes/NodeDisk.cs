@@ -22,6 +22,9 @@ internal sealed class NodeDisk(Chance chance)
     /// </summary>
     public bool IsSuspect { get; set; }
 
+    /// <summary>Whether the free space is below the reserve, so that the disk takes no further chunk.</summary>
+    public bool RefusesChunks { get; set; }
+
     public SimulatedMedium this[StoreName store]
     {
         get

@@ -22,10 +22,11 @@ internal sealed class NodeWorld : IActorProcess
 
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
 
-    public NodeWorld(ulong seed, NodeBug bug = NodeBug.None, bool hasPlatform = false)
+    public NodeWorld(ulong seed, NodeBug bug = NodeBug.None, bool hasPlatform = false, NodeWorldOptions? options = null)
     {
         var chance = new Chance(seed ^ 0x40DE);
-        (Bug, Options, Scheduler) = (bug, new NodeWorldOptions(seed, chance.Fork()), new Scheduler(chance.Fork()));
+        (Bug, Options) = (bug, options ?? new NodeWorldOptions(seed, chance.Fork()));
+        Scheduler = new Scheduler(chance.Fork());
         (Verdicts, Clock) = (new Verdicts(Scheduler), new DriftingClock(default, 0, TimeSpan.Zero));
         Routines = new Routines(this);
         Network = new SimulatedNetwork(Scheduler, chance.Fork(), MachinesMax) { Admits = Admits };
@@ -104,7 +105,7 @@ internal sealed class NodeWorld : IActorProcess
         return this;
     }
 
-    private string Describe() => string.Join("; ", Machines.Where(static machine => machine.IsOn).Select(
+    public string Describe() => string.Join("; ", Machines.Where(static machine => machine.IsOn).Select(
         static machine => machine.Process is { IsServing: true } process
             ? $"{machine} is {process.State} [{process.Keys.Node.Membership.List}]"
             : $"{machine} does not serve"));

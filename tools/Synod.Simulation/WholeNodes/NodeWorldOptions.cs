@@ -23,7 +23,6 @@ internal sealed class NodeWorldOptions
 
     private const long RoundsPerRevision = 100;
 
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1.5);
 
     /// <summary>Their number shares no divisor with that of the mistakes, so that the seeds cover each pair.</summary>
     private static readonly (int Founders, int Members)[] Sizes =
@@ -54,8 +53,22 @@ internal sealed class NodeWorldOptions
         };
     }
 
+    /// <summary>Three members with the timers of the product, and room for long values.</summary>
+    public NodeWorldOptions()
+    {
+        (Founders, Members, HasAllStores) = (3, 3, true);
+        (Registers, Checkpoints) = (new() { CatchUpEvery = TimeSpan.FromMinutes(10) }, new());
+        (RequestTimeout, VerifyPause) = (Registers.RequestTimeout, TimeSpan.FromMinutes(10));
+        Journal = new() { SegmentBytes = 8 << 20, BatchBytesMax = 2 << 20, WriteBytesMax = 3 << 20 };
+        Snapshots = new() { EveryDecrees = 200, TailDecrees = 20, JournalPerSnapshotMin = 0 };
+        Values = new() { MemoryBytes = 1 << 20, SnapshotBytesMin = 4 << 20 };
+        Blobs = new() { CollectInterval = TimeSpan.FromSeconds(20) };
+    }
+
+    public TimeSpan RequestTimeout { get; } = TimeSpan.FromSeconds(1.5);
+
     /// <summary>The pause between two verifications of a journal.</summary>
-    public static TimeSpan VerifyPause { get; } = TimeSpan.FromSeconds(3);
+    public TimeSpan VerifyPause { get; } = TimeSpan.FromSeconds(3);
 
     public int Founders { get; set; }
 

@@ -18,7 +18,7 @@ namespace Synod.Simulation.WholeNodes.Clients;
 /// <summary>Reads and swaps a key in any store. The answer is null if the request has failed.</summary>
 internal static class StoreCalls
 {
-    private static readonly Bucket Bucket = new("bucket", 1, DateTimeOffset.UnixEpoch);
+    public static readonly Bucket Bucket = new("bucket", 1, DateTimeOffset.UnixEpoch);
 
     public static Task<Answer?> ReadAsync(HostedStore store, byte key) => store switch
     {

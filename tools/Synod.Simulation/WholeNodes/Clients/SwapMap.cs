@@ -33,11 +33,29 @@ internal sealed class Answer(ulong value, ulong token = 0) : Outcome
         (byte[])[.. BitConverter.GetBytes(value), .. BitConverter.GetBytes(token)];
 }
 
-/// <summary>Swaps a register. The token is its version.</summary>
+/// <summary>Swaps a register, or sets it. The token of a swap is its version.</summary>
 internal sealed class SwapFunction : IChangeFunction
 {
+    /// <summary>No swap has this key.</summary>
+    private const byte SetMark = byte.MaxValue;
+
+    /// <summary>The change that sets a register. A time to live of zero stands for none.</summary>
+    public static byte[] Set(ReadOnlySpan<byte> payload, TimeSpan timeToLive) =>
+        [SetMark, .. BitConverter.GetBytes(timeToLive.Ticks), .. payload];
+
     public ChangeResult Apply(in RegisterView current, ReadOnlySpan<byte> change)
     {
+        if (change[0] == SetMark)
+        {
+            var timeToLive = new TimeSpan(BitConverter.ToInt64(change[1..]));
+            return new ChangeResult
+            {
+                Writes = true,
+                Payload = change[(1 + sizeof(long))..].ToArray(),
+                Expiry = timeToLive == TimeSpan.Zero ? ExpiryChange.Clear : ExpiryChange.Set,
+                TimeToLive = timeToLive,
+            };
+        }
         var (swap, found) = (Swap.Read(change), Answer.ValueIn(current.Payload));
         return found != swap.Expected ? new ChangeResult { Outcome = new Answer(found).ToBytes() } : new ChangeResult
         {

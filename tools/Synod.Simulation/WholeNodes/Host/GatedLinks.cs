@@ -40,7 +40,7 @@ internal sealed class GatedLinks : IPeers
             Identity = directory,
             MustExist = mustExist,
             Observer = new Observer(this, store),
-            VerifyPauseMin = _process.World.Bug == NodeBug.NoVerification ? null : NodeWorldOptions.VerifyPause,
+            VerifyPauseMin = _process.World.Bug == NodeBug.NoVerification ? null : _process.World.Options.VerifyPause,
         };
     }
 

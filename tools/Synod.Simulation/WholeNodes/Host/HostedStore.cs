@@ -30,7 +30,7 @@ internal abstract class HostedStore(NodeProcess process, StoreName name) : IActo
 
     public DriftingClock Clock => process.Clock;
 
-    protected NodeProcess Process => process;
+    public NodeProcess Process => process;
 
     /// <summary>Recovers the store from its files.</summary>
     public abstract Task OpenAsync();

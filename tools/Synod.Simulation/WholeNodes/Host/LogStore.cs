@@ -99,7 +99,7 @@ internal sealed class LogStore : HostedStore, INodeObserver
 
     void INodeObserver.Fault(string why)
     {
-        if (Node.FaultCause is not null)
+        if (Node.FaultCause is { } cause && !(cause is StateStorageException && Process.Machine.Disk.IsSuspect))
         {
             Process.World.Verdicts.Add("soundness", $"{Process.Machine}: {Name}: {why}");
         }

@@ -41,9 +41,10 @@ internal sealed class ObjectStore : RegisterStore, IChunkDisk
         RunAsync(() => Files.TryGetValue(id, out var content) ? content : default(ReadOnlyMemory<byte>?));
 
     Task<ChunkStatus> IChunkDisk.KeepAsync(ChunkId id, ReadOnlyMemory<byte> content) => RunAsync(() =>
-        Files.ContainsKey(id) || (!content.IsEmpty && Files.TryAdd(id, content.ToArray()))
-            ? ChunkStatus.Done
-            : ChunkStatus.Missing);
+        Files.ContainsKey(id) ? ChunkStatus.Done
+        : content.IsEmpty ? ChunkStatus.Missing
+        : !Process.Machine.Disk.RefusesChunks && Files.TryAdd(id, content.ToArray()) ? ChunkStatus.Done
+        : ChunkStatus.NoSpace);
 
     Task<ChunkStatus> IChunkDisk.DeleteAsync(ChunkId id) => RunAsync(() =>
     {

@@ -112,7 +112,7 @@ internal sealed class LostDisks(NodeWorld world, OperatorTools tools, Chance cha
         var pass = SnapshotScrub.SliceEvery * 2 * damaged.Max(member => member.Disk[store].Names.Count);
         var repairs = damaged.ConvertAll(static member => (member.Process!.Gate, Before: member.Process.Gate.Repairs));
         await world.Routines.UntilAsync(
-            (NodeWorldOptions.VerifyPause * 3) + (pass * 12),
+            (world.Options.VerifyPause * 3) + (pass * 12),
             () => repairs.TrueForAll(static r => r.Gate.Repairs > r.Before));
         tools.Members.ForEach(static member => member.Stop());
         tools.Members.ForEach(member => tools.Start(member));
