@@ -31,6 +31,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IDisposable
 
     [Claim("18")]
     [Fact]
+    [Trait("Category", "Long")]
     public async Task StackExchange_Redis_fails_over_with_three_addresses()
     {
         await using var cluster = await StartAsync();

@@ -52,7 +52,9 @@ public sealed class RottenFileTests(ITestOutputHelper output)
     public async Task A_node_whose_synced_files_are_rotten_or_gone_says_so_and_is_refilled()
     {
         await using var cluster = await TestCluster.StartAsync(output, 3);
-        var keys = await FillAsync(cluster, count: 70, valueBytes: 1 << 20);
+
+        // On starved cores, several large values at once cause elections. Each would write them to the journal again.
+        var keys = await FillAsync(cluster, count: 70, valueBytes: 1 << 20, clients: 1);
         var rotten = cluster.Nodes[1];
         var others = cluster.Nodes.Where(node => node != rotten).ToArray();
         await TestCluster.WaitAsync( // The two others suffice for an answer.
@@ -155,12 +157,13 @@ public sealed class RottenFileTests(ITestOutputHelper output)
     }
 
     /// <summary>Writes so many values, each acknowledged.</summary>
-    private static async Task<IReadOnlyList<string>> FillAsync(TestCluster cluster, int count, int valueBytes)
+    private static async Task<IReadOnlyList<string>> FillAsync(
+        TestCluster cluster, int count, int valueBytes, int clients = Clients)
     {
         var value = ByteString.CopyFrom(new byte[valueBytes]);
         using var client = cluster.PatientClient();
         var next = 0;
-        await Task.WhenAll(Enumerable.Range(0, Clients).Select(async _ =>
+        await Task.WhenAll(Enumerable.Range(0, clients).Select(async _ =>
         {
             for (var i = Interlocked.Increment(ref next) - 1; i < count; i = Interlocked.Increment(ref next) - 1)
             {

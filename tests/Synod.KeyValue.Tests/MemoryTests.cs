@@ -97,12 +97,18 @@ public class MemoryTests
         var store = new OrderedStore();
         var command = new Put("key", "value").ToCommand();
         store.Apply(default, command, true);
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < 100; i++)
+
+        // The runtime can add bytes of its own to one round. An allocation of the put would show in each.
+        var least = Enumerable.Range(0, 3).Min(_ =>
         {
-            store.Apply(default, command, true);
-        }
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 100, 100 * 32);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            for (var i = 0; i < 100; i++)
+            {
+                store.Apply(default, command, true);
+            }
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        });
+        Assert.InRange(least, 100, 100 * 32);
     }
 
     private static void Put(OrderedStore store, string key, int value) =>
