@@ -34,9 +34,9 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
     [Theory]
     [Trait("Category", "Long")]
     [InlineData("NewDisks, Expiry", "time")] // A refilled member counts each time to live from zero.
-    [InlineData("Deployments, Expiry", "time")] // A restart loses the downtime, and the last seconds before it.
+    [InlineData("Deployments, Accidents, LongValues, Expiry", "time")] // Each restart loses some of a key's age.
     [InlineData("Absence, Expiry", "size")] // Tombstones go only while all voters run.
-    [InlineData("Absence, LongValues", "size")] // So do the chunks of replaced objects.
+    [InlineData("Deployments, NewDisks, Absence, Accidents, LongValues", "size")] // So do old chunks.
     [InlineData("NewDisks, Rot, LongValues", "strength")] // A refill reads a damaged value, which stops its source.
     [InlineData("NewDisks, FullDisk", "strength")] // A chunk that one member lacks delays all votes of another.
     [InlineData("SlowLinks, LongValues", "traffic")] // Timers repeat what still waits in a queue.
