@@ -3,16 +3,15 @@ using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting.Backup;
-using Synod.Hosting.Health;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
-using Synod.Hosting.Logging;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Relay;
 using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
+using Synod.Node;
 using Synod.Paxos;
 using Synod.Registers;
 
@@ -21,22 +20,11 @@ namespace Synod.Hosting;
 /// <summary>A node with everything that its client APIs use.</summary>
 public sealed class HostedNode
 {
-    private readonly LogObserver _observer;
-    private readonly IPeerLinks _peers;
+    private readonly NodeLife _life;
     private readonly RoundTripSampler _roundTrips;
-    private readonly NodeHealth _health;
 
-    internal HostedNode(
-        KeyValueNode node, HttpHost http, LogObserver observer, IPeerLinks peers, RoundTripSampler roundTrips,
-        NodeHealth health)
-    {
-        Node = node;
-        Http = http;
-        _observer = observer;
-        _peers = peers;
-        _roundTrips = roundTrips;
-        _health = health;
-    }
+    internal HostedNode(KeyValueNode node, HttpHost http, NodeLife life, RoundTripSampler roundTrips) =>
+        (Node, Http, _life, _roundTrips) = (node, http, life, roundTrips);
 
     /// <summary>The node: it executes requests.</summary>
     public KeyValueNode Node { get; }
@@ -84,22 +72,20 @@ public sealed class HostedNode
     public required ClientLimits Clients { get; init; }
 
     /// <summary>How often this node began to lead or to follow another leader.</summary>
-    public long LeaderChanges => _observer.LeaderChanges;
+    public long LeaderChanges => _life.Keys.Observer.LeaderChanges;
 
     /// <summary>The active alarms of the cluster, as far as this node has applied them.</summary>
-    public IReadOnlyList<Alarm> Alarms => _observer.AlarmsRaised;
+    public IReadOnlyList<Alarm> Alarms => _life.Keys.Observer.AlarmsRaised;
 
     /// <inheritdoc cref="NodeHost.State"/>
-    public NodeState State => _health.State;
-
-    internal NodeBackup? Backup { get; init; }
+    public NodeState State => _life.Health.State;
 
     /// <inheritdoc cref="NodeHost.BackupAsync"/>
     public Task<BackupSummary> BackupAsync(Stream destination, CancellationToken cancellationToken = default) =>
-        Backup!.WriteAsync(destination, cancellationToken);
+        Task.Run(() => _life.BackupAsync(destination, cancellationToken), CancellationToken.None);
 
     /// <inheritdoc cref="NodeHost.CheckStateAsync"/>
-    public Task<NodeState> CheckStateAsync() => _health.CheckAsync();
+    public Task<NodeState> CheckStateAsync() => Task.Run(_life.Health.CheckAsync);
 
     /// <summary>Creates the context for the clients of an API, and publishes its request metrics.</summary>
     /// <param name="api">The name of the API in metrics and memory shares, such as <c>redis</c>.</param>
@@ -111,7 +97,7 @@ public sealed class HostedNode
     }
 
     /// <summary>The traffic of the connections to a peer.</summary>
-    public PeerTraffic TrafficOf(NodeId peer) => _peers.TrafficOf(peer);
+    public PeerTraffic TrafficOf(NodeId peer) => _life.Context.Links.Peers.TrafficOf(peer);
 
     /// <summary>Round trips to a peer, sampled once a second.</summary>
     public DurationHistogram RoundTripsTo(NodeId peer) => _roundTrips.TimesOf(peer);

@@ -6,18 +6,17 @@ using Synod.Hosting.Stores;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Watches;
-using Synod.Storage.Disks;
+using Synod.Node.Settings;
+using Synod.Node.Stores;
+using Synod.Node.Stores.Groups;
+using Synod.Node.Stores.Objects;
+using Synod.Node.Stores.Registers;
 using Synod.Storage.Identity;
 using Synod.Storage.Memory;
 using Synod.Transport.Memory;
 using Synod.Transport.Tls;
 
 namespace Synod.Hosting;
-
-/// <summary>One member of the initial cluster. The list of members is the same on every node.</summary>
-/// <param name="Name">The member's name.</param>
-/// <param name="PeerUrl">Where the other members reach it.</param>
-public sealed record ClusterMember(string Name, NodeUrl PeerUrl);
 
 /// <summary>The settings of one node.</summary>
 public sealed record NodeHostOptions
@@ -76,7 +75,7 @@ public sealed record NodeHostOptions
     public bool ExpectsExistingCluster { get; init; }
 
     /// <summary>How long a new or damaged node waits for its cluster before its start fails.</summary>
-    public TimeSpan JoinTimeout => ElectionTimeout * 20;
+    public TimeSpan JoinTimeout => ElectionTimeout * NodeSettings.JoinElectionTimeouts;
 
     /// <summary>The time between a leader's heartbeats.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(100);
@@ -152,16 +151,45 @@ public sealed record NodeHostOptions
     /// <summary>Keeps the files of the node in memory; null for the real file system.</summary>
     internal MemoryMedium? FilesInMemory { get; init; }
 
-    /// <summary>
-    /// How this node calls a member. With discovery it always uses TLS. The list can still have a plain address from
-    /// the time of fixed members, and the platform may have given that one to a stranger.
-    /// </summary>
-    internal NodeUrl ToCall(NodeUrl member) => Discovery is null || member.SocketFile is not null
-        ? member
-        : new NodeUrl(member.Host, member.Port) { IsTls = true };
+    /// <summary>The part that decides the life of the node.</summary>
+    internal NodeSettings ToSettings() => new(Name, DataDirectory, InitialCluster)
+    {
+        InitialClusterToken = InitialClusterToken,
+        ListenPeerUrl = ListenPeerUrl,
+        HeartbeatInterval = HeartbeatInterval,
+        ElectionTimeout = ElectionTimeout,
+        AdvertiseClientUrls = AdvertiseClientUrls,
+        PeerKeysDirectory = PeerKeysDirectory,
+        Discovery = Discovery,
+        ExpectsExistingCluster = ExpectsExistingCluster,
+        Compaction = Compaction,
+        SnapshotCount = SnapshotCount,
+        QuotaBytes = QuotaBytes,
+        RequestBytesMax = RequestBytesMax,
+        WatchProgressInterval = WatchProgressInterval,
+        TurnsInline = TurnsInline,
+        FurtherApis = ConnectionApis.Count + DedicatedHttpApis.Count,
+    };
 
-    /// <summary>Opens and locks a data directory.</summary>
-    /// <exception cref="DirectoryRefusedException">The directory is in use or not usable.</exception>
-    internal IDataFiles OpenFiles(string path) =>
-        FilesInMemory is { } memory ? memory.Open(path) : new LockedDirectory(path);
+    /// <exception cref="NodeStartException">A group is invalid.</exception>
+    internal List<StorePlan> ToStores()
+    {
+        GroupOptions.Validate(Groups);
+        var withoutLog = new StandbyStores { Registers = Registers, Blobs = Blobs }.WithoutLog();
+        return [.. Groups.Select(static group => new GroupPlan(group)), .. withoutLog];
+    }
+
+    /// <summary>These options with what the start has found: a place in a cluster, and stores on the disk.</summary>
+    internal NodeHostOptions With(NodeSettings placed, IReadOnlyList<StorePlan> stores) => this with
+    {
+        Name = placed.Name,
+        InitialCluster = placed.InitialCluster,
+        InitialClusterToken = placed.InitialClusterToken,
+        ExpectsExistingCluster = placed.ExpectsExistingCluster,
+        AdvertiseClientUrls = placed.AdvertiseClientUrls,
+        Discovery = placed.Discovery,
+        Groups = [.. stores.OfType<GroupPlan>().Select(static group => group.Options)],
+        Registers = stores.OfType<RegisterPlan>().FirstOrDefault()?.Options,
+        Blobs = stores.OfType<ObjectPlan>().FirstOrDefault()?.Options,
+    };
 }

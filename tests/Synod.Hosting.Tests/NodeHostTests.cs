@@ -276,7 +276,7 @@ public sealed class NodeHostTests : IDisposable
         };
         await using var founder = await NodeHost.StartAsync(first, NullLoggerFactory.Instance);
         var second = await AddAsync(founder, first, "n2", staysLearner: true);
-        var (group, kept) = (GroupHost.DirectoryOf(second, second.Groups[0]), second.DataDirectory + "-kept");
+        var (group, kept) = (Path.Combine(second.DataDirectory, "groups", "group"), second.DataDirectory + "-kept");
         await RunUntilAsync(static node => node.Group("group").Status.Serving);
         Directory.Move(group, kept);
         await RunUntilAsync(static node => node.Group("group").Status.Serving);

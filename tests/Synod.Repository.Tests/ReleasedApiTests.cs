@@ -7,15 +7,16 @@ namespace Synod.Repository.Tests;
 public sealed partial class ReleasedApiTests
 {
     public static TheoryData<string> Packages => [.. Release.IsRecording
-        ? Repository.Files("src", ".csproj").Select(NameOf).Except(["Synod.Server"]).Append("Synod.Simulation")
-            .Where(package => Assembly.Load(package).ExportedTypes.Any())
+        ? Repository.Files("src", ".csproj").Select(NameOf).Except(["Synod.Server", "Synod.Node"])
+            .Append("Synod.Simulation").Where(package => Assembly.Load(package).ExportedTypes.Any())
         : Directory.GetFiles(Release.PathOf("api")).Select(NameOf)];
 
     [Theory]
     [MemberData(nameof(Packages))]
     public void Every_public_type_and_member_still_exists_and_requires_nothing_new(string package)
     {
-        var facts = Assembly.Load(package).GetExportedTypes().SelectMany(PublicApi.FactsOf).ToList();
+        var assembly = Assembly.Load(package);
+        var facts = assembly.GetExportedTypes().Concat(assembly.GetForwardedTypes()).SelectMany(PublicApi.FactsOf).ToList();
         Release.AssertKept($"api/{package}.txt", facts);
         Release.AssertNone(
             NewDuties(Release.Read($"api/{package}.txt"), facts),

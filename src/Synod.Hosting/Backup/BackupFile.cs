@@ -1,7 +1,8 @@
-using Synod.Contracts;
-using Synod.Engine.Lifecycle;
+using Synod.Hosting.Machines;
 using Synod.KeyValue.Archives;
-using Synod.Storage.Snapshots;
+using Synod.Node.Backup;
+using Synod.Node.Stores.Keys;
+using Synod.Node.Stores.Registers;
 
 namespace Synod.Hosting.Backup;
 
@@ -19,8 +20,7 @@ public static class BackupFile
 
     /// <summary>Whether a file begins like a backup. The rest can still be damaged.</summary>
     /// <param name="start">The first bytes of the file.</param>
-    public static bool IsOne(ReadOnlySpan<byte> start) =>
-        start.Length > SnapshotChunk.HeaderBytes && start[SnapshotChunk.HeaderBytes..].StartsWith(ArchiveHeader.Magic);
+    public static bool IsOne(ReadOnlySpan<byte> start) => ArchiveHeader.Begins(start);
 
     /// <summary>Reads a backup to its end, and checks that nothing is missing or damaged.</summary>
     /// <param name="backup">The backup.</param>
@@ -61,41 +61,21 @@ public static class BackupFile
         {
             throw new BackupException("a restore reads the backup twice, so it needs a file and not a pipe");
         }
-        NewDirectory.RequireEmpty(options.DataDirectory);
+        var machine = new LocalMachine();
+        NewDirectory.RequireEmpty(machine.Files, options.DataDirectory);
         var (start, history) = (backup.Position, RestoreHistory.Of(backup));
         if (skippedRevisions is null)
         {
             history?.RefuseRepetition(options.Name);
         }
-        var summary = Verify(backup, progress, cancellationToken);
-        var optional = summary.Stores.Skip(1).Select(static store => store.Name).ToList();
-        if ((without ??= []).Except(optional).FirstOrDefault() is { } other)
-        {
-            throw new BackupException($"{other} cannot be left out; beside the keys, the backup has "
-                + (optional.Count == 0 ? "no store" : string.Join(", ", optional)));
-        }
-        backup.Position = start;
-        var archive = new ArchiveReader(backup, progress, cancellationToken);
-        NewDirectory.Create(options, skipped, directory => archive.ReadAll(store =>
-        {
-            if (store == StoreName.Keys)
-            {
-                // Founders that leave out different stores must refuse each other, like those of different backups.
-                LogPart.RestoreKeys(archive, directory, archive.Header.Stores.Where(IsLeftOut)
-                    .Aggregate(archive.Header.Id, static (id, left) => SplitMix64.Mix(id + left.Number)));
-            }
-            else if (!IsLeftOut(store))
-            {
-                Restore(archive, store, directory);
-            }
-        }));
-        return summary with
-        {
-            Stores = [summary.Stores[0], .. summary.Stores.Skip(1).Where(store => !without.Contains(store.Name))],
-            Warning = history?.Add(options.Name, skipped),
-        };
+        var summary = Restoration.Run(machine, options.ToSettings(), Open, skipped, without ?? []);
+        return summary with { Warning = history?.Add(options.Name, skipped) };
 
-        bool IsLeftOut(StoreName store) => without.Contains(store.Text);
+        ArchiveReader Open()
+        {
+            backup.Position = start;
+            return new ArchiveReader(backup, progress, cancellationToken);
+        }
     }
 
     /// <summary>Creates such a directory from a saved snapshot, which has only the keys.</summary>
@@ -106,22 +86,7 @@ public static class BackupFile
     public static void RestoreSnapshot(RestorableState keys, NodeHostOptions options, long skippedRevisions)
     {
         ArgumentNullException.ThrowIfNull(options);
-        NewDirectory.Create(options, skippedRevisions, directory => directory.AddKeys(keys));
-    }
-
-    private static void Restore(ArchiveReader archive, StoreName store, NewDirectory directory)
-    {
-        if (store.HasLog)
-        {
-            LogPart.RestoreGroup(archive, store, directory);
-        }
-        else if (store == StoreName.Registers)
-        {
-            RegisterPart.Restore(archive, directory);
-        }
-        else
-        {
-            ObjectPart.Restore(archive, directory);
-        }
+        NewDirectory.Create(
+            new LocalMachine(), options.ToSettings(), skippedRevisions, directory => KeysKind.Add(directory, keys));
     }
 }

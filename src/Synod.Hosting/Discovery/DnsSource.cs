@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using DnsClient;
 using Synod.Hosting.Cluster;
+using Synod.Node.Discovery;
 
 namespace Synod.Hosting.Discovery;
 

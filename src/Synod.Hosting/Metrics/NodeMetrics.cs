@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
 using Synod.Engine;
 using Synod.Hosting.Limits;
-using Synod.Hosting.Logging;
 using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
+using Synod.Node.Logging;
 
 namespace Synod.Hosting.Metrics;
 
@@ -26,17 +26,6 @@ internal sealed class NodeMetrics : IDisposable
         Storage(node);
         _meter.CreateObservableGauge(
             "synod_queue_length", () => QueuesOf(node), description: "The length of each queue.");
-    }
-
-    /// <summary>Adds the troubles of the node's other groups.</summary>
-    internal void AddGroups(IEnumerable<GroupSupervisor> groups)
-    {
-        Gauge(
-            "synod_groups_stopped", "Groups that a fault has stopped on this node.",
-            () => groups.Count(static group => group.Current.Faulted.IsCompleted));
-        Gauge(
-            "synod_groups_disk_full", "Groups that refuse writes because their disk is full.",
-            () => groups.Count(static group => group.Current.Node.Status.NoSpace is not null));
     }
 
     internal void AddShares(MemoryLedger ledger)

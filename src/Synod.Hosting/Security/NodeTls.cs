@@ -23,23 +23,12 @@ internal sealed class NodeTls : IDisposable
     }
 
     /// <exception cref="NodeStartException">A file is missing or malformed.</exception>
-    public void Load(NodeHostOptions options, ILogger log)
+    public void Load(TlsSettings? clients, TlsSettings? peers, ILogger log)
     {
-        if (options.PeerTls?.AuthorityFile is null
-            && (options.ListenPeerUrl.IsTls || options.InitialCluster.Any(static member => member.PeerUrl.IsTls)))
-        {
-            throw new NodeStartException(
-                "a peer URL with https: needs --certs, or --peer-cert-file, --peer-key-file and --peer-trusted-ca-file");
-        }
-        if (options is { ListenPeerUrl.IsTls: false, PeersInMemory: null }
-            and not { ListenPeerUrl.IsZeroMq: true, PeerKeysDirectory: not null })
-        {
-            WarnIfExposed(options.ListenPeerUrl.ToString(), log);
-        }
         try
         {
-            Clients = options.ClientTls is { } clients ? new TlsEndpoint(clients, TimeProvider.System, log) : null;
-            Peers = options.PeerTls is { } peers ? new TlsEndpoint(peers, TimeProvider.System, log) : null;
+            Clients = clients is null ? null : new TlsEndpoint(clients, TimeProvider.System, log);
+            Peers = peers is null ? null : new TlsEndpoint(peers, TimeProvider.System, log);
         }
         catch (TlsFileException e)
         {

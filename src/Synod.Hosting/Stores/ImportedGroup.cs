@@ -1,8 +1,12 @@
 using Synod.Contracts;
 using Synod.Engine.Snapshots;
 using Synod.Hosting.Backup;
+using Synod.Hosting.Machines;
 using Synod.KeyValue;
 using Synod.KeyValue.Archives;
+using Synod.Node.Backup;
+using Synod.Node.Stores.Groups;
+using Synod.Node.Stores.Keys;
 using Synod.Paxos;
 
 namespace Synod.Hosting.Stores;
@@ -32,10 +36,12 @@ public static class ImportedGroup
         {
             throw new BackupException($"a log cannot skip {skippedSlots} slots");
         }
-        NewDirectory.Create(options, skippedRevisions: 0, directory =>
+        NewDirectory.Create(new LocalMachine(), options.ToSettings(), skippedRevisions: 0, directory =>
         {
-            directory.AddKeys(new RestorableState(new Slot(1 + (state.EffectSum % SlotsOfSumMax)), new OrderedStore()));
-            directory.AddGroup(group.StoreName, slot, (node, write) => FirstSnapshot.Write(node, slot, state, write));
+            var keys = new RestorableState(new Slot(1 + (state.EffectSum % SlotsOfSumMax)), new OrderedStore());
+            KeysKind.Add(directory, keys);
+            GroupKind.Add(
+                directory, group.StoreName, slot, (node, write) => FirstSnapshot.Write(node, slot, state, write));
         });
     }
 }

@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Node.Machines;
 using Synod.Paxos;
 
 namespace Synod.Hosting.Threads;
@@ -11,7 +12,7 @@ namespace Synod.Hosting.Threads;
 /// Several wakes between two turns cause one turn. If a turn throws, the fault is reported and the thread ends, because
 /// an actor with a broken invariant must not continue.
 /// </remarks>
-internal sealed class PumpThread : IDisposable
+internal sealed class PumpThread : IActor
 {
     /// <summary>The longest sleep.</summary>
     private static readonly TimeSpan SleepMax = TimeSpan.FromSeconds(10);

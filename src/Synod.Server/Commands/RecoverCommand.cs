@@ -1,12 +1,12 @@
 using System.CommandLine;
-using Synod.Api.Redis.Changes;
 using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Hosting.Backup;
 using Synod.Hosting.Cluster;
+using Synod.Hosting.Machines;
+using Synod.Node.Backup;
 using Synod.Server.CommandLine;
 using Synod.Server.Serving.Apis;
-using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 
 namespace Synod.Server.Commands;
@@ -67,18 +67,11 @@ internal static class RecoverCommand
         string path, string? peerUrl, bool isConfirmed, bool acceptsIncomplete, long skippedRevisions,
         TextWriter output)
     {
-        var groups = Path.Combine(path, "groups");
-        List<LockedDirectory> locks = [];
         try
         {
-            var first = Open(path, locks, "take another survivor");
-            DataDirectory[] others =
-            [
-                .. (Directory.Exists(groups) ? Directory.GetDirectories(groups) : []).Select(group => Open(
-                    group, locks, "take another survivor, or move this directory away: the group then begins empty")),
-            ];
-            var (name, url) = (first.Record!.Name, UrlOf(first.Record, peerUrl));
-            if (!acceptsIncomplete && others.Prepend(first).Any(static d => QuorumRecovery.MayBeIncomplete(d.Record!)))
+            using var survivor = new Survivor(new LocalMachine(), path);
+            var (name, url) = (survivor.Record.Name, UrlOf(survivor.Record, peerUrl));
+            if (!acceptsIncomplete && survivor.MayBeIncomplete)
             {
                 throw new DirectoryRefusedException(
                     $"{name} was not a voter, so it may lack any part of the data. Take a voter or a backup. "
@@ -90,12 +83,8 @@ internal static class RecoverCommand
                 output.WriteLine("Nothing was changed. To go on, run the same command with --yes.");
                 return SynodCommandLine.ExitCodeFailure;
             }
-            var numbering = from below in locks.Skip(1)
-                            join each in ApiDescriptor.All.SelectMany(static api => api.NumberingGroups)
-                            on Path.GetFileName(below.Path) equals each.Name
-                            select (each, below);
-            var revision = await RecoveredNumbers.SkipAsync(
-                locks[0], () => Prepare(others.Prepend(first), url), skippedRevisions, numbering, new RedisChanges())
+            var revision = await survivor.RecoverAsync(
+                url, skippedRevisions, ApiDescriptor.All.SelectMany(static api => api.NumberingStores))
                 .ConfigureAwait(false);
             output.WriteLine(
                 $"Done, at revision {revision}. Start {name} with its usual settings, then add members with synod "
@@ -113,27 +102,6 @@ internal static class RecoverCommand
         {
             throw new UserErrorException(e.Message, SynodCommandLine.ExitCodeFailure);
         }
-        finally
-        {
-            locks.ForEach(static locked => locked.Dispose());
-        }
-    }
-
-    private static void Prepare(IEnumerable<DataDirectory> directories, string url)
-    {
-        foreach (var directory in directories)
-        {
-            var origin = (ulong)Random.Shared.NextInt64();
-            directory.Save(QuorumRecovery.Prepare(directory.Record!, url, origin), static () => Thread.Yield());
-        }
-    }
-
-    private static DataDirectory Open(string path, List<LockedDirectory> locks, string remedy)
-    {
-        var refusal = $"{path} is not the data directory of an admitted member; {remedy}";
-        locks.Add(Directory.Exists(path) ? new LockedDirectory(path) : throw new DirectoryRefusedException(refusal));
-        var directory = new DataDirectory(locks[^1].OpenDisk());
-        return directory.Record is { Active: true } ? directory : throw new DirectoryRefusedException(refusal);
     }
 
     private static string UrlOf(DirectoryRecord record, string? given)

@@ -18,4 +18,7 @@ public static class DiskErrors
     internal static bool IsOutOfSpace(Exception e) => OperatingSystem.IsWindows()
         ? e.HResult is WindowsDiskFull or WindowsHandleDiskFull
         : e.HResult is LinuxNoSpace || e.HResult == (OperatingSystem.IsMacOS() ? MacOverQuota : LinuxOverQuota);
+
+    /// <summary>Whether an exception comes from the file system.</summary>
+    public static bool IsFailure(Exception e) => e is IOException or UnauthorizedAccessException;
 }

@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Hosting.Relay;
+using Synod.Node.Stores.Registers.Relay;
 using Synod.Paxos;
 
 namespace Synod.Api.Redis.Tests.Members;

@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Hosting.Relay;
+using Synod.Node.Stores.Registers.Relay;
 
 namespace Synod.Api.Redis.Tests.Members;
 

@@ -2,6 +2,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Machines;
 using Synod.Simulation.WholeNodes.Operators;
 
 namespace Synod.Simulation.Tests;
@@ -45,7 +46,7 @@ public sealed class WholeNodeTests
             tools.Members.ForEach(static member => member.Stop());
             survivor.Conditions.MakePerfect();
             world.Clients.Origin = null;
-            OfflineFiles.Recover(survivor);
+            new OfflineTool(survivor).Recover();
             tools.Start(survivor);
             await tools.AuditAsync(survivor);
         });
@@ -82,7 +83,7 @@ public sealed class WholeNodeTests
             (founder.Disk, founder.IsHidden) = (copy, true);
             tools.Start(founder, [NodeWorld.Group]);
             await tools.UntilAsync(static () => "no refill", () => founder.Process is { IsServing: true } process
-                && process.Keys.Record.Incarnation > 1);
+                && process.Record.Incarnation > 1);
             founder.IsHidden = false;
             await tools.ReadyAsync(founder);
             await tools.AuditAsync(founder);

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Synod.Engine.Lifecycle;
 using Synod.Simulation.WholeNodes;
 using Xunit.Abstractions;
 
@@ -25,8 +24,7 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     {
         var world = new NodeWorld(seed).Run();
         Assert.Empty(world.Violations);
-        Assert.Contains(
-            world.Machines, static each => each.Disk.IdentityOf(StoreName.Keys).Record is { HasValueFiles: true });
+        Assert.Contains(world.Machines, static each => each.IsOn && each.Disk.Record is { HasValueFiles: true });
     }
 
     private static void ShowNothingWrong(int seedsByDefault, bool hasPlatform)
@@ -48,12 +46,9 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(nameof(NodeBug.FlagsDecideStores), "acknowledged writes")]
     [InlineData(nameof(NodeBug.StrangersVote), "one cluster")]
-    [InlineData(nameof(NodeBug.FoundersIgnoreCluster), "")]
     [InlineData(nameof(NodeBug.OnlyKeysStop), "stopped")]
     [InlineData(nameof(NodeBug.ReadyWithoutVote), "")]
-    [InlineData(nameof(NodeBug.NoCatchUp), "acknowledged writes")]
     [InlineData(nameof(NodeBug.NoVerification), "soundness")]
     [InlineData(nameof(NodeBug.NoProgressReports), "")]
     public void A_planted_bug_between_the_stores_is_found(string name, string rule)

@@ -8,6 +8,10 @@ using Synod.Hosting;
 using Synod.Hosting.Backup;
 using Synod.Hosting.Cluster;
 using Synod.KeyValue.Archives;
+using Synod.Node.Backup;
+using Synod.Node.Stores.Logs;
+using Synod.Node.Stores.Objects;
+using Synod.Node.Stores.Registers;
 using Synod.Paxos;
 using Synod.Registers;
 using Synod.Registers.Requests;
@@ -40,9 +44,9 @@ internal sealed class BackupTarget : FuzzTarget
         byte[][] group =
         [
             Label(effectSum: 5, format: 1), Record(RecordKind.More, static w => w.U64(7)),
-            Record(RecordKind.Slice, static w => w.I64(1)), End,
+            Record(LogPart.Slice, static w => w.I64(1)), End,
         ];
-        var registers = Record(RecordKind.Registers, static w =>
+        var registers = Record(RegisterRecords.Several, static w =>
         {
             foreach (var (key, ticks) in new[] { ("a", -1), ("b", TimeSpan.TicksPerSecond) })
             {
@@ -52,8 +56,8 @@ internal sealed class BackupTarget : FuzzTarget
                 w.I64(ticks);
             }
         });
-        var round = Record(RecordKind.Round, static w => w.U64(9));
-        var chunk = Record(RecordKind.Chunk, static _ => { });
+        var round = Record(RegisterRecords.Round, static w => w.U64(9));
+        var chunk = Record(ObjectPart.Chunk, static _ => { });
         return
         [
             Parts.Join([Header(), .. keys]),
@@ -109,9 +113,9 @@ internal sealed class BackupTarget : FuzzTarget
 
     private static void ReadRegisters(ArchiveReader archive, RegisterFiles files)
     {
-        for (; archive.Kind is RecordKind.Registers or RecordKind.Chunk; archive.Next())
+        for (; archive.Kind is RegisterRecords.Several or ObjectPart.Chunk; archive.Next())
         {
-            if (archive.Kind == RecordKind.Registers)
+            if (archive.Kind == RegisterRecords.Several)
             {
                 RegisterRecords.Read(archive, files);
             }
@@ -170,7 +174,7 @@ internal sealed class BackupTarget : FuzzTarget
         .. new ArchiveHeader(1, DateTimeOffset.UnixEpoch, "n1", 100, [StoreName.Keys, .. others]).ToBytes().Span,
     ];
 
-    private static byte[] Label(ulong effectSum, byte format) => Record(RecordKind.Label, w =>
+    private static byte[] Label(ulong effectSum, byte format) => Record(LogPart.Label, w =>
     {
         w.Slot(new Slot(100));
         w.U64(effectSum);
@@ -183,7 +187,7 @@ internal sealed class BackupTarget : FuzzTarget
         var cursor = machine.OpenSnapshot();
         for (var hasMore = true; hasMore;)
         {
-            yield return Record(RecordKind.Slice, w =>
+            yield return Record(LogPart.Slice, w =>
             {
                 hasMore = cursor.WriteSlice(w, SliceBytes);
                 w.I64(cursor.Written);

@@ -14,6 +14,16 @@ public sealed class SimulatedUnsyncedFile : IUnsyncedFile
     private byte[] _medium = [];
     private int _writes;
 
+    /// <summary>Creates an empty file.</summary>
+    public SimulatedUnsyncedFile()
+    {
+    }
+
+    /// <summary>Creates a file whose first content is durable.</summary>
+    internal SimulatedUnsyncedFile(byte[] content) => (_cache, _medium) = (content, [.. content]);
+
+    internal byte[] Content => [.. _cache];
+
     /// <summary>A planted bug: the end of the process takes what it wrote.</summary>
     public bool EndsWithProcess { get; set; }
 

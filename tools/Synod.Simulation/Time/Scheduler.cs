@@ -42,12 +42,15 @@ internal sealed class Scheduler(Chance chance)
         Check.That(end != Instant.Never);
         while (_queue.Next is var next && next <= end)
         {
-            Now = next;
+            Now = next > Now ? next : Now;
             Events++;
             _queue.TakeFirst()();
         }
         Now = end > Now ? end : Now;
     }
+
+    /// <summary>Lets time pass in which nothing runs. What was due meanwhile happens afterwards, in its order.</summary>
+    public void Skip(TimeSpan time) => Now += time;
 
     /// <summary>Mixes something that happened into the trace.</summary>
     public void Note(TraceKind kind, ulong who, ulong what)

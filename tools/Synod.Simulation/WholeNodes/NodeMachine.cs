@@ -1,8 +1,9 @@
-using Synod.Contracts;
 using Synod.Engine.Lifecycle;
+using Synod.Hosting.Cluster;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
-using Synod.Simulation.WholeNodes.Host;
+using Synod.Simulation.WholeNodes.Files;
+using Synod.Simulation.Worlds;
 
 namespace Synod.Simulation.WholeNodes;
 
@@ -10,10 +11,11 @@ namespace Synod.Simulation.WholeNodes;
 internal sealed class NodeMachine
 {
     private int _starts;
+    private int _changesUntilCrash;
 
     public NodeMachine(NodeWorld world, int index, Chance chance)
     {
-        (World, Index, Chance, Url) = (world, index, chance, $"sim://m{index + 1}");
+        (World, Index, Chance, Url) = (world, index, chance, new NodeUrl($"m{index + 1}", 2380));
         Disk = new NodeDisk(chance);
         Schedule = new DiskSchedule(world.Scheduler, Conditions, chance, index);
     }
@@ -24,7 +26,7 @@ internal sealed class NodeMachine
 
     public Chance Chance { get; }
 
-    public string Url { get; }
+    public NodeUrl Url { get; }
 
     /// <summary>Replace it only while the service is off.</summary>
     public NodeDisk Disk { get; set; }
@@ -33,7 +35,7 @@ internal sealed class NodeMachine
 
     public DiskSchedule Schedule { get; }
 
-    public NodeSettings Settings { get; set; } = null!;
+    public CommandLine Settings { get; set; } = null!;
 
     /// <summary>Whether the operator wants the node to run.</summary>
     public bool IsOn { get; private set; }
@@ -64,6 +66,14 @@ internal sealed class NodeMachine
         Crash(losesPower: Chance.OneIn(2), TimeSpan.Zero);
     }
 
+    /// <summary>Stops the node as a service manager does, and waits for its end.</summary>
+    public Task TerminateAsync()
+    {
+        IsOn = false;
+        Process?.Terminate();
+        return Process?.Ended ?? Task.CompletedTask;
+    }
+
     public void Wipe() => Disk = new NodeDisk(Chance);
 
     /// <summary>Ends the process. If the service is on, it starts again after the pause.</summary>
@@ -72,7 +82,7 @@ internal sealed class NodeMachine
         Say(losesPower ? "loses power" : "ends");
         Process?.End(tellsOthers: !losesPower);
         Process = null;
-        (losesPower ? (Action)Disk.LosePower : Disk.KillProcess)();
+        Disk.EndProcess(losesPower);
         var start = ++_starts;
         World.Scheduler.After(pause, () =>
         {
@@ -83,7 +93,16 @@ internal sealed class NodeMachine
         });
     }
 
-    public DataIdentity NewIdentity() => new(new UInt128(Chance.Next(), Chance.Next()));
+    /// <summary>Lets the process end before so many further changes of files are made; with 0 it does not.</summary>
+    public void CrashAtFileChange(int count) => _changesUntilCrash = count;
+
+    public void CountFileChange()
+    {
+        if (_changesUntilCrash > 0 && --_changesUntilCrash == 0)
+        {
+            Crash(losesPower: Chance.OneIn(2), TimeSpan.FromMilliseconds(100));
+        }
+    }
 
     public void Say(string what)
     {

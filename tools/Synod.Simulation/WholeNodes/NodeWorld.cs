@@ -6,8 +6,9 @@ using Synod.Simulation.Network;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes.Clients;
-using Synod.Simulation.WholeNodes.Host;
+using Synod.Simulation.WholeNodes.Machines;
 using Synod.Simulation.WholeNodes.Operators;
+using Synod.ZooKeeper;
 
 namespace Synod.Simulation.WholeNodes;
 
@@ -21,6 +22,8 @@ internal sealed class NodeWorld : IActorProcess
     private const int MachinesMax = 7;
 
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
+
+    private readonly Dictionary<string, int> _leaders = [];
 
     public NodeWorld(ulong seed, NodeBug bug = NodeBug.None, bool hasPlatform = false, NodeWorldOptions? options = null)
     {
@@ -37,6 +40,8 @@ internal sealed class NodeWorld : IActorProcess
     }
 
     public static StoreName Group { get; } = new(1, "group", HasLog: true);
+
+    public static StoreName Tree { get; } = new(60, TreeState.Name, HasLog: true);
 
     /// <summary>The stores beside the keys, in the order in which a node opens them.</summary>
     public static IReadOnlyList<StoreName> OtherStores { get; } = [Group, StoreName.Registers, StoreName.Objects];
@@ -105,6 +110,13 @@ internal sealed class NodeWorld : IActorProcess
         return this;
     }
 
+    /// <summary>A member has logged under this category that it leads.</summary>
+    public void CountLeader(string category) => _leaders[category] = _leaders.GetValueOrDefault(category) + 1;
+
+    /// <summary>How often a member has begun to lead a store.</summary>
+    public int LeadersOf(StoreName store) =>
+        _leaders.GetValueOrDefault(store == StoreName.Keys ? "Synod.Engine" : $"Synod.Group.{store}");
+
     public string Describe() => string.Join("; ", Machines.Where(static machine => machine.IsOn).Select(
         static machine => machine.Process is { IsServing: true } process
             ? $"{machine} is {process.State} [{process.Keys.Node.Membership.List}]"
@@ -117,5 +129,5 @@ internal sealed class NodeWorld : IActorProcess
     }
 
     private bool Admits(int one, int other) =>
-        Connections.Admit(Machines[one].Process!.Connections!, Machines[other].Process!.Connections!);
+        Connections.Admit(Machines[one].Process!.Network.Listening!, Machines[other].Process!.Network.Listening!);
 }

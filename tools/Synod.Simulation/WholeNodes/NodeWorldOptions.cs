@@ -5,25 +5,25 @@ using Synod.Engine.Snapshots;
 using Synod.KeyValue;
 using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Values;
-using Synod.Paxos.Multi;
+using Synod.Node.Machines;
+using Synod.Node.Settings;
+using Synod.Node.Stores;
+using Synod.Node.Stores.Groups;
+using Synod.Node.Stores.Objects;
+using Synod.Node.Stores.Registers;
 using Synod.Registers;
 using Synod.Registers.Storage;
 using Synod.Simulation.Time;
+using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.Worlds;
-using Synod.Storage.Identity;
 using Synod.Storage.Journals;
+using Synod.ZooKeeper;
 
 namespace Synod.Simulation.WholeNodes;
 
 /// <summary>The sizes, limits and times that a seed gives to a world of whole nodes.</summary>
 internal sealed class NodeWorldOptions
 {
-    /// <summary>The revisions that a restore or recovery skips.</summary>
-    public const long SkippedRevisions = 1_000_000_000;
-
-    private const long RoundsPerRevision = 100;
-
-
     /// <summary>Their number shares no divisor with that of the mistakes, so that the seeds cover each pair.</summary>
     private static readonly (int Founders, int Members)[] Sizes =
         [(3, 5), (3, 3), (1, 3), (1, 3), (3, 3), (2, 5), (2, 3)];
@@ -32,6 +32,7 @@ internal sealed class NodeWorldOptions
     {
         (Founders, Members) = Sizes[seed % (ulong)Sizes.Length];
         (ForgetsFlags, HasAllStores) = (seed % 3 != 1, seed % 5 != 0);
+        IsWindows = seed % 2 == 0;
         Journal = chance.OneIn(2) ? WorldOptions.SmallJournal : RandomWorld.TinyJournal();
         Snapshots = chance.OneIn(2) ? new SnapshotOptions() : RandomWorld.SmallSnapshots(chance);
         Values = seed % 32 < 16 ? null : new() { ValueBytesMin = 1, MemoryBytes = 16, SnapshotBytesMin = 1 };
@@ -46,7 +47,6 @@ internal sealed class NodeWorldOptions
         Registers = new RegisterOptions
         {
             RequestTimeout = RequestTimeout,
-            CatchUpEvery = TimeSpan.FromMinutes(10),
             RemoveAfter = TimeSpan.FromMilliseconds(chance.Between(100, 3000)),
             // With a slow rescan, a change of members lasts as long as in a large store.
             RescanPerSecondMax = chance.OneIn(2) ? 50_000 : 40,
@@ -56,8 +56,8 @@ internal sealed class NodeWorldOptions
     /// <summary>Three members with the timers of the product, and room for long values.</summary>
     public NodeWorldOptions()
     {
-        (Founders, Members, HasAllStores) = (3, 3, true);
-        (Registers, Checkpoints) = (new() { CatchUpEvery = TimeSpan.FromMinutes(10) }, new());
+        (Founders, Members, HasAllStores, ClientPauseMillisecondsMax) = (3, 3, true, 3000);
+        (Registers, Checkpoints) = (new(), new());
         (RequestTimeout, VerifyPause) = (Registers.RequestTimeout, TimeSpan.FromMinutes(10));
         Journal = new() { SegmentBytes = 8 << 20, BatchBytesMax = 2 << 20, WriteBytesMax = 3 << 20 };
         Snapshots = new() { EveryDecrees = 200, TailDecrees = 20, JournalPerSnapshotMin = 0 };
@@ -70,6 +70,8 @@ internal sealed class NodeWorldOptions
     /// <summary>The pause between two verifications of a journal.</summary>
     public TimeSpan VerifyPause { get; } = TimeSpan.FromSeconds(3);
 
+    public int ClientPauseMillisecondsMax { get; } = 600;
+
     public int Founders { get; set; }
 
     /// <summary>The size to which the operator grows the cluster.</summary>
@@ -81,13 +83,25 @@ internal sealed class NodeWorldOptions
     /// <summary>Some worlds have few stores, because the slowest hides that another is ready too early.</summary>
     public bool HasAllStores { get; }
 
-    public ReplicaOptions Replica { get; } = new();
+    /// <summary>The memory of each process.</summary>
+    public long MemoryBytes { get; init; } = 512 << 20;
+
+    /// <summary>See <see cref="NodeSettings.QuotaBytes"/>.</summary>
+    public long QuotaBytes { get; init; }
+
+    public CompactionOptions Compaction { get; } = new();
+
+    /// <summary>Whether the file systems refuse what that of Windows refuses.</summary>
+    public bool IsWindows { get; init; }
+
+    /// <summary>Whether the nodes run the tree of ZooKeeper clients too.</summary>
+    public bool HasTree { get; init; }
 
     public JournalOptions Journal { get; }
 
     public SnapshotOptions Snapshots { get; }
 
-    /// <summary>When the values of the keys move to files; null if they never do.</summary>
+    /// <summary>When the values of the keys move to files; null for the sizes of the product.</summary>
     public ValueOptions? Values { get; }
 
     public CheckpointOptions Checkpoints { get; }
@@ -96,20 +110,40 @@ internal sealed class NodeWorldOptions
 
     public BlobOptions Blobs { get; }
 
-    /// <summary>The rounds that registers skip together with these revisions.</summary>
-    public static ulong RoundsFor(long revisions) => (ulong)(Math.Max(0, revisions) * RoundsPerRevision);
+    /// <summary>The code of a store beside the keys. The tokens of the group are its slots.</summary>
+    public StorePlan PlanOf(StoreName store, Machine machine) =>
+        store == StoreName.Objects ? new ObjectPlan(Blobs)
+        : store == StoreName.Registers ? new RegisterPlan(new() { Function = new SwapFunction() })
+        : new GroupPlan(new()
+        {
+            Number = store.Number,
+            Name = store.Text,
+            Create = _ => store == NodeWorld.Tree ? TreeState.Create(machine.NextRandom()) : new SwapMap(),
+            CreateService = store == NodeWorld.Tree ? () => new TreeService(new TreeOptions(new TreeClock(machine))) : null,
+        });
 
-    public KeyValueOptions Of(StoreName log, DirectoryRecord record, IReadOnlyList<InitialMember> members) => new()
+    /// <summary>Gives a part of the node the sizes and times of this world.</summary>
+    public object Tune(object options, NodeBug bug) => options switch
     {
-        Self = record.Node,
-        ClusterId = record.ClusterId,
-        Identity = record.Identity,
-        Group = log.Number,
-        Members = members,
-        Replica = Replica,
-        Snapshots = Snapshots,
-        Values = Values ?? new(),
-        Compaction = CompactionOptions.Off,
-        RequestTimeout = RequestTimeout,
+        JournalOptions given => bug.PlantIn(Journal with
+        {
+            Identity = given.Identity,
+            MustExist = given.MustExist,
+            Observer = given.Observer,
+            VerifyPauseMin = given.VerifyPauseMin is null ? null : VerifyPause,
+        }),
+        KeyValueOptions keys =>
+            keys with { Snapshots = Snapshots, RequestTimeout = RequestTimeout, Values = Values ?? keys.Values },
+        NodeOptions group => group with { Snapshots = Snapshots, RequestTimeout = RequestTimeout },
+        ValueOptions given => Values ?? given,
+        RegisterOptions given =>
+            Registers with { CatchUpEvery = given.CatchUpEvery, RequestBytesMax = given.RequestBytesMax },
+        RegisterEnvironment registers => registers with { Checkpoints = Checkpoints },
+        _ => options,
     };
+
+    private sealed class TreeClock(Machine machine) : ITreeClock
+    {
+        public Moment Now => new(machine.Now, machine.Time.GetUtcNow().ToUnixTimeMilliseconds());
+    }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Synod.Hosting;
+using Synod.Node.Stores;
 
 namespace Synod.Server.Serving.Apis;
 
@@ -35,8 +36,8 @@ internal abstract class ApiDescriptor(string name, string scheme, int port)
     /// <summary>The flag of <c>synod dev</c> for the API; null if it is served whenever its ports are free.</summary>
     public virtual string? DevFlag => null;
 
-    /// <summary>Its groups with <see cref="GroupOptions.SkipNumbers"/>, for <c>synod recover</c>.</summary>
-    public virtual IEnumerable<GroupOptions> NumberingGroups => [];
+    /// <summary>Its stores whose code moves their numbers, for <c>synod recover</c>.</summary>
+    public virtual IEnumerable<StorePlan> NumberingStores => [];
 
     protected abstract string ListenHelp { get; }
 

@@ -2,6 +2,8 @@ using System.Globalization;
 using Synod.Api.Redis;
 using Synod.Api.Redis.Changes;
 using Synod.Hosting;
+using Synod.Node.Stores;
+using Synod.Node.Stores.Registers;
 using Synod.Server.Logging;
 
 namespace Synod.Server.Serving.Apis;
@@ -13,6 +15,10 @@ internal sealed class RedisDescriptor() : ApiDescriptor("redis", "redis", 6379)
     private const int AdvertiseCharactersMax = 1024;
 
     public override string Clients => "Redis clients";
+
+    public override IEnumerable<StorePlan> NumberingStores => [new RegisterPlan(Store)];
+
+    private static RegisterHostOptions Store => new() { Function = new RedisChanges() };
 
     protected override string ListenHelp =>
         "Addresses to listen on for Redis clients, comma-separated, e.g. redis://127.0.0.1:6379. Set it on all nodes "
@@ -41,7 +47,7 @@ internal sealed class RedisDescriptor() : ApiDescriptor("redis", "redis", 6379)
         };
         return new(urls)
         {
-            Registers = new RegisterHostOptions { Function = new RedisChanges() },
+            Registers = Store,
             Connections = node => RedisApi.For(node, options, node.Http.Loggers),
             Check = log =>
             {

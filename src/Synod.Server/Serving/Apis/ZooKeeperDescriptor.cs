@@ -1,6 +1,8 @@
 using System.Globalization;
 using Synod.Api.ZooKeeper;
 using Synod.Hosting;
+using Synod.Node.Stores;
+using Synod.Node.Stores.Groups;
 
 namespace Synod.Server.Serving.Apis;
 
@@ -16,7 +18,7 @@ internal sealed class ZooKeeperDescriptor() : ApiDescriptor("zookeeper", "zookee
 
     public override string DevFlag => "--zookeeper";
 
-    public override IEnumerable<GroupOptions> NumberingGroups => [new ZooKeeperStore(new()).Group];
+    public override IEnumerable<StorePlan> NumberingStores => [new GroupPlan(new ZooKeeperStore(new()).Group)];
 
     protected override string ListenHelp =>
         "Addresses to listen on for ZooKeeper clients, comma-separated, e.g. zookeeper://127.0.0.1:2181. "

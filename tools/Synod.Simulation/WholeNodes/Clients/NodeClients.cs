@@ -1,7 +1,6 @@
 using Synod.Engine.Lifecycle;
 using Synod.Paxos;
 using Synod.Simulation.Time;
-using Synod.Simulation.WholeNodes.Host;
 
 namespace Synod.Simulation.WholeNodes.Clients;
 
@@ -74,7 +73,7 @@ internal sealed class NodeClients(NodeWorld world, Chance chance)
     {
         while (true)
         {
-            await world.Routines.DelayAsync(draws.Between(20, 600));
+            await world.Routines.DelayAsync(draws.Between(20, world.Options.ClientPauseMillisecondsMax));
             var nodes = world.Machines.Where(static machine => machine.Reachable is not null).ToList();
             if (!Rest && nodes.Count > 0)
             {
@@ -108,7 +107,7 @@ internal sealed class NodeClients(NodeWorld world, Chance chance)
         }
     }
 
-    private async Task<Answer?> CallAsync(KeyJudge key, NodeMachine at, Func<HostedStore, Task<Answer?>> call)
+    private async Task<Answer?> CallAsync(KeyJudge key, NodeMachine at, Func<StoreAt, Task<Answer?>> call)
     {
         if (at.Reachable is not { } process || process.Find(key.Store) is not { } store)
         {

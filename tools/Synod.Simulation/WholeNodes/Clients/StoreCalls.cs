@@ -9,9 +9,10 @@ using Synod.KeyValue;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Reads;
+using Synod.Node.Stores.Keys;
+using Synod.Paxos;
 using Synod.Registers.Requests;
 using Synod.Simulation.Clients;
-using Synod.Simulation.WholeNodes.Host;
 
 namespace Synod.Simulation.WholeNodes.Clients;
 
@@ -20,31 +21,21 @@ internal static class StoreCalls
 {
     public static readonly Bucket Bucket = new("bucket", 1, DateTimeOffset.UnixEpoch);
 
-    public static Task<Answer?> ReadAsync(HostedStore store, byte key) => store switch
+    public static Task<Answer?> ReadAsync(StoreAt store, byte key) => store switch
     {
-        LogStore log => QueryAsync(
-            log.Node, state => new Answer(state is SwapMap map ? map.Values[key] : Read((OrderedStore)state, key))),
-        ObjectStore objects => TryAsync(async () =>
-            new Answer(ValueOf(await objects.Blobs.Catalog.ReadAsync(KeyOf(key))))),
-        _ => TryAsync(async () => new Answer(Answer.ValueIn(
-            (await new RegisterCalls(((RegisterStore)store).Node).ReadAsync(NameOf(key))).Payload))),
+        { Log: { } log } => QueryAsync(
+            log, state => new Answer(state is SwapMap map ? map.Values[key] : Read((OrderedStore)state, key))),
+        { Blobs: { } blobs } => TryAsync(async () => new Answer(ValueOf(await blobs.Catalog.ReadAsync(KeyOf(key))))),
+        _ => TryAsync(async () =>
+            new Answer(Answer.ValueIn((await new RegisterCalls(store.Registers!).ReadAsync(NameOf(key))).Payload))),
     };
 
-    public static Task<Answer?> SwapAsync(HostedStore store, Swap swap)
+    public static Task<Answer?> SwapAsync(StoreAt store, Swap swap)
     {
         var end = new TaskCompletionSource<Answer?>();
-        switch (store)
-        {
-            case ObjectStore objects:
-                return TryAsync(() => PutAsync(objects.Blobs, swap));
-            case RegisterStore registers:
-                registers.Node.Submit(new Change(swap, end));
-                break;
-            case LogStore log:
-                log.Node.Submit(new Command(swap, log.Name.Number == 0 ? AsTransaction(swap) : swap.ToBytes(), end));
-                break;
-        }
-        return end.Task;
+        store.Registers?.Submit(new Change(swap, end));
+        store.Log?.Submit(new Command(swap, store.Store is KeysStore ? AsTransaction(swap) : swap.ToBytes(), end));
+        return store.Blobs is { } blobs ? TryAsync(() => PutAsync(blobs, swap)) : end.Task;
     }
 
     /// <summary>Reads an object with its chunk. The value is 0 if the content is missing.</summary>

@@ -1,3 +1,4 @@
+using Synod.Blobs.Maintenance;
 using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Paxos;

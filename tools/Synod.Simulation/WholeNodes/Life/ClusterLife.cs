@@ -1,18 +1,18 @@
 using Synod.Engine.Lifecycle;
 using Synod.Paxos;
 using Synod.Simulation.Time;
-using Synod.Simulation.WholeNodes.Host;
 using Synod.Simulation.WholeNodes.Operators;
+using Synod.Simulation.Worlds;
 
 namespace Synod.Simulation.WholeNodes.Life;
 
 /// <summary>
-/// Minutes in the life of three whole nodes with a careful operator. Episodes follow each other, and some faults
-/// outlast them. Beside safety, it judges progress, size, time, traffic and strength.
+/// Minutes or months in the life of three whole nodes with a careful operator. Episodes follow each other, and some
+/// faults outlast them. Beside safety, it judges progress, size, time, traffic and strength.
 /// </summary>
 internal sealed class ClusterLife
 {
-    private const int Episodes = 6;
+    private const int EpisodesOfMinutes = 6;
 
     /// <summary>The requests that a fault has met end in this time.</summary>
     private static readonly TimeSpan SettlesWithin = TimeSpan.FromSeconds(20);
@@ -20,33 +20,50 @@ internal sealed class ClusterLife
     private readonly Chance _chance;
     private readonly OperatorTools _tools;
     private readonly LongValues _values;
-    private readonly ExpiringKeys _expiring;
     private readonly TrafficJudge _traffic;
+    private readonly Episodes _episodes;
     private readonly List<string> _done = [];
-    private Instant _calmSince = Instant.Never;
-
-    /// <summary>The only member with a fault that never heals. A second one would leave no healthy majority.</summary>
-    private NodeMachine? _hurt;
+    private readonly int _days;
 
     /// <param name="seed">Decides everything.</param>
-    /// <param name="allowed">The seed draws a subset of these.</param>
-    public ClusterLife(ulong seed, Hardships allowed)
+    /// <param name="allowed">The seed draws a subset of these, unless the life has days.</param>
+    /// <param name="days">Its length, with a deployment on each day; 0 for some minutes without a skip.</param>
+    public ClusterLife(ulong seed, Hardships allowed, int days = 0)
     {
-        (World, _chance) = (new NodeWorld(seed, options: new NodeWorldOptions()), new Chance(seed ^ 0x11FE));
-        Drawn = allowed & (Hardships)(_chance.Next() | _chance.Next()); // Each in three of four seeds.
-        _tools = new OperatorTools(World, _chance.Fork());
-        (_values, _expiring) = (new LongValues(this, _chance.Fork()), new ExpiringKeys(this, _chance.Fork()));
-        _traffic = new TrafficJudge(World, _values);
+        (_chance, _days) = (new Chance(seed ^ 0x11FE), days);
+        Drawn = HasDays ? allowed : allowed & (Hardships)(_chance.Next() | _chance.Next()); // Each in 3 of 4 seeds.
+        _values = new LongValues(this, _chance.Fork());
+        World = new NodeWorld(seed, options: new NodeWorldOptions
+        {
+            QuotaBytes = _values.QuotaBytes,
+            MemoryBytes = _chance.Pick([256L << 20, 512L << 20, 4L << 30]),
+            IsWindows = Has(Hardships.Windows),
+            HasTree = Has(Hardships.Expiry),
+        });
+        (_tools, Calendar) = (new OperatorTools(World, _chance.Fork()), new Calendar(World));
+        (Time, _traffic) = (new TimeJudge(this, _chance.Fork()), new TrafficJudge(World, _values));
+        _episodes = new Episodes(this, _tools, _traffic, _chance.Fork());
     }
 
     public NodeWorld World { get; }
 
     public Hardships Drawn { get; }
 
-    /// <summary>The hardships, and the episodes so far.</summary>
-    public string Plan => $"{Drawn}: {string.Join(", ", _done)}";
+    public Calendar Calendar { get; }
+
+    public TimeJudge Time { get; }
+
+    public bool HasDays => _days > 0;
+
+    public List<NodeMachine> Members => _tools.Members;
+
+    /// <summary>The hardships, and the last episodes.</summary>
+    public string Plan => $"{Drawn}: {string.Join(", ", _done.TakeLast(2 * EpisodesOfMinutes))}";
 
     public Instant Now => World.Scheduler.Now;
+
+    /// <summary>Since when a majority is healthy, and nothing has happened to the others.</summary>
+    public Instant CalmSince { get; set; } = Instant.Never;
 
     public ClusterLife Run()
     {
@@ -54,32 +71,69 @@ internal sealed class ClusterLife
         return this;
     }
 
+    public bool Has(Hardships hardship) => Drawn.HasFlag(hardship);
+
+    public void Note(string what)
+    {
+        _done.Add(what);
+        World.Scheduler.Say($"episode: {what}");
+    }
+
     /// <summary>A store at any ready member, as a load balancer chooses it; null if none is ready.</summary>
-    public HostedStore? Pick(StoreName store, Chance chance) =>
-        _tools.Members.FindAll(static member => member.IsReady) is { Count: > 0 } ready
+    public StoreAt? Pick(StoreName store, Chance chance) =>
+        Members.FindAll(static member => member.IsReady) is { Count: > 0 } ready
             ? chance.Pick(ready).Process!.Find(store)
             : null;
 
-    /// <summary>Whether a majority was healthy, and nothing has happened to the others, since that instant.</summary>
-    public bool WasCalmSince(Instant began) => _calmSince != Instant.Never && _calmSince + SettlesWithin <= began;
+    public bool WasCalmSince(Instant began) => CalmSince != Instant.Never && CalmSince + SettlesWithin <= began;
 
-    private bool Has(Hardships hardship) => Drawn.HasFlag(hardship);
+    /// <summary>Every member with space on its disk must become complete, and vote.</summary>
+    public async Task RegainStrengthAsync()
+    {
+        var rate = World.Network[0, 1].Line.BytesPerSecond;
+        var patience = TimeSpan.FromSeconds(60 + (rate == 0 ? 0 : 2 * _values.LiveBytes / rate));
+        if (!await World.Routines.UntilAsync(patience, () => Members.TrueForAll(static m => m.Disk.IsCrowded
+            || (m.IsReady && m.Process!.Keys.Node.Membership.List!.Voters.IsVoter(m.Process.Record.Node)))))
+        {
+            World.Verdicts.Add("strength", $"not all members are ready after {patience}: {World.Describe()}");
+        }
+    }
 
     private async Task RunAsync()
     {
         await BeginAsync();
-        List<Func<Task>> episodes = [RestAsync];
-        episodes.AddRange(Has(Hardships.Deployments) ? [DeployAsync, DeployAsync] : (Func<Task>[])[]);
-        episodes.AddRange(Has(Hardships.NewDisks) ? [ReplaceDiskAsync] : (Func<Task>[])[]);
-        episodes.AddRange(Has(Hardships.Absence) ? [StayAwayAsync] : (Func<Task>[])[]);
-        await RunEpisodeAsync(RestAsync);
-        for (var left = Episodes; left > 0; left--)
+        await RunEpisodeAsync(_episodes.RestAsync);
+        for (var left = HasDays ? 0 : EpisodesOfMinutes; left > 0; left--)
         {
-            Hurt();
-            await RunEpisodeAsync(_chance.Pick(episodes));
+            _episodes.Hurt();
+            await RunEpisodeAsync(_episodes.Draw());
+        }
+        for (var day = 1; day <= _days; day++)
+        {
+            await LiveDayAsync(day);
         }
         await _tools.RestClientsAsync();
-        await _tools.AuditAsync(_chance.Pick(_tools.Members));
+        await _tools.AuditAsync(_chance.Pick(Members));
+    }
+
+    /// <summary>About once a week something happens beside the deployment.</summary>
+    private async Task LiveDayAsync(int day)
+    {
+        if (Has(Hardships.Expiry) && _chance.OneIn(3))
+        {
+            Time.StartLongOne();
+        }
+        await RunEpisodeAsync(_episodes.DeployAsync);
+        if (_chance.OneIn(7))
+        {
+            _episodes.Hurt();
+            await RunEpisodeAsync(_episodes.Draw());
+        }
+        Note($"night {day}");
+        CalmSince = Instant.Never;
+        await Calendar.SkipToAsync(default(Instant) + TimeSpan.FromDays(day));
+        await World.Routines.DelayAsync(3000);
+        await RegainStrengthAsync();
     }
 
     private async Task BeginAsync()
@@ -95,12 +149,12 @@ internal sealed class ClusterLife
                 (link.Line.BytesPerSecond, link.DelayLeast, link.DelayMost) = (rate, delay, delay * 1.1);
             }
         }
-        await _tools.FoundAsync();
+        await _tools.FoundAsync(discovers: Has(Hardships.Discovery));
         await _tools.ProgressAsync();
         Start(Hardships.Accidents, _tools.Accidents.RunAsync);
         Start(Hardships.LongValues, _values.RunAsync);
-        Start(Hardships.Expiry, _expiring.RunAsync);
-        World.Routines.Start(JudgeSizesAsync);
+        Start(Hardships.Expiry, Time.RunAsync);
+        World.Routines.Start(new SizeJudge(this, _values).RunAsync);
 
         void Start(Hardships hardship, Func<Task> routine)
         {
@@ -113,105 +167,19 @@ internal sealed class ClusterLife
 
     private async Task RunEpisodeAsync(Func<Task> episode)
     {
-        _done.Add(episode.Method.Name[..^"Async".Length]);
-        World.Scheduler.Say($"episode: {_done[^1]}");
+        Note(episode.Method.Name[..^"Async".Length]);
         var hasAccidents = _tools.Accidents.AreOn = Has(Hardships.Accidents) && _chance.OneIn(2);
-        _calmSince = hasAccidents ? Instant.Never : _calmSince;
+        CalmSince = hasAccidents ? Instant.Never : CalmSince;
         _traffic.Begin();
         await episode();
         await World.Routines.DelayAsync(_chance.Between(0, 15_000));
         await _tools.Accidents.PauseAsync();
         await RegainStrengthAsync();
         await _tools.ProgressAsync();
-        _calmSince = Instant.Min(_calmSince, Now);
+        CalmSince = Instant.Min(CalmSince, Now);
         if (!hasAccidents) // Any accident can make a member fetch data again.
         {
             _traffic.Judge();
-        }
-    }
-
-    private Task RestAsync() => World.Routines.DelayAsync(_chance.Between(30_000, 60_000));
-
-    private async Task DeployAsync()
-    {
-        var wipes = Has(Hardships.NewDisks) && _chance.OneIn(2);
-        foreach (var member in _tools.Shuffled())
-        {
-            await RestartAsync(member, wipes, () => World.Routines.DelayAsync(_chance.Between(100, 2000)));
-        }
-    }
-
-    private Task ReplaceDiskAsync() =>
-        RestartAsync(_chance.Pick(_tools.Members), wipes: true, () => World.Routines.DelayAsync(1000));
-
-    private Task StayAwayAsync() => RestartAsync(_hurt ?? _chance.Pick(_tools.Members), wipes: false, async () =>
-    {
-        _calmSince = _tools.Accidents.AreOn ? Instant.Never : Now;
-        for (var minutes = _chance.Between(2, 4); minutes > 0; minutes--)
-        {
-            await World.Routines.DelayAsync(TimeSpan.FromMinutes(1));
-            await _tools.ProgressAsync();
-        }
-    });
-
-    private async Task RestartAsync(NodeMachine member, bool wipes, Func<Task> meanwhile)
-    {
-        _calmSince = Instant.Never;
-        member.Stop();
-        if (wipes)
-        {
-            member.Wipe();
-            member.Settings = _tools.AsExisting(member);
-            _hurt = _hurt == member ? null : _hurt;
-        }
-        await meanwhile();
-        _calmSince = Instant.Never;
-        _traffic.Starts++;
-        _tools.Start(member);
-        await RegainStrengthAsync();
-    }
-
-    /// <summary>Every member with space on its disk must become complete, and vote.</summary>
-    private async Task RegainStrengthAsync()
-    {
-        var rate = World.Network[0, 1].Line.BytesPerSecond;
-        var patience = TimeSpan.FromSeconds(60 + (rate == 0 ? 0 : 2 * LongValues.BytesMax / rate));
-        if (!await World.Routines.UntilAsync(
-            patience, () => _tools.Members.TrueForAll(static member => member.IsReady || member.Disk.RefusesChunks)))
-        {
-            World.Verdicts.Add("strength", $"not all members are ready after {patience}: {World.Describe()}");
-        }
-    }
-
-    private void Hurt()
-    {
-        var member = _hurt ?? _chance.Pick(_tools.Members);
-        var medium = member.Disk[StoreName.Keys];
-        var files = medium.Names.Where(
-            name => name.StartsWith("values-", StringComparison.Ordinal) && medium.Snapshot(name).Length > 0).ToList();
-        if (Has(Hardships.Rot) && files.Count > 0 && _chance.OneIn(2))
-        {
-            var file = _chance.Pick(files);
-            medium.Rot(file, _chance.Below(medium.Snapshot(file).Length), bits: 1);
-            (_hurt, member.Disk.IsSuspect) = (member, true);
-            _done.Add($"rot on m{member.Index + 1}");
-        }
-        if (Has(Hardships.FullDisk) && !member.Disk.RefusesChunks && _chance.OneIn(3))
-        {
-            (_hurt, member.Disk.RefusesChunks) = (member, true);
-            _done.Add($"full disk on m{member.Index + 1}");
-        }
-    }
-
-    private async Task JudgeSizesAsync()
-    {
-        for (; ; await World.Routines.DelayAsync(5000))
-        {
-            foreach (var member in _tools.Members.Where(static member => member.IsReady))
-            {
-                _values.JudgeSize(member);
-                _expiring.JudgeSize(member);
-            }
         }
     }
 }

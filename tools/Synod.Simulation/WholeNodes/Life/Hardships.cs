@@ -1,3 +1,6 @@
+using Synod.Blobs.Maintenance;
+using Synod.Simulation.WholeNodes.Operators;
+
 namespace Synod.Simulation.WholeNodes.Life;
 
 /// <summary>The faults and loads of a <see cref="ClusterLife"/>. Each seed draws its own subset.</summary>
@@ -30,8 +33,20 @@ internal enum Hardships
     /// <summary>Clients write values of up to a megabyte to the keys, the registers and the object store.</summary>
     LongValues = 1 << 7,
 
-    /// <summary>Clients write registers that live for half a second, or for minutes.</summary>
+    /// <summary>Clients create registers, leases, sessions and objects that must end in time.</summary>
     Expiry = 1 << 8,
 
-    All = (1 << 9) - 1,
+    /// <summary>The file systems refuse what Windows refuses.</summary>
+    Windows = 1 << 9,
+
+    /// <summary>The disk of one member has no free byte for a while.</summary>
+    NoSpace = 1 << 10,
+
+    /// <summary>A backup is read at 64 kB/s.</summary>
+    SlowBackups = 1 << 11,
+
+    /// <summary>The instances find each other, and give up their votes when they stop.</summary>
+    Discovery = 1 << 12,
+
+    All = (1 << 13) - 1,
 }

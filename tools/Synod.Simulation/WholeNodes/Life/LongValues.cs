@@ -1,49 +1,38 @@
 using Synod.Engine.Lifecycle;
 using Synod.Paxos;
 using Synod.Simulation.Time;
-using Synod.Simulation.WholeNodes.Host;
 
 namespace Synod.Simulation.WholeNodes.Life;
 
-/// <summary>
-/// A client that writes long values, one at a time. It judges that a calm cluster takes each, and that the chunks of
-/// replaced objects are freed.
-/// </summary>
+/// <summary>A client that overwrites long values, one at a time. It judges that a calm cluster takes each.</summary>
 internal sealed class LongValues(ClusterLife life, Chance chance)
 {
     public const int ValueBytesMax = 1_000_000;
 
-    /// <summary>The simulated disks are in memory.</summary>
-    public const long BytesMax = 40 << 20;
-
     private const int RowMax = 10;
-
-    /// <summary>The short objects of the other clients.</summary>
-    private const int OtherChunkBytes = 64 << 10;
-
-    /// <summary>Six passes of the object store.</summary>
-    private static readonly TimeSpan FreedWithin = TimeSpan.FromMinutes(2);
 
     private static readonly StoreName[] s_stores = [StoreName.Keys, StoreName.Registers, StoreName.Objects];
 
     private readonly int _valueBytes = chance.Pick([50_000, 300_000, ValueBytesMax]);
-    private readonly ulong _keysPerStore = chance.Pick([4UL, 64UL]);
+    private readonly ulong _keysPerStore = chance.Pick([2UL, 16UL]);
     private readonly StoreName _busiest = chance.Pick(s_stores);
-    private readonly List<Instant> _uploads = [];
-
-    /// <summary>The values that a copy of a store must have. The keys keep their history.</summary>
+    private readonly Queue<Instant> _uploads = [];
     private readonly HashSet<(StoreName Store, ulong Key)> _live = [];
     private ulong _serial;
+    private long _bytesOfKeys;
+
+    /// <summary>Enough for the keys, with a history three times as long.</summary>
+    public long QuotaBytes => Math.Max(4 << 20, 4 * (long)_keysPerStore * _valueBytes);
 
     /// <summary>The bytes of all values that were sent.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The bytes that a member with an empty disk needs.</summary>
-    public long LiveBytes => (long)_live.Count * _valueBytes;
+    /// <summary>The bytes that a member with an empty disk needs. The keys keep their history up to their quota.</summary>
+    public long LiveBytes => Math.Min(QuotaBytes, _bytesOfKeys) + ((long)_live.Count * _valueBytes);
 
     public async Task RunAsync()
     {
-        while (Bytes < BytesMax)
+        while (true)
         {
             var store = chance.OneIn(2) ? _busiest : chance.Pick(s_stores);
             for (var left = chance.Between(1, RowMax); left > 0; left--)
@@ -54,16 +43,14 @@ internal sealed class LongValues(ClusterLife life, Chance chance)
         }
     }
 
-    public void JudgeSize(NodeMachine machine)
+    /// <summary>The bytes of the objects that exist, or were written recently.</summary>
+    public long ObjectBytesWithin(TimeSpan time)
     {
-        var recent = _uploads.Count(began => life.Now - began < FreedWithin);
-        var bytes = machine.Disk.Chunks.Values.Sum(static chunk => (long)chunk.Length);
-        var objects = _live.Count(static value => value.Store == StoreName.Objects);
-        if (bytes > ((objects + recent) * (long)_valueBytes) + OtherChunkBytes)
+        while (_uploads.TryPeek(out var began) && life.Calendar.Awake - began >= time)
         {
-            life.World.Verdicts.Add(
-                "size", $"{machine} has {bytes} bytes of chunks for {objects} objects of {_valueBytes} bytes");
+            _uploads.Dequeue();
         }
+        return (_live.Count(static value => value.Store == StoreName.Objects) + _uploads.Count) * (long)_valueBytes;
     }
 
     private async Task WriteAsync(StoreName name)
@@ -73,14 +60,20 @@ internal sealed class LongValues(ClusterLife life, Chance chance)
             return;
         }
         var (value, began) = (new byte[_valueBytes], life.Now);
-        Array.Fill(value, (byte)'v');
-        BitConverter.TryWriteBytes(value, ++_serial);
-        var key = _serial % _keysPerStore;
-        Bytes += value.Length;
-        _live.Add((name, name == StoreName.Keys ? _serial : key));
-        if (store is ObjectStore)
+        for (var at = 0; at < value.Length; at += 10_000)
         {
-            _uploads.Add(began);
+            BitConverter.TryWriteBytes(value.AsSpan(at), chance.Next()); // Equal chunks would be stored once.
+        }
+        var key = ++_serial % _keysPerStore;
+        Bytes += value.Length;
+        _bytesOfKeys += name == StoreName.Keys ? value.Length : 0;
+        if (name != StoreName.Keys)
+        {
+            _live.Add((name, key));
+        }
+        if (name == StoreName.Objects)
+        {
+            _uploads.Enqueue(life.Calendar.Awake);
         }
         if (!await PlainWrites.WriteAsync(store, $"long-{key}", value) && life.WasCalmSince(began))
         {

@@ -4,62 +4,72 @@ using Synod.Blobs.Metadata;
 using Synod.Contracts;
 using Synod.Engine.Requests;
 using Synod.KeyValue.Commands;
+using Synod.KeyValue.Outcomes;
+using Synod.Paxos;
 using Synod.Registers.Requests;
 using Synod.Simulation.WholeNodes.Clients;
-using Synod.Simulation.WholeNodes.Host;
 
 namespace Synod.Simulation.WholeNodes.Life;
 
 /// <summary>Writes any value to the keys, the registers or the object store.</summary>
 internal static class PlainWrites
 {
+    /// <summary>Several short chunks arrive together, so that they share a pack.</summary>
+    private const int ChunkBytes = 200_000;
+
     /// <returns>Whether the write was acknowledged.</returns>
-    public static async Task<bool> WriteAsync(
-        HostedStore store, string key, byte[] value, TimeSpan timeToLive = default)
+    public static async Task<bool> WriteAsync(StoreAt store, string key, byte[] value, TimeSpan timeToLive = default)
     {
-        var end = new TaskCompletionSource<Answer?>();
-        switch (store)
+        if (store.Registers is { } registers)
         {
-            case LogStore log:
-                log.Node.Submit(new Put(PutOf(key, value), end));
-                break;
-            case RegisterStore registers and not ObjectStore:
-                registers.Node.Submit(new Set(key, SwapFunction.Set(value, timeToLive), end));
-                break;
+            var end = new TaskCompletionSource<Answer?>();
+            registers.Submit(new Set(key, SwapFunction.Set(value, timeToLive), end));
+            return await NodeClients.AwaitAsync(store.Process, end.Task) is not null;
         }
-        var answer = store is ObjectStore objects
-            ? StoreCalls.TryAsync(() => UploadAsync(objects, key, value))
-            : end.Task;
-        return await NodeClients.AwaitAsync(store.Process, answer) is not null;
+        return store.Log is null
+            ? await UploadAsync(store, StoreCalls.Bucket, key, value)
+            : await CommandAsync(store, w => w.Put(new PutOperation { Key = Encoding.ASCII.GetBytes(key), Value = value }))
+                is PutOutcome;
     }
 
-    private static byte[] PutOf(string key, byte[] value)
+    /// <summary>Runs a command of the keys. The result is null if it has failed.</summary>
+    public static Task<Outcome?> CommandAsync(StoreAt keys, Action<CommandWriter> write)
     {
         var output = new ArrayBufferWriter<byte>();
         var writer = new CommandWriter(output);
         writer.Begin();
-        writer.Put(new PutOperation { Key = Encoding.ASCII.GetBytes(key), Value = value });
-        return output.WrittenSpan.ToArray();
+        write(writer);
+        return CommandAsync(keys, output.WrittenSpan.ToArray());
     }
 
-    private static async Task<Answer> UploadAsync(ObjectStore store, string key, byte[] value)
+    public static Task<Outcome?> CommandAsync(StoreAt log, byte[] command)
     {
-        await store.Blobs.Catalog.UpdateBucketAsync(StoreCalls.Bucket.Name, static _ => StoreCalls.Bucket);
-        using var upload = store.Blobs.NewUpload(StoreCalls.Bucket.KeyOf(key));
-        await upload.AddAsync(value);
-        var version = new ObjectVersion(ObjectVersion.NullId, DateTimeOffset.UnixEpoch)
+        var end = new TaskCompletionSource<Outcome?>();
+        log.Log!.Submit(new Command(command, end));
+        return NodeClients.AwaitAsync(log.Process, end.Task);
+    }
+
+    public static async Task<bool> UploadAsync(StoreAt store, Bucket bucket, string key, byte[] value) =>
+        await NodeClients.AwaitAsync(store.Process, StoreCalls.TryAsync(async () =>
         {
-            ETag = key,
-            Extents = [new(upload.Blob, value.Length)],
-        };
-        await upload.CommitAsync(record => record.With(version));
-        return new Answer(0);
-    }
+            await store.Blobs!.Catalog.UpdateBucketAsync(bucket.Name, _ => bucket);
+            using var upload = store.Blobs.NewUpload(bucket.KeyOf(key));
+            for (var at = 0; at < value.Length; at += ChunkBytes)
+            {
+                await upload.AddAsync(value.AsMemory(at, Math.Min(ChunkBytes, value.Length - at)));
+            }
+            var version = new ObjectVersion(ObjectVersion.NullId, store.Process.Life.Context.Machine.Time.GetUtcNow())
+            {
+                ETag = key,
+                Extents = [new(upload.Blob, value.Length)],
+            };
+            await upload.CommitAsync(record => record.With(version));
+            return new Answer(0);
+        })) is not null;
 
-    private sealed class Put(byte[] command, TaskCompletionSource<Answer?> end) : CommandRequest(command)
+    private sealed class Command(byte[] command, TaskCompletionSource<Outcome?> end) : CommandRequest(command)
     {
-        public override void Applied(Outcome outcome, IStateMachine state) =>
-            end.SetResult(outcome is KeyValue.Outcomes.PutOutcome ? new Answer(0) : null);
+        public override void Applied(Outcome outcome, IStateMachine state) => end.SetResult(outcome);
 
         public override void Fail(Failure failure) => end.SetResult(null);
     }

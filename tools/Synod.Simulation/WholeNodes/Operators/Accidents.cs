@@ -39,8 +39,13 @@ internal sealed class Accidents(NodeWorld world, Chance chance)
     public Task PauseAsync()
     {
         AreOn = false;
+        world.Machines.ToList().ForEach(static machine => machine.CrashAtFileChange(0));
         return world.Routines.UntilAsync(TimeSpan.FromMinutes(1), () => !_isHappening);
     }
+
+    /// <summary>Sometimes lets a process end among its next changes of files, as in the middle of a repair.</summary>
+    public void MayCrashEarly(NodeMachine machine) =>
+        machine.CrashAtFileChange(AreOn && chance.OneIn(4) ? chance.Between(1, chance.Pick([10, 40, 120])) : 0);
 
     /// <summary>Cuts some machines off from all others.</summary>
     public void Isolate(IReadOnlyCollection<NodeMachine> machines)
@@ -53,7 +58,7 @@ internal sealed class Accidents(NodeWorld world, Chance chance)
 
     private async Task HappenAsync(NodeMachine machine, NodeMachine other)
     {
-        var (length, kind) = (TimeSpan.FromMilliseconds(chance.Between(0, LengthMillisecondsMax)), chance.Below(6));
+        var (length, kind) = (TimeSpan.FromMilliseconds(chance.Between(0, LengthMillisecondsMax)), chance.Below(7));
         machine.Say($"has accident {kind} for {length}");
         switch (kind)
         {
@@ -69,6 +74,9 @@ internal sealed class Accidents(NodeWorld world, Chance chance)
                 break;
             case 4:
                 world.Network.Reset(machine.Index, other.Index);
+                break;
+            case 5:
+                machine.CrashAtFileChange(chance.Between(1, 20));
                 break;
             default:
                 machine.Conditions.StalledUntil = world.Scheduler.Now + length;

@@ -1,6 +1,9 @@
+using Synod.Hosting.Backup;
+using Synod.Node;
 using Synod.Paxos;
 using Synod.Simulation.Time;
-using Synod.Simulation.WholeNodes.Clients;
+using Synod.Simulation.WholeNodes.Files;
+using Synod.Simulation.WholeNodes.Machines;
 
 namespace Synod.Simulation.WholeNodes.Operators;
 
@@ -69,15 +72,15 @@ internal sealed class ClusterChanges(NodeWorld world, OperatorTools tools, LostD
     /// <summary>All disks are lost. The new cluster has the first settings, and grows as the old one did.</summary>
     public async Task RestoreAsync()
     {
-        Backup? backup = null;
+        byte[]? backup = null;
         var began = world.Scheduler.Now;
         await tools.RetryAsync("no backup succeeds", async () =>
             chance.Pick(tools.Members) is { IsReady: true, Process: { } source }
-            && (backup = await NodeClients.AwaitAsync(source, Backup.TakeAsync(source))) is not null);
+            && (backup = await source.CallAsync(BackUpAsync)) is not null);
         await tools.ProgressAsync();
         var (old, disk, settings) = (tools.Members[^1], tools.Members[^1].Disk, tools.Members[^1].Settings);
         await LoseClusterAsync(began);
-        await tools.FoundAsync(backup!.Restore);
+        await tools.FoundAsync(founder => new OfflineTool(founder).Restore(backup!));
         await tools.AuditAsync(tools.Members[0]);
         await ContinueAsync(old, disk, settings);
     }
@@ -93,15 +96,25 @@ internal sealed class ClusterChanges(NodeWorld world, OperatorTools tools, LostD
         await tools.ReadyAsync(survivor);
         await LoseClusterAsync(began);
         tools.Members.RemoveAll(member => member != survivor);
-        OfflineFiles.Recover(survivor);
-        foreach (var key in world.Clients.AllKeys.Where(static key => key.Store == NodeWorld.Group))
-        {
-            key.Token = 0; // A recovery does not skip the slots of an application's state machine.
-        }
+        new OfflineTool(survivor).Recover();
         tools.Start(survivor);
         await tools.AuditAsync(survivor, replacesLostContent: true);
         await tools.ReadyAsync(survivor);
         await ContinueAsync(old, disk, settings);
+    }
+
+    private static async Task<byte[]?> BackUpAsync(NodeLife life)
+    {
+        using var file = new MemoryStream();
+        try
+        {
+            await life.BackupAsync(file, default);
+            return file.ToArray();
+        }
+        catch (BackupException)
+        {
+            return null; // The operator tries again.
+        }
     }
 
     private async Task LoseClusterAsync(Instant keptBefore)
@@ -117,7 +130,7 @@ internal sealed class ClusterChanges(NodeWorld world, OperatorTools tools, LostD
     }
 
     /// <summary>Grows a new cluster, and then starts a member of the lost one.</summary>
-    private async Task ContinueAsync(NodeMachine old, NodeDisk disk, NodeSettings settings)
+    private async Task ContinueAsync(NodeMachine old, NodeDisk disk, CommandLine settings)
     {
         world.Clients.Rest = false;
         tools.Accidents.AreOn = true;
@@ -128,7 +141,7 @@ internal sealed class ClusterChanges(NodeWorld world, OperatorTools tools, LostD
     /// <summary>
     /// Starts the disk of a former member at its address. A present member there is stopped meanwhile.
     /// </summary>
-    private async Task RunOldMemberAsync(NodeMachine machine, NodeDisk disk, NodeSettings settings)
+    private async Task RunOldMemberAsync(NodeMachine machine, NodeDisk disk, CommandLine settings)
     {
         machine.Stop();
         var present = (machine.Disk, machine.Settings);

@@ -1,4 +1,5 @@
 using Synod.Engine.Lifecycle;
+using Synod.Node.Logging;
 using Synod.Simulation.Time;
 using Synod.Storage.Snapshots;
 
@@ -110,12 +111,14 @@ internal sealed class LostDisks(NodeWorld world, OperatorTools tools, Chance cha
         }
         // A pass needs two turns for each segment, and the pause after it is nine times as long.
         var pass = SnapshotScrub.SliceEvery * 2 * damaged.Max(member => member.Disk[store].Names.Count);
-        var repairs = damaged.ConvertAll(static member => (member.Process!.Gate, Before: member.Process.Gate.Repairs));
+        var repairs = damaged.ConvertAll(static m => (Of: m.Process!, Before: RepairsOf(m.Process!)));
         await world.Routines.UntilAsync(
             (world.Options.VerifyPause * 3) + (pass * 12),
-            () => repairs.TrueForAll(static r => r.Gate.Repairs > r.Before));
+            () => repairs.TrueForAll(static r => RepairsOf(r.Of) > r.Before));
         tools.Members.ForEach(static member => member.Stop());
         tools.Members.ForEach(member => tools.Start(member));
         await tools.ReadyAsync(tools.Members);
+
+        static int RepairsOf(NodeProcess process) => process.CountOf(nameof(JournalLog.JournalRepaired));
     }
 }

@@ -1,5 +1,7 @@
 using Synod.Engine.Lifecycle;
+using Synod.Node.Logging;
 using Synod.Simulation.Time;
+using Synod.Simulation.WholeNodes.Files;
 
 namespace Synod.Simulation.WholeNodes.Operators;
 
@@ -22,7 +24,7 @@ internal sealed class OldCopies(NodeWorld world, OperatorTools tools, LostDisks 
     public async Task PutBackOldCopyAsync()
     {
         var member = chance.Pick(tools.Members);
-        var (isRefilled, stores) = (chance.OneIn(4), world.Stores.FindAll(member.Disk.Begun.Contains));
+        var (isRefilled, stores) = (chance.OneIn(4), world.Stores.FindAll(member.Disk.Has));
         var copy = await CopyAsync(member, isRefilled ? () => disks.WipeAsync(member) : null);
         member.Stop();
         if (stores.Count > 0 && chance.OneIn(3))
@@ -54,10 +56,10 @@ internal sealed class OldCopies(NodeWorld world, OperatorTools tools, LostDisks 
         await CopyAsync(member);
         member.Stop();
         (member.Disk, _first) = (copy, null);
-        var old = copy.IdentityOf(StoreName.Keys).Record!.Identity;
+        var old = copy.Record!.Identity;
         tools.Start(member);
         await tools.UntilAsync(
-            () => $"{member} keeps its old copy", () => member.IsReady && member.Process!.Keys.Record.Identity != old);
+            () => $"{member} keeps its old copy", () => member.IsReady && member.Process!.Record.Identity != old);
     }
 
     /// <summary>
@@ -78,7 +80,8 @@ internal sealed class OldCopies(NodeWorld world, OperatorTools tools, LostDisks 
         member.Say("has its old disk");
         tools.Start(member);
         var process = member.Process!;
-        await tools.UntilAsync(() => $"{member} does not start", () => process.IsServing || process.IsClosed);
+        await tools.UntilAsync(
+            () => $"{member} does not start", () => process.IsServing || process.CountOf(nameof(NodeLog.DamageFound)) > 0);
         tools.Accidents.Isolate(witnesses);
         await world.Routines.DelayAsync(chance.Between(2000, 4000));
         world.Network.HealAll();

@@ -1,10 +1,12 @@
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
+using Synod.Hosting;
+using Synod.Hosting.Cluster;
+using Synod.Hosting.Discovery;
 using Synod.Paxos;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes.Clients;
-using Synod.Simulation.WholeNodes.Host;
 
 namespace Synod.Simulation.WholeNodes.Operators;
 
@@ -32,14 +34,20 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
 
     /// <summary>Starts the founders. Only the first one is sure to have all flags.</summary>
     /// <param name="fill">Fills the empty disk of a founder.</param>
-    public async Task FoundAsync(Action<NodeMachine>? fill = null)
+    /// <param name="discovers">Whether they find each other, instead of having a list.</param>
+    public async Task FoundAsync(Action<NodeMachine>? fill = null, bool discovers = false)
     {
         Members.Clear();
         Members.AddRange(world.Machines.Take(_names = world.Options.Founders));
-        var cluster = NodeSettings.ClusterOf(Members.Select(static machine => ($"n{machine.Index + 1}", machine.Url)));
+        var cluster = Members.ConvertAll(static machine => new ClusterMember($"n{machine.Index + 1}", machine.Url));
+        var discovery = !discovers ? null : new DiscoveryOptions
+        {
+            Find = _ => Task.FromResult<IReadOnlyList<NodeUrl>>(cluster.ConvertAll(static member => member.PeerUrl)),
+            Autopilot = new AutopilotOptions { ReplaceAfter = TimeSpan.FromSeconds(20) },
+        };
         foreach (var machine in Members)
         {
-            machine.Settings = new NodeSettings(cluster[machine.Index].Name, cluster);
+            machine.Settings = new CommandLine(cluster[machine.Index].Name, cluster) { Discovery = discovery };
             machine.Wipe();
             fill?.Invoke(machine);
             Start(machine, machine.Index == 0 ? [.. world.Stores] : null);
@@ -56,11 +64,12 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
         var settings = isAdded ? AsExisting(machine) : machine.Settings;
         var forgets = world.Options.ForgetsFlags && chance.OneIn(2);
         machine.Settings = settings with { Flags = flags ?? world.Stores.FindAll(_ => !forgets || chance.OneIn(2)) };
+        Accidents.MayCrashEarly(machine);
         machine.Start();
     }
 
-    public NodeSettings AsExisting(NodeMachine member) => new(
-        member.Settings.Name, NodeSettings.ClusterOf(Members.Select(static m => (m.Settings.Name, m.Url))))
+    public CommandLine AsExisting(NodeMachine member) => new(
+        member.Settings.Name, Members.ConvertAll(static m => new ClusterMember(m.Settings.Name, m.Url)))
     {
         IsExisting = true,
     };
@@ -130,8 +139,8 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
     {
         var (machine, name, isLearner) = (FreeMachine, $"n{++_names}", chance.OneIn(6));
         var added = await ChangeAsync(
-            new AddMember(machine.Url, isLearner, name), list => EntryOf(name, list) is not null);
-        machine.Settings = new NodeSettings(name, []) { IsExisting = true };
+            new AddMember(machine.Url.ToString(), isLearner, name), list => EntryOf(name, list) is not null);
+        machine.Settings = new CommandLine(name, []) { IsExisting = true };
         Members.Add(machine);
         machine.Wipe();
         if (world.Stores.Except(world.Clients.StalledSince(new Instant(1))).ToList() is [_, ..] used && chance.OneIn(8))
@@ -186,12 +195,12 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
                 {
                     return false;
                 }
-                if (value == 0 || member.Process?.Find(key.Store) is not ObjectStore objects)
+                if (value == 0 || member.Reachable?.Find(key.Store) is not { Blobs: { } blobs } objects)
                 {
                     return true;
                 }
                 var content = await NodeClients.AwaitAsync(
-                    member.Process, StoreCalls.ReadContentAsync(objects.Blobs, key.Key));
+                    objects.Process, StoreCalls.ReadContentAsync(blobs, key.Key));
                 return content?.Value == value || (replacesLostContent && value != kept && content is not null
                     && await world.Clients.SwapAsync(key, member, value));
             });

@@ -1,7 +1,10 @@
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
+using Synod.Hosting.Cluster;
+using Synod.Hosting.Discovery;
 using Synod.Paxos;
 using Synod.Simulation.Time;
+using Synod.Simulation.WholeNodes.Files;
 
 namespace Synod.Simulation.WholeNodes.Operators;
 
@@ -18,7 +21,7 @@ internal sealed class Platform(NodeWorld world, Chance chance)
     private readonly Accidents _accidents = new(world, chance.Fork());
     private readonly TimeSpan _replaceAfter = TimeSpan.FromSeconds(chance.Pick([1, 1, 3, 10]));
     private readonly int _zones = chance.Pick([1, 3]);
-    private readonly List<(Instant Since, string[] Addresses)> _published = [(default, [])];
+    private readonly List<(Instant Since, NodeUrl[] Addresses)> _published = [(default, [])];
     private readonly List<string> _done = [];
     private int _names;
 
@@ -27,7 +30,7 @@ internal sealed class Platform(NodeWorld world, Chance chance)
     /// <summary>The oldest comes first.</summary>
     private List<NodeMachine> Running => _tools.Members;
 
-    public IReadOnlyList<string> LookUp()
+    private IReadOnlyList<NodeUrl> LookUp()
     {
         var age = TimeSpan.FromMilliseconds(chance.OneIn(2) ? 0 : chance.Between(0, StaleMillisecondsMax));
         return _published.FindLast(each => each.Since + age <= world.Scheduler.Now).Addresses ?? [];
@@ -56,7 +59,7 @@ internal sealed class Platform(NodeWorld world, Chance chance)
         world.Clients.Rest = true;
         await _tools.UntilAsync(static () => "a request never ends", () => world.Clients.AreIdle);
         await _tools.AuditAsync(Running.First(
-            machine => _tools.List!.Voters.IsVoter(machine.Process!.Keys.Record.Node)));
+            machine => _tools.List!.Voters.IsVoter(machine.Process!.Record.Node)));
     }
 
     private async Task AddThenStopAsync()
@@ -119,18 +122,22 @@ internal sealed class Platform(NodeWorld world, Chance chance)
     private NodeMachine Add()
     {
         var name = $"i{++_names}";
-        return Start(new NodeDisk(chance.Fork()), new NodeSettings(name, [])
+        return Start(new NodeDisk(chance.Fork()), new CommandLine(name, [])
         {
             Flags = [.. world.Stores],
-            Autopilot = new AutopilotOptions { ReplaceAfter = _replaceAfter, Zone = $"{chance.Below(_zones)}" },
+            Discovery = new DiscoveryOptions
+            {
+                Find = _ => Task.FromResult(LookUp()),
+                Autopilot = new AutopilotOptions { ReplaceAfter = _replaceAfter, Zone = $"{chance.Below(_zones)}" },
+                VoteTransferTimeout = TimeSpan.FromHours(1),
+            },
         });
     }
 
-    private NodeMachine Start(NodeDisk disk, NodeSettings settings)
+    private NodeMachine Start(NodeDisk disk, CommandLine settings)
     {
         var machine = chance.Pick([.. world.Machines.Except(Running)]);
-        machine.Disk = disk;
-        machine.Settings = settings with { Autopilot = settings.Autopilot! with { PeerUrl = machine.Url } };
+        (machine.Disk, machine.Settings) = (disk, settings);
         Running.Add(machine);
         Publish();
         machine.Start();
@@ -144,11 +151,13 @@ internal sealed class Platform(NodeWorld world, Chance chance)
     {
         await _tools.UntilAsync(() => $"{machine} does not hand over", () =>
         {
-            var board =
-                machine.Process is { IsServing: true, Fault: null } process ? process.Keys.Node.Membership : null;
-            board?.BeginStop();
-            return board?.MayStop == true;
+            var process = machine.Process is { IsServing: true, Fault: null, Keys.Node.Status.Serving: true } running
+                ? running
+                : null;
+            process?.TransferVotes();
+            return process?.Keys.Node.Membership.MayStop == true;
         });
+        await machine.TerminateAsync();
         Remove(machine);
     }
 

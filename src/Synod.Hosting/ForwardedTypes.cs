@@ -1,0 +1,31 @@
+using System.Runtime.CompilerServices;
+using Synod.Hosting;
+using Synod.Hosting.Backup;
+using Synod.Hosting.Cluster;
+using Synod.Hosting.Discovery;
+using Synod.Hosting.Limits;
+using Synod.Hosting.Relay;
+
+// These released types are in Synod.Node. Programs that were compiled against a release look for them here.
+[assembly: TypeForwardedTo(typeof(BackupException))]
+[assembly: TypeForwardedTo(typeof(BackupProgress))]
+[assembly: TypeForwardedTo(typeof(BackupSummary))]
+[assembly: TypeForwardedTo(typeof(ClientLimits))]
+[assembly: TypeForwardedTo(typeof(ClusterMember))]
+[assembly: TypeForwardedTo(typeof(DiscoveryOptions))]
+[assembly: TypeForwardedTo(typeof(FileAllowance))]
+[assembly: TypeForwardedTo(typeof(GroupOptions))]
+[assembly: TypeForwardedTo(typeof(IMemberRelay))]
+[assembly: TypeForwardedTo(typeof(IRelayReceiver))]
+[assembly: TypeForwardedTo(typeof(MemoryBudget))]
+[assembly: TypeForwardedTo(typeof(MemoryLedger))]
+[assembly: TypeForwardedTo(typeof(MemoryShare))]
+[assembly: TypeForwardedTo(typeof(NodeStartException))]
+[assembly: TypeForwardedTo(typeof(NodeUrl))]
+[assembly: TypeForwardedTo(typeof(RegisterHostOptions))]
+[assembly: TypeForwardedTo(typeof(RelayLimits))]
+[assembly: TypeForwardedTo(typeof(RelayMember))]
+[assembly: TypeForwardedTo(typeof(RelayResult))]
+[assembly: TypeForwardedTo(typeof(RelayView))]
+[assembly: TypeForwardedTo(typeof(SavedStore))]
+[assembly: TypeForwardedTo(typeof(WholeTransactions))]

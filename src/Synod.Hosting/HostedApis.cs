@@ -1,0 +1,73 @@
+using Synod.Engine.Lifecycle;
+using Synod.Hosting.Http;
+using Synod.Hosting.Metrics;
+using Synod.Hosting.Security;
+using Synod.Hosting.Threads;
+using Synod.Node;
+using Synod.Node.Limits;
+using Synod.Node.Machines;
+using Synod.Node.Stores.Groups;
+using Synod.Node.Stores.Objects;
+using Synod.Node.Stores.Registers;
+
+namespace Synod.Hosting;
+
+/// <summary>Gives a node its HTTP server, its metrics and the APIs of its options. None of them listens yet.</summary>
+internal static class HostedApis
+{
+    public static HostedNode Create(
+        NodeLife life, NodeHostOptions options, NodeTls tls, SocketPoller? poller, OpenParts parts)
+    {
+        var (limits, keys, setup) = (life.Context.Limits, life.Keys, life.Context.Setup);
+        var roundTrips = parts.Add(new RoundTripSampler(keys.Node));
+        var metrics = parts.Add(new OpenParts()); // They outlast the server, which reads them.
+        var http = parts.Add(new HttpHost(HttpOptionsOf(options, limits, tls), setup.Loggers));
+        metrics.Add(new NodeMetrics(keys.Service, keys.Observer, http.MeterScope)).AddShares(limits.Ledger);
+        var (groups, registers) = (new GroupNodes(life.Stores), RegistersOf(life));
+        groups.Measure(metrics.Add(life.Measure(http.MeterScope)).Create("Synod.Engine"));
+        http.NodePages["/state"] = new StatePage(life.Health);
+        var hosted = new HostedNode(keys.Service, http, life, roundTrips)
+        {
+            Options = options,
+            Authenticator = new Authenticator(keys.Service, options.Authentication, http.Time, setup.Log),
+            Memory = limits.Memory,
+            Ledger = limits.Ledger,
+            Quota = limits.Quota,
+            TotalQuota = limits.TotalQuota,
+            Clients = limits.Clients,
+            Groups = groups,
+            Registers = registers?.Node,
+            Relay = registers?.Relay,
+            Blobs = life.Stores.All.OfType<BlobHost>().FirstOrDefault()?.Node,
+        };
+        tls.Measure(http.MeterScope, hosted.Authenticator);
+        foreach (var create in options.HttpApis)
+        {
+            http.Add(create(hosted));
+        }
+        http.Poller = poller;
+        foreach (var create in options.ConnectionApis)
+        {
+            http.Add(create(hosted));
+        }
+        foreach (var create in options.DedicatedHttpApis)
+        {
+            http.Add(create(hosted));
+        }
+        return hosted;
+    }
+
+    public static RegisterHost? RegistersOf(NodeLife life) => life.Stores.Find(StoreName.Registers) as RegisterHost;
+
+    private static HttpHostOptions HttpOptionsOf(NodeHostOptions options, NodeLimits limits, NodeTls tls) => new()
+    {
+        ListenUrls = [.. options.ListenClientUrls.Select(url => url.ToString())],
+        MetricsUrls = [.. options.ListenMetricsUrls.Select(url => url.ToString())],
+        Tls = tls.Clients,
+        ConnectionsMax = limits.Clients.ConnectionsMax,
+        StreamsPerConnectionMax = options.StreamsPerConnectionMax ?? HttpHostOptions.StreamsPerConnectionLimit,
+        PingAfter = options.ClientPingAfter,
+        PingTimeout = options.ClientPingTimeout,
+        UnreadBytesMax = limits.Memory.UnreadBytesMax,
+    };
+}

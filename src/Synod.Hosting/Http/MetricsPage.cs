@@ -1,0 +1,56 @@
+using System.IO.Compression;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Net.Http.Headers;
+using Synod.Hosting.Metrics;
+using Synod.Hosting.Serving;
+
+namespace Synod.Hosting.Http;
+
+/// <summary><c>/metrics</c>, in the text format of Prometheus.</summary>
+internal sealed class MetricsPage(MetricsCollector collector, ApiRequests requests, IReadOnlyList<IHttpApi> apis)
+    : PlainPage
+{
+    private const string Gzip = "gzip";
+
+    /// <inheritdoc/>
+    public override bool IsForMonitoring => true;
+
+    /// <inheritdoc/>
+    public override Task ServeAsync(HttpContext http)
+    {
+        var text = new StringBuilder();
+        foreach (var family in collector.Collect())
+        {
+            family.WriteTo(text);
+        }
+        requests.Durations.WriteTo(text);
+        foreach (var api in apis)
+        {
+            api.WriteMetrics(text);
+        }
+        ProcessMetrics.WriteTo(text);
+        http.Response.Headers.Vary = HeaderNames.AcceptEncoding;
+        var bytes = Encoding.UTF8.GetBytes(text.ToString());
+        if (AcceptsGzip(http.Request))
+        {
+            http.Response.Headers.ContentEncoding = Gzip;
+            bytes = Compress(bytes);
+        }
+        return Write(http, StatusCodes.Status200OK, PrometheusText.ContentType, bytes);
+    }
+
+    private static bool AcceptsGzip(HttpRequest request) =>
+        StringWithQualityHeaderValue.TryParseList(request.Headers.AcceptEncoding, out var codings) && codings.Any(
+            static coding => coding.Value.Equals(Gzip, StringComparison.OrdinalIgnoreCase) && coding.Quality != 0);
+
+    private static byte[] Compress(byte[] bytes)
+    {
+        using var compressed = new MemoryStream();
+        using (var gzip = new GZipStream(compressed, CompressionLevel.Fastest))
+        {
+            gzip.Write(bytes);
+        }
+        return compressed.ToArray();
+    }
+}

@@ -1,0 +1,46 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Synod.Node;
+
+namespace Synod.Hosting.Http;
+
+/// <summary><c>/state</c>: the state of the node and of each store, as JSON. Its status is always 200.</summary>
+internal sealed class StatePage(NodeHealth health) : PlainPage
+{
+    /// <inheritdoc/>
+    public override bool IsForMonitoring => true;
+
+    /// <inheritdoc/>
+    public override Task ServeAsync(HttpContext http)
+    {
+        var state = health.State;
+        var text = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(text))
+        {
+            json.WriteStartObject();
+            json.WriteString("state", state.PhaseText);
+            json.WriteString("problem", state.Problem ?? "");
+            json.WriteNumber("failuresTolerated", state.FailuresTolerated);
+            json.WriteStartArray("stores");
+            foreach (var store in state.Stores)
+            {
+                json.WriteStartObject();
+                json.WriteString("name", store.Store.Text);
+                json.WriteString("condition", store.Condition.ToString().ToLowerInvariant());
+                json.WriteString("problem", store.Problem);
+                json.WriteEndObject();
+            }
+            json.WriteEndArray();
+            json.WriteStartArray("connected");
+            foreach (var member in health.ConnectedMembers)
+            {
+                json.WriteStringValue(member.ToString("x", CultureInfo.InvariantCulture));
+            }
+            json.WriteEndArray();
+            json.WriteEndObject();
+        }
+        return Write(http, StatusCodes.Status200OK, Json, text.WrittenSpan.ToArray());
+    }
+}

@@ -1,0 +1,138 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Synod.Contracts;
+using Synod.Engine;
+using Synod.Hosting.Cluster;
+using Synod.Hosting.Http;
+using Synod.Hosting.Logging;
+using Synod.Node.Machines;
+using Synod.Node.Settings;
+using Synod.Paxos;
+using Synod.Transport;
+using Synod.Transport.Memory;
+using Synod.Transport.Tls;
+using Synod.Transport.ZeroMq;
+
+namespace Synod.Hosting.Machines;
+
+/// <summary>The real ways to other nodes: TCP, ZeroMQ, or links within this process.</summary>
+/// <param name="settings">The settings as they were given.</param>
+/// <param name="loggers">Where the links log.</param>
+internal sealed class LocalNetwork(NodeSettings settings, ILoggerFactory loggers) : INetwork
+{
+    public required TlsEndpoint? Tls { get; init; }
+
+    /// <summary>Connects the node with others in the same process; null for connections over the network.</summary>
+    public required MemoryNetwork? InMemory { get; init; }
+
+    public required IReadOnlyList<NodeUrl> ClientUrls { get; init; }
+
+    public required IReadOnlyList<NodeUrl> MetricsUrls { get; init; }
+
+    public bool HasInquiries => InMemory is null;
+
+    public void CheckPorts()
+    {
+        ListenProbe.Check("clients", ClientUrls);
+        ListenProbe.Check("peers", InMemory is null ? [settings.ListenPeerUrl] : []);
+        ListenProbe.Check("metrics", MetricsUrls);
+    }
+
+    public IMemberLinks OpenLinks(LinkSettings links) => new PeerLinks(
+        settings, links,
+        settings.Discovery is null ? loggers : new AdaptedLoggers(loggers) { LevelOf = LevelWithDiscovery })
+    {
+        Tls = Tls,
+        InMemory = InMemory,
+    };
+
+    public async Task<byte[]> AskAsync(ClusterMember peer, byte[] question, CancellationToken cancellation)
+    {
+        try
+        {
+            var url = HasInquiries ? PeerLinks.ToCall(settings, peer.PeerUrl) : throw new IOException("it has no port");
+            return await (url.IsZeroMq
+                ? ZeroMqInquiry.AskAsync(url.ZeroMqEndpoint, question, KeysFor(peer), cancellation)
+                : TcpInquiry.AskAsync(PeerLinks.TcpAddressOf(url), question, Tls, cancellation)).ConfigureAwait(false);
+        }
+        catch (IOException e) when (e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+        {
+            throw new PortClosedException(e.Message, e);
+        }
+        catch (Exception e) when (e is ZeroMqException or NodeStartException)
+        {
+            throw new IOException(e.Message, e);
+        }
+    }
+
+    /// <summary>These are the links of a cluster without other members.</summary>
+    public IPeerLinks Listen(DataIdentity identity, Func<byte[], byte[]> answer)
+    {
+        var (url, self) = (settings.ListenPeerUrl, new NodeId(1));
+        ListenProbe.Check("peers", url);
+        return new TcpPeers(
+            new TcpPeersOptions
+            {
+                Self = self,
+                ClusterId = 0,
+                Incarnation = 0,
+                Identity = identity,
+                Members = new Dictionary<NodeId, PeerAddress> { [self] = PeerLinks.TcpAddressOf(url) },
+                Listen = [PeerLinks.EndPointOf(url)],
+                ListensWithTls = true,
+                Tls = Tls,
+                AnswerInquiry = answer,
+            },
+            static () => { }, NullLoggerFactory.Instance);
+    }
+
+    public ICollection<string>? NamesWithKeys() =>
+        settings.PeerKeysDirectory is { } keys ? PeerKeyDirectory.NamesIn(keys) : null;
+
+    /// <summary>Nothing is sent.</summary>
+    public async Task<string?> OwnHostTowardsAsync(string address, CancellationToken cancellation)
+    {
+        try
+        {
+            var url = new Uri(address);
+            var to = (await Dns.GetHostAddressesAsync(url.IdnHost, cancellation).ConfigureAwait(false))
+                .OrderBy(static each => each.AddressFamily).First();
+            using var socket = new Socket(to.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            await socket.ConnectAsync(to, url.Port, cancellation).ConfigureAwait(false);
+            return ((IPEndPoint)socket.LocalEndPoint!).Address.ToString();
+        }
+        catch (SocketException)
+        {
+            return null; // The caller tries the next address, and reports if none is left.
+        }
+    }
+
+    public bool IsOwnHost(string host) => IPAddress.TryParse(host, out var address)
+        && NetworkInterface.GetAllNetworkInterfaces().SelectMany(static each => each.GetIPProperties().UnicastAddresses)
+            .Any(own => own.Address.Equals(address));
+
+    /// <summary>
+    /// Instances that come and go refuse each other until both have the newest member list, and a new one is listed
+    /// before it listens. With fixed members that is an error of the settings.
+    /// </summary>
+    private static LogLevel LevelWithDiscovery(EventId line, LogLevel level) => line.Name switch
+    {
+        "DialFailed" => LogLevel.Information,
+        { } name when name.StartsWith("Refused", StringComparison.Ordinal) => LogLevel.Debug,
+        _ => level,
+    };
+
+    private (string, string, string)? KeysFor(ClusterMember peer)
+    {
+        if (settings.PeerKeysDirectory is not { } directory)
+        {
+            return null;
+        }
+        InitialMember own = new(new NodeId(1), settings.Name, []), other = new(new NodeId(2), peer.Name, []);
+        var keys = PeerKeyDirectory.Read(directory, settings.Name, [own, other]);
+        return (keys.SecretKey, keys.Members[own.Id], keys.Members[other.Id]);
+    }
+}

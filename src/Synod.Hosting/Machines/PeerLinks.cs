@@ -1,0 +1,213 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+using Synod.Contracts;
+using Synod.Engine;
+using Synod.Hosting.Cluster;
+using Synod.Node.Machines;
+using Synod.Node.Settings;
+using Synod.Paxos;
+using Synod.Storage.Identity;
+using Synod.Transport;
+using Synod.Transport.Memory;
+using Synod.Transport.Tls;
+using Synod.Transport.ZeroMq;
+
+namespace Synod.Hosting.Machines;
+
+/// <summary>
+/// The links to the current members. Of two members the one with the higher number listens, so its URL selects TCP or
+/// ZeroMQ. A node therefore uses both transports while its cluster moves from one to the other.
+/// </summary>
+internal sealed class PeerLinks(NodeSettings host, LinkSettings links, ILoggerFactory loggers) : IMemberLinks
+{
+    private readonly DirectoryRecord _own = links.Record;
+    private volatile IPeerLinks[] _transports = [];
+    private volatile IPeerLinks?[] _routes = [];
+    private volatile IReadOnlyList<InitialMember> _members = [];
+    private TcpPeers? _tcp;
+    private ZeroMqPeers? _zeroMq;
+    private bool _isStarted;
+    private int _takes;
+
+    public required TlsEndpoint? Tls { get; init; }
+
+    public required MemoryNetwork? InMemory { get; init; }
+
+    public long ReceiveBytesMax { get; private set; }
+
+    /// <summary>
+    /// How a node calls a member. With discovery it always uses TLS. The list can still have a plain address from the
+    /// time of fixed members, and the platform may have given that one to a stranger.
+    /// </summary>
+    public static NodeUrl ToCall(NodeSettings node, NodeUrl member) =>
+        node.Discovery is null || member.SocketFile is not null
+            ? member
+            : new NodeUrl(member.Host, member.Port) { IsTls = true };
+
+    public static PeerAddress TcpAddressOf(NodeUrl url) => new(url.Host, url.Port) { IsTls = url.IsTls };
+
+    public static IPEndPoint EndPointOf(NodeUrl url) =>
+        new(url.Host == "localhost" ? IPAddress.Loopback : IPAddress.Parse(url.Host), url.Port);
+
+    /// <summary>The first call creates the links.</summary>
+    public void SetMembers(IReadOnlyList<InitialMember> members)
+    {
+        _members = members;
+        var routes = new IPeerLinks?[members.Max(static member => member.Id.Number) + 1];
+        if (InMemory is { } network)
+        {
+            Array.Fill(routes, _transports is [var open] ? open : Add(network.Open(OptionsFor(network), links.Wake)));
+            _routes = routes;
+            return;
+        }
+        var urls = new Dictionary<NodeId, NodeUrl> { [_own.Node] = host.ListenPeerUrl };
+        foreach (var member in members)
+        {
+            if (NodeUrl.TryParsePeer(member.PeerUrls[0], out var url, out _))
+            {
+                urls.TryAdd(member.Id, ToCall(host, url));
+            }
+        }
+        var usesZeroMq = urls.Keys.ToLookup(id => urls[id > _own.Node ? id : _own.Node].IsZeroMq);
+        if (_tcp is not null || usesZeroMq.Contains(false))
+        {
+            UseTcp(usesZeroMq[false].Union([_own.Node]).ToDictionary(id => id, id => TcpAddressOf(urls[id])));
+        }
+        if (_zeroMq is not null || usesZeroMq.Contains(true))
+        {
+            try
+            {
+                UseZeroMq(usesZeroMq[true].Union([_own.Node]).ToDictionary(id => id, id => urls[id].ZeroMqEndpoint));
+            }
+            catch (ZeroMqException e)
+            {
+                throw new NodeStartException(e.Message, e);
+            }
+        }
+        foreach (var id in urls.Keys)
+        {
+            routes[id.Number] = usesZeroMq[true].Contains(id) ? _zeroMq : _tcp;
+        }
+        _routes = routes;
+    }
+
+    public void Start()
+    {
+        Array.ForEach(_transports, static transport => transport.Start());
+        _isStarted = true;
+    }
+
+    public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) =>
+        RouteTo(to)?.TrySend(to, lane, frame) ?? false;
+
+    public void Hold() => Array.ForEach(_transports, static transport => transport.Hold());
+
+    public void Flush() => Array.ForEach(_transports, static transport => transport.Flush());
+
+    public bool TryTakeEvent(out PeerEvent e, PeerLane upTo = PeerLane.Bulk)
+    {
+        var transports = _transports;
+        for (var left = transports.Length; left > 0; left--)
+        {
+            _takes = (_takes + 1) % transports.Length;
+            var transport = transports[_takes];
+            while (transport.TryTakeEvent(out e, upTo))
+            {
+                // A late event of a peer's previous transport would be taken for an event of its new link.
+                if (RouteTo(e.From) is not { } route || route == transport || !route.IsUp(e.From, e.Lane))
+                {
+                    return true;
+                }
+            }
+        }
+        e = default;
+        return false;
+    }
+
+    public void Refuse(NodeId peer, string reason) => RouteTo(peer)?.Refuse(peer, reason);
+
+    public bool IsUp(NodeId peer, PeerLane lane) => RouteTo(peer)?.IsUp(peer, lane) ?? false;
+
+    public PeerTraffic TrafficOf(NodeId peer) => RouteTo(peer)?.TrafficOf(peer) ?? default;
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var transport in _transports)
+        {
+            await transport.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private IPeerLinks? RouteTo(NodeId peer) =>
+        _routes is var routes && peer.Number < routes.Length ? routes[peer.Number] : null;
+
+    private void UseTcp(Dictionary<NodeId, PeerAddress> members)
+    {
+        var url = host.ListenPeerUrl;
+        _tcp?.SetMembers(members);
+        _tcp ??= Add(new TcpPeers(
+            Limited(new TcpPeersOptions
+            {
+                Self = _own.Node,
+                ClusterId = _own.ClusterId,
+                Incarnation = _own.Incarnation,
+                Identity = _own.Identity,
+                Members = members,
+                Listen = url.IsZeroMq ? [] : [EndPointOf(url)],
+                ListensWithTls = url.IsTls,
+                Tls = Tls,
+                TakeFrames = links.TakeFrames,
+            }),
+            links.Wake, loggers));
+    }
+
+    private void UseZeroMq(Dictionary<NodeId, string> members)
+    {
+        var keys = host.PeerKeysDirectory is { } path ? PeerKeyDirectory.Read(path, links.Name, _members) : null;
+        _zeroMq?.SetMembers(members, keys);
+        _zeroMq ??= Add(new ZeroMqPeers(
+            Limited(new ZeroMqPeersOptions
+            {
+                Self = _own.Node,
+                ClusterId = _own.ClusterId,
+                Incarnation = _own.Incarnation,
+                Identity = _own.Identity,
+                Members = members,
+                Listen = host.ListenPeerUrl.IsZeroMq ? [host.ListenPeerUrl.ZeroMqEndpoint] : [],
+                Keys = keys,
+            }),
+            links.Wake, loggers));
+    }
+
+    private MemoryPeersOptions OptionsFor(MemoryNetwork network) => Limited(new MemoryPeersOptions
+    {
+        Self = _own.Node,
+        ClusterId = _own.ClusterId,
+        Incarnation = _own.Incarnation,
+        Identity = _own.Identity,
+        Network = network,
+    });
+
+    private T Limited<T>(T options)
+        where T : PeerLinkOptions
+    {
+        var limited = links.Memory.Limit(options, host.RequestBytesMax) with
+        {
+            AnswerInquiry = links.AnswerInquiry,
+            NameOf = id => _members.FirstOrDefault(m => m.Id == id && m.Name.Length > 0)?.Name ?? $"member {id.Number}",
+        };
+        ReceiveBytesMax = limited.ReceiveBytesMax;
+        return (T)limited;
+    }
+
+    private T Add<T>(T transport)
+        where T : IPeerLinks
+    {
+        _transports = [.. _transports, transport];
+        if (_isStarted)
+        {
+            transport.Start();
+        }
+        return transport;
+    }
+}

@@ -1,0 +1,156 @@
+using Synod.Contracts.Messages;
+using Synod.Engine.Lifecycle;
+using Synod.Hosting.Backup;
+using Synod.Node.Stores;
+using Synod.Storage.Snapshots;
+
+namespace Synod.Node.Backup;
+
+/// <summary>
+/// Reads the records of a backup, and checks each before it returns it. All members throw <see cref="BackupException"/>
+/// for a cut or damaged backup.
+/// </summary>
+internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progress, CancellationToken cancellation)
+{
+    private readonly ByteWriter _chunk = new();
+    private readonly ByteWriter _joined = new();
+    private readonly List<SavedStore> _stores = [];
+    private uint _chain = SnapshotChunk.FirstChain;
+    private long _bytes;
+
+    public ArchiveHeader Header { get; private set; } = null!;
+
+    /// <summary>The kind of the present record.</summary>
+    public RecordKind Kind { get; private set; }
+
+    /// <summary>The present record. Its memory is used again for the next one.</summary>
+    public ReadOnlyMemory<byte> Record { get; private set; }
+
+    /// <summary>Reads a whole backup.</summary>
+    /// <param name="readStore">Begins at the first record of a store, and may stop anywhere up to its end.</param>
+    public BackupSummary ReadAll(Action<StoreName> readStore)
+    {
+        ReadHeader();
+        foreach (var store in Header.Stores)
+        {
+            var began = _bytes;
+            Next();
+            readStore(store);
+            while (Kind != RecordKind.StoreEnd)
+            {
+                Next();
+            }
+            _stores.Add(new SavedStore(store.Text, ArchiveHeader.Text(Record), _bytes - began));
+        }
+        return source.ReadByte() < 0
+            ? new BackupSummary(Header.Began, Header.Member, _stores)
+            : throw Damage("other data follows its end");
+    }
+
+    /// <summary>Moves to the next record.</summary>
+    public void Next()
+    {
+        _joined.Clear();
+        while (true)
+        {
+            Record = ReadChunk();
+            if (Kind == RecordKind.More || _joined.Length > 0)
+            {
+                Record.Span.CopyTo(_joined.Take(Record.Length));
+                Record = _joined.Memory;
+            }
+            if (Kind == RecordKind.Failure)
+            {
+                throw new BackupException($"the member has given up: {ArchiveHeader.Text(Record)}");
+            }
+            if (Kind != RecordKind.More)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>Refuses a record that has its checksum, but makes no sense.</summary>
+    public void Require(bool isSound)
+    {
+        if (!isSound)
+        {
+            throw Damage($"the record that ends at byte {_bytes} makes no sense");
+        }
+    }
+
+    private static BackupException Damage(string what) => new($"the backup is damaged: {what}. Take another copy");
+
+    private void ReadHeader()
+    {
+        Next();
+        var header = ArchiveHeader.Read(Record);
+        Require(Kind == RecordKind.Header && header?.Stores is [{ Number: 0 }, ..] stores
+            && stores.DistinctBy(static store => store.Number).Count() == stores.Count
+            && stores.Skip(1).DistinctBy(static store => (store.Text, store.HasLog)).Count() == stores.Count - 1);
+        Header = header!.Stores.FirstOrDefault(static store => StoreKinds.Of(store) is null) is { } unknown
+            ? throw new BackupException($"this version of Synod does not know the store {unknown}; use a newer one")
+            : header;
+    }
+
+    private ReadOnlyMemory<byte> ReadChunk()
+    {
+        cancellation.ThrowIfCancellationRequested();
+        _chunk.Clear();
+        if (_bytes == 0)
+        {
+            ReadBeginning();
+        }
+        else
+        {
+            Read(SnapshotChunk.HeaderBytes);
+        }
+        var length = SnapshotChunk.LengthOf(_chunk.Span);
+        if (length >= _chunk.Length)
+        {
+            Read(length - _chunk.Length);
+        }
+        if (length != _chunk.Length || !SnapshotChunk.IsIntact(_chunk.Span, ref _chain))
+        {
+            throw Damage($"the record at byte {_bytes} does not match its checksum");
+        }
+        if (_chunk.Span[5] != ArchiveHeader.FormatVersion)
+        {
+            throw new BackupException($"the backup has format {_chunk.Span[5]}, which needs a newer version of Synod");
+        }
+        (Kind, _bytes) = ((RecordKind)_chunk.Span[4], _bytes + length);
+        if (Header is not null)
+        {
+            progress?.Invoke(new BackupProgress(Header.Stores[_stores.Count].Text, _bytes, Header.BytesEstimated));
+        }
+        return _chunk.Memory[SnapshotChunk.HeaderBytes..];
+    }
+
+    private void ReadBeginning()
+    {
+        var start = _chunk.Take(SnapshotChunk.HeaderBytes + ArchiveHeader.Magic.Length);
+        start = start[..source.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
+        if (!ArchiveHeader.Begins(start))
+        {
+            throw new BackupException(start switch
+            {
+                [] => "the backup is empty",
+                [0x1f, 0x8b, ..] or [0x28, 0xb5, 0x2f, 0xfd, ..] or [0xfd, 0x37, 0x7a, ..] or [0x50, 0x4b, 3, 4, ..] =>
+                    "the file is compressed; unpack it first",
+                [.., 0xed, 0xda, 0x0c, 0xed] =>
+                    "the file is a snapshot of the keys; use synod snapshot status or restore",
+                _ => "the file is not a backup of Synod, or its beginning is damaged",
+            });
+        }
+    }
+
+    private void Read(int count)
+    {
+        var missing = count - source.ReadAtLeast(_chunk.Take(count), count, throwOnEndOfStream: false);
+        if (missing > 0)
+        {
+            throw new BackupException(
+                $"the backup is incomplete: it ends after {_bytes + _chunk.Length - missing} bytes");
+        }
+    }
+}

@@ -1,0 +1,87 @@
+using Microsoft.Extensions.Logging;
+using Synod.Contracts;
+using Synod.Engine.Groups;
+using Synod.Engine.Membership;
+using Synod.Hosting.Limits;
+using Synod.Node.Logging;
+using Synod.Node.Machines;
+using Synod.Node.Stores.Logs;
+using Synod.Paxos;
+using Synod.Paxos.Registers;
+using Synod.Storage.Identity;
+
+namespace Synod.Node.Cluster;
+
+/// <summary>
+/// The links of all stores of a node. The thread that shares them starts with the first store beside the keys.
+/// </summary>
+internal sealed class NodeLinks : IAsyncDisposable
+{
+    private readonly IActor _thread;
+    private readonly ILogger _log;
+    private SharedLinks? _shared;
+    private FirstGroupLinks? _first;
+    private MemberBoard? _board;
+
+    public NodeLinks(
+        NodeSetup setup, DirectoryRecord record, MemoryBudget memory, LogActors keys, Func<byte[], byte[]> answer,
+        NodeFault fault)
+    {
+        (_thread, _log) = (setup.Machine.CreateActor("links", now => _shared!.Turn(now), fault.ActorFailed), setup.Log);
+        Peers = setup.Network.OpenLinks(new LinkSettings(
+            setup.Settings.Name, record, memory, ToOwner(keys.WakeCore, _thread.Wake),
+            ToOwner(keys.TakeInput, _thread.TurnOrWake), inquiry => Progress!.Answer(inquiry) ?? answer(inquiry)));
+        Progress = new ProgressLinks(setup.Machine, Peers, record.Node, () => _board?.List, fault, _log);
+    }
+
+    /// <summary>The connections.</summary>
+    public IMemberLinks Peers { get; }
+
+    /// <summary>The connections as the stores see them.</summary>
+    public ProgressLinks Progress { get; }
+
+    /// <summary>Creates the links of group 0. Call it once, after the members are set.</summary>
+    public FirstGroupLinks OpenFirst(DataIdentity identity, Action wakeCore)
+    {
+        _shared = new SharedLinks(Progress, Peers.ReceiveBytesMax, _thread.Wake)
+        {
+            PeerLacksGroup = ReportLackingPeer,
+            Members = () => _board!.List,
+        };
+        return _first = new FirstGroupLinks(_shared, identity, wakeCore, _thread.Start);
+    }
+
+    /// <summary>Lets the members of group 0 decide who gets links in the other stores.</summary>
+    public void Follow(MemberBoard board)
+    {
+        _board = board;
+        board.ListChanged += _thread.Wake;
+    }
+
+    /// <summary>Returns the links for a store beside the keys. Any thread may call it.</summary>
+    public SharedLinks Share()
+    {
+        _first!.Share();
+        return _shared!;
+    }
+
+    /// <summary>The core actor of group 0 must have ended, because it can start the thread.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _thread.Stop(_log);
+        await Progress.DisposeAsync();
+        await Peers.DisposeAsync();
+        _thread.Dispose();
+    }
+
+    /// <summary>Such a peer looks healthy, so the missing copy would show only when another member fails.</summary>
+    private void ReportLackingPeer(NodeId peer, uint number)
+    {
+        if (_board!.Catalogue.Stores.FirstOrDefault(store => store.Number == number) is { } lacked)
+        {
+            _log.PeerLacksData(_board.List?.Find(peer)?.Name ?? peer.ToString(), $"the store {lacked}");
+        }
+    }
+
+    private Action ToOwner(Action core, Action shared) => () => (_first is { IsShared: true } ? shared : core)();
+}

@@ -1,0 +1,267 @@
+using Microsoft.Extensions.Logging;
+using Synod.Contracts;
+using Synod.Engine.Lifecycle;
+using Synod.Engine.Membership;
+using Synod.Node.Logging;
+using Synod.Node.Machines;
+using Synod.Node.Settings;
+using Synod.Paxos;
+using Synod.Paxos.Registers;
+using Synod.Storage.Disks;
+using Synod.Storage.Identity;
+
+namespace Synod.Node.Cluster;
+
+/// <summary>
+/// The links of a node behind its <see cref="ProgressGate"/>. It gives the gate and the <see cref="ProgressLedger"/>
+/// their lock, clock and files. Any thread may use it.
+/// </summary>
+internal sealed class ProgressLinks : IPeers, IAsyncDisposable
+{
+    /// <summary>Each store has its own file, so that giving up a store also deletes what is remembered of it.</summary>
+    private const string FileName = "progress";
+
+    /// <summary>The shortest time between two writes of a file. They are not synced.</summary>
+    private static readonly TimeSpan SaveGap = TimeSpan.FromMilliseconds(100);
+
+    private readonly IPeers _links;
+    private readonly NodeId _self;
+    private readonly Func<MemberList?> _members;
+    private readonly ILogger _log;
+    private readonly ProgressLedger _ledger;
+    private readonly ProgressGate _gate;
+    private readonly Machine _machine;
+    private readonly NodeFault _nodeFault;
+    private readonly Lock _deciding = new();
+
+    /// <summary>Guards the files. A stalled disk must not hold <see cref="_deciding"/>.</summary>
+    private readonly Lock _saving = new();
+    private readonly Dictionary<StoreName, IUnsyncedFile> _files = [];
+    private readonly Signal _unsaved = new();
+    private readonly Loops _loops;
+    private Action<string>? _fault;
+    private bool _isStarted;
+    private bool _isSaveFailing;
+    private volatile bool _isOpen = true;
+
+    public ProgressLinks(
+        Machine machine, IPeers links, NodeId self, Func<MemberList?> members, NodeFault fault, ILogger log)
+    {
+        (_machine, _links, _self, _members, _nodeFault, _log) = (machine, links, self, members, fault, log);
+        _loops = new Loops(machine, e => fault.Raise($"the progress of the journals cannot be reported: {e}"));
+        _ledger = new ProgressLedger(self, machine.NextRandom(), members);
+        _gate = new ProgressGate(_ledger);
+    }
+
+    /// <inheritdoc cref="ProgressLedger.WentBack"/>
+    public StoreName? WentBack => _ledger.WentBack;
+
+    /// <summary>Adds a store before its journal opens. Call <see cref="Close"/> before its files are closed.</summary>
+    public void Open(StoreName store, DataIdentity directory, IDataFiles files)
+    {
+        var file = files.OpenUnsynced(FileName, ProgressLedger.SavedBytesMax);
+        var saved = new byte[ProgressLedger.SavedBytesMax];
+        try
+        {
+            file.Read(saved);
+        }
+        catch (IOException e)
+        {
+            _log.ProgressNotKept(e.Message);
+        }
+        lock (_saving)
+        {
+            lock (_deciding)
+            {
+                _ledger.Open(store, directory, saved);
+            }
+            _files[store] = file;
+        }
+    }
+
+    /// <summary>Sends and saves the last progress of a store.</summary>
+    public void Close(StoreName store)
+    {
+        Send(isLast: true);
+        lock (_saving)
+        {
+            Save();
+            _files.Remove(store);
+        }
+    }
+
+    /// <summary>The journal of a store is durable up to this record.</summary>
+    /// <param name="store">The store.</param>
+    /// <param name="upTo">The record.</param>
+    /// <param name="isFirst">The journal has just been recovered.</param>
+    public void Synced(StoreName store, ulong upTo, bool isFirst)
+    {
+        lock (_deciding)
+        {
+            _ledger.Synced(store, upTo);
+            _gate.Advanced();
+            if (isFirst && _isStarted)
+            {
+                _ledger.Judge();
+            }
+        }
+        Send();
+        if (isFirst)
+        {
+            ActOnLedger();
+        }
+    }
+
+    /// <inheritdoc cref="ProgressLedger.Answer"/>
+    public byte[]? Answer(byte[] inquiry)
+    {
+        lock (_deciding)
+        {
+            return _ledger.Answer(inquiry);
+        }
+    }
+
+    /// <summary>
+    /// Asks all members, before any store has a turn. The gate alone would let the node vote with the member that
+    /// connects first, although another one knows more. A member that connects later can still stop the node.
+    /// </summary>
+    /// <param name="inquiry">Asks the members.</param>
+    /// <param name="options">A silent member delays the start by one election timeout.</param>
+    /// <param name="cancellation">Ends the start.</param>
+    /// <exception cref="DirectoryRefusedException">A store went back in time.</exception>
+    public async Task StartAsync(ClusterInquiry inquiry, NodeSettings options, CancellationToken cancellation)
+    {
+        using var patience = new Deadline(_machine, options.ElectionTimeout, cancellation);
+        var others = _members()?.Members.Where(member => member.Id != _self && member.Incarnation != 0) ?? [];
+        await Task.WhenAll(others.Select(member => AskAsync(inquiry, member, patience.Token)));
+        cancellation.ThrowIfCancellationRequested();
+        lock (_deciding)
+        {
+            _ledger.Judge();
+            if (_ledger.Refusal is { } refusal)
+            {
+                throw refusal;
+            }
+            (_isStarted, _fault) = (true, _nodeFault.Raise);
+        }
+        _loops.Repeat(options.HeartbeatInterval, () => Send());
+        _loops.Start(SaveAsync);
+    }
+
+    public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) => _links.TrySend(to, lane, frame);
+
+    public void Hold() => _links.Hold();
+
+    public void Flush() => _links.Flush();
+
+    public void Refuse(NodeId peer, string reason) => _links.Refuse(peer, reason);
+
+    public bool TryTakeEvent(out PeerEvent e, PeerLane upTo = PeerLane.Bulk)
+    {
+        while (_links.TryTakeEvent(out e, upTo))
+        {
+            if (_isOpen && e.Kind == PeerEventKind.Frame && !ProgressGate.IsReport(e.Frame.Span))
+            {
+                return true;
+            }
+            PeerEvent? passed;
+            lock (_deciding)
+            {
+                passed = _gate.Take(e);
+            }
+            Send();
+            ActOnLedger();
+            if (passed is not null)
+            {
+                e = passed.Value;
+                return true;
+            }
+        }
+        return false;
+    }
+
+    public ValueTask DisposeAsync() => _loops.DisposeAsync();
+
+    private async Task AskAsync(ClusterInquiry inquiry, MemberEntry member, CancellationToken cancellation)
+    {
+        byte[] own;
+        lock (_deciding)
+        {
+            own = _ledger.ReportFor(member.Id);
+        }
+        foreach (var address in ClusterInquiry.AddressesOf([member]))
+        {
+            var answer = await inquiry.AskAsync(address, own, cancellation);
+            lock (_deciding)
+            {
+                _ledger.Take(member.Id, DataIdentity.None, answer.Bytes.Span); // Release 0.1.0 answers with its list.
+            }
+        }
+    }
+
+    /// <summary>Sends outside the lock, because the links can run the turn of another actor.</summary>
+    private void Send(bool isLast = false)
+    {
+        IReadOnlyList<(NodeId To, PeerLane Lane, byte[] Report)> due;
+        lock (_deciding)
+        {
+            due = _gate.TakeDue(_machine.Now, isLast);
+        }
+        for (var i = 0; i < due.Count; i++)
+        {
+            _links.TrySend(due[i].To, due[i].Lane, due[i].Report); // A lost report is repeated.
+        }
+    }
+
+    private void ActOnLedger()
+    {
+        lock (_deciding)
+        {
+            _isOpen = _gate.IsOpen;
+            if (_ledger.HasUnsaved)
+            {
+                _unsaved.Set();
+            }
+        }
+        if (WentBack is { } store && Interlocked.Exchange(ref _fault, null) is { } fault)
+        {
+            fault($"the {ProgressLedger.Describe(store)}. Start the node again: it moves the old files aside, and the "
+                + "other members refill it");
+        }
+    }
+
+    private async Task SaveAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            await _unsaved.WaitAsync(stop);
+            lock (_saving)
+            {
+                Save();
+            }
+            await _machine.DelayAsync(SaveGap, stop);
+        }
+    }
+
+    private void Save()
+    {
+        foreach (var (store, file) in _files)
+        {
+            byte[]? bytes;
+            lock (_deciding)
+            {
+                bytes = _ledger.TakeUnsaved(store);
+            }
+            if (bytes is null)
+            {
+                continue;
+            }
+            var error = file.Write(0, bytes);
+            if (error is not null && !_isSaveFailing)
+            {
+                _log.ProgressNotKept(error);
+            }
+            _isSaveFailing = error is not null;
+        }
+    }
+}

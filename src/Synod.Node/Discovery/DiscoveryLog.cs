@@ -1,0 +1,22 @@
+using Microsoft.Extensions.Logging;
+
+namespace Synod.Node.Discovery;
+
+/// <summary>Log messages of instances that find each other.</summary>
+internal static partial class DiscoveryLog
+{
+    [LoggerMessage(
+        LogLevel.Warning,
+        "no instance has data, so a new, empty cluster is founded by {Founders}. Set --initial-cluster-state existing "
+        + "now, and that never happens again")]
+    public static partial void FoundingCluster(this ILogger log, string founders);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "this node stops although the cluster may still need its vote. Start it again with its data directory if the "
+        + "others have no leader")]
+    public static partial void VoteNotTransferred(this ILogger log);
+
+    [LoggerMessage(LogLevel.Warning, "{Instance} cannot join, because a cluster has at most {Most} members")]
+    public static partial void ClusterIsFull(this ILogger log, string instance, int most);
+}

@@ -1,0 +1,58 @@
+namespace Synod.Node.Machines;
+
+/// <summary>Runs async methods until it is disposed.</summary>
+/// <param name="machine">Has the clock.</param>
+/// <param name="failed">Gets the exception that has ended one of them.</param>
+internal sealed class Loops(Machine machine, Action<Exception> failed) : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _stop = new();
+    private readonly List<Task> _running = [];
+
+    public void Start(Func<CancellationToken, Task> loop) => _running.Add(RunAsync(loop));
+
+    /// <summary>Repeats a step, with a pause before each.</summary>
+    public void Repeat(TimeSpan pause, Func<CancellationToken, Task> step) => Start(async stop =>
+    {
+        while (true)
+        {
+            await Task.Delay(pause, machine.Time, stop);
+            await step(stop);
+        }
+    });
+
+    public void Repeat(TimeSpan pause, Action step) => Repeat(pause, _ =>
+    {
+        step();
+        return Task.CompletedTask;
+    });
+
+    public async ValueTask DisposeAsync()
+    {
+        if (!_stop.IsCancellationRequested)
+        {
+            Cancel();
+            await Task.WhenAll(_running);
+            _stop.Dispose();
+        }
+    }
+
+    private void Cancel() => _stop.Cancel();
+
+    private async Task RunAsync(Func<CancellationToken, Task> loop)
+    {
+        try
+        {
+            await loop(_stop.Token);
+        }
+        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+        {
+            // The owner stops.
+        }
+#pragma warning disable CA1031 // The owner decides what a broken loop means.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            failed(e);
+        }
+    }
+}

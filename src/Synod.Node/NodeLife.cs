@@ -1,0 +1,71 @@
+using Synod.Hosting.Backup;
+using Synod.Node.Backup;
+using Synod.Node.Cluster;
+using Synod.Node.Machines;
+using Synod.Node.Stores;
+using Synod.Node.Stores.Keys;
+
+namespace Synod.Node;
+
+/// <summary>
+/// A node with all its stores, as <see cref="NodeOpening"/> returns it. The owner calls <see cref="Start"/>, and at the
+/// end <see cref="LeaveAsync"/>. Disposal writes what is in memory to the journals, and closes files and links.
+/// </summary>
+internal sealed class NodeLife : IAsyncDisposable
+{
+    private readonly MemberDiscovery _discovery;
+    private readonly OpenParts _parts;
+    private readonly NodeBackup _backup;
+    private Task? _votesTransferred;
+
+    public NodeLife(StoreContext context, HostedStores stores, MemberDiscovery discovery, OpenParts parts)
+    {
+        (Context, Stores, _discovery, _parts) = (context, stores, discovery, parts);
+        Health = new NodeHealth(context, stores);
+        _backup = new NodeBackup(context, stores, Health);
+    }
+
+    public StoreContext Context { get; }
+
+    public HostedStores Stores { get; }
+
+    public NodeHealth Health { get; }
+
+    public KeysStore Keys => Context.Keys;
+
+    /// <summary>Completes with the reason when the node has stopped serving because of a fault.</summary>
+    public Task<string> Faulted => Context.Fault.Reason;
+
+    /// <summary>With discovery: whether the node has no place in a cluster, which its next start finds.</summary>
+    public bool MayStartAgain => _discovery.Instances?.MayStartAgain == true;
+
+    /// <summary>Publishes the metrics of the node and of each store, until the result is disposed.</summary>
+    public Meters Measure(object scope)
+    {
+        var meters = new Meters(scope);
+        Health.Measure(meters);
+        Context.Journals.Measure(meters);
+        Stores.Measure(meters);
+        return meters;
+    }
+
+    public void Start() => Stores.Start();
+
+    /// <inheritdoc cref="NodeBackup.WriteAsync(Stream, CancellationToken)"/>
+    public Task<BackupSummary> BackupAsync(Stream destination, CancellationToken cancellation) =>
+        _backup.WriteAsync(destination, cancellation);
+
+    /// <summary>With discovery: waits until other members have this node's votes. Only the first call counts.</summary>
+    public Task TransferVotesAsync(CancellationToken cancellation = default) =>
+        _votesTransferred ??= _discovery.Instances?.TransferVotesAsync(cancellation) ?? Task.CompletedTask;
+
+    /// <summary>Lets other members vote and lead, while the node still serves its clients.</summary>
+    public async Task LeaveAsync()
+    {
+        await (Faulted.IsCompleted ? Task.CompletedTask : TransferVotesAsync());
+        await Task.WhenAll(Stores.All.Select(static store => store.TransferLeadershipAsync()));
+        await _discovery.DisposeAsync();
+    }
+
+    public ValueTask DisposeAsync() => _parts.DisposeAsync();
+}

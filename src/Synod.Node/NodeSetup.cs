@@ -1,0 +1,51 @@
+using Microsoft.Extensions.Logging;
+using Synod.Engine.Lifecycle;
+using Synod.Hosting;
+using Synod.Node.Machines;
+using Synod.Node.Settings;
+using Synod.Node.Stores;
+using Synod.Storage.Disks;
+
+namespace Synod.Node;
+
+/// <summary>Everything that a node starts with.</summary>
+/// <param name="Settings">Its settings.</param>
+/// <param name="Stores">The stores beside the keys that the settings name.</param>
+/// <param name="Standby">
+/// Returns a further store, which the node runs if its data directory or another member has it. The result is null if
+/// the program lacks the code.
+/// </param>
+/// <param name="Machine">Its process.</param>
+/// <param name="Network">Its way to other nodes.</param>
+/// <param name="Loggers">Where it logs.</param>
+internal sealed record NodeSetup(
+    NodeSettings Settings, IReadOnlyList<StorePlan> Stores, Func<StoreName, StorePlan?> Standby, Machine Machine,
+    INetwork Network, ILoggerFactory Loggers)
+{
+    public ILogger Log { get; } = Loggers.CreateLogger("Synod.Hosting");
+
+    /// <summary>The stores beside the keys that have run in the data directory.</summary>
+    public IEnumerable<StoreName> StoresOnDisk => StoreKinds.FindIn(Machine.Files, Settings.DataDirectory);
+
+    /// <summary>This setup with each standby store that the data directory holds.</summary>
+    /// <exception cref="NodeStartException">The directory cannot be read.</exception>
+    public NodeSetup WithStoresOnDisk()
+    {
+        try
+        {
+            var all = Stores.ToList();
+            foreach (var name in StoresOnDisk)
+            {
+                if (!all.Exists(store => StoreKinds.Collide(store.Name, name)) && Standby(name) is { } held)
+                {
+                    all.Add(held);
+                }
+            }
+            return this with { Stores = [.. StoreKinds.All.SelectMany(kind => all.Where(s => kind.Includes(s.Name)))] };
+        }
+        catch (Exception e) when (DiskErrors.IsFailure(e))
+        {
+            throw new NodeStartException($"The data directory {Settings.DataDirectory} cannot be used: {e.Message}", e);
+        }
+    }
+}

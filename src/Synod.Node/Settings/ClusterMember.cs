@@ -1,0 +1,8 @@
+using Synod.Hosting.Cluster;
+
+namespace Synod.Hosting;
+
+/// <summary>One member of the initial cluster. The list of members is the same on every node.</summary>
+/// <param name="Name">The member's name.</param>
+/// <param name="PeerUrl">Where the other members reach it.</param>
+public sealed record ClusterMember(string Name, NodeUrl PeerUrl);

@@ -1,0 +1,98 @@
+using Synod.Engine;
+using Synod.Engine.Groups;
+using Synod.Engine.Lifecycle;
+using Synod.Engine.Snapshots;
+using Synod.Hosting;
+using Synod.Hosting.Limits;
+using Synod.Node.Backup;
+using Synod.Node.Directories;
+using Synod.Node.Machines;
+using Synod.Node.Stores.Logs;
+using Synod.Paxos;
+using Synod.Storage.Disks;
+
+namespace Synod.Node.Stores.Groups;
+
+/// <summary>The directories of the logs beside the keys. Each has an identity of its own.</summary>
+internal sealed class GroupKind : StoreKind
+{
+    private const string FolderName = "groups";
+    private const string StateName = "state";
+
+    public override IEnumerable<string> Entries => [StateName];
+
+    public static string DirectoryOf(string root, StoreName group) => Path.Combine(root, FolderName, group.Text);
+
+    /// <summary>Creates the directory for the files of the state machine.</summary>
+    public static string CreateStateDirectory(Machine machine, IDataFiles group)
+    {
+        var state = Path.Combine(group.Path, StateName);
+        machine.Files.CreateDirectory(state);
+        return state;
+    }
+
+    /// <summary>Gives a group in a new directory its first snapshot.</summary>
+    public static void Add(NewDirectory directory, StoreName group, Slot slot, NewDirectory.SnapshotSource source)
+    {
+        using var files = directory.Machine.Files.Lock(DirectoryOf(directory.Files.Path, group));
+        var record = directory.NewRecord();
+        directory.WriteSnapshot(files, record, group, slot, source);
+        directory.Offline.Write(files, GroupOrder.FileName, [(byte)group.Number]);
+        new NodeDirectory(directory.Machine, files).Save(record);
+    }
+
+    public override bool Includes(StoreName store) =>
+        store is { HasLog: true, Number: > 0 and < SharedLinks.GroupsMax } && GroupOptions.IsName(store.Text);
+
+    public override IEnumerable<StoreName> FindIn(IFileSystem files, string root) =>
+        from directory in OwnDirectories(files, root)
+        let number = files.ReadAll(Path.Combine(directory, GroupOrder.FileName))?.FirstOrDefault() ?? 0
+        where number != 0
+        select new StoreName(number, Path.GetFileName(directory), HasLog: true);
+
+    public override string OwnDirectory(string root, StoreName store) => DirectoryOf(root, store);
+
+    public override IEnumerable<string> OwnDirectories(IFileSystem files, string root) =>
+        files.DirectoriesIn(Path.Combine(root, FolderName)).Select(name => Path.Combine(root, FolderName, name));
+
+    /// <summary>This needs no code of the state machine.</summary>
+    public override void Restore(StoreName store, ArchiveReader archive, NewDirectory directory)
+    {
+        var label = LogPart.ReadLabel(archive, directory.SkippedRevisions);
+        Add(directory, store, label.Slot,
+            (options, write) => FirstSnapshot.Write(options, label, LogPart.SlicesOf(archive), write));
+    }
+
+    /// <summary>A group keeps its numbers if the program lacks its code.</summary>
+    public override async Task RecoverAsync(Recovery recovery, IReadOnlyList<(StorePlan Plan, IDataFiles Files)> code)
+    {
+        var machine = recovery.Offline.Machine;
+        foreach (var (plan, files) in code)
+        {
+            var group = ((GroupPlan)plan).Options;
+            var node = await LoneLog.RecoverAsync(
+                recovery, plan.Name, new NodeDirectory(machine, files),
+                (options, environment) => new StateMachineNode(
+                    options, group.Create(CreateStateDirectory(machine, files)), new StateMachineService(), environment),
+                group.SkipNumbers);
+            (node.State.Machine as IDisposable)?.Dispose();
+        }
+    }
+}
+
+internal sealed class GroupPlan(GroupOptions options) : StorePlan(options.StoreName)
+{
+    public GroupOptions Options => options;
+
+    public override FileAllowance? Files => options.Files;
+
+    public override async Task<IHostedStore> OpenAsync(StoreContext context, CancellationToken cancellation)
+    {
+        GroupOptions.Validate([options]);
+        var (ledger, queues) = (context.Limits.Ledger, context.Limits.Queues.QueuesBytesMax);
+        ledger.Reserve("groups", "queues", queues, queues);
+        var quota = new MemoryBudget(ledger.MemoryBytes).QuotaBytesMost;
+        options.UseMemory?.Invoke(ledger.ClaimData(options.Name, quota, quota));
+        return new GroupSupervisor(await GroupHost.OpenAsync(options, context, cancellation), options, context);
+    }
+}

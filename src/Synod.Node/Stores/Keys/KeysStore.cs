@@ -1,0 +1,81 @@
+using System.Globalization;
+using Synod.Engine;
+using Synod.Engine.Lifecycle;
+using Synod.Hosting.Limits;
+using Synod.KeyValue;
+using Synod.Node.Backup;
+using Synod.Node.Cluster;
+using Synod.Node.Directories;
+using Synod.Node.Limits;
+using Synod.Node.Logging;
+using Synod.Node.Stores.Logs;
+using Synod.Storage.Journals;
+
+namespace Synod.Node.Stores.Keys;
+
+/// <summary>Runs the keys, which are group 0. Their log decides the members, so their fault stops the node.</summary>
+internal sealed class KeysStore : IHostedStore
+{
+    private readonly NodeSetup _setup;
+    private readonly NodeDirectory _directory;
+    private readonly LogActors _actors;
+    private readonly LogCopy _copy;
+
+    public KeysStore(
+        NodeSetup setup, NodeDirectory directory, IReadOnlyList<InitialMember> members, NodeLimits limits,
+        LogActors actors, NodeLinks links, JournalWatch watch, NodeFault fault)
+    {
+        (_setup, _directory, _actors) = (setup, directory, actors);
+        var record = directory.Record;
+        Options = setup.Machine.Tune(limits.KeysOptions(record, members));
+        Observer = new LogObserver(setup.Loggers.CreateLogger("Synod.Engine"), members, fault.Raise);
+        var journal = watch.Attach(directory, limits.Memory.Limit(
+            new JournalOptions { Identity = record.Identity, MustExist = record.JournalBegun },
+            MemoryBudget.KeysCommandBytesMax));
+        var environment = new NodeEnvironment(
+            directory.Identity, journal, links.OpenFirst(record.Identity, actors.WakeCore), Observer,
+            setup.Machine.NextRandom(), actors.Wakes);
+        Service = new KeyValueNode(Options, environment, Observer);
+        links.Follow(Node.Membership);
+        _copy = new LogCopy(StoreName.Keys, Node);
+    }
+
+    /// <summary>The cluster, the members at the start, and the limits.</summary>
+    public KeyValueOptions Options { get; }
+
+    public LogObserver Observer { get; }
+
+    /// <summary>Executes the requests of clients.</summary>
+    public KeyValueNode Service { get; }
+
+    public StateMachineNode Node => Service.Node;
+
+    public StoreStatus Status => _copy.Check();
+
+    /// <summary>Whether clients of all stores must be users.</summary>
+    public bool NeedsLogin => Node.State.Store.Access.IsEnabled;
+
+    /// <summary>A restore and a recovery raise it above all revisions of the old cluster.</summary>
+    public long CompactedRevision => Node.State.Store.CompactedRevision;
+
+    /// <summary>The time since the core's last turn. It has one at every heartbeat.</summary>
+    public TimeSpan TimeSinceProgress => _actors.TimeSinceCoreTurn;
+
+    public Task RecoverAsync(CancellationToken cancellation) =>
+        LogFiles.RecoverAsync(_setup.Machine, Node, _directory, _setup.Log, cancellation);
+
+    public void Start() => _actors.Start(Node);
+
+    public Task TransferLeadershipAsync() =>
+        LeadershipTransfer.RunAsync(_setup.Machine, Node, _setup.Settings.ElectionTimeout);
+
+    public long EstimateBytes() => LogPart.EstimateBytes(Node);
+
+    public Task<string> SaveAsync(ArchiveWriter archive) => LogPart.SaveAsync(
+        Node, archive,
+        static state => string.Create(CultureInfo.InvariantCulture, $"revision: {((OrderedStore)state).CurrentRevision}"));
+
+    public void Stop() => Node.Stop();
+
+    public ValueTask DisposeAsync() => new(_actors.StopAsync());
+}

@@ -1,0 +1,168 @@
+using Microsoft.Extensions.Logging;
+using Synod.Blobs;
+using Synod.Blobs.Metadata;
+using Synod.Engine.Groups;
+using Synod.Engine.Lifecycle;
+using Synod.Engine.Membership;
+using Synod.Hosting;
+using Synod.Hosting.Limits;
+using Synod.Node.Backup;
+using Synod.Node.Machines;
+using Synod.Node.Stores.Objects.Files;
+using Synod.Node.Stores.Registers;
+using Synod.Paxos;
+using Synod.Storage.Disks;
+
+namespace Synod.Node.Stores.Objects;
+
+/// <summary>
+/// Runs the object store of a node: registers that no other API can reach, the chunk files, and one actor.
+/// </summary>
+internal sealed class BlobHost : IHostedStore
+{
+    private const uint ChunksGroup = SharedLinks.GroupsMax - 3;
+
+    /// <summary>
+    /// Uploads are refused when this part of the memory for metadata is used. The rest lets begun uploads and deletions
+    /// complete.
+    /// </summary>
+    private const double UploadsPart = 8.0 / 9;
+
+    private readonly StoreContext _context;
+    private readonly RegisterHost _registers;
+    private readonly ChunkCopy _copy;
+    private readonly ILogger _logger;
+    private readonly IActor _actor;
+    private IDataFiles? _files;
+    private ChunkFiles? _chunks;
+    private long _passesSeen;
+
+    /// <summary>The repairs at the last line about a complete pass; null before it, and while chunks lack.</summary>
+    private long? _repairsLogged;
+
+    private BlobHost(RegisterHost registers, StoreContext context)
+    {
+        (_registers, _context, _logger) = (registers, context, context.Setup.Loggers.CreateLogger("Synod.Blobs"));
+        _copy = new ChunkCopy(registers.Copy);
+        _actor = context.Machine.CreateActor("chunks", Turn, context.Fault.ActorFailed);
+    }
+
+    public BlobNode Node { get; private set; } = null!;
+
+    public StoreStatus Status =>
+        _copy.Check(_registers.Status, Node.Counters.HasCaughtUp, Node.Counters.Missing, Node.Counters.Repaired);
+
+    private bool AwaitsChunks => _copy.AwaitsChunks(Node.Counters.HasCaughtUp);
+
+    public static async Task<BlobHost> OpenAsync(
+        BlobOptions options, StoreContext context, CancellationToken cancellationToken)
+    {
+        const string Part = "objects";
+        var (ledger, registers) = (context.Limits.Ledger, new RegisterHostOptions { Function = new CompareAndSet() });
+        var bytes = (long)Math.Ceiling(new MemoryBudget(ledger.MemoryBytes).ObjectMetadataBytesMax / UploadsPart);
+        var shares = new RegisterShares(Part, ledger.ClaimData(Part, bytes, bytes), registers.Limits, context.Limits);
+        var gate = new FormatGate(StoredFormat.NeedsFormat5, context.Board.RequireFormat5);
+        var opened = new BlobHost(
+            await RegisterHost.OpenAsync(registers, ObjectKind.Metadata, shares, gate, context, cancellationToken),
+            context);
+        try
+        {
+            opened.OpenChunks(options);
+            return opened;
+        }
+        catch
+        {
+            // Otherwise the next attempt could not open the links.
+            Array.ForEach([StoreName.Objects.Number, ChunksGroup], context.Links.Share().Close);
+            await opened.DisposeAsync();
+            throw;
+        }
+    }
+
+    public void Wake() => _registers.Wake();
+
+    public long EstimateBytes() => _registers.EstimateBytes() + _context.Machine.Files.BytesBelow(_files!.Path);
+
+    public Task<string> SaveAsync(ArchiveWriter archive) => new ObjectPart(archive).SaveAsync(Node, _registers.Node);
+
+    /// <summary>Every request needs the metadata, so none succeeds without it.</summary>
+    public void Stop() => _registers.Stop();
+
+    public void Measure(Meters meters)
+    {
+        var counters = Node.Counters;
+        var meter = meters.Create("Synod.Blobs");
+        meter.CreateObservableCounter(
+            "synod.blobs.passes", () => counters.Passes, description: "Finished passes of repair and collection.");
+        meter.CreateObservableCounter(
+            "synod.blobs.chunks.repaired", () => counters.Repaired, description: "Chunks copied from other nodes.");
+        meter.CreateObservableCounter(
+            "synod.blobs.chunks.collected", () => counters.Collected, description: "Unreferenced chunks deleted.");
+        meter.CreateObservableGauge(
+            "synod.blobs.chunks.missing", () => Math.Max(counters.Missing, AwaitsChunks ? 1 : 0),
+            description: "Chunks that the last pass lacked; at least 1 until a pass has found all.");
+        meter.CreateObservableGauge(
+            "synod.blobs.metadata.percent", () => (long)(100 * Node.MetadataFill),
+            description: "The used part of the memory for the metadata of objects.");
+    }
+
+    public void Start()
+    {
+        _registers.Start();
+        _actor.Start();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _actor.Stop(_logger);
+        await _registers.DisposeAsync();
+        _chunks?.Dispose();
+        _files?.Dispose();
+        _actor.Dispose();
+    }
+
+    private void OpenChunks(BlobOptions options)
+    {
+        var (record, registers) = (_context.Directory.Record, _registers.Node);
+        _files = _context.Directory.OpenBelow(ObjectKind.ChunksName);
+        _chunks = new ChunkFiles(
+            _context.Machine, _files.Path, () => registers.Bytes, _logger, _context.Fault.ActorFailed,
+            allowsPacks: () => Node.AreMembersUpgraded && _context.Board.RequestFormat5());
+        var peers = _context.Links.Share().Open(ChunksGroup, record.Identity, _actor.Wake);
+        Node = new BlobNode(options, new BlobEnvironment(
+            record.Node, registers, peers, _chunks, Members, _context.Machine.NextRandom(), _actor.Wake)
+        {
+            Warn = _logger.RepairIncomplete,
+            MetadataFill = () => registers.Bytes / (registers.BytesMaxOfCluster * UploadsPart),
+            Clock = _context.Machine.Time.GetUtcNow,
+            AreMembersUpgraded = () => _context.Keys.Node.Members is [_, ..] members
+                && members.All(static member => member.Level >= FeatureLevel.Transactions),
+        });
+    }
+
+    private BlobMembers? Members() => _context.Board.List is { } list
+        ? new(list.Voters, list.PreviousVoters, _registers.Copy.WrittenUnder >= list.Voters.Number)
+        : null;
+
+    private Instant Turn(Instant now)
+    {
+        var next = Node.Turn(now);
+        _copy.WrittenUnder = Node.CompleteAt;
+        LogCompletePass(Node.Counters);
+        return next;
+    }
+
+    /// <summary>A node votes before it has the chunks, so its vote does not show that a refill is over.</summary>
+    private void LogCompletePass(BlobCounters counters)
+    {
+        if (counters.Passes == _passesSeen)
+        {
+            return;
+        }
+        if (counters.Missing == 0 && counters.Repaired != _repairsLogged)
+        {
+            _logger.HasAllChunks(counters.Repaired);
+        }
+        (_passesSeen, _repairsLogged) = (counters.Passes, counters.Missing == 0 ? counters.Repaired : null);
+    }
+}

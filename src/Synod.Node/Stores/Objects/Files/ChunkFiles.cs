@@ -1,0 +1,191 @@
+using System.Buffers.Binary;
+using Microsoft.Extensions.Logging;
+using Synod.Blobs.Chunks;
+using Synod.Node.Machines;
+using Synod.Storage.Disks;
+
+namespace Synod.Node.Stores.Objects.Files;
+
+/// <summary>
+/// One file for each chunk: the content, followed by a CRC-32C of address and content. Short chunks that arrive
+/// together share a pack instead. Each directory belongs to one thread, so a deletion never overtakes a later write.
+/// </summary>
+internal sealed class ChunkFiles : IChunkDisk, IDisposable
+{
+    private const int Threads = 16;
+    private const int Directories = 64;
+    private const string PacksName = "packs";
+
+    private readonly IFileSystem _files;
+    private readonly string _root;
+    private readonly Func<long> _metadataBytes;
+    private readonly ILogger _log;
+    private readonly List<FileWorker> _workers = [];
+    private readonly ChunkPacks _packs;
+    private readonly PackWriter? _packWriter;
+
+    /// <param name="machine">Has the files and the threads.</param>
+    /// <param name="root">The directory.</param>
+    /// <param name="metadataBytes">See <see cref="ChunkReserve"/>.</param>
+    /// <param name="log">Gets the errors.</param>
+    /// <param name="failed">Gets an exception that does not come from the disk.</param>
+    /// <param name="allowsPacks">Whether the data directory may have packs by now; null if none are written.</param>
+    public ChunkFiles(
+        Machine machine, string root, Func<long> metadataBytes, ILogger log, Action<IActor, Exception> failed,
+        Func<bool>? allowsPacks = null)
+    {
+        (_files, _root, _metadataBytes, _log) = (machine.Files, root, metadataBytes, log);
+        for (var number = 0; number < Directories; number++)
+        {
+            _files.CreateDirectory(DirectoryOf(number));
+            _files.Delete(Path.Combine(DirectoryOf(number), ChunkFile.Unfinished));
+        }
+        _packs = new ChunkPacks(_files, Path.Combine(root, PacksName), log);
+        _files.SyncDirectory(root);
+        for (var i = 0; i < Threads; i++)
+        {
+            _workers.Add(new FileWorker(machine, failed));
+            _workers[i].TryAdd(_packs.Load);
+        }
+        var singles = new SingleChunks(
+            id => _packs.Contains(id) || _files.FileExists(PathOf(id)), KeepSingle,
+            bytes => HasRoomFor(bytes) && allowsPacks!());
+        _packWriter = allowsPacks is null ? null : new PackWriter(machine, _packs, singles, log, failed);
+    }
+
+    public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id) => ReadAsync(id, default);
+
+    public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id, Memory<byte> buffer) =>
+        RunAsync(NumberOf(id), () => Read(id, buffer));
+
+    public Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content)
+    {
+        // Callers do not continue on these threads, because other chunks wait for them.
+        var end = new TaskCompletionSource<ChunkStatus>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (content.Length is 0 or > ChunkPack.ChunkBytesMax || _packWriter?.TryKeep(id, content, end.SetResult) != true)
+        {
+            KeepSingle(id, content, end.SetResult);
+        }
+        return end.Task;
+    }
+
+    public Task<ChunkStatus> DeleteAsync(ChunkId id)
+    {
+        _packs.Remove(id); // Not on the directory's thread, where it could remove the copy of a later write.
+        return RunAsync(NumberOf(id), () =>
+        {
+            _files.Delete(PathOf(id));
+            return ChunkStatus.Done;
+        });
+    }
+
+    public async Task<IReadOnlyList<ChunkId>> ListAsync()
+    {
+        var all = await RunAsync(0, _packs.List) ?? [];
+        for (var number = 0; number < Directories; number++)
+        {
+            var directory = DirectoryOf(number);
+            all.AddRange(await RunAsync(number, () => List(directory)) ?? []);
+        }
+        return all;
+    }
+
+    /// <summary>Waits for the threads, so that no deletion runs after the directory is unlocked.</summary>
+    public void Dispose()
+    {
+        _packWriter?.Dispose();
+        _workers.ForEach(static worker => worker.Dispose());
+    }
+
+    private List<ChunkId> List(string directory)
+    {
+        _files.SyncDirectory(directory);
+        return
+        [
+            .. _files.FilesIn(directory)
+                .Where(static name => name.Length == 2 * ChunkId.Bytes && name.All(char.IsAsciiHexDigitLower))
+                .Select(static name => ChunkId.Read(Convert.FromHexString(name))),
+        ];
+    }
+
+    private static int NumberOf(ChunkId id) => (int)(id.Low % Directories);
+
+    private static byte[] ChecksumOf(ChunkId id, ReadOnlyMemory<byte> content)
+    {
+        var checksum = new byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(checksum, ChunkFile.ChecksumOf(id, content));
+        return checksum;
+    }
+
+    private string DirectoryOf(int number) => Path.Combine(_root, $"{number:x2}");
+
+    private string PathOf(ChunkId id) => Path.Combine(DirectoryOf(NumberOf(id)), id.ToString());
+
+    private void KeepSingle(ChunkId id, ReadOnlyMemory<byte> content, Action<ChunkStatus> done) =>
+        Run(NumberOf(id), done, () =>
+        {
+            var status = Read(id, default) is not null ? ChunkStatus.Done
+                : content.IsEmpty ? ChunkStatus.Missing
+                : Write(id, content);
+            // An existing file needs this too: a killed process may have renamed it without a sync.
+            _files.SyncDirectory(DirectoryOf(NumberOf(id)));
+            return status;
+        });
+
+    /// <summary>
+    /// An unreadable copy counts as missing, so that a good one can replace it. That one has its own file.
+    /// </summary>
+    private ReadOnlyMemory<byte>? Read(ChunkId id, Memory<byte> buffer) =>
+        ChunkFile.Guarded(_log, () => ReadSingle(id, buffer)) ?? ChunkFile.Guarded(_log, () => _packs.Read(id, buffer));
+
+    private ReadOnlyMemory<byte>? ReadSingle(ChunkId id, Memory<byte> buffer)
+    {
+        var path = PathOf(id);
+        using var file = _files.FileExists(path) ? _files.TryOpen(path) : null;
+        if (file is null)
+        {
+            return null;
+        }
+        if (file.Length - sizeof(uint) is var bytes and > 0 and <= ChunkId.ContentBytesMax)
+        {
+            var (length, checksum) = ((int)bytes, new byte[sizeof(uint)]);
+            var content = length <= buffer.Length ? buffer[..length] : GC.AllocateUninitializedArray<byte>(length);
+            file.Read(0, content.Span);
+            file.Read(length, checksum);
+            if (checksum.AsSpan().SequenceEqual(ChecksumOf(id, content)))
+            {
+                return content;
+            }
+        }
+        _log.ChunkDamaged(path);
+        return null;
+    }
+
+    private bool HasRoomFor(int bytes) => ChunkReserve.Allows(_files.SpaceOf(_root), _metadataBytes(), bytes);
+
+    private ChunkStatus Write(ChunkId id, ReadOnlyMemory<byte> content)
+    {
+        if (!HasRoomFor(content.Length))
+        {
+            return ChunkStatus.NoSpace;
+        }
+        ChunkFile.Create(_files, PathOf(id), [content, ChecksumOf(id, content)]);
+        return ChunkStatus.Done;
+    }
+
+    private Task<T?> RunAsync<T>(int directory, Func<T> work)
+    {
+        var end = new TaskCompletionSource<T?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Run(directory, end.SetResult, work);
+        return end.Task;
+    }
+
+    /// <summary>The result is the default value after an error, and after the disposal.</summary>
+    private void Run<T>(int directory, Action<T?> done, Func<T> work)
+    {
+        if (!_workers[directory % Threads].TryAdd(() => done(ChunkFile.Guarded(_log, work))))
+        {
+            done(default);
+        }
+    }
+}

@@ -1,0 +1,178 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Synod.Blobs.Chunks;
+using Synod.Node.Machines;
+using Synod.Paxos;
+
+namespace Synod.Node.Stores.Objects.Files;
+
+/// <summary>What a <see cref="PackWriter"/> needs from the store of all chunks.</summary>
+/// <param name="Exists">Whether the disk has a copy of a chunk, which may be damaged.</param>
+/// <param name="Keep">Verifies such a copy, or else writes a file for this chunk alone.</param>
+/// <param name="MayPack">Whether the format and the free space allow a pack with this many bytes.</param>
+internal sealed record SingleChunks(
+    Func<ChunkId, bool> Exists, Action<ChunkId, ReadOnlyMemory<byte>, Action<ChunkStatus>> Keep,
+    Func<int, bool> MayPack);
+
+/// <summary>
+/// The actor that writes packs. The short chunks that arrive during one write share the next file and its two syncs.
+/// Between them it rewrites the packs with deleted chunks. The limits of the callers bound the queue.
+/// </summary>
+internal sealed class PackWriter : IDisposable
+{
+    /// <summary>A rewrite waits for this long, because a pass deletes the chunks of a pack one by one.</summary>
+    private static readonly TimeSpan RewriteEvery = TimeSpan.FromSeconds(1);
+
+    /// <summary>The same after a rewrite has failed, because each attempt logs its error.</summary>
+    private static readonly TimeSpan RetryEvery = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentQueue<Request> _requests = [];
+    private readonly Queue<ChunkPack> _rewrites = new();
+    private readonly HashSet<ChunkPack> _failed = [];
+    private readonly ChunkPacks _packs;
+    private readonly SingleChunks _singles;
+    private readonly ILogger _log;
+    private readonly IActor _actor;
+
+    /// <summary>No wake follows the disposal.</summary>
+    private readonly Lock _waking = new();
+    private volatile bool _isDisposed;
+
+    /// <summary>A chunk came alone, and is being written. Without this wait, no second one would ever join it.</summary>
+    private volatile bool _awaitsSingle;
+    private Instant _checkAt;
+    private Instant _retryAt;
+
+    public PackWriter(
+        Machine machine, ChunkPacks packs, SingleChunks singles, ILogger log, Action<IActor, Exception> failed)
+    {
+        (_packs, _singles, _log) = (packs, singles, log);
+        _actor = machine.CreateActor("chunk-packs", Turn, failed);
+        _actor.Start();
+    }
+
+    /// <summary>See <see cref="IChunkDisk.KeepAsync"/>.</summary>
+    /// <returns>False after the disposal.</returns>
+    public bool TryKeep(ChunkId id, ReadOnlyMemory<byte> content, Action<ChunkStatus> done) =>
+        TryWake(new Request(id, content) { Done = done });
+
+    /// <summary>Completes the waiting requests, but no further rewrites.</summary>
+    public void Dispose()
+    {
+        lock (_waking)
+        {
+            _isDisposed = true;
+        }
+        _actor.Stop(Timeout.InfiniteTimeSpan);
+        _actor.Dispose();
+    }
+
+    private bool TryWake(Request? request = null)
+    {
+        lock (_waking)
+        {
+            if (_isDisposed)
+            {
+                return false;
+            }
+            if (request is not null)
+            {
+                _requests.Enqueue(request);
+            }
+            _actor.Wake();
+            return true;
+        }
+    }
+
+    private Instant Turn(Instant now)
+    {
+        if (_isDisposed)
+        {
+            while (!_requests.IsEmpty)
+            {
+                Write(Gather());
+            }
+            return Instant.Never;
+        }
+        if (!_awaitsSingle)
+        {
+            Write(Gather());
+        }
+        RewriteNext(now);
+        return _rewrites.Count > 0 || (!_awaitsSingle && !_requests.IsEmpty) ? now : _checkAt;
+    }
+
+    /// <summary>Takes the requests for new chunks that fit into one pack.</summary>
+    private List<Request> Gather()
+    {
+        List<Request> gathered = [];
+        var bytes = 0;
+        while (gathered.Count < ChunkPack.ChunksMax && bytes <= ChunkPack.BytesMax - ChunkPack.ChunkBytesMax
+            && _requests.TryDequeue(out var request))
+        {
+            if (gathered.Find(other => other.Id == request.Id) is { } equal)
+            {
+                equal.Done += request.Done;
+            }
+            else if (_singles.Exists(request.Id))
+            {
+                _singles.Keep(request.Id, request.Content, request.Done);
+            }
+            else
+            {
+                gathered.Add(request);
+                bytes += request.Content.Length;
+            }
+        }
+        return gathered;
+    }
+
+    private void Write(List<Request> requests)
+    {
+        if (requests.Count > 1
+            && ChunkFile.Guarded(_log, () => _singles.MayPack(requests.Sum(static each => each.Content.Length))))
+        {
+            var isDurable = ChunkFile.TryRun(_log, () => _packs.Add(requests.ConvertAll(
+                static each => new PackedChunk(each.Id, each.Content, ChunkFile.ChecksumOf(each.Id, each.Content)))));
+            requests.ForEach(request => request.Done(isDurable ? ChunkStatus.Done : ChunkStatus.Failed));
+            return;
+        }
+        if (requests is [var only])
+        {
+            _awaitsSingle = true;
+            only.Done += _ =>
+            {
+                _awaitsSingle = false;
+                TryWake();
+            };
+        }
+        requests.ForEach(request => _singles.Keep(request.Id, request.Content, request.Done));
+    }
+
+    private void RewriteNext(Instant now)
+    {
+        if (_rewrites.TryDequeue(out var pack))
+        {
+            if (!ChunkFile.TryRun(_log, () => _packs.Rewrite(pack)))
+            {
+                _failed.Add(pack);
+                _retryAt = now + RetryEvery;
+            }
+        }
+        else if (now >= _checkAt)
+        {
+            _checkAt = now + RewriteEvery;
+            _packs.TakeOutdated().ForEach(_rewrites.Enqueue);
+            if (now >= _retryAt)
+            {
+                _failed.ToList().ForEach(_rewrites.Enqueue);
+                _failed.Clear();
+            }
+        }
+    }
+
+    private sealed record Request(ChunkId Id, ReadOnlyMemory<byte> Content)
+    {
+        public required Action<ChunkStatus> Done { get; set; }
+    }
+}

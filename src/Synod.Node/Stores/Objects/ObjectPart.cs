@@ -1,0 +1,90 @@
+using System.Globalization;
+using System.Runtime.ExceptionServices;
+using Microsoft.Extensions.Logging.Abstractions;
+using Synod.Blobs;
+using Synod.Blobs.Chunks;
+using Synod.Blobs.Maintenance;
+using Synod.Blobs.Metadata;
+using Synod.Engine.Requests;
+using Synod.Hosting.Backup;
+using Synod.Node.Backup;
+using Synod.Node.Stores.Objects.Files;
+using Synod.Node.Stores.Registers;
+using Synod.Registers;
+
+namespace Synod.Node.Stores.Objects;
+
+/// <summary>The part of a backup for the object store: the registers of its metadata, and the chunks.</summary>
+internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
+{
+    /// <summary>Each chunk has its own syncs, which can overlap.</summary>
+    private const int WritesInFlightMax = 8;
+
+    /// <summary>A chunk of an object.</summary>
+    public const RecordKind Chunk = (RecordKind)9;
+
+    private readonly RegisterRecords _records = new(archive);
+
+    /// <returns>What the part holds.</returns>
+    public async Task<string> SaveAsync(BlobNode node, RegisterNode metadata)
+    {
+        var export = new BlobExport(node, this);
+        try
+        {
+            await export.RunAsync();
+        }
+        catch (BlobException e)
+        {
+            throw new BackupException(e.Message, e);
+        }
+        await _records.FinishAsync(metadata);
+        return string.Create(CultureInfo.InvariantCulture, $"buckets: {export.Buckets}, objects: {export.Versions}");
+    }
+
+    public static void Restore(ArchiveReader archive, NewDirectory directory) =>
+        ObjectKind.Metadata.AddTo(directory, files =>
+        {
+            using var locked = directory.OpenBelow(ObjectKind.ChunksName);
+            using var chunks = new ChunkFiles(
+                directory.Machine, locked.Path, static () => 0, NullLogger.Instance,
+                static (_, e) => ExceptionDispatchInfo.Throw(e));
+            Queue<Task<ChunkStatus>> writes = [];
+            for (; archive.Kind is RegisterRecords.Several or Chunk; archive.Next())
+            {
+                if (archive.Kind == RegisterRecords.Several)
+                {
+                    RegisterRecords.Read(archive, files, payload =>
+                    {
+                        if (StoredFormat.NeedsFormat5(payload.Span))
+                        {
+                            directory.RequireFormat5();
+                        }
+                    });
+                    continue;
+                }
+                writes.Enqueue(chunks.KeepAsync(ChunkId.Of(archive.Record.Span), archive.Record.ToArray()));
+                Await(writes, WritesInFlightMax, locked.Path);
+            }
+            Await(writes, 0, locked.Path);
+            RegisterRecords.Finish(archive, files, directory.SkippedRevisions);
+        });
+
+    Task IBlobSink.AddRegisterAsync(ReadOnlyMemory<byte> key, RegisterView state) => _records.AddAsync(key, state);
+
+    Task IBlobSink.AddChunkAsync(ReadOnlyMemory<byte> content) => archive.WriteAsync(Chunk, content);
+
+    Task<T> IBlobSink.ReadAsync<T>(Func<Task<T>> read) =>
+        archive.RetryAsync(read, static e => e is BlobException { Failure: not BlobFailure.Missing });
+
+    private static void Await(Queue<Task<ChunkStatus>> writes, int leftMax, string path)
+    {
+        while (writes.Count > leftMax)
+        {
+            if (writes.Dequeue().GetAwaiter().GetResult() is not ChunkStatus.Done and var status)
+            {
+                throw new IOException(
+                    $"{path} cannot be written: the disk {(status == ChunkStatus.NoSpace ? "is full" : "has failed")}");
+            }
+        }
+    }
+}

@@ -1,0 +1,231 @@
+using Microsoft.Extensions.Logging;
+using Synod.Engine.Groups;
+using Synod.Engine.Lifecycle;
+using Synod.Engine.Membership;
+using Synod.Hosting;
+using Synod.Hosting.Relay;
+using Synod.Node.Backup;
+using Synod.Node.Directories;
+using Synod.Node.Logging;
+using Synod.Node.Machines;
+using Synod.Node.Stores.Logs;
+using Synod.Node.Stores.Registers.Relay;
+using Synod.Paxos;
+using Synod.Registers;
+using Synod.Storage.Disks;
+using Synod.Storage.Journals;
+
+namespace Synod.Node.Stores.Registers;
+
+/// <summary>Runs the registers of a node, with their own directory and threads. A fault stops only the
+/// registers.</summary>
+internal sealed class RegisterHost : IHostedStore
+{
+    private static readonly TimeSpan CatchUpEveryDefault = TimeSpan.FromMinutes(10);
+
+    private readonly RegisterPlace _place;
+    private readonly Machine _machine;
+    private readonly MemberBoard _board;
+    private readonly SharedLinks _links;
+    private readonly ILogger _logger;
+    private readonly IActor _core;
+    private readonly IActor _journal;
+    private readonly IDataFiles _files;
+    private readonly JournalWatch _watch;
+    private readonly RegisterShares _shares;
+    private readonly FormatGate? _gate;
+    private RelayHost? _relay;
+    private bool _isFaultLogged;
+    private volatile bool _hasFailed;
+    private string? _diskTrouble;
+
+    private RegisterHost(RegisterPlace place, RegisterShares shares, FormatGate? gate, StoreContext context)
+    {
+        (_place, _shares, _gate) = (place, shares, gate);
+        (_machine, _board, _links) = (context.Machine, context.Board, context.Links.Share());
+        _logger = context.Setup.Loggers.CreateLogger("Synod.Registers");
+        _files = context.Directory.OpenBelow(place.Name);
+        _watch = new JournalWatch(place.Store, context.Journals);
+        Copy = new RegisterCopy(
+            place.Store, context.Keys.Node, context.Directory.Record.Identity,
+            (voters, previous) => Node.Configure(voters, previous));
+        _core = _machine.CreateActor(place.Name, TurnCore, Faulted, HasClients ? ActorRole.ReadsClients : default);
+        _journal = _machine.CreateActor($"{place.Name}-journal", now => Node.JournalTurn(now), Faulted);
+    }
+
+    /// <inheritdoc/>
+    public StoreStatus Status =>
+        Copy.Check(_hasFailed || Node.Fault is not null, Node.Counters.CatchUps, Node.Counters.CaughtUp);
+
+    /// <summary>Decides when the registers vote, and whether they are ready.</summary>
+    public RegisterCopy Copy { get; }
+
+    /// <summary>The registers.</summary>
+    public RegisterNode Node { get; private set; } = null!;
+
+    /// <summary>Messages between the members; null for registers within another store.</summary>
+    public IMemberRelay? Relay => _relay?.Relay;
+
+    /// <summary>Whether the registers are a store of their own.</summary>
+    private bool HasClients => _place == RegisterKind.Place;
+
+    /// <summary>Opens the directory of the registers and recovers their states.</summary>
+    public static async Task<RegisterHost> OpenAsync(
+        RegisterHostOptions options, RegisterPlace place, RegisterShares shares, FormatGate? gate, StoreContext context,
+        CancellationToken cancellationToken)
+    {
+        var opened = new RegisterHost(place, shares, gate, context);
+        try
+        {
+            await opened.RecoverAsync(options, context, cancellationToken);
+            return opened;
+        }
+        catch
+        {
+            opened._links.Close(place.Store.Number); // Otherwise the next attempt could not open the links.
+            await opened.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Measure(Meters meters) => RegisterMetrics.Publish(Node, meters.Create("Synod.Registers"));
+
+    /// <inheritdoc/>
+    public void Wake() => _core.Wake();
+
+    /// <inheritdoc/>
+    public void Start()
+    {
+        _journal.Start();
+        _core.Start();
+        _relay?.Start();
+    }
+
+    /// <inheritdoc/>
+    public long EstimateBytes() => Node.Bytes;
+
+    /// <inheritdoc/>
+    public Task<string> SaveAsync(ArchiveWriter archive) => RegisterPart.SaveAsync(Node, archive, _machine.Time);
+
+    /// <inheritdoc/>
+    public void Stop() => Node.Stop();
+
+    /// <summary>
+    /// Ends waiting requests and closes the directory. Nothing needs to be written, because every acknowledged change
+    /// is on the disks of a quorum.
+    /// </summary>
+    public ValueTask DisposeAsync()
+    {
+        Node?.Stop();
+        _core.Stop(_logger);
+        _journal.Stop(_logger);
+        _relay?.Dispose();
+        _watch.Dispose();
+        _files.Dispose();
+        _core.Dispose();
+        _journal.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    private async Task RecoverAsync(
+        RegisterHostOptions options, StoreContext context, CancellationToken cancellationToken)
+    {
+        var (directory, number) = (context.Directory, _place.Store.Number);
+        var identity = directory.Record.Identity;
+        var hasBegun = _place.IsAmong(directory.Files.OpenDisk().List());
+        var journal = _watch.Attach(_files, context.Limits.Queues.Limit(
+            new JournalOptions { Identity = identity, MustExist = hasBegun }));
+        var limits = _machine.Tune(options.Limits with
+        {
+            CatchUpEvery = options.Limits.CatchUpEvery ?? CatchUpEveryDefault,
+            RequestBytesMax = _shares.RequestBytesMax,
+        });
+        var links = _links.Open(number, identity, _core.Wake);
+        _relay = HasClients ? new RelayHost(context, links, () => Node.IsServing) : null;
+        var levels = new MemberLevels(context.Keys.Node, Relay, _machine, limits.RequestTimeout);
+        Node = new RegisterNode(limits, options.Function, _machine.Tune(new RegisterEnvironment(
+            directory.Record.Node, journal, _relay?.Links ?? links, _machine.NextRandom(), _core.Wake, _journal.Wake)
+        {
+            WakeRequests = _machine.Coalesce(_core.Wake, onlyFromPool: true),
+            Gate = _gate,
+            Clock = () => _machine.Now,
+            HasClockStopped = new ClockStops(_machine.Time).HasStopped,
+            AllowsTransactions = levels.AllowsTransactions,
+            ConfirmOlderMember = levels.ConfirmOlderMember,
+            RoundMin = () => SkippedRounds.For(context.Keys.CompactedRevision),
+        }));
+        var disk = _files.OpenDisk();
+        var opening = Node.OpenJournal(disk, _files.OpenDisk());
+        await LogFiles.CompleteAsync(_machine, opening, cancellationToken);
+        Node.Start(opening, disk);
+        MarkAsBegun(directory.Files);
+    }
+
+    private void MarkAsBegun(IDataFiles node)
+    {
+        try
+        {
+            if (!node.OpenDisk().List().Contains(_place.Marker))
+            {
+                new OfflineFiles(_machine).Write(node, _place.Marker, []);
+            }
+        }
+        catch (IOException e)
+        {
+            throw new NodeStartException($"the file {_place.Marker} in {node.Path} cannot be written: {e.Message}");
+        }
+    }
+
+    /// <summary>The thread continues after a fault. Otherwise its clients would hang without an error.</summary>
+    private Instant TurnCore(Instant now)
+    {
+        try
+        {
+            return _hasFailed ? Node.Turn(now) : TurnWithLog(now);
+        }
+        catch (Exception e) when (!_hasFailed)
+        {
+            _hasFailed = true;
+            Faulted(_core, e);
+            Node.Stop();
+            _links.Close(_place.Store.Number);
+            return now;
+        }
+    }
+
+    private Instant TurnWithLog(Instant now)
+    {
+        var followAt = Copy.Follow(now);
+        _shares.Apply(Node, _logger);
+        _gate?.Poll();
+        var next = Node.Turn(now);
+        next = _gate is { IsClosed: true } ? Instant.Min(next, now + FormatGate.PollEvery) : next;
+        if (Node.HasStoredTransactions)
+        {
+            // 0.1.0 would take a checkpoint with intents for damage. No record waits, so a full disk can still delete.
+            _board.RequestFormat5();
+        }
+        if (Node.Membership is { IsComplete: true } complete)
+        {
+            Copy.WrittenUnder = complete.Configuration;
+        }
+        if (Node.Fault is { } fault && !_isFaultLogged)
+        {
+            _isFaultLogged = true;
+            _links.Close(_place.Store.Number);
+            _logger.RegistersStopped(fault);
+        }
+        if (Node.DiskTrouble != _diskTrouble)
+        {
+            _diskTrouble = Node.DiskTrouble;
+            if (_diskTrouble is not null)
+            {
+                _logger.RegisterDiskTrouble(_diskTrouble);
+            }
+        }
+        return Instant.Min(next, followAt);
+    }
+
+    private void Faulted(IActor pump, Exception e) => _logger.PumpFaulted(e, pump.Name);
+}

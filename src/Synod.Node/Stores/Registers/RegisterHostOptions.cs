@@ -1,0 +1,15 @@
+using Synod.Registers;
+
+namespace Synod.Hosting;
+
+/// <summary>
+/// A leaderless key-value store that a node has beside its log. All members of the cluster must have the same one.
+/// </summary>
+public sealed record RegisterHostOptions
+{
+    /// <summary>Interprets the changes of clients; the same on every member.</summary>
+    public required IChangeFunction Function { get; init; }
+
+    /// <summary>Limits and times.</summary>
+    public RegisterOptions Limits { get; init; } = new();
+}

@@ -1,0 +1,70 @@
+using System.Text.RegularExpressions;
+
+namespace Synod.Repository.Tests;
+
+/// <summary>Which folders of the node and its host may use the types of which others.</summary>
+public sealed partial class FolderTests
+{
+    private const string Stores = "src/Synod.Node/Stores/";
+
+    /// <summary>The list of all stores, and the released types that have a member for a store.</summary>
+    private static readonly string[] MayNameStores =
+    [
+        Stores + "StoreKinds.cs",
+        .. new[]
+        {
+            "Backup/BackupFile", "Backup/RecoveredNumbers", "ForwardedTypes", "HostedApis", "HostedNode", "NodeHost",
+            "NodeHostOptions", "StandbyStores", "Stores/ImportedGroup",
+        }.Select(static name => $"src/Synod.Hosting/{name}.cs"),
+    ];
+
+    /// <summary>The object store keeps its metadata in registers.</summary>
+    [Theory]
+    [InlineData("Groups", "Groups")]
+    [InlineData("Registers", "Registers Objects", "Synod.Registers", "StoreName.Registers", "RegisterCopy")]
+    [InlineData("Objects", "Objects", "Synod.Blobs", "StoreName.Objects", "ChunkCopy")]
+    public void Only_its_own_folder_names_a_store(string store, string folders, params string[] furtherNames)
+    {
+        var names = Repository.Files(Stores + store, ".cs").SelectMany(TypesIn).Concat(furtherNames).ToList();
+        Assert.True(names.Count > furtherNames.Length);
+        var found = from file in Repository.Files("src/Synod.Node", ".cs").Concat(Repository.Files("src/Synod.Hosting", ".cs"))
+                    where !folders.Split(' ').Any(own => file.StartsWith($"{Stores}{own}/", StringComparison.Ordinal))
+                    let code = CodeOf(file)
+                    from name in names
+                    where Regex.IsMatch(code, $@"\b{Regex.Escape(name)}\b") && !MayNameStores.Contains(file)
+                    select $"{file}: {name}";
+        Assert.Empty(found);
+    }
+
+    [Fact]
+    public void The_folders_of_the_host_have_no_cycle()
+    {
+        var files = Repository.Files("src/Synod.Hosting", ".cs")
+            .ToLookup(static file => file.Split('/') is [_, _, var folder, _, ..] ? folder : ".");
+        var folderOf = files.SelectMany(static folder => folder.SelectMany(TypesIn).Select(type => (type, folder.Key)))
+            .ToLookup(static each => each.type, static each => each.Key);
+        var uses = files.ToDictionary(
+            static folder => folder.Key,
+            folder => folder.SelectMany(static file => Name().Matches(CodeOf(file)))
+                .SelectMany(name => folderOf[name.Value]).Except([folder.Key]).ToList());
+        Assert.Contains("Http", uses["."]);
+
+        while (uses.Keys.FirstOrDefault(folder => !uses[folder].Exists(uses.ContainsKey)) is { } lowest)
+        {
+            uses.Remove(lowest);
+        }
+
+        Assert.Empty(uses.Select(static left => $"{left.Key} uses {string.Join(", ", left.Value)}"));
+    }
+
+    private static IEnumerable<string> TypesIn(string file) =>
+        Declaration().Matches(Repository.Read(file)).Select(static match => match.Groups[1].Value);
+
+    private static string CodeOf(string file) => SourceText.WithoutCommentsAndLiterals(Repository.Read(file));
+
+    [GeneratedRegex(@"^(?:public|internal) [a-z ]*(?:class|record|interface|enum|struct) ([A-Z]\w+)", RegexOptions.Multiline)]
+    private static partial Regex Declaration();
+
+    [GeneratedRegex(@"(?<![.\w])[A-Z]\w+")]
+    private static partial Regex Name();
+}

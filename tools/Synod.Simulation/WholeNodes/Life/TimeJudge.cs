@@ -1,0 +1,96 @@
+using Synod.Engine.Lifecycle;
+using Synod.Simulation.Time;
+using Synod.Simulation.WholeNodes.Clients;
+
+namespace Synod.Simulation.WholeNodes.Life;
+
+/// <summary>
+/// Creates things with a time to live, and judges that none ends early, or later than the manual says. Beside them a
+/// rate limiter writes registers that live for half a second.
+/// </summary>
+internal sealed class TimeJudge(ClusterLife life, Chance chance)
+{
+    public static readonly TimeSpan LimiterEvery = TimeSpan.FromMilliseconds(200);
+
+    private static readonly TimeSpan LimiterLife = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>What the manual adds for a stop of all nodes. It also covers an election.</summary>
+    private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(10);
+
+    private int _serial;
+
+    /// <summary>The things that have ended in time, by their store.</summary>
+    public Dictionary<StoreName, int> Ended { get; } = [];
+
+    private Routines Routines => life.World.Routines;
+
+    public async Task RunAsync()
+    {
+        for (; ; await Routines.DelayAsync(LimiterEvery))
+        {
+            if (chance.OneIn(50))
+            {
+                var (serial, seconds) = (++_serial, chance.Between(20, life.HasDays ? 30 : 180));
+                Start(chance.Below(4) switch
+                {
+                    0 => new TimedThing.Lease(serial, TimeSpan.FromSeconds(seconds)),
+                    1 => new TimedThing.Session(serial, TimeSpan.FromSeconds(seconds / 5)),
+                    _ => new TimedThing.Register(serial, TimeSpan.FromSeconds(seconds)),
+                });
+            }
+            else if (life.Pick(StoreName.Registers, chance) is { } store)
+            {
+                var key = $"limiter-{++_serial}";
+                Routines.Start(() => PlainWrites.WriteAsync(store, key, [1], LimiterLife));
+            }
+        }
+    }
+
+    /// <summary>Creates something that lives for days.</summary>
+    public void StartLongOne() => Start(chance.OneIn(3)
+        ? new TimedThing.Object(++_serial)
+        : new TimedThing.Register(++_serial, TimeSpan.FromHours(chance.Between(12, 14 * 24))));
+
+    private void Start(TimedThing thing) => Routines.Start(() => JudgeAsync(thing));
+
+    private async Task JudgeAsync(TimedThing thing)
+    {
+        var (began, leadersBefore) = (life.Now, life.World.LeadersOf(thing.Store));
+        if (life.Pick(thing.Store, chance) is not { } store || !await thing.CreateAsync(store))
+        {
+            return;
+        }
+        var end = life.Now + thing.TimeToLive;
+        await life.Calendar.DelayUntilAsync(began + (thing.TimeToLive * 0.95));
+        if (!await ExistsAsync(thing) && life.Now < began + thing.TimeToLive)
+        {
+            life.World.Verdicts.Add("time", $"{thing} has ended after {life.Now - began}, and had {thing.TimeToLive}");
+        }
+        int changes;
+        do
+        {
+            changes = life.World.LeadersOf(thing.Store) - leadersBefore;
+            await life.Calendar.DelayUntilAsync(end + thing.LateMax(changes));
+            await life.Calendar.DelayAwakeAsync(thing is TimedThing.Object ? SizeJudge.FreedWithin : Tolerance * (changes + 1));
+            if (!await ExistsAsync(thing))
+            {
+                Ended[thing.Store] = Ended.GetValueOrDefault(thing.Store) + 1;
+                return;
+            }
+        }
+        while (life.World.LeadersOf(thing.Store) > leadersBefore + changes);
+        life.World.Verdicts.Add("time", $"{thing} exists after {life.Now - began}, and had {thing.TimeToLive}");
+    }
+
+    private async Task<bool> ExistsAsync(TimedThing thing)
+    {
+        for (; ; await Routines.DelayAsync(100))
+        {
+            if (life.Pick(thing.Store, chance) is { } store
+                && await NodeClients.AwaitAsync(store.Process, thing.CountAsync(store)) is { } answer)
+            {
+                return answer.Value == 1;
+            }
+        }
+    }
+}

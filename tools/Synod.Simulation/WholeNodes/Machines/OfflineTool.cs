@@ -1,0 +1,81 @@
+using Synod.Contracts;
+using Synod.Node.Backup;
+using Synod.Node.Machines;
+using Synod.Paxos;
+using Synod.Simulation.WholeNodes.Files;
+
+namespace Synod.Simulation.WholeNodes.Machines;
+
+/// <summary>
+/// A command that works on the files of a node that does not run. It takes no time of the world: its actors and timers
+/// run within their calls.
+/// </summary>
+internal sealed class OfflineTool(NodeMachine host) : SimulatedProcess(host)
+{
+    /// <summary>The revisions that a restore or recovery skips.</summary>
+    private const long SkippedRevisions = 1_000_000_000;
+
+    private Instant _now;
+
+    public override Instant Now => _now;
+
+    /// <summary>Fills the empty disk of a founder, as <c>synod restore</c> does.</summary>
+    public void Restore(byte[] backup) => Restoration.Run(
+        this, Host.Settings.ToSettings(Host), () => new ArchiveReader(new MemoryStream(backup), null, default),
+        SkippedRevisions, without: []);
+
+    /// <summary>Makes a member a cluster of its own, as <c>synod recover</c> does.</summary>
+    public void Recover()
+    {
+        using var survivor = new Survivor(this, NodeDisk.DataDirectory);
+        if (survivor.MayBeIncomplete)
+        {
+            Host.World.Verdicts.Add("ready", $"{Host} was ready, but cannot be recovered");
+        }
+        var recovery = survivor.RecoverAsync(
+            Host.Url.ToString(), SkippedRevisions,
+            NodeWorld.OtherStores.Select(store => Host.World.Options.PlanOf(store, this)));
+        Check.That(recovery.IsCompleted);
+        recovery.GetAwaiter().GetResult();
+    }
+
+    public override IActor CreateActor(
+        string name, Func<Instant, Instant> turn, Action<IActor, Exception> failed, ActorRole role = ActorRole.Plain) =>
+        new InlineActor(this, name, turn);
+
+    public override void Pause() => _now += TimeSpan.FromMilliseconds(5);
+
+    public override bool Blocks(DiskOperation operation) => true;
+
+    public override void MayEnd()
+    {
+        // The operator waits for the command.
+    }
+
+    protected override void After(TimeSpan time, Action action)
+    {
+        _now += time;
+        action();
+    }
+
+    private sealed class InlineActor(OfflineTool tool, string name, Func<Instant, Instant> turn) : IActor
+    {
+        public string Name => name;
+
+        public Instant LastTurn => tool.Now;
+
+        public void Start() => Wake();
+
+        public void Wake() => turn(tool.Now);
+
+        public void TurnOrWake() => Wake();
+
+        public void TurnOrWake(Func<Instant, Instant> other) => Wake();
+
+        public bool Stop(TimeSpan timeout) => true;
+
+        public void Dispose()
+        {
+        }
+    }
+}
