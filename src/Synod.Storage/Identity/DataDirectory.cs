@@ -244,10 +244,6 @@ public sealed class DataDirectory
         {
             return e.Message;
         }
-        finally
-        {
-            (disk as FileDisk)?.CloseHandle(file); // A save replaces the file.
-        }
     }
 
     /// <summary>The other copy stays as it is, because it can be the only sound one.</summary>
@@ -268,14 +264,21 @@ public sealed class DataDirectory
         {
             return null;
         }
-        var length = disk.LengthOf(name);
-        if (length > FileBytesMax)
+        try
         {
-            return (DirectoryText.Verdict.Damaged, null, 0);
+            var length = disk.LengthOf(name);
+            if (length > FileBytesMax)
+            {
+                return (DirectoryText.Verdict.Damaged, null, 0);
+            }
+            var bytes = new byte[length];
+            var count = disk.Read(name, 0, bytes);
+            var verdict = DirectoryText.Read(bytes.AsSpan(0, count), out var record, out var serial);
+            return (verdict, record, serial);
         }
-        var bytes = new byte[length];
-        var count = disk.Read(name, 0, bytes);
-        var verdict = DirectoryText.Read(bytes.AsSpan(0, count), out var record, out var serial);
-        return (verdict, record, serial);
+        finally
+        {
+            disk.Close(name); // A save replaces the file, which Windows refuses while it is open.
+        }
     }
 }
