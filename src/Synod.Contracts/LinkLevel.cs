@@ -27,6 +27,9 @@ public static class LinkLevel
     /// <summary>Only the commands of locks change a lock's expiry, and scripts convert as in Redis.</summary>
     public const uint LockExpiry = 8;
 
+    /// <summary>The members send each other the values that are damaged on their disks.</summary>
+    public const uint Values = LockExpiry;
+
     /// <summary>The level of this version of Synod.</summary>
     public const uint Own = LockExpiry;
 }

@@ -5,6 +5,7 @@ using Synod.Engine.Divergence;
 using Synod.Engine.LeaderQueries;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
+using Synod.Engine.Values;
 using Synod.Paxos;
 
 namespace Synod.Engine;
@@ -47,6 +48,7 @@ internal sealed class NodeQueues(NodeOptions options, NodeWakes wakes)
     private const int MemberChangesMax = 8;
     private const int BatchesMax = 1024;
     private const int EffectSumsMax = 64;
+    private const int ValueMessagesMax = 32;
 
     /// <summary>From clients to the core: commands.</summary>
     public CommandInbox Commands { get; } = new(options.OutstandingMax, options.OutstandingBytesMax, wakes.Requests);
@@ -74,4 +76,10 @@ internal sealed class NodeQueues(NodeOptions options, NodeWakes wakes)
 
     /// <summary>From the apply actor to the core: effect sums to compare with other replicas.</summary>
     public Mailbox<EffectSumAt> EffectSums { get; } = new(EffectSumsMax, wakes.Core);
+
+    /// <summary>From the core to the apply actor: packets of peers about damaged values.</summary>
+    public Mailbox<ValueMessage> ValuesIn { get; } = new(ValueMessagesMax, wakes.Apply);
+
+    /// <summary>From the apply actor to the core: such packets for peers.</summary>
+    public Mailbox<ValueMessage> ValuesOut { get; } = new(ValueMessagesMax, wakes.Core);
 }

@@ -28,6 +28,9 @@ internal sealed class NodeStorage
     private readonly SnapshotBoard _snapshots;
     private readonly SnapshotRecovery _snapshotRecovery;
     private readonly LogRecovery _recovery;
+
+    /// <summary>The recovered decrees from the first one that needs a damaged value.</summary>
+    private readonly Queue<LearnedDecree> _deferred = new();
     private ChosenFile? _chosen;
     private long _bytesRecovered;
 
@@ -101,7 +104,7 @@ internal sealed class NodeStorage
         new SnapshotTaker(
             _node.Options, _snapshots, _snapshotBoxes.Pieces, Snapshots!.Newest, _bytesRecovered),
         new SnapshotBuilder(_node.Options, _snapshots, _node.State),
-        _chosen!);
+        _chosen!, _deferred);
 
     /// <summary>Why the file of <see cref="ChosenFile"/> cannot be written, or null.</summary>
     public string? ChosenFileTrouble => _chosen?.Trouble;
@@ -123,7 +126,12 @@ internal sealed class NodeStorage
     /// </summary>
     private void ApplyRecovered(LearnedDecree decree)
     {
-        _node.State.Apply(decree, static _ => false);
+        if (_deferred.Count > 0 || _node.State.Apply(decree, static _ => false).Kind == AppliedKind.Interrupted)
+        {
+            _deferred.Enqueue(decree); // The peers have the value, and the node must start to reach them.
+            return;
+        }
+
         _bytesRecovered += decree.Decree.Value.Length;
     }
 }

@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Engine.Log;
 using Synod.Engine.Snapshots;
 using Synod.KeyValue.Snapshots;
@@ -50,9 +51,43 @@ public sealed partial class OrderedStore : IFiledStateMachine, IValueFileUser
 
     IFiledCursor IFiledStateMachine.OpenLocalSnapshot() => new LocalCursor(_space);
 
+    ReadOnlySpan<byte> IFiledStateMachine.Find(ValueName name) =>
+        VersionOf(name) is var number and not 0 ? _space.Values.Of(in _space.Versions[number]) : default;
+
+    bool IFiledStateMachine.Needs(DamagedValue value) => VersionOf(value) != 0;
+
+    void IFiledStateMachine.Restore(DamagedValue value, byte[] bytes)
+    {
+        if (VersionOf(value) is var number and not 0)
+        {
+            _space.Values.MoveToMemory(number, bytes);
+        }
+    }
+
     void IValueFileUser.ReleaseFiles() => _space.Values.ReleaseFiles();
 
     /// <summary>Does a bounded amount of work on the files.</summary>
     /// <returns>When the next turn is due.</returns>
     internal Instant TurnFiles(Instant now) => _space.Values.Turn(now, CanReclaim);
+
+    /// <summary>The version whose value is still at the damaged place, or 0.</summary>
+    private uint VersionOf(DamagedValue value) =>
+        VersionOf(value.Name) is var number and not 0 && _space.Versions[number].IsInFile
+        && _space.Values.PlaceOf(in _space.Versions[number]) == value.Place ? number : 0;
+
+    /// <summary>The version with this value, or 0. A compacted one counts until it is reclaimed.</summary>
+    private uint VersionOf(ValueName name)
+    {
+        var number = _space.Find(name.Key.Span, name.Revision);
+        if (number == 0)
+        {
+            return 0;
+        }
+
+        ref var record = ref _space.Versions[number];
+        var values = _space.Values;
+        return record.ModRevision == name.Revision && values.LengthOf(in record) == name.Length
+            && name.Checksum == (record.IsInFile ? values.PlaceOf(in record).Checksum : Crc32C.Of(values.Of(in record)))
+            ? number : 0;
+    }
 }

@@ -132,6 +132,9 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
     public EventPosition HistoryEnd => _events.End;
 
     /// <inheritdoc/>
+    /// <remarks>
+    /// If the effect depends on a damaged value, this throws before any change. If only the outcome does, it is null.
+    /// </remarks>
     public Outcome? Apply(Slot slot, ReadOnlySpan<byte> command, bool wantOutcome)
     {
         _space.Reclaim(ReclaimedPerCommand);
@@ -149,7 +152,7 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
             _space.Commit();
             if (_meter.IsExceeded)
             {
-                return TooLarge(StoreError.DoneWithoutAnswer, outcome);
+                return _meter.Damage is null ? TooLarge(StoreError.DoneWithoutAnswer, outcome) : null;
             }
         }
         return wantOutcome && error != StoreError.None ? new ErrorOutcome(_space.Revision, error) : outcome;
@@ -170,7 +173,7 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
         var outcome = error == StoreError.None ? CarryOut(command, true, out error) : null;
         if (_meter.IsExceeded)
         {
-            return TooLarge(StoreError.AnswerTooLarge, outcome);
+            return _meter.Damage is { } damage ? throw damage : TooLarge(StoreError.AnswerTooLarge, outcome);
         }
         return outcome ?? new ErrorOutcome(_space.Revision, error);
     }

@@ -72,6 +72,10 @@ internal static class EtcdErrors
         GrpcCode.Internal,
         "etcdserver: the answer could not be made, see the member's log; a write was carried out");
 
+    public static GrpcStatus ValueDamaged => new(
+        GrpcCode.Unavailable,
+        "etcdserver: a value is damaged on this member, which fetches it from another; try again");
+
     public static GrpcStatus NotLeader => new(GrpcCode.FailedPrecondition, "etcdserver: not leader");
 
     /// <summary>The target of a leadership transfer is not a member.</summary>
@@ -142,6 +146,7 @@ internal static class EtcdErrors
         Failure.Stopped => ConnectionLost,
         Failure.NotServing => ServerStopped,
         Failure.AnswerFailed => AnswerFailed,
+        Failure.ValueDamaged => ValueDamaged,
         Failure.NotMember => NotMember,
         Failure.NotAllowed => new(GrpcCode.PermissionDenied, "etcdserver: permission denied"),
         Failure.NotAuthenticated => Invalid("etcdserver: user name is empty"),

@@ -118,10 +118,7 @@ internal sealed class GrpcWatcher(
         if (_frame.IsTooLong)
         {
             _isTooLarge = true;
-            _full.ForEach(static full => full.Return());
-            _full.Clear();
-            _frame.Return();
-            _frame = null;
+            DropUnsent();
         }
     }
 
@@ -153,7 +150,8 @@ internal sealed class GrpcWatcher(
     {
         if (ending == WatchEnding.Stopped)
         {
-            // The node stops. The client then creates its watchers again on another member.
+            // The client creates its watchers again, on this member or another.
+            DropUnsent();
             stream.End(EtcdErrors.ServerStopped);
             return;
         }
@@ -166,6 +164,14 @@ internal sealed class GrpcWatcher(
             WatchEnding.TooSlow => new WatchResponse { WatchId = id, Canceled = true, CancelReason = TooSlowReason },
             _ => new WatchResponse { WatchId = id, Canceled = true, CancelReason = TooManyReason },
         });
+    }
+
+    private void DropUnsent()
+    {
+        _full.ForEach(static full => full.Return());
+        _full.Clear();
+        _frame?.Return();
+        _frame = null;
     }
 
     private bool HasRoomNow()

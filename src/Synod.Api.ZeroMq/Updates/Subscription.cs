@@ -79,6 +79,7 @@ internal sealed class Subscription : Watcher
             ReleaseMessage(); // The hub repeats the whole revision from the history.
             return;
         }
+        var value = e.IsDelete ? default : e.KeyValue.Value; // It can throw, so it precedes all changes of the message.
         if (_message is null)
         {
             _revision = e.KeyValue.ModRevision;
@@ -87,7 +88,7 @@ internal sealed class Subscription : Watcher
         }
         _message.Frame(e.IsDelete ? "delete"u8 : "put"u8);
         _message.Frame(e.KeyValue.Key);
-        _message.Frame(e.IsDelete ? default : e.KeyValue.Value);
+        _message.Frame(value);
         _connection.Outbox.Reserve(_message.Length - reserved);
     }
 
@@ -116,13 +117,14 @@ internal sealed class Subscription : Watcher
     /// <inheritdoc/>
     public override void End(WatchEnding ending, long compactedRevision)
     {
-        EndMessage();
         _connection.Ended(this);
         if (ending == WatchEnding.Stopped)
         {
+            ReleaseMessage(); // Its revision can be incomplete.
             _connection.Close();
             return;
         }
+        EndMessage();
         EndLost(compactedRevision, ending switch
         {
             WatchEnding.Compacted => "the history since the client's revision is not kept any more"u8,

@@ -29,4 +29,7 @@ public enum PacketKind : byte
 
     /// <summary>Messages of clients for all members, which no member stores.</summary>
     Relay = 9,
+
+    /// <summary>A request for a value that is damaged on the sender's disk, or a piece of that value.</summary>
+    Value = 10,
 }

@@ -4,8 +4,10 @@ using Synod.Engine.Divergence;
 using Synod.Engine.Log;
 using Synod.Engine.Requests;
 using Synod.Engine.Snapshots;
+using Synod.Engine.Values;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
+using Synod.Storage.Values;
 
 namespace Synod.Engine.Apply;
 
@@ -26,6 +28,9 @@ internal sealed class ApplyActor
 
     private static readonly TimeSpan ReadTick = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>A read error can pass, so an interrupted command is also tried without an answer of a peer.</summary>
+    private static readonly TimeSpan ResumeEvery = TimeSpan.FromSeconds(1);
+
     private readonly NodeContext _node;
     private readonly ReplicatedState _state;
     private readonly StateMachineService _service;
@@ -38,9 +43,22 @@ internal sealed class ApplyActor
     private readonly SnapshotBuilder _builder;
     private readonly ChosenFile _chosen;
     private readonly Func<CommandEnvelope, bool> _isWanted;
+    private readonly ValueRepair _repair;
+
+    /// <summary>
+    /// An interrupted decree, and all later ones. They count as unapplied, so the core stops at its limits for those.
+    /// </summary>
+    private readonly Queue<LearnedDecree> _deferred;
+
+    /// <summary>The last slot of the journal at the start. Clients may have seen it, so no read shows less.</summary>
+    private readonly Slot _recoveredUpTo;
+    private Instant _resumeAt;
+    private long _appliedBytes;
     private ulong _session;
 
-    public ApplyActor(NodeContext node, SnapshotTaker taker, SnapshotBuilder builder, ChosenFile chosen)
+    public ApplyActor(
+        NodeContext node, SnapshotTaker taker, SnapshotBuilder builder, ChosenFile chosen,
+        Queue<LearnedDecree> deferred)
     {
         _node = node;
         _state = node.State;
@@ -51,6 +69,10 @@ internal sealed class ApplyActor
         _builder = builder;
         _chosen = chosen;
         _isWanted = e => e.Session == _session && _pending.Waits(e.Sequence);
+        _repair = new ValueRepair(node);
+        _deferred = deferred;
+        _recoveredUpTo = _state.AppliedUpTo + (ulong)deferred.Count;
+        _appliedBytes = -deferred.Sum(static decree => (long)decree.Decree.Value.Length); // The core counts from 0.
     }
 
     /// <summary>One turn.</summary>
@@ -75,6 +97,14 @@ internal sealed class ApplyActor
         var next = _service.Turn(now, isIdle: taken == 0);
         var hasMore = _builder.Turn();
         next = Instant.Min(next, _taker.Turn(now, _state));
+        next = Instant.Min(next, _repair.Turn(now));
+        if (_state.Awaited is { } awaited && (now >= _resumeAt || !_state.Filed!.Needs(awaited)))
+        {
+            _resumeAt = now + ResumeEvery;
+            Resume();
+            EndBatch();
+            hasMore = true;
+        }
         if (hasMore || _queues.Batches.Count > 0 || _queues.Direct.Count > 0)
         {
             return now;
@@ -128,7 +158,6 @@ internal sealed class ApplyActor
         {
             _chosen.Write(statement); // Otherwise a killed process could show less after its restart than before.
         }
-        var bytes = 0L;
         var decrees = CollectionsMarshal.AsSpan(batch.Decrees);
         for (var i = 0; i < decrees.Length; i++)
         {
@@ -141,12 +170,18 @@ internal sealed class ApplyActor
             {
                 Install(batch.Install);
             }
-            Apply(decree);
-            bytes += decree.Decree.Value.Length;
+            if (_deferred.Count > 0 || !TryApply(decree))
+            {
+                _deferred.Enqueue(decree);
+            }
         }
         if (_state.AppliedUpTo < batch.Install)
         {
             Install(batch.Install);
+        }
+        else if (batch.Install != Slot.Zero)
+        {
+            _builder.Discard(batch.Install); // The awaited value may have come before the snapshot.
         }
         foreach (var (session, sequence, failure) in batch.Expiries)
         {
@@ -155,10 +190,24 @@ internal sealed class ApplyActor
                 request.Fail(failure);
             }
         }
+        EndBatch();
+    }
+
+    private void Resume()
+    {
+        while (_deferred.TryPeek(out var decree) && TryApply(decree))
+        {
+            _deferred.Dequeue();
+        }
+    }
+
+    private void EndBatch()
+    {
         RunReads();
+        _sessions.StalledAt = _deferred.Count > 0 ? _state.AppliedUpTo.Next.Number : 0;
         _sessions.AnsweredBelow = _pending.AnsweredBelow;
         _sessions.AppliedUpTo = _state.AppliedUpTo.Number;
-        _sessions.AppliedBytes += bytes;
+        _sessions.AppliedBytes = _appliedBytes;
         _service.BatchApplied();
     }
 
@@ -177,19 +226,25 @@ internal sealed class ApplyActor
         _preloaded.Clear();
     }
 
-    private void Apply(in LearnedDecree decree)
+    /// <returns>False if the decree needs a damaged value.</returns>
+    private bool TryApply(in LearnedDecree decree)
     {
         var applied = _state.Apply(decree, _isWanted);
+        if (applied.Kind == AppliedKind.Interrupted)
+        {
+            return false;
+        }
+        _appliedBytes += decree.Decree.Value.Length;
         _taker.Applied(_state, decree.Decree.Value.Length);
         if (DivergenceJudge.IsCompared(decree.Slot) && !_state.IsAhead)
         {
             // If the mailbox is full this comparison is skipped. The next one covers everything before it as well.
             _queues.EffectSums.TryPost(new EffectSumAt(decree.Slot, _state.Machine.EffectSum));
         }
-        if (applied.Kind == AppliedKind.Ran && applied.Outcome is { } outcome &&
+        if (applied.Kind == AppliedKind.Ran &&
             applied.Envelope.Session == _session && _pending.TryTake(applied.Envelope.Sequence, out var request))
         {
-            End(request, outcome);
+            End(request, applied.Outcome);
         }
         else if (applied.Kind == AppliedKind.LeaderCommandRan)
         {
@@ -209,6 +264,7 @@ internal sealed class ApplyActor
             refused.Fail(
                 applied.Kind == AppliedKind.OutcomeForgotten ? Failure.OutcomeForgotten : Failure.LimitExceeded);
         }
+        return true;
     }
 
     /// <summary>Replaces the state with that of a peer's snapshot, which covers all decrees up to the slot.</summary>
@@ -233,6 +289,11 @@ internal sealed class ApplyActor
             // fail. The other commands can still be applied.
             _pending.FailSettled(sequence => _state.Sessions.IsSettled(_session, sequence), Failure.TimedOut);
         }
+        while (_deferred.TryPeek(out var covered) && covered.Slot <= slot)
+        {
+            _appliedBytes += _deferred.Dequeue().Decree.Value.Length;
+        }
+        Resume();
     }
 
     /// <summary>
@@ -299,8 +360,13 @@ internal sealed class ApplyActor
     /// Ends a request whose command was applied. If an exception prevents the answer, only the request fails. The node
     /// continues, because the command has changed the state in the same way on all replicas.
     /// </summary>
-    private void End(CommandRequest request, Outcome outcome)
+    private void End(CommandRequest request, Outcome? outcome)
     {
+        if (outcome is null)
+        {
+            request.Fail(Failure.AnswerFailed); // One of its values is damaged.
+            return;
+        }
         try
         {
             request.Applied(outcome, _state.Machine);
@@ -313,9 +379,18 @@ internal sealed class ApplyActor
 
     private void Run(QueryRequest request)
     {
+        if (_state.AppliedUpTo < _recoveredUpTo)
+        {
+            request.Fail(Failure.ValueDamaged);
+            return;
+        }
         try
         {
             request.Run(_state.Machine);
+        }
+        catch (DamagedValueException)
+        {
+            request.Fail(Failure.ValueDamaged); // The repair reports the damage.
         }
         catch (Exception e) when (e is not InvariantViolatedException)
         {

@@ -5,6 +5,7 @@ using Synod.Engine.Requests;
 using Synod.Engine.Snapshots;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
+using Synod.Storage.Values;
 
 namespace Synod.Engine.Apply;
 
@@ -26,6 +27,9 @@ internal enum AppliedKind
     LeaderCommandRan,
     OutcomeForgotten,
     ClientSessionRefused,
+
+    /// <summary>The command needs <see cref="ReplicatedState.Awaited"/>. Its decree must be applied again.</summary>
+    Interrupted,
 }
 
 /// <summary>
@@ -41,6 +45,14 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
     private Slot _durableUpTo = machine.DurableUpTo;
 
     private readonly List<StateCopy> _copies = [];
+
+    /// <summary>A command that the sessions count as run, although it has had no effect yet.</summary>
+    private (Call Call, byte[] Command, DamagedValue Value)? _interrupted;
+
+    /// <summary>How to run a command, and the client session that keeps its outcome.</summary>
+    private readonly record struct Call(
+        AppliedKind Kind, CommandEnvelope Envelope, bool WantsOutcome, ClientSession? Client = null,
+        ulong Sequence = 0);
 
     /// <summary>The group that the log belongs to.</summary>
     public uint Group => group;
@@ -73,11 +85,14 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
     /// <summary>The state machine, if it moves values into files; otherwise null.</summary>
     internal IFiledStateMachine? Filed => Machine is IFiledStateMachine { WantsFiles: true } filed ? filed : null;
 
+    /// <summary>The damaged value without which the next decree cannot be applied, or null.</summary>
+    internal DamagedValue? Awaited => _interrupted?.Value;
+
     /// <summary>
     /// Whether a snapshot can hold the current state. New snapshots cannot store a <see cref="DecreeTime"/>. That value
     /// becomes null with the first decree of a later format.
     /// </summary>
-    internal bool FitsIntoSnapshot => !IsAhead && DecreeTime is null;
+    internal bool FitsIntoSnapshot => !IsAhead && DecreeTime is null && _interrupted is null;
 
     /// <summary>
     /// The configuration after the last applied slot. Only its members can open a session, or all nodes if it is null.
@@ -145,7 +160,7 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
     internal void Install(StateInstaller snapshot)
     {
         Check.That(snapshot.IsComplete && snapshot.Header!.Slot > AppliedUpTo && snapshot.Header.Group == group);
-        AppliedUpTo = snapshot.Header.Slot;
+        (AppliedUpTo, _interrupted) = (snapshot.Header.Slot, null);
         DecreeTime = snapshot.Header.DecreeTime;
         Sessions = snapshot.Sessions;
         Configuration = snapshot.Header.Changed ?? Configuration;
@@ -165,6 +180,11 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
     internal AppliedDecree Apply(in LearnedDecree learned, Func<CommandEnvelope, bool> isWanted)
     {
         Check.That(learned.Slot == AppliedUpTo.Next);
+        if (_interrupted is { } interrupted)
+        {
+            (AppliedUpTo, _interrupted) = (learned.Slot, null);
+            return Run(interrupted.Call, interrupted.Command);
+        }
         OnApplied?.Invoke(learned);
         AppliedUpTo = learned.Slot;
         var decree = learned.Decree;
@@ -191,19 +211,15 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
         }
         if (envelope.Kind == EnvelopeKind.Leader)
         {
-            Run(learned.Slot, command, wantOutcome: false);
-            return new AppliedDecree(AppliedKind.LeaderCommandRan, envelope, null, 0);
+            return Run(new Call(AppliedKind.LeaderCommandRan, envelope, WantsOutcome: false), command);
         }
         if (Sessions.Judge(envelope) == SessionVerdict.Skip)
         {
             return new AppliedDecree(AppliedKind.Skipped, envelope, null, 0);
         }
-        if (envelope.Kind != EnvelopeKind.Command)
-        {
-            var (kind, outcome) = ApplyForClient(learned.Slot, envelope.Kind, command);
-            return new AppliedDecree(kind, envelope, outcome, 0);
-        }
-        return new AppliedDecree(AppliedKind.Ran, envelope, Run(learned.Slot, command, isWanted(envelope)), 0);
+        return envelope.Kind == EnvelopeKind.Command
+            ? Run(new Call(AppliedKind.Ran, envelope, isWanted(envelope)), command)
+            : ApplyForClient(envelope, command);
     }
 
     /// <summary>
@@ -228,54 +244,66 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
         return decree;
     }
 
-    private (AppliedKind Kind, Outcome? Outcome) ApplyForClient(Slot slot, EnvelopeKind kind, ReadOnlySpan<byte> bytes)
+    private AppliedDecree ApplyForClient(CommandEnvelope envelope, ReadOnlySpan<byte> bytes)
     {
         if (!ClientCommandId.TryRead(bytes, out var id, out var sequence))
         {
-            return (AppliedKind.Nothing, null); // Only a faulty peer sends this.
+            return Result(AppliedKind.Nothing); // Only a faulty peer sends this.
         }
-        if (kind == EnvelopeKind.OpenClientSession)
+        if (envelope.Kind == EnvelopeKind.OpenClientSession)
         {
-            return Sessions.Clients.TryOpen(id, slot)
-                ? (AppliedKind.Ran, new ClientSessionOutcome(id))
-                : (AppliedKind.ClientSessionRefused, null);
+            return Sessions.Clients.TryOpen(id, AppliedUpTo)
+                ? Result(AppliedKind.Ran, new ClientSessionOutcome(id))
+                : Result(AppliedKind.ClientSessionRefused);
         }
-        if (kind == EnvelopeKind.CloseClientSession)
+        if (envelope.Kind == EnvelopeKind.CloseClientSession)
         {
             Sessions.Clients.Close(id);
-            return (AppliedKind.Ran, new ClientSessionOutcome(id));
+            return Result(AppliedKind.Ran, new ClientSessionOutcome(id));
         }
         if (Sessions.Clients.Find(id) is not { } session)
         {
-            return (AppliedKind.OutcomeForgotten, null);
+            return Result(AppliedKind.OutcomeForgotten);
         }
-        session.UsedAt = slot.Number;
+        session.UsedAt = AppliedUpTo.Number;
         if (!session.TryBegin(sequence))
         {
             return session.OutcomeOf(sequence) is { } kept
-                ? (AppliedKind.Ran, new KeptOutcome(kept))
-                : (AppliedKind.OutcomeForgotten, null);
+                ? Result(AppliedKind.Ran, new KeptOutcome(kept))
+                : Result(AppliedKind.OutcomeForgotten);
         }
         // Every replica needs the outcome, because the client may retry through any of them.
-        var outcome = Run(slot, bytes[ClientCommandId.Length..], wantOutcome: true);
-        if (outcome is not null)
-        {
-            session.Keep(sequence, outcome.ToBytes().Span);
-        }
-        return (AppliedKind.Ran, outcome);
+        return Run(
+            new Call(AppliedKind.Ran, envelope, WantsOutcome: true, session, sequence),
+            bytes[ClientCommandId.Length..]);
+
+        AppliedDecree Result(AppliedKind kind, Outcome? outcome = null) => new(kind, envelope, outcome, 0);
     }
 
     /// <summary>
-    /// Runs a command, unless the state machine has stored its effects before a restart. In that case the outcome is
-    /// null.
+    /// Runs the command of <see cref="AppliedUpTo"/>, unless the state machine has stored its effects before a restart.
+    /// In that case the outcome is null.
     /// </summary>
-    private Outcome? Run(Slot slot, ReadOnlySpan<byte> command, bool wantOutcome)
+    private AppliedDecree Run(in Call call, ReadOnlySpan<byte> command)
     {
-        if (slot <= _durableUpTo)
+        Outcome? outcome = null;
+        if (AppliedUpTo > _durableUpTo)
         {
-            return null;
+            Service?.BeforeCommand(command);
+            try
+            {
+                outcome = Machine.Apply(AppliedUpTo, command, call.WantsOutcome);
+            }
+            catch (DamagedValueException damage)
+            {
+                (AppliedUpTo, _interrupted) = (new(AppliedUpTo.Number - 1), (call, command.ToArray(), damage.Value));
+                return new AppliedDecree(AppliedKind.Interrupted, call.Envelope, null, 0);
+            }
         }
-        Service?.BeforeCommand(command);
-        return Machine.Apply(slot, command, wantOutcome);
+        if (outcome is not null)
+        {
+            call.Client?.Keep(call.Sequence, outcome.ToBytes().Span);
+        }
+        return new AppliedDecree(call.Kind, call.Envelope, outcome, 0);
     }
 }

@@ -15,6 +15,7 @@ internal sealed class SessionBoard(NodeOptions options)
     private ulong _nonce;
     private ulong _answeredBelow = 1;
     private ulong _appliedUpTo;
+    private ulong _stalledAt;
     private long _appliedBytes;
     private long _readsEnded;
 
@@ -72,6 +73,13 @@ internal sealed class SessionBoard(NodeOptions options)
     {
         get => Volatile.Read(ref _appliedUpTo);
         set => Volatile.Write(ref _appliedUpTo, value);
+    }
+
+    /// <summary>The slot whose command waits for a damaged value, or 0.</summary>
+    public ulong StalledAt
+    {
+        get => Volatile.Read(ref _stalledAt);
+        set => Volatile.Write(ref _stalledAt, value);
     }
 
     /// <summary>The number of linearizable reads that have ended at the apply actor.</summary>

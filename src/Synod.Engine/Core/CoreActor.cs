@@ -9,6 +9,7 @@ using Synod.Engine.Log;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.Engine.Snapshots;
+using Synod.Engine.Values;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
 
@@ -39,6 +40,7 @@ internal sealed class CoreActor
     private readonly LeaderQueryExchange _leaderQueries;
     private readonly ReadBatcher _reads;
     private readonly SnapshotExchange _snapshots;
+    private readonly ValueExchange _values;
     private readonly LoadGauge _load = new();
     private readonly TimeSpan _formingPatience;
     private DivergenceExchange _divergence;
@@ -62,6 +64,7 @@ internal sealed class CoreActor
         _peers = node.Peers;
         _membership = membership;
         _snapshots = snapshots;
+        _values = new ValueExchange(node, host, snapshots);
         _disks = new DiskSpaceExchange(_options, _peers);
         UseConfiguration();
         _commands = new CommandSender(
@@ -172,6 +175,7 @@ internal sealed class CoreActor
             return Instant.Never;
         }
         _commands.IsHeld = IsApplyBehind;
+        _values.Turn(now);
         var more = TakePeerEvents(now);
         _membership.Turn(now, mayWaitForDisk);
         _divergence.Turn();
@@ -221,8 +225,10 @@ internal sealed class CoreActor
 
     private Instant TurnReplica(Instant now)
     {
-        _host.IsElectable = now - _host.OldestUnsynced < _options.StalledSync || _host.OldestUnsynced > now;
-        var snapshotsNext = _snapshots.Turn(now, _batch, HasRoom);
+        _host.IsElectable = !_values.IsStalledLong
+            && (now - _host.OldestUnsynced < _options.StalledSync || _host.OldestUnsynced > now);
+        _values.TransferLeadership(now);
+        var snapshotsNext = _snapshots.Turn(now, _batch, HasRoom || _values.IsStalled);
         _host.CatchUpPaused = _queues.Batches.Count > _queues.Batches.Limit / 2 || _snapshots.IsReceiving;
         _commands.Turn(now, _batch);
         while (_queues.LeadershipTransfers.TryTake(out var to))
@@ -275,7 +281,8 @@ internal sealed class CoreActor
         for (var i = 0; i < PeerEventsPerTurn; i++)
         {
             // With a stalled disk or a busy state machine, only data of peers waits. Heartbeats must still be answered.
-            var hasRoom = HasRoom;
+            // A state machine that waits for a value needs the bulk lane to go on.
+            var hasRoom = HasRoom || _values.IsStalled;
             if (!_peers.TryTakeEvent(out var e, hasRoom ? PeerLane.Bulk : PeerLane.Control))
             {
                 return !hasRoom;
@@ -298,6 +305,7 @@ internal sealed class CoreActor
                 if (e.Lane == PeerLane.Control)
                 {
                     _disks.LinkUp(e.From);
+                    _values.LinkChanged(e);
                     _node.Observer.Link(e.From, true, null);
                 }
                 break;
@@ -306,6 +314,7 @@ internal sealed class CoreActor
                 {
                     _host.LinkDown(now, e.From);
                     _membership.LinkDown(e.From);
+                    _values.LinkChanged(e);
                     _node.Observer.Link(e.From, false, e.Reason);
                 }
                 else if (e.Lane == PeerLane.Bulk)
@@ -343,6 +352,11 @@ internal sealed class CoreActor
             case PacketKind.LeaderQuery:
                 RefuseUnlessSound(_leaderQueries.Take(now, e.From, e.Frame), e.From, "leader queries");
                 break;
+            case PacketKind.Value:
+                RefuseUnlessSound(_values.Take(e.From, e.Frame), e.From, "values");
+                break;
+            case PacketKind.Log when _values.IsStalled && e.Lane != PeerLane.Control && !HasRoom:
+                break; // The peer repeats it.
             case PacketKind.Log:
                 _host.TakePacket(now, e.From, e.Frame);
                 break;

@@ -49,4 +49,10 @@ public enum Failure
     /// did not run the command, but an earlier attempt may have.
     /// </summary>
     OutcomeForgotten,
+
+    /// <summary>
+    /// Not done: the read needs a value that is damaged on this node's disk. The node fetches it from a peer, so a
+    /// retry can succeed.
+    /// </summary>
+    ValueDamaged,
 }

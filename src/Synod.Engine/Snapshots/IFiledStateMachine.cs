@@ -10,7 +10,8 @@ internal readonly record struct OmittedValue(int Position, ValuePlace Place);
 
 /// <summary>
 /// A state machine that moves values into <see cref="ValueFiles"/>. The snapshots on its own disk name these values.
-/// Peers and backups get the values themselves, so they need not know of the files.
+/// Peers and backups get the values themselves, so they need not know of the files. A command may throw a
+/// <see cref="DamagedValueException"/> before it has any effect. The engine applies it again later.
 /// </summary>
 internal interface IFiledStateMachine : IStateMachine
 {
@@ -40,6 +41,16 @@ internal interface IFiledStateMachine : IStateMachine
 
     /// <summary>Like <see cref="IStateMachine.OpenSnapshot"/>, for the node's own disk.</summary>
     IFiledCursor OpenLocalSnapshot();
+
+    /// <summary>Returns a value for a peer; empty if the state does not have it.</summary>
+    /// <exception cref="StateStorageException">Its file cannot be read.</exception>
+    ReadOnlySpan<byte> Find(ValueName name);
+
+    /// <summary>Whether the state still has the value at its damaged place.</summary>
+    bool Needs(DamagedValue value);
+
+    /// <summary>Takes the verified bytes of a damaged value, if the state still needs them.</summary>
+    void Restore(DamagedValue value, byte[] bytes);
 }
 
 /// <summary>A state, or its builder, that keeps files from being deleted.</summary>

@@ -47,14 +47,20 @@ internal sealed class SnapshotBuilder(NodeOptions options, SnapshotBoard board, 
         _installer = null;
     }
 
+    /// <summary>Gives up the state of this slot, if there is one.</summary>
+    public void Discard(Slot slot)
+    {
+        if (slot == _slot)
+        {
+            Discard();
+        }
+    }
+
     private void Take(in SnapshotPiece piece)
     {
         if (piece.Step == SnapshotStep.Drop)
         {
-            if (piece.Slot == _slot)
-            {
-                Discard();
-            }
+            Discard(piece.Slot);
             // It replaces a report for which the core no longer waits.
             _unposted = new BuildReport(piece.Slot, null, IsDropped: true);
             return;

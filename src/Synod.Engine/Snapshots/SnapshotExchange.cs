@@ -41,6 +41,12 @@ internal sealed class SnapshotExchange
     /// <summary>A snapshot is being received, so the replica need not ask for decrees that are in it.</summary>
     public bool IsReceiving => _target.IsActive;
 
+    /// <summary>
+    /// A snapshot is of use if it is of a later slot. A command that waits for a damaged value counts as missing,
+    /// because the peers may have compacted that value.
+    /// </summary>
+    private Slot UsableUpTo => _sessions.StalledAt is > 0 and var stalled ? new Slot(stalled - 1) : _host.ChosenUpTo;
+
     /// <summary>Takes a packet about snapshots.</summary>
     /// <returns>False if it is malformed.</returns>
     public bool Take(Instant now, NodeId from, ReadOnlyMemory<byte> frame)
@@ -53,7 +59,7 @@ internal sealed class SnapshotExchange
         {
             case SnapshotMessageKind.Offer:
                 // Until the last snapshot is installed, the apply actor needs the state that it has built.
-                if (packet.Slot > _host.ChosenUpTo && _sessions.AppliedUpTo >= _installed.Number)
+                if (packet.Slot > UsableUpTo && _sessions.AppliedUpTo >= _installed.Number)
                 {
                     _target.Offered(now, from, packet);
                 }
@@ -91,8 +97,9 @@ internal sealed class SnapshotExchange
         {
             _target.Built(now, report);
         }
-        _target.Turn(now, _host.ChosenUpTo, isHeard);
-        if (_target.Ready is var slot && slot != Slot.Zero && _host.InstallSnapshot(now, slot, _target.Configuration))
+        _target.Turn(now, UsableUpTo, isHeard);
+        if (_target.Ready is var slot && slot != Slot.Zero
+            && (slot <= _host.ChosenUpTo || _host.InstallSnapshot(now, slot, _target.Configuration)))
         {
             _installed = slot;
             batch.Install = slot;
@@ -112,6 +119,19 @@ internal sealed class SnapshotExchange
             _source.Offer(peer);
         }
         _host.SnapshotsWanted.Clear();
+    }
+
+    /// <summary>Offers a snapshot that includes an applied slot, or has one taken for the next request.</summary>
+    public void OfferCovering(NodeId peer, Slot slot)
+    {
+        if (_source.Newest.Slot >= slot)
+        {
+            _source.Offer(peer);
+        }
+        else
+        {
+            _board.IsOwnWanted = true;
+        }
     }
 
     private void Take(Instant now, in SnapshotEvent e)

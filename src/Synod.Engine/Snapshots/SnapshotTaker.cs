@@ -126,7 +126,10 @@ internal sealed class SnapshotTaker(
         {
             if (_unposted.Slot == Slot.Zero)
             {
-                var bytes = _cursor.Next(options.Snapshots.SliceBytes);
+                if (NextSlice(_cursor) is not { } bytes)
+                {
+                    return Instant.Never;
+                }
                 Try(bytes);
                 _unposted = new SnapshotPiece(
                     SnapshotOrigin.Own, _cursor.Slot, _offset, bytes,
@@ -146,6 +149,22 @@ internal sealed class SnapshotTaker(
             _cursor = _cursor.IsAtEnd ? null : _cursor;
         }
         return _cursor is not null ? now : Instant.Never;
+    }
+
+    /// <returns>Null if the snapshot has failed, because it must contain a value that is damaged.</returns>
+    private byte[]? NextSlice(StateCursor cursor)
+    {
+        try
+        {
+            return cursor.Next(options.Snapshots.SliceBytes);
+        }
+        catch (DamagedValueException)
+        {
+            files.TryPost(new SnapshotPiece(SnapshotOrigin.Own, cursor.Slot, 0, default, SnapshotStep.Drop));
+            End(isDurable: false);
+            board.IsOwnWanted |= board.Members.HasValueFormat; // The next one only names that value.
+            return null;
+        }
     }
 
     /// <summary>Whether a snapshot would shorten the next start, or let files be deleted.</summary>

@@ -2,6 +2,7 @@ using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Versions;
+using Synod.Storage.Values;
 
 namespace Synod.KeyValue.Apply;
 
@@ -33,6 +34,10 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
         var key = (put.KeepValue || put.KeepLease) && space.FindNow(put.Key) == 0
             ? StoreError.KeyNotFound
             : StoreError.None;
+        if (put.KeepValue && space.FindNow(put.Key) is var present and not 0 && space.Versions[present].IsInFile)
+        {
+            space.Values.MoveToMemory(present); // Otherwise damage could interrupt a transaction halfway.
+        }
         var first = inTxn ? key : lease;
         return first != StoreError.None ? first : inTxn ? lease : key;
     }
@@ -105,7 +110,16 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
             return null;
         }
         var found = new KeyValueList(meter);
-        var result = ranges.Read(in query, ref found);
+        RangeResult result;
+        try
+        {
+            result = ranges.Read(in query, ref found);
+        }
+        catch (DamagedValueException damage)
+        {
+            meter.Refuse(damage);
+            return null;
+        }
         return result.Error != StoreError.None
             ? new ErrorOutcome(result.Revision, result.Error)
             : new RangeOutcome(result.Revision, found.All, result.Count, result.More)
@@ -150,6 +164,11 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
         catch (OutOfMemoryException)
         {
             meter.Refuse();
+            return null;
+        }
+        catch (DamagedValueException damage)
+        {
+            meter.Refuse(damage);
             return null;
         }
     }

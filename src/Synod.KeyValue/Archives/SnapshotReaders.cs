@@ -2,6 +2,7 @@ using Synod.Engine;
 using Synod.Engine.Requests;
 using Synod.KeyValue.Requests;
 using Synod.Paxos;
+using Synod.Storage.Values;
 
 namespace Synod.KeyValue.Archives;
 
@@ -56,12 +57,7 @@ internal sealed class SnapshotReaders(NodeOptions options, IServiceHost host)
             else if (reader.Stream.HasRoom)
             {
                 reader.LastRoom = now;
-                var bytes = reader.Cursor.Next(options.Snapshots.SliceBytes);
-                if (bytes.Length > 0)
-                {
-                    reader.Stream.Take(bytes, reader.Cursor.Remaining);
-                }
-                if (reader.Cursor.IsAtEnd)
+                if (!TryGiveSlice(reader) || reader.Cursor.IsAtEnd)
                 {
                     End(i);
                 }
@@ -89,6 +85,24 @@ internal sealed class SnapshotReaders(NodeOptions options, IServiceHost host)
             reader.Stream.Fail(failure);
         }
         _readers.Clear();
+    }
+
+    private bool TryGiveSlice(Reader reader)
+    {
+        try
+        {
+            var bytes = reader.Cursor.Next(options.Snapshots.SliceBytes);
+            if (bytes.Length > 0)
+            {
+                reader.Stream.Take(bytes, reader.Cursor.Remaining);
+            }
+            return true;
+        }
+        catch (DamagedValueException)
+        {
+            reader.Stream.Fail(Failure.ValueDamaged);
+            return false;
+        }
     }
 
     private void End(int at)

@@ -1,4 +1,5 @@
 using Synod.KeyValue.Versions;
+using Synod.Storage.Values;
 
 namespace Synod.KeyValue.Outcomes;
 
@@ -30,6 +31,9 @@ internal sealed class OutcomeMeter
     /// <summary>Whether all versions so far are named.</summary>
     public bool HasNamedAll { get; private set; }
 
+    /// <summary>Why the outcome lacks a value, or null.</summary>
+    public DamagedValueException? Damage { get; private set; }
+
     /// <summary>The size of the copy of a key.</summary>
     public static long SizeOf(int keyBytes, int valueBytes) => KeyOverheadBytes + keyBytes + valueBytes;
 
@@ -38,6 +42,7 @@ internal sealed class OutcomeMeter
     {
         _taken = 0;
         IsExceeded = false;
+        Damage = null;
         _named = 0;
         _ofOperation.Clear(); // A read that could not open a file has left its versions.
         HasNamedAll = true;
@@ -47,6 +52,9 @@ internal sealed class OutcomeMeter
     /// Treats the outcome as too large, because a copy failed for lack of memory. The command itself continues.
     /// </summary>
     public void Refuse() => IsExceeded = true;
+
+    /// <summary>Gives up the outcome, because one of its values is damaged. The command itself continues.</summary>
+    public void Refuse(DamagedValueException damage) => (Damage, IsExceeded, HasNamedAll) = (damage, true, false);
 
     /// <summary>Counts bytes. Returns whether they may be copied.</summary>
     public bool TryTake(long bytes)

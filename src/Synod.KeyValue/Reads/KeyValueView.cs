@@ -27,7 +27,7 @@ public readonly ref struct KeyValueView
 
     /// <summary>The value. It is empty in a read of keys only. A long value may be read from the disk.</summary>
     /// <exception cref="StateStorageException">Its file cannot be read.</exception>
-    public ReadOnlySpan<byte> Value => _files is null ? _value : _files.Read(ValueTable.PlaceIn(_value));
+    public ReadOnlySpan<byte> Value => _files is null ? _value : _files.Read(ValueTable.PlaceIn(_value), Key, ModRevision);
 
     /// <summary>The length of <see cref="Value"/>. It needs no disk.</summary>
     public int ValueLength => _files is null ? _value.Length : ValueTable.PlaceIn(_value).Length;
@@ -52,16 +52,16 @@ public readonly ref struct KeyValueView
         {
             _value.Slice(offset, into.Length).CopyTo(into);
         }
-        else
+        else if (!_files.TryReadPart(ValueTable.PlaceIn(_value), offset, into))
         {
-            _files.ReadPart(ValueTable.PlaceIn(_value), offset, into);
+            Value.Slice(offset, into.Length).CopyTo(into); // It reports the damage, if that lasts.
         }
 
         sum = Crc32C.Of(into, offset == 0 ? 0 : sum);
         if (offset + into.Length == ValueLength
             && sum != (_files is null ? Crc32C.Of(_value) : ValueTable.PlaceIn(_value).Checksum))
         {
-            _ = Value; // It stops the node if the damage lasts.
+            _ = Value; // It reports the damage, if that lasts.
             throw new StateStorageException("a part of a value was read with wrong bytes", isTemporary: true);
         }
     }

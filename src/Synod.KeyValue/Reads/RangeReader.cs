@@ -1,4 +1,5 @@
 using Synod.KeyValue.Versions;
+using Synod.Storage.Values;
 
 namespace Synod.KeyValue.Reads;
 
@@ -104,7 +105,7 @@ internal sealed class RangeReader(KeySpace space)
         }
         if (query.IsSorted)
         {
-            _gathered.All.Sort(new VersionOrder(space, query.SortTarget, query.SortOrder == SortOrder.Descending));
+            Sort(new VersionOrder(space, query.SortTarget, query.SortOrder == SortOrder.Descending));
         }
         var more = query.Limit > 0 && _gathered.Count > query.Limit;
         var emitted = more ? (int)query.Limit : _gathered.Count;
@@ -114,6 +115,18 @@ internal sealed class RangeReader(KeySpace space)
         }
         _gathered.Clear();
         return new RangeResult(StoreError.None, now, count, more);
+    }
+
+    private void Sort(VersionOrder order)
+    {
+        try
+        {
+            _gathered.All.Sort(order);
+        }
+        catch (InvalidOperationException e) when (e.InnerException is DamagedValueException damage)
+        {
+            throw damage; // The sort wraps the exceptions of its comparer.
+        }
     }
 
     private void Emit<TSink>(in RangeQuery query, uint number, ref TSink sink)

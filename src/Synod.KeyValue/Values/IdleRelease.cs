@@ -10,7 +10,7 @@ namespace Synod.KeyValue.Values;
 
 /// <summary>
 /// Lets an idle node delete compacted values. That takes two snapshots with different slots, so it submits empty
-/// transactions. Otherwise a full disk, which refuses writes, would stay full.
+/// transactions. Otherwise a full disk, which refuses writes, would stay full, and a damaged file would stay in use.
 /// </summary>
 internal sealed class IdleRelease(Action<WriteRequest> submit)
 {
@@ -21,7 +21,7 @@ internal sealed class IdleRelease(Action<WriteRequest> submit)
 
     private Slot _applied;
     private Instant _submitAt = Instant.Never;
-    private long _compacted;
+    private (long Compacted, bool HasSuspect) _cause;
     private int _commands;
 
     public void Turn(Instant now, Slot applied, OrderedStore store)
@@ -32,10 +32,10 @@ internal sealed class IdleRelease(Action<WriteRequest> submit)
             return;
         }
 
-        _commands = store.CompactedRevision == _compacted ? _commands : 0;
-        _compacted = store.CompactedRevision;
+        var cause = (store.CompactedRevision, files.RetainsSuspect);
+        (_commands, _cause) = (cause == _cause ? _commands : 0, cause);
         if (now >= _submitAt && _commands < CommandsMax
-            && files.RetainedBytes >= ((IFiledStateMachine)store).SnapshotAfterBytes)
+            && (files.RetainsSuspect || files.RetainedBytes >= ((IFiledStateMachine)store).SnapshotAfterBytes))
         {
             (_submitAt, _commands) = (now + IdleAfter, _commands + 1);
             var bytes = new ArrayBufferWriter<byte>();

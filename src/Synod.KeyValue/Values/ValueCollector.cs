@@ -1,5 +1,6 @@
 using Synod.KeyValue.Versions;
 using Synod.Paxos;
+using Synod.Storage.Values;
 
 namespace Synod.KeyValue.Values;
 
@@ -17,6 +18,9 @@ internal sealed class ValueCollector(ValueTable values, VersionTable versions, V
     private const int WorthwhileDivisor = 16;
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+
+    /// <summary>A value that no peer has would cause one pass after the other.</summary>
+    private static readonly TimeSpan LookAfterDamage = TimeSpan.FromSeconds(10);
 
     private Instant _lookAt;
 
@@ -45,7 +49,14 @@ internal sealed class ValueCollector(ValueTable values, VersionTable versions, V
             if (record.IsInFile && values.UseOf(in record).IsCollected)
             {
                 bytes += values.LengthOf(in record);
-                values.MoveToMemory(_next);
+                try
+                {
+                    values.MoveToMemory(_next);
+                }
+                catch (DamagedValueException)
+                {
+                    _lookAt = now + LookAfterDamage; // The files have noted the value, and a peer sends it.
+                }
             }
 
             _next = _next + 1 < versions.End ? _next + 1 : 0;

@@ -61,7 +61,7 @@ internal sealed class ValueTable(ByteSlabs bytes, VersionTable versions)
     /// <exception cref="Contracts.StateStorageException">Its file cannot be read.</exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlySpan<byte> Of(in VersionRecord record) =>
-        record.IsInFile ? Files!.Read(PlaceOf(in record)) : bytes[record.Value];
+        record.IsInFile ? Read(in record) : bytes[record.Value];
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int LengthOf(in VersionRecord record) => record.IsInFile ? PlaceOf(in record).Length : record.Value.Length;
@@ -103,9 +103,11 @@ internal sealed class ValueTable(ByteSlabs bytes, VersionTable versions)
     }
 
     /// <summary>Reads a value back, so that it is written to a new file.</summary>
-    public void MoveToMemory(uint number)
+    public void MoveToMemory(uint number) => MoveToMemory(number, Read(in versions[number]));
+
+    /// <summary>Replaces a value in a file by the same bytes in memory.</summary>
+    public void MoveToMemory(uint number, byte[] value)
     {
-        var value = Files!.Read(PlaceOf(in versions[number]));
         Free(number);
         Add(number, ref versions[number], value);
     }
@@ -159,6 +161,9 @@ internal sealed class ValueTable(ByteSlabs bytes, VersionTable versions)
         _uses.Clear();
         _writer?.EndFile();
     }
+
+    private byte[] Read(in VersionRecord record) =>
+        Files!.Read(PlaceOf(in record), bytes[record.Key], record.ModRevision);
 
     private void Leave(in ValuePlace place)
     {

@@ -58,11 +58,15 @@ public sealed partial class WatchHub
             Cut(watcher, WatchEnding.Compacted, store.CompactedRevision);
             return 1;
         }
-        var sink = new History(watcher, _given);
+        var sink = new History(this, watcher, _given);
         if (!store.TryReadEvents(ref position, ref sink, eventsMax))
         {
             Cut(watcher, WatchEnding.Compacted, store.CompactedRevision);
             return 1;
+        }
+        if (watcher.State == WatcherState.Gone)
+        {
+            return sink.Seen;
         }
         EventsGiven += sink.Taken;
         var isAll = position.Number >= _position.Number && !sink.IsFull;
@@ -96,7 +100,7 @@ public sealed partial class WatchHub
         }
     }
 
-    private struct History(Watcher watcher, long upTo) : IEventSink
+    private struct History(WatchHub hub, Watcher watcher, long upTo) : IEventSink
     {
         private long _revision;
 
@@ -135,8 +139,7 @@ public sealed partial class WatchHub
             if (watcher.Range.Contains(e.KeyValue.Key))
             {
                 Taken++;
-                watcher.Take(e);
-                if (watcher.HasDroppedRevision)
+                if (!hub.TryGive(watcher, e) || watcher.HasDroppedRevision)
                 {
                     IsFull = true;
                     Next = revision;

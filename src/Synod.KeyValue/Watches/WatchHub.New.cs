@@ -68,9 +68,9 @@ public sealed partial class WatchHub
         _upToDate.Find(e.KeyValue.Key, _found);
         foreach (var watcher in _found)
         {
-            if (watcher.Next > revision)
+            if (watcher.Next > revision || watcher.State == WatcherState.Gone)
             {
-                continue; // The watcher starts at a later revision.
+                continue; // The watcher starts at a later revision, or this event has ended its stream.
             }
             // A revision is never split, so the room is checked once per revision.
             if (watcher.RoomFor != revision)
@@ -88,8 +88,7 @@ public sealed partial class WatchHub
                 _run.Add(watcher);
             }
             EventsGiven++;
-            watcher.Take(e);
-            if (watcher.HasDroppedRevision)
+            if (TryGive(watcher, e) && watcher.HasDroppedRevision)
             {
                 Pause(watcher, revision);
             }

@@ -1,5 +1,6 @@
 using Synod.KeyValue.Reads;
 using Synod.Paxos;
+using Synod.Storage.Values;
 
 namespace Synod.KeyValue.Watches;
 
@@ -132,6 +133,10 @@ public sealed partial class WatchHub
     /// </summary>
     public void AskProgress(WatchStream stream, OrderedStore store)
     {
+        if (stream.IsCut)
+        {
+            return;
+        }
         if (stream.ProgressAskedAt == 0)
         {
             _progressAsked.Add(stream);
@@ -184,6 +189,28 @@ public sealed partial class WatchHub
     {
         Remove(watcher);
         watcher.End(ending, compactedRevision);
+    }
+
+    /// <summary>Gives an event to a watcher. If its value is damaged, all watchers of the stream end.</summary>
+    private bool TryGive(Watcher watcher, in EventView e)
+    {
+        try
+        {
+            watcher.Take(e);
+            return true;
+        }
+        catch (DamagedValueException)
+        {
+            var stream = watcher.Stream;
+            while (stream.Watchers is [.., var last])
+            {
+                last.IsInRun = false;
+                Cut(last, WatchEnding.Stopped, 0);
+            }
+            Remove(stream);
+            stream.IsCut = true;
+            return false;
+        }
     }
 
     /// <summary>Ends all watchers, because the node stops.</summary>

@@ -19,6 +19,9 @@ public abstract class WatchStream
     /// <summary>The revision of an open request for a progress report; 0 for none.</summary>
     internal long ProgressAskedAt { get; set; }
 
+    /// <summary>Whether a damaged value has ended the stream. A progress report would skip its event.</summary>
+    internal bool IsCut { get; set; }
+
     /// <summary>The watchers of the stream, in no particular order.</summary>
     internal IReadOnlyList<Watcher> Watchers => _watchers;
 

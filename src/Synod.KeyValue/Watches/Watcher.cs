@@ -16,7 +16,10 @@ public enum WatchEnding
     /// <summary>The node has its maximum number of watchers.</summary>
     TooMany,
 
-    /// <summary>The node stops.</summary>
+    /// <summary>
+    /// The node stops, or a value of the watcher's stream is damaged. Events that were not sent must be dropped,
+    /// because their revision can be incomplete. The client continues on a new stream.
+    /// </summary>
     Stopped,
 
     /// <summary>The client may not read the keys.</summary>

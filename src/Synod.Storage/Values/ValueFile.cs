@@ -32,7 +32,7 @@ internal sealed class ValueFile(uint number)
     /// <summary>Whether a part of the file may be damaged, so that its values must move to another one.</summary>
     public bool IsSuspect { get; set; }
 
-    /// <summary>Whether an empty file beside this one records that a value could not be read.</summary>
+    /// <summary>Whether an empty file beside this one makes a start verify its values.</summary>
     public bool IsMarked { get; set; }
 
     public static string NameOf(uint number) => NumberedName.Of(Prefix, number);

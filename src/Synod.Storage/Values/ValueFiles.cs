@@ -13,6 +13,9 @@ internal sealed class ValueFiles
     /// <summary>A new file waits behind deletions, and each of them syncs the directory.</summary>
     private const int DeletionsMax = 4;
 
+    /// <summary>Further damaged values replace older ones, which a later read finds again.</summary>
+    private const int DamagedMax = 4096;
+
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(1);
 
@@ -61,8 +64,8 @@ internal sealed class ValueFiles
     /// <summary>Why the last file could not be written, or null.</summary>
     public string? WriteError { get; private set; }
 
-    /// <summary>Why the node must stop, or null.</summary>
-    public string? Damage { get; private set; }
+    /// <summary>The values that reads have found damaged, the newest first. Their repair removes them.</summary>
+    public List<DamagedValue> Damaged { get; } = [];
 
     /// <summary>The bytes of the files that only snapshots need, as of the last second.</summary>
     public long RetainedBytes { get; private set; }
@@ -79,7 +82,7 @@ internal sealed class ValueFiles
         return _files.TryGetValue(number, out var file) ? file : _files[number] = new ValueFile(number);
     }
 
-    /// <summary>Checks a value that a snapshot names. It is read only if its file is suspect.</summary>
+    /// <summary>Checks a value that a snapshot names. It is read only if its file is marked.</summary>
     /// <returns>The damage, or null.</returns>
     public string? Examine(in ValuePlace place, out ValueFile? file)
     {
@@ -89,13 +92,16 @@ internal sealed class ValueFiles
             return $"{ValueFile.NameOf(place.File)} is unknown, or too short for its values";
         }
 
-        return file.IsSuspect ? _reader.Read(place, new byte[place.Length])
+        return file.IsMarked ? _reader.Read(place, new byte[place.Length])
             : file.Users == 0 ? _reader.Examine(file) : null;
     }
 
     /// <summary>Returns a verified value. Its bytes never change.</summary>
+    /// <param name="place">Where the value is.</param>
+    /// <param name="key">Its key, by which peers find it if it is damaged.</param>
+    /// <param name="revision">The revision of its put.</param>
     /// <exception cref="StateStorageException">The value is damaged, or no descriptor is free.</exception>
-    public byte[] Read(in ValuePlace place)
+    public byte[] Read(in ValuePlace place, scoped ReadOnlySpan<byte> key, long revision)
     {
         if (Cache.Find(place) is { } cached)
         {
@@ -105,7 +111,7 @@ internal sealed class ValueFiles
         var value = GC.AllocateUninitializedArray<byte>(place.Length);
         if (_reader.Read(place, value) is { } damage)
         {
-            throw Damaged(place, damage);
+            throw new DamagedValueException(NoteDamage(place, key, revision, damage));
         }
 
         Cache.Add(place, value);
@@ -113,17 +119,37 @@ internal sealed class ValueFiles
     }
 
     /// <summary>Reads a part of a value. The caller must verify all parts together.</summary>
-    /// <exception cref="StateStorageException">The file cannot be read.</exception>
-    public void ReadPart(in ValuePlace place, int offset, Span<byte> into)
+    /// <returns>False if the file cannot be read.</returns>
+    public bool TryReadPart(in ValuePlace place, int offset, Span<byte> into)
     {
         if (Cache.Find(place) is { } cached)
         {
             cached.AsSpan(offset, into.Length).CopyTo(into);
+            return true;
         }
-        else if (_reader.Read(place.File, place.Offset + offset, into) is { } damage)
+
+        return _reader.Read(place.File, place.Offset + offset, into) is null;
+    }
+
+    /// <summary>
+    /// Marks the files of the damaged values, because no peer can send them. A start reads no values, so without a
+    /// mark it would accept such a file again.
+    /// </summary>
+    /// <returns>The fault of the node.</returns>
+    public StateStorageException GiveUp()
+    {
+        foreach (var value in Damaged)
         {
-            throw Damaged(place, damage);
+            if (_files.TryGetValue(value.Place.File, out var file) && !file.IsMarked)
+            {
+                file.IsMarked = true;
+                Submit(DiskOperation.ReplaceWhole, ValueFile.MarkOf(file.Number), default);
+            }
         }
+
+        return new StateStorageException(
+            $"A stored value is damaged: {Damaged[0].Damage}. The cluster has no other member. Start the node again: "
+            + "it restores a recent value from its journal. An older one needs a backup.", isTemporary: false);
     }
 
     /// <summary>Reports a file in which another reader has found damage. Any thread may call it.</summary>
@@ -204,14 +230,8 @@ internal sealed class ValueFiles
 
     /// <summary>Does the regular work.</summary>
     /// <returns>When the next turn is due.</returns>
-    /// <exception cref="StateStorageException">A read has found a damaged value.</exception>
     public Instant Turn(Instant now)
     {
-        if (Damage is not null)
-        {
-            throw new StateStorageException(Damage, isTemporary: false);
-        }
-
         if (_files.Count == 0 && _requests == 0)
         {
             return Instant.Never;
@@ -271,22 +291,20 @@ internal sealed class ValueFiles
         (_writing, WriteError) = (null, error);
     }
 
-    private StateStorageException Damaged(in ValuePlace place, string damage)
+    private DamagedValue NoteDamage(ValuePlace place, ReadOnlySpan<byte> key, long revision, string damage)
     {
-        Mark(_files[place.File]);
-        Damage ??= $"A stored value is damaged: {damage}. Start the node again: it restores the value from its "
-            + "journal, or the other members refill it.";
-        return new StateStorageException(Damage, isTemporary: false);
-    }
-
-    /// <summary>A start reads no values. Without the mark it would accept the damaged file again.</summary>
-    private void Mark(ValueFile file)
-    {
-        if (!file.IsMarked)
+        _files[place.File].IsSuspect = true;
+        if (Damaged.Find(known => known.Place == place) is not { } value)
         {
-            file.IsSuspect = file.IsMarked = true;
-            Submit(DiskOperation.ReplaceWhole, ValueFile.MarkOf(file.Number), default);
+            value = new(new ValueName(key.ToArray(), revision, place.Length, place.Checksum), place, damage);
+            Damaged.Insert(0, value);
+            if (Damaged.Count > DamagedMax)
+            {
+                Damaged.RemoveAt(DamagedMax);
+            }
         }
+
+        return value;
     }
 
     private ulong Submit(DiskOperation operation, string name, ReadOnlyMemory<byte> bytes)

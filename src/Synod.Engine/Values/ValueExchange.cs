@@ -1,0 +1,97 @@
+using Synod.Contracts;
+using Synod.Contracts.Messages;
+using Synod.Engine.Log;
+using Synod.Engine.Snapshots;
+using Synod.Paxos;
+
+namespace Synod.Engine.Values;
+
+/// <summary>
+/// The core actor's part in <see cref="ValueRepair"/>. It carries the packets, and gives up the leadership if the
+/// apply actor waits long for a value.
+/// </summary>
+internal sealed class ValueExchange(NodeContext node, LogHost host, SnapshotExchange snapshots)
+{
+    private readonly ByteWriter _packet = new(64);
+
+    /// <summary>The connected peers that know the packet. An older one would close its links.</summary>
+    private readonly List<NodeId> _able = [];
+    private Instant _transferAt = Instant.Never;
+    private ulong _stalledAt;
+    private int _nextLeader;
+
+    /// <summary>Whether a command waits for a value, as of this turn.</summary>
+    public bool IsStalled => _stalledAt != 0;
+
+    /// <summary>Whether the stall has lasted an election timeout. A leader could not renew leases.</summary>
+    public bool IsStalledLong { get; private set; }
+
+    /// <summary>Takes a LinkUp or a LinkDown of the control lane.</summary>
+    public void LinkChanged(in PeerEvent e)
+    {
+        _able.Remove(e.From);
+        if (e.Kind == PeerEventKind.LinkUp && e.FeatureLevel >= LinkLevel.Values)
+        {
+            _able.Add(e.From);
+        }
+    }
+
+    /// <returns>False if the packet is malformed.</returns>
+    public bool Take(NodeId from, ReadOnlyMemory<byte> frame)
+    {
+        var isSound = ValuePacket.TryRead(frame, node.Options.ClusterId, out var packet);
+        if (isSound)
+        {
+            node.Queues.ValuesIn.TryPost(new ValueMessage(from, packet)); // Without room, the request is repeated.
+        }
+
+        return isSound;
+    }
+
+    public void Turn(Instant now)
+    {
+        var stalledAt = node.Sessions.StalledAt;
+        if (stalledAt != _stalledAt)
+        {
+            (_stalledAt, IsStalledLong) = (stalledAt, false);
+            _transferAt = IsStalled ? now + node.Options.Replica.ElectionTimeout : Instant.Never;
+        }
+
+        while (node.Queues.ValuesOut.TryTake(out var message))
+        {
+            Send(message);
+        }
+
+        IsStalledLong |= now >= _transferAt;
+    }
+
+    /// <summary>Asks one voter after the other to lead, until one does.</summary>
+    public void TransferLeadership(Instant now)
+    {
+        if (now >= _transferAt && host.IsLeading)
+        {
+            _transferAt = now + node.Options.Replica.ElectionTimeout;
+            _nextLeader = (_nextLeader + 1) % host.Configuration.Voters.Count;
+            host.TransferLeadership(now, host.Configuration.Voters[_nextLeader]);
+        }
+    }
+
+    private void Send(in ValueMessage message)
+    {
+        if (message.NeedsSnapshot)
+        {
+            snapshots.OfferCovering(message.Peer, message.Packet.StalledAt);
+            return;
+        }
+
+        _packet.Clear();
+        message.Packet.Write(_packet, node.Options.ClusterId);
+        foreach (var peer in _able)
+        {
+            if (message.Peer == peer || (message.Peer == NodeId.None && host.Configuration.IsMember(peer)))
+            {
+                node.Peers.TrySend(peer, PeerLane.Bulk, _packet.Span);
+            }
+        }
+    }
+}

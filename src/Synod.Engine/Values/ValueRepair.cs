@@ -1,0 +1,149 @@
+using System.Text;
+using Synod.Contracts;
+using Synod.Engine.Snapshots;
+using Synod.Paxos;
+using Synod.Storage.Values;
+
+namespace Synod.Engine.Values;
+
+/// <summary>
+/// Fetches damaged values from the peers, and answers their requests. It runs on the apply actor. All peers are asked
+/// for one piece, and the first answer asks for the next. See decision 0064.
+/// </summary>
+internal sealed class ValueRepair(NodeContext node)
+{
+    private const int LoggedKeyBytesMax = 128;
+
+    /// <summary>After this time without a piece, the next value has its turn.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReportEvery = TimeSpan.FromMinutes(1);
+
+    private DamagedValue? _asked;
+    private Instant _askAt;
+    private Instant? _reportAt;
+
+    private bool IsAlone => (node.Members.List?.Members.Count ?? node.Options.Members.Count) == 1;
+
+    /// <returns>When the next turn is due.</returns>
+    /// <exception cref="StateStorageException">A value is damaged, and the cluster has no other member.</exception>
+    public Instant Turn(Instant now)
+    {
+        while (node.Queues.ValuesIn.TryTake(out var message))
+        {
+            if (message.Packet.Piece.IsEmpty)
+            {
+                Answer(message);
+            }
+            else
+            {
+                Take(now, message.Packet);
+            }
+        }
+
+        if (node.State.Filed is not { Files: { } files } state)
+        {
+            return Instant.Never;
+        }
+
+        var awaited = node.State.Awaited is { } value && files.Damaged.Contains(value) ? value : null;
+        if (now >= _askAt || (awaited is not null && awaited != _asked))
+        {
+            AskForNext(now, state, files, awaited);
+        }
+
+        return files.Damaged.Count > 0 ? _askAt : Instant.Never;
+    }
+
+    private void AskForNext(Instant now, IFiledStateMachine state, ValueFiles files, DamagedValue? awaited)
+    {
+        while (files.Damaged is [var first, ..] && !state.Needs(first))
+        {
+            files.Damaged.RemoveAt(0);
+        }
+
+        if (files.Damaged.Count == 0)
+        {
+            if (_reportAt is not null)
+            {
+                files.Report?.Invoke("no damaged value is left");
+                _reportAt = null;
+            }
+
+            return;
+        }
+
+        if (IsAlone)
+        {
+            throw files.GiveUp();
+        }
+
+        var value = awaited ?? files.Damaged[0];
+        files.Damaged.Remove(value);
+        files.Damaged.Add(value); // A value that no peer has must not hold up the others.
+        // A snapshot costs much more than a value, so only a repeated request allows it.
+        Ask(now, value, awaited is not null && awaited == _asked ? node.State.AppliedUpTo.Next : Slot.Zero);
+        if (_reportAt is null || now >= _reportAt.Value)
+        {
+            _reportAt = now + ReportEvery;
+            var key = value.Name.Key.Span[..Math.Min(value.Name.Key.Length, LoggedKeyBytesMax)];
+            files.Report?.Invoke(
+                $"{value.Damage}; the other members are asked for the key "
+                + $"{Uri.EscapeDataString(Encoding.UTF8.GetString(key))} at revision {value.Name.Revision}"
+                + (awaited is null ? "" : ", and this member applies no write until it has the value"));
+        }
+    }
+
+    private void Ask(Instant now, DamagedValue value, Slot stalledAt)
+    {
+        (_asked, _askAt) = (value, now + Patience);
+        node.Queues.ValuesOut.TryPost(
+            new ValueMessage(NodeId.None, new ValuePacket(value.Name, value.Received, default, stalledAt)));
+    }
+
+    /// <summary>A piece counts even after the turn of its value. Otherwise a slow link would repair nothing.</summary>
+    private void Take(Instant now, ValuePacket packet)
+    {
+        if (node.State.Filed is not { Files: { } files } state
+            || files.Damaged.Find(each => each.Received == packet.Offset && each.Name.Is(packet.Name)) is not { } value)
+        {
+            return;
+        }
+
+        if (value.Add(packet.Piece.Span) is { } bytes)
+        {
+            state.Restore(value, bytes);
+            files.Damaged.Remove(value);
+            _askAt = now;
+        }
+        else if (value.Received > 0)
+        {
+            Ask(now, value, Slot.Zero);
+        }
+    }
+
+    private void Answer(in ValueMessage request)
+    {
+        var packet = request.Packet;
+        if (Find(packet.Name) is { IsEmpty: false } value)
+        {
+            var piece = value.Slice(packet.Offset, Math.Min(value.Length - packet.Offset, ValuePacket.PieceBytesMax));
+            node.Queues.ValuesOut.TryPost(request with { Packet = packet with { Piece = piece.ToArray() } });
+        }
+        else if (packet.StalledAt != Slot.Zero && node.State.AppliedUpTo >= packet.StalledAt)
+        {
+            node.Queues.ValuesOut.TryPost(request with { NeedsSnapshot = true });
+        }
+    }
+
+    private ReadOnlySpan<byte> Find(ValueName name)
+    {
+        try
+        {
+            return node.State.Machine is IFiledStateMachine state ? state.Find(name) : default;
+        }
+        catch (StateStorageException)
+        {
+            return default; // The files have noted the damage, or no descriptor is free. The peer asks again.
+        }
+    }
+}
