@@ -14,9 +14,13 @@ internal sealed class ScriptedPeers : IPeers
     /// <summary>Sees every frame that is sent.</summary>
     public Action<NodeId, byte[]>? OnSent { get; set; }
 
+    /// <summary>Sees every frame too, with its lane.</summary>
+    public Action<NodeId, PeerLane, byte[]>? OnSentOnLane { get; set; }
+
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame)
     {
         OnSent?.Invoke(to, frame.ToArray());
+        OnSentOnLane?.Invoke(to, lane, frame.ToArray());
         return true;
     }
 

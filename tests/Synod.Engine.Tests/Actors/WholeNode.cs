@@ -45,7 +45,8 @@ internal sealed class WholeNode
             Members = [new InitialMember(self, "n1", ["http://here"])],
         };
         options = adjust is null ? options : adjust(options);
-        var record = DirectoryRecord.Fresh(identity, 1, self, "n1");
+        identity = options.Identity;
+        var record = DirectoryRecord.Fresh(identity, 1, options.Self, $"n{options.Self.Number}");
         if (options.Members.Count > 1)
         {
             // The others are scripted: all members have confirmed their identities before.

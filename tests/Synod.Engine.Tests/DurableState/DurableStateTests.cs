@@ -110,7 +110,7 @@ public sealed class DurableStateTests
         return (new ApplyActor(
             node, new SnapshotTaker(options, _board, _files.Pieces, default, 0), new SnapshotBuilder(
                 options, _board, state),
-            new ChosenFile(null, options.Identity)), node.Queues);
+            new ChosenFile(null, options.Identity), []), node.Queues);
     }
 
     private static void Apply(ReplicatedState state, params LearnedDecree[] decrees)

@@ -56,7 +56,7 @@ public sealed class SessionAcrossInstallTests
         _apply = new ApplyActor(
             node, new SnapshotTaker(options, _board, files.Pieces, default, 0), new SnapshotBuilder(
                 options, _board, _state),
-            new ChosenFile(null, options.Identity));
+            new ChosenFile(null, options.Identity), []);
     }
 
     [Fact]

@@ -15,7 +15,7 @@ using static Synod.Engine.Tests.Values.FiledNode;
 
 namespace Synod.Engine.Tests.Values;
 
-/// <summary>A damaged file of values gives no wrong answer, and the node repairs or reports it.</summary>
+/// <summary>A damaged file of values gives no wrong answer. A single node repairs or reports it.</summary>
 public sealed class DamagedValueTests
 {
     [Theory]
@@ -31,7 +31,7 @@ public sealed class DamagedValueTests
         var failure = node.Run(
             static w => w.Put(new PutOperation { Key = Key(0), Value = [1], WantPrevious = true }));
 
-        Assert.Equal(Failure.Stopped, failure);
+        Assert.Equal(Failure.AnswerFailed, failure);
         Assert.IsType<StateStorageException>(node.Life.Node.FaultCause);
         Assert.True(Assert.Throws<JournalRefusedException>(node.Restart).IsDamage);
     }

@@ -210,7 +210,7 @@ public sealed class ValueFileTests
 
         if (isDamaged)
         {
-            Assert.False(Assert.Throws<StateStorageException>(() => CopyPieces(29 * Piece)).IsTemporary);
+            Assert.False(Assert.Throws<DamagedValueException>(() => CopyPieces(29 * Piece)).IsTemporary);
             return;
         }
 

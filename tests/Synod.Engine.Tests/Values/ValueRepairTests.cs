@@ -1,0 +1,358 @@
+using Synod.Contracts;
+using Synod.Contracts.Messages;
+using Synod.Engine.Requests;
+using Synod.Engine.Values;
+using Synod.KeyValue;
+using Synod.KeyValue.Commands;
+using Synod.KeyValue.Reads;
+using Synod.KeyValue.Requests;
+using Synod.KeyValue.Watches;
+using Synod.Paxos;
+using Synod.Storage.Values;
+using static Synod.Engine.Tests.Values.FiledCluster;
+using static Synod.Engine.Tests.Values.FiledNode;
+
+namespace Synod.Engine.Tests.Values;
+
+/// <summary>A member fetches a damaged value from a peer, while it serves and votes.</summary>
+public sealed class ValueRepairTests
+{
+    private const int Marker = 1000;
+
+    private static readonly TimeSpan Moment = TimeSpan.FromSeconds(3);
+
+    [Fact]
+    public void A_read_of_a_damaged_value_fails_until_a_peer_has_sent_it()
+    {
+        var cluster = new FiledCluster { LosesValues = true };
+        cluster.Rot(1, key: 0);
+        cluster.Kill(2); // Each write needs the vote of the damaged member.
+
+        Assert.Equal(Failure.ValueDamaged, cluster.Get(1, 0).Failure);
+        Assert.Equal(ValueOf(1), cluster.Get(1, 1).Value);
+        cluster.Pass(Moment);
+        cluster.Put(1, Marker, [1]);
+
+        cluster.LosesValues = false;
+        Assert.Equal(ValueOf(0), cluster.GetRepaired(1, 0));
+    }
+
+    [Fact]
+    public void The_check_of_files_repairs_damage_on_all_members_and_idle_members_store_the_values_again()
+    {
+        var cluster = new FiledCluster();
+        int[][] keys = [[0, 1], [1, 2], [2, 0]]; // Each value has one sound copy.
+        var files = keys.Select((own, node) => own.Select(key => cluster.Rot(node, key)).ToList()).ToList();
+
+        cluster.RunUntil(
+            "the damaged files are deleted",
+            () => !files.Where((names, node) => names.Intersect(cluster[node].ValueDisk.List()).Any()).Any());
+
+        cluster.LosesValues = true;
+        cluster.Start(0);
+        cluster.AssertEqualStores();
+        Assert.Equal(ValueOf(0), cluster.Get(0, 0).Value);
+    }
+
+    [Fact]
+    public void A_value_without_a_sound_copy_delays_no_other_and_can_be_overwritten()
+    {
+        var cluster = new FiledCluster();
+        Array.ForEach([0, 1, 2], node => cluster.Rot(node, key: 0));
+        cluster.Rot(1, key: 1);
+
+        Assert.Equal(Failure.ValueDamaged, cluster.Get(1, 1).Failure);
+        Assert.Equal(Failure.ValueDamaged, cluster.Get(1, 0).Failure);
+        Assert.Equal(ValueOf(1), cluster.GetRepaired(1, 1));
+        Assert.Equal(Failure.ValueDamaged, cluster.Get(1, 0).Failure);
+        cluster.Put(1, 0, [1]);
+        Assert.Equal([1], cluster.Get(1, 0).Value);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_command_that_needs_a_damaged_value_waits_and_is_applied_once(bool keepsValue)
+    {
+        var cluster = new FiledCluster { LosesValues = true };
+        cluster.Rot(1, key: 0);
+        var write = Needing(0, keepsValue);
+        cluster[1].Node.Submit(write);
+
+        cluster.Pass(Moment);
+        Assert.Equal([1], cluster.Get(0, Marker).Value);
+        Assert.Equal((null, null), cluster.Get(1, Marker));
+        Assert.Equal(0, write.Ended.Count);
+
+        cluster.LosesValues = false;
+        cluster.RunUntil("the command ends", () => write.Ended.Count > 0);
+        Assert.Null(write.Ended.Failure);
+        cluster.AssertEqualStores();
+    }
+
+    [Theory]
+    [InlineData("put")]
+    [InlineData("delete")]
+    [InlineData("range")]
+    [InlineData("sorted range")]
+    public void A_command_whose_answer_needs_a_damaged_value_has_its_whole_effect(string operation)
+    {
+        var cluster = new FiledCluster();
+        cluster.Rot(1, key: 0);
+
+        var failure = cluster.Run(1, Command(writer =>
+        {
+            writer.Txn(new TxnShape(0, 2, 0));
+            if (operation == "put")
+            {
+                writer.Put(new PutOperation { Key = Key(0), Value = [1], WantPrevious = true });
+            }
+            else if (operation == "delete")
+            {
+                writer.DeleteRange(new DeleteOperation { Key = Key(0), WantPrevious = true });
+            }
+            else
+            {
+                var target = operation == "range" ? SortTarget.Key : SortTarget.Value;
+                writer.Range(new RangeQuery
+                {
+                    Key = Key(0),
+                    RangeEnd = Key(3),
+                    SortTarget = target,
+                    SortOrder = SortOrder.Ascending,
+                });
+            }
+
+            writer.Put(new PutOperation { Key = Key(Marker), Value = [1] });
+        }));
+
+        Assert.Equal(Failure.AnswerFailed, failure);
+        Assert.Equal([1], cluster.Get(1, Marker).Value);
+        cluster.AssertEqualStores();
+    }
+
+    [Fact]
+    public void A_start_whose_journal_needs_a_damaged_value_votes_and_shows_no_older_state()
+    {
+        var cluster = new FiledCluster { LosesValues = true };
+        Assert.Null(cluster.Run(1, Needing(0)));
+        cluster.Put(1, Marker + 1, [2]);
+        cluster.Put(1, Marker + 2, [3]);
+        cluster.Rot(1, key: 0);
+        cluster.Kill(2);
+
+        cluster.Start(1);
+        cluster.Pass(Moment);
+        Assert.Equal(Failure.ValueDamaged, cluster.Get(1, Marker).Failure);
+        cluster.Put(0, Marker + 3, [4]);
+
+        cluster.LosesValues = false;
+        Assert.Equal([2], cluster.GetRepaired(1, Marker + 1));
+        cluster.AssertEqualStores();
+    }
+
+    [Theory]
+    [InlineData(65536)]
+    [InlineData(8)] // The member has stopped taking decrees.
+    public void A_snapshot_replaces_a_value_that_the_peers_have_compacted(int unappliedMax)
+    {
+        var cluster = new FiledCluster(options => options with { UnappliedSlotsMax = unappliedMax });
+        var (healthy, damaged) = (cluster.Leader, (cluster.Leader + 1) % 3);
+        cluster.LosesValues = true;
+        cluster.Rot(damaged, key: 0);
+        Assert.Null(cluster.Run(healthy, Needing(0)));
+        for (var round = 0; round < 20; round++)
+        {
+            cluster.Put(healthy, 0, [2]);
+        }
+
+        var revision = cluster[healthy].Node.State.Store.CurrentRevision;
+        Assert.Null(cluster.Run(healthy, Command(writer => writer.Compact(revision))));
+        cluster.Pass(Moment);
+
+        cluster.LosesValues = false;
+        cluster.AssertEqualStores();
+        Assert.Equal(1, cluster[damaged].Node.Snapshots!.Received);
+        cluster.Start(damaged);
+        cluster.AssertEqualStores();
+    }
+
+    [Fact]
+    public void Older_peers_get_no_request_and_lead_while_a_member_waits()
+    {
+        var cluster = new FiledCluster(level: LinkLevel.Relay);
+        var damaged = cluster.Leader;
+        cluster.Rot(damaged, key: 0);
+
+        Assert.Null(cluster.Run((damaged + 1) % 3, Needing(0)));
+
+        cluster.RunUntil("another member leads", () => cluster.Leader >= 0 && cluster.Leader != damaged);
+        cluster.Kill(3 - damaged - cluster.Leader);
+        cluster.Put(cluster.Leader, Marker + 1, [1]);
+        Assert.Equal(0, cluster.ValuePackets);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_watch_ends_before_a_damaged_value_and_a_new_one_gets_it(bool isPrevious)
+    {
+        var cluster = new FiledCluster();
+        cluster.Rot(1, key: 0);
+        var from = isPrevious ? cluster[1].Node.State.Store.CurrentRevision + 1 : 1;
+        var (cut, other) = (Watch(), Watch());
+        var sibling = new ValueWatcher(cut.Stream, from);
+        cluster[1].KeyValue.Watches!.Add(sibling, cluster[1].Node.State.Store);
+
+        cluster.Put(1, 0, [1]);
+        cluster[1].KeyValue.Watches!.AskProgress(cut.Stream, cluster[1].Node.State.Store);
+        cluster.Pass(Moment);
+
+        Assert.All([cut, sibling, other], static each => Assert.Equal((WatchEnding.Stopped, 0), (each.Ended, each.Sent)));
+        Assert.Empty(((RecordingStream)cut.Stream).ProgressHeard);
+        var next = Watch();
+        cluster.RunUntil("the events come", () => next.Sent > 0);
+        Assert.Equal(ValueOf(0), next.Values[0]);
+
+        ValueWatcher Watch()
+        {
+            var watcher = new ValueWatcher(new RecordingStream(), from);
+            cluster[1].KeyValue.Watches!.Add(watcher, cluster[1].Node.State.Store);
+            return watcher;
+        }
+    }
+
+    [Fact]
+    public void A_download_of_a_snapshot_fails_at_a_damaged_value_and_the_next_one_succeeds()
+    {
+        var cluster = new FiledCluster();
+        cluster.Rot(1, key: 0);
+
+        Assert.Equal(Failure.ValueDamaged, Download());
+        cluster.Pass(Moment);
+        Assert.Null(Download());
+
+        Failure? Download()
+        {
+            var reader = new SnapshotReader();
+            cluster[1].KeyValue.Submit(reader);
+            cluster.RunUntil("the download ends", () => reader.Ended.Count > 0);
+            return reader.Ended.Failure;
+        }
+    }
+
+    [Fact]
+    public void A_member_that_is_behind_gets_the_snapshot_of_a_peer_with_a_damaged_value()
+    {
+        var cluster = new FiledCluster();
+        cluster.Kill(2);
+        cluster.Pass(Moment);
+        for (var key = Marker; key < Marker + Keys; key++)
+        {
+            cluster.Put(0, key, ValueOf(key));
+        }
+
+        cluster.Rot(0, Marker);
+        cluster.Rot(1, Marker + 1);
+        cluster.Start(2);
+
+        cluster.RunUntil("a snapshot is installed", () => cluster[2].Node.State.Store.KeyCount == 2 * Keys);
+        Assert.Equal(1, cluster[2].Node.Snapshots!.Received);
+        Assert.Equal(ValueOf(Marker), cluster.Get(2, Marker).Value);
+        Assert.Equal(ValueOf(Marker + 1), cluster.Get(2, Marker + 1).Value);
+    }
+
+    [Fact]
+    public void A_value_comes_in_pieces_and_wrong_bytes_are_not_taken()
+    {
+        var bytes = ValueOf(0);
+        var value = new DamagedValue(new ValueName(Key(0), 2, bytes.Length, Crc32C.Of(bytes)), default, "");
+
+        Assert.Null(value.Add(new byte[600]));
+        Assert.Null(value.Add(bytes.AsSpan(value.Received)));
+        Assert.Equal(0, value.Received);
+        Assert.Null(value.Add(bytes.AsSpan(0, 600)));
+        Assert.Equal(bytes, value.Add(bytes.AsSpan(value.Received)));
+    }
+
+    [Theory]
+    [InlineData(10, 4, 6, true)]
+    [InlineData(10, 4, 7, false)]
+    [InlineData(10, 10, 0, false)]
+    [InlineData(10, -1, 0, false)]
+    [InlineData(-1, 0, 0, false)]
+    public void A_piece_must_lie_within_its_value(int length, int offset, int pieceBytes, bool isSound)
+    {
+        var writer = new ByteWriter();
+        new ValuePacket(new ValueName(Key(0), 2, length, 0), offset, new byte[pieceBytes], Slot.Zero).Write(writer, 1);
+
+        Assert.Equal(isSound, ValuePacket.TryRead(writer.Memory, 1, out _));
+    }
+
+    /// <summary>A transaction that puts the marker, and whose effect depends on the value of a key.</summary>
+    private static RecordedWrite Needing(int key, bool keepsValue = false) => Command(writer =>
+    {
+        writer.Txn(keepsValue ? new TxnShape(0, 2, 0) : new TxnShape(1, 1, 0));
+        if (!keepsValue)
+        {
+            writer.Compare(new Comparison { Key = Key(key), Target = ComparisonTarget.Value, Value = ValueOf(key) });
+        }
+
+        writer.Put(new PutOperation { Key = Key(Marker), Value = [1] });
+        if (keepsValue)
+        {
+            writer.Put(new PutOperation { Key = Key(key), KeepValue = true });
+        }
+    });
+
+    private sealed class ValueWatcher(WatchStream stream, long from)
+        : Watcher(stream, WatchRange.Single(Key(0)), from, wantsProgress: false)
+    {
+        public List<byte[]> Values { get; } = [];
+
+        public int Sent { get; private set; }
+
+        public WatchEnding? Ended { get; private set; }
+
+        public override bool HasRoom => true;
+
+        public override void Created(long revision) => Assert.Null(Ended);
+
+        public override void Take(in EventView e)
+        {
+            Assert.Null(Ended);
+            Values.Add((e.TryGetPrevious(out var previous) ? previous : e.KeyValue).Value.ToArray());
+        }
+
+        public override void Send(long revision) => Sent++;
+
+        public override void Progress(long revision) => Sent++;
+
+        public override void End(WatchEnding ending, long compactedRevision)
+        {
+            Assert.Null(Ended);
+            Ended = ending;
+        }
+    }
+
+    private sealed class SnapshotReader : SnapshotStream
+    {
+        public Endings Ended { get; } = new();
+
+        public override bool HasRoom => true;
+
+        public override bool IsAbandoned => false;
+
+        public override void Begin(long revision) => Assert.Equal(0, Ended.Count);
+
+        public override void Take(ReadOnlyMemory<byte> bytes, long remaining)
+        {
+            if (remaining == 0)
+            {
+                Ended.Add(null);
+            }
+        }
+
+        public override void Fail(Failure failure) => Ended.Add(failure);
+    }
+}
