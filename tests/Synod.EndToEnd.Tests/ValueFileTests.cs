@@ -10,7 +10,7 @@ public sealed class ValueFileTests(ITestOutputHelper output)
 {
     [Fact]
     [Trait("Category", "Long")]
-    public async Task A_member_with_a_damaged_value_stops_and_is_refilled_from_the_files_of_another()
+    public async Task A_member_fetches_its_damaged_values_from_the_files_of_another()
     {
         await using var cluster = await StartAsync(3);
         var rotten = cluster.Nodes[2];
@@ -22,15 +22,13 @@ public sealed class ValueFileTests(ITestOutputHelper output)
         rotten.Start(FiledValues.Flags);
         await cluster.WaitUntilServingAsync(rotten);
 
-        await Assert.ThrowsAsync<EtcdException>(() => FiledValues.AssertReadAsync(cluster, rotten));
-        Assert.Equal(1, await rotten.ExitAsync());
-        Assert.True(rotten.HasLine("A stored value is damaged"));
+        await TestCluster.WaitAsync("all values are read", async () =>
+            await Record.ExceptionAsync(() => FiledValues.AssertReadAsync(cluster, rotten)) is not EtcdException);
 
-        rotten.Start(FiledValues.Flags);
-        await cluster.WaitUntilVotingAsync(rotten);
-        await cluster.WaitUntilReadyAsync(rotten);
         await FiledValues.AssertReadAsync(cluster, rotten);
-        Assert.NotEmpty(Directory.GetFiles(Directory.GetDirectories(rotten.DataDirectory, "damaged-*")[0], "values-*"));
+        await rotten.WaitForLineAsync("no damaged value is left");
+        await cluster.WaitUntilReadyAsync(rotten);
+        Assert.Empty(Directory.GetDirectories(rotten.DataDirectory, "damaged-*"));
     }
 
     [Fact]

@@ -98,8 +98,9 @@ internal sealed class SnapshotExchange
             _target.Built(now, report);
         }
         _target.Turn(now, UsableUpTo, isHeard);
+        // For a chosen slot only the state is replaced. A leader's is not, because its service has open proposals.
         if (_target.Ready is var slot && slot != Slot.Zero
-            && (slot <= _host.ChosenUpTo || _host.InstallSnapshot(now, slot, _target.Configuration)))
+            && (slot <= _host.ChosenUpTo ? !_host.IsLeading : _host.InstallSnapshot(now, slot, _target.Configuration)))
         {
             _installed = slot;
             batch.Install = slot;

@@ -68,11 +68,17 @@ internal sealed class ValueExchange(NodeContext node, LogHost host, SnapshotExch
     /// <summary>Asks one voter after the other to lead, until one does.</summary>
     public void TransferLeadership(Instant now)
     {
-        if (now >= _transferAt && host.IsLeading)
+        if (now < _transferAt || !host.IsLeading)
+        {
+            return;
+        }
+
+        _nextLeader = (_nextLeader + 1) % host.Configuration.Voters.Count;
+        var voter = host.Configuration.Voters[_nextLeader];
+        if (voter != node.Options.Self && host.KeepsUp(voter))
         {
             _transferAt = now + node.Options.Replica.ElectionTimeout;
-            _nextLeader = (_nextLeader + 1) % host.Configuration.Voters.Count;
-            host.TransferLeadership(now, host.Configuration.Voters[_nextLeader]);
+            host.TransferLeadership(now, voter);
         }
     }
 

@@ -27,7 +27,8 @@ public readonly ref struct KeyValueView
 
     /// <summary>The value. It is empty in a read of keys only. A long value may be read from the disk.</summary>
     /// <exception cref="StateStorageException">Its file cannot be read.</exception>
-    public ReadOnlySpan<byte> Value => _files is null ? _value : _files.Read(ValueTable.PlaceIn(_value), Key, ModRevision);
+    public ReadOnlySpan<byte> Value =>
+        _files is null ? _value : _files.Read(ValueTable.PlaceIn(_value), Key, ModRevision);
 
     /// <summary>The length of <see cref="Value"/>. It needs no disk.</summary>
     public int ValueLength => _files is null ? _value.Length : ValueTable.PlaceIn(_value).Length;

@@ -75,7 +75,7 @@ internal sealed class FiledCluster
             {
                 Self = IdOf(node),
                 Identity = IdentityOf(node),
-                Members = [.. Enumerable.Range(0, 3).Select(n => new InitialMember(IdOf(n), $"n{n + 1}", ["http://a"]))],
+                Members = [.. Enumerable.Range(0, 3).Select(n => new InitialMember(IdOf(n), $"n{n + 1}", ["u"]))],
                 Values = new ValueOptions { MemoryBytes = MemoryBytes, SnapshotBytesMin = 5 * MemoryBytes },
                 Snapshots = new SnapshotOptions { TailDecrees = 0, SliceBytes = 4 * ValueBytes },
                 Compaction = CompactionOptions.Off,
@@ -186,7 +186,8 @@ internal sealed class FiledCluster
         Assert.All(states, state => Assert.True(Content(states[0].Store).SequenceEqual(Content(state.Store))));
     }
 
-    private IEnumerable<int> Running => Enumerable.Range(0, 3).Where(node => _nodes[node] is not null && !_isDown[node]);
+    private IEnumerable<int> Running =>
+        Enumerable.Range(0, 3).Where(node => _nodes[node] is not null && !_isDown[node]);
 
     private static NodeId IdOf(int node) => new((uint)node + 1);
 
@@ -203,7 +204,7 @@ internal sealed class FiledCluster
     }
 
     private void Post(PeerEventKind kind, int from, int to, PeerLane lane, ReadOnlyMemory<byte> frame) =>
-        _nodes[to].Peers.Events.Add(new PeerEvent(kind, IdOf(from), lane, frame, IdentityOf(from), "a test", 1, _level));
+        _nodes[to].Peers.Events.Add(new PeerEvent(kind, IdOf(from), lane, frame, IdentityOf(from), "", 1, _level));
 
     private sealed class KeyRead(int key) : ReadRequest(linearizable: false), IKeyValueSink
     {

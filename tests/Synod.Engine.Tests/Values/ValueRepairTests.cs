@@ -152,12 +152,13 @@ public sealed class ValueRepairTests
     }
 
     [Theory]
-    [InlineData(65536)]
-    [InlineData(8)] // The member has stopped taking decrees.
-    public void A_snapshot_replaces_a_value_that_the_peers_have_compacted(int unappliedMax)
+    [InlineData(65536, false)]
+    [InlineData(65536, true)]
+    [InlineData(8, false)] // The member has stopped taking decrees.
+    public void A_snapshot_replaces_a_value_that_the_peers_have_compacted(int unappliedMax, bool leads)
     {
         var cluster = new FiledCluster(options => options with { UnappliedSlotsMax = unappliedMax });
-        var (healthy, damaged) = (cluster.Leader, (cluster.Leader + 1) % 3);
+        var (damaged, healthy) = ((cluster.Leader + (leads ? 0 : 1)) % 3, (cluster.Leader + 2) % 3);
         cluster.LosesValues = true;
         cluster.Rot(damaged, key: 0);
         Assert.Null(cluster.Run(healthy, Needing(0)));
@@ -171,6 +172,7 @@ public sealed class ValueRepairTests
         cluster.Pass(Moment);
 
         cluster.LosesValues = false;
+        cluster.RunUntil("the member goes on", () => cluster[damaged].Node.State.Store.CurrentRevision == revision);
         cluster.AssertEqualStores();
         Assert.Equal(1, cluster[damaged].Node.Snapshots!.Received);
         cluster.Start(damaged);
@@ -208,7 +210,7 @@ public sealed class ValueRepairTests
         cluster[1].KeyValue.Watches!.AskProgress(cut.Stream, cluster[1].Node.State.Store);
         cluster.Pass(Moment);
 
-        Assert.All([cut, sibling, other], static each => Assert.Equal((WatchEnding.Stopped, 0), (each.Ended, each.Sent)));
+        Assert.All([cut, sibling, other], static w => Assert.Equal((WatchEnding.Stopped, 0), (w.Ended, w.Sent)));
         Assert.Empty(((RecordingStream)cut.Stream).ProgressHeard);
         var next = Watch();
         cluster.RunUntil("the events come", () => next.Sent > 0);
