@@ -90,6 +90,25 @@ public sealed class ValueRepairTests
         cluster.AssertEqualStores();
     }
 
+    [Fact]
+    public void An_interrupted_command_of_a_client_session_keeps_its_outcome_for_a_retry()
+    {
+        var cluster = new FiledCluster();
+        var opening = new SessionOpening();
+        cluster[1].Node.Submit(opening);
+        cluster.RunUntil("the session is open", () => opening.Session != 0);
+        cluster.Rot(1, key: 0);
+
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            var write = new RecordedWrite(Needing(0).Command.ToArray()) { Client = new(opening.Session, 1) };
+            Assert.Null(cluster.Run(1, write));
+        }
+
+        Assert.Equal(Keys + 2, cluster[1].Node.State.Store.CurrentRevision);
+        cluster.AssertEqualStores();
+    }
+
     [Theory]
     [InlineData("put")]
     [InlineData("delete")]
@@ -335,6 +354,15 @@ public sealed class ValueRepairTests
             Assert.Null(Ended);
             Ended = ending;
         }
+    }
+
+    private sealed class SessionOpening : OpenClientSessionRequest
+    {
+        public ulong Session { get; private set; }
+
+        public override void Opened(ulong session) => Session = session;
+
+        public override void Fail(Failure failure) => Assert.Fail($"{failure}");
     }
 
     private sealed class SnapshotReader : SnapshotStream
