@@ -143,6 +143,9 @@ internal static class LogPart
             Failure.TooManyRequests => new StoreBusyException("too many requests wait"),
             Failure.AnswerFailed =>
                 new BackupException("its state machine has thrown an exception, which the log shows"),
+            // Not as busy, because the cursor of a copy cannot repeat a slice.
+            Failure.ValueDamaged =>
+                new BackupException("a value is damaged on this member, which fetches it from another. Try again"),
             _ => new BackupException("it has stopped on this member"),
         });
     }
