@@ -23,9 +23,6 @@ internal sealed class ChangeApplication(
     /// <summary>A staged write lies beside the old content. Up to this length, that is no growth.</summary>
     private const int ShortWriteBytesMax = 1024;
 
-    /// <summary>Marks the stamp of a restarted time to live.</summary>
-    private const ulong RestartedFlag = 1UL << 63;
-
     private readonly RegisterContent _content = new() { OutcomeBytesMax = options.OutcomeBytesMax };
 
     /// <summary>Whether a node with this link level understands a change.</summary>
@@ -163,7 +160,8 @@ internal sealed class ChangeApplication(
     /// </summary>
     public TimeSpan PatienceForAges(Instant now, KeyProposer key) =>
         key.Proposer.Value is { } value && ContentHead.TryRead(value.Span, out var head)
-        && (head.ExpiryStamp & RestartedFlag) != 0 && LacksAge(now, key, head.ExpiryStamp) && ReadsTimeToLive(key)
+        && (head.ExpiryStamp & ExpiryStamp.RestartedFlag) != 0 && LacksAge(now, key, head.ExpiryStamp)
+        && ReadsTimeToLive(key)
             ? options.ResendAfter - key.Ages.AgeOf(now, key.Key.Span, key.Hash, head.ExpiryStamp).Least
             : TimeSpan.Zero;
 
@@ -187,17 +185,13 @@ internal sealed class ChangeApplication(
     {
         var age = key.Ages.AgeOf(now, key.Key.Span, key.Hash, _content.ExpiryStamp);
         var remaining = TimeSpan.FromMilliseconds(_content.TimeToLive) - (age.Least / (1 + options.ClockDriftMax));
-        SetTimeToLive(now, key, remaining, RestartedFlag);
+        SetTimeToLive(now, key, remaining, ExpiryStamp.RestartedFlag);
     }
 
-    /// <summary>
-    /// The ballot identifies the time to live, because it has only one value. Competing proposals can share a version,
-    /// and two attempts of one change can set different times.
-    /// </summary>
     private void SetTimeToLive(Instant now, KeyProposer key, TimeSpan timeToLive, ulong flags = 0)
     {
         var ballot = key.Proposer.Ballot;
-        var stamp = flags | (ballot.Round << 16) | ((ballot.Incarnation & 0xFF) << 8) | (ballot.Node.Number & 0xFF);
+        var stamp = flags | ExpiryStamp.Of(ballot);
         _content.SetTimeToLive(timeToLive, stamp);
         key.Ages.Created(now, stamp);
     }

@@ -63,6 +63,9 @@ internal sealed class RegisterAcceptor(
     /// <summary>Learns of the intents and commit records that this acceptor holds.</summary>
     public TransactionExchange? Transactions { get; set; }
 
+    /// <summary>One for each other member. They learn of the times to live that this acceptor gets late.</summary>
+    public AgeCatchUp[] AgeCatchUps { get; set; } = [];
+
     /// <summary>Whether <see cref="Transactions"/> has learnt of all that was recovered from the disk.</summary>
     public bool HasRestored => _restoredUpTo is null;
 
@@ -276,9 +279,42 @@ internal sealed class RegisterAcceptor(
             if (Observe(key, hash, head))
             {
                 records.AddExpiresSince(expiries.RunningTime(Now) + 1);
+                foreach (var ages in ExpiryStamp.IsOf(head.ExpiryStamp, accept.Ballot) ? [] : AgeCatchUps)
+                {
+                    ages.Add(key);
+                }
             }
         }
         return true;
+    }
+
+    public AgeCatchUp? AgeCatchUpWith(NodeId peer)
+    {
+        foreach (var ages in AgeCatchUps)
+        {
+            if (ages.Peer == peer)
+            {
+                return ages;
+            }
+        }
+        return null;
+    }
+
+    /// <summary>Records a raised count. The journal has no entry for a count without the register's state.</summary>
+    public void RecordAge(ReadOnlySpan<byte> key)
+    {
+        if (table.TryView(key, out var register) && expiries.SinceOf(key, register.Value) is { } since)
+        {
+            records.Add(KeyHash.Of(key), register);
+            records.AddExpiresSince(since);
+        }
+    }
+
+    /// <returns>The record after which the present counts survive a restart.</returns>
+    public ulong RecordRunningTime()
+    {
+        records.AddRunningTime(expiries.RunningTime(Now));
+        return NewestRecord;
     }
 
     /// <summary>Reports what was accepted.</summary>

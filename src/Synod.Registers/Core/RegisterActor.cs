@@ -56,6 +56,9 @@ internal sealed class RegisterActor
         _removal = new TombstoneRemoval(context, _rounds);
         Rescan = new RegisterRescan(context, _rounds, _scans, progress);
         CatchUp = new RegisterCatchUp(context, _rounds);
+        // A node that leaves is not asked. The bounds of members that have completed the change ignore its counts.
+        context.Acceptor.AgeCatchUps = [.. context.Members.Voters
+            .Where(peer => peer != context.Self && context.IsMember).Select(peer => new AgeCatchUp(context, peer))];
         _packets = new PacketReader(context, _rounds, _reads, _scans, _removal, Rescan, CatchUp);
         _removalEnded = () => _removals--;
     }
@@ -168,10 +171,17 @@ internal sealed class RegisterActor
         _scans.Turn(persistedUpTo);
         _reads.Turn(persistedUpTo);
         _rounds.Turn(persistedUpTo);
+        var next = _context.Memory.Next;
+        foreach (var ages in _context.Acceptor.AgeCatchUps)
+        {
+            ages.IsDiskFull = CatchUp.IsPaused;
+            ages.Turn();
+            next = Instant.Min(next, ages.Next);
+        }
         _context.Outbox.Flush();
         _context.Counters.PacketsDropped = _context.Outbox.Dropped;
-        var next = Instant.Min(Instant.Min(_rounds.Next, _reads.Next), Instant.Min(_scans.Next, _removal.Next));
-        next = Instant.Min(next, _context.Memory.Next);
+        next = Instant.Min(next, Instant.Min(_rounds.Next, _reads.Next));
+        next = Instant.Min(next, Instant.Min(_scans.Next, _removal.Next));
         return Instant.Min(
             Instant.Min(next, Instant.Min(Rescan.Next, CatchUp.Next)),
             _context.IsMember && _removals < RemovalsMax ? _context.Expiries.Next : Instant.Never);

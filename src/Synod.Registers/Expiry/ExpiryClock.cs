@@ -7,15 +7,21 @@ namespace Synod.Registers.Expiry;
 /// <summary>
 /// Measures how long this node has known the time to live of each register. Instants of different nodes cannot be
 /// compared, so every node measures from the moment at which it accepted the value. That is never before the client's
-/// request, so a register never expires too early.
+/// request, so a register never expires too early. The same holds for a count that it takes from a peer.
 /// </summary>
 /// <remarks>
-/// All times inside are <em>running times</em>: the milliseconds that this node has run since its directory was created.
+/// All times inside are <em>running times</em>: the milliseconds that this node has run, from <see cref="FirstStart"/>.
 /// They go on after a restart, and the time between a stop and the next start does not count.
 /// </remarks>
 /// <param name="driftMax">How much faster this clock may run than the client's, as a fraction.</param>
 internal sealed class ExpiryClock(double driftMax)
 {
+    /// <summary>
+    /// The running time of a new directory. A register can be older than the directory, and the journal holds no
+    /// negative time.
+    /// </summary>
+    public const ulong FirstStart = 3650 * TimeSpan.MillisecondsPerDay;
+
     private const int RecordsPerTimeToLive = 16;
 
     /// <summary>The queue is cleaned up when it has more obsolete items than this, and more than valid ones.</summary>
@@ -24,8 +30,13 @@ internal sealed class ExpiryClock(double driftMax)
     private static readonly TimeSpan RecordIntervalMin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RecordIntervalMax = TimeSpan.FromHours(1);
 
-    private sealed class Entry(ReadOnlyMemory<byte> key, ulong hash) : IKeyEntry<Entry>
+    /// <summary>A peer's count must be higher by this much. Otherwise delays of messages would cause writes.</summary>
+    private static readonly TimeSpan RaiseMin = TimeSpan.FromMilliseconds(50);
+
+    private sealed class Entry(byte[] key, ulong hash) : IKeyEntry<Entry>
     {
+        public byte[] KeyBytes => key;
+
         public ReadOnlyMemory<byte> Key => key;
 
         public ulong Hash => hash;
@@ -77,7 +88,8 @@ internal sealed class ExpiryClock(double driftMax)
     /// <summary>Continues the running time after a start.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="runningTime">The running time that was recovered, in milliseconds.</param>
-    public void Resume(Instant now, ulong runningTime) => _origin = now + -TimeSpan.FromMilliseconds(runningTime);
+    public void Resume(Instant now, ulong runningTime) =>
+        _origin = now + -TimeSpan.FromMilliseconds(runningTime == 0 && _entries.Count == 0 ? FirstStart : runningTime);
 
     /// <summary>The running time in milliseconds, rounded down.</summary>
     public ulong RunningTime(Instant now) => (ulong)(now - _origin).TotalMilliseconds;
@@ -158,7 +170,7 @@ internal sealed class ExpiryClock(double driftMax)
     public ulong? SinceOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         _entries.Count > 0 && ContentHead.TryRead(value, out var head) && head.TimeToLive != 0
         && _entries.Find(KeyHash.Of(key), key) is { } entry && entry.Stamp == head.ExpiryStamp
-            ? (ulong)(entry.Since - default(Instant)).TotalMilliseconds + 1 : null;
+            ? (ulong)Math.Max(0, (entry.Since - default(Instant)).TotalMilliseconds) + 1 : null;
 
     /// <summary>The age of the time to live that this node has accepted; null if the register has none.</summary>
     public Age? AgeOf(Instant now, ReadOnlySpan<byte> key, ulong hash)
@@ -172,6 +184,28 @@ internal sealed class ExpiryClock(double driftMax)
         return new Age(
             entry.Stamp, now - Instant.Min(entry.Since, now),
             entry.Earliest == Instant.Never ? null : now - entry.Earliest);
+    }
+
+    /// <summary>The keys of the registers with a time to live.</summary>
+    public Queue<byte[]> Keys() => new(_queue.UnorderedItems
+        .Where(static item => item.Element.Stamp != 0 && item.Priority == item.Element.QueuedFor)
+        .Select(static item => item.Element.KeyBytes));
+
+    /// <summary>
+    /// Continues from the count of a peer, if it is higher and belongs to the same time to live. The delay of the
+    /// message is unknown, so it does not count.
+    /// </summary>
+    public bool TryRaise(Instant now, ReadOnlySpan<byte> key, ulong hash, in Age age)
+    {
+        var since = RunningAt(now) + -age.Least;
+        if (_entries.Find(hash, key) is not { Stamp: not 0 } entry || entry.Stamp != age.Stamp
+            || since + RaiseMin > entry.Since)
+        {
+            return false;
+        }
+        (entry.Since, _recordDue) = (since, now);
+        Postpone(entry, since + entry.TimeToLive * (1 + driftMax));
+        return true;
     }
 
     /// <summary>Stores <see cref="Age.Most"/> for the time to live that <see cref="AgeOf"/> has returned.</summary>

@@ -114,7 +114,8 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
             case MessageKind.AgeQuery:
                 return AgeMessages.TryAnswer(context, from, ticket, ref reader);
             case MessageKind.Age:
-                if (!AgeMessages.TryTake(context, from, reads.AgesOf(ticket) ?? rounds.AgesOf(ticket), ref reader))
+                var reports = reads.AgesOf(ticket) ?? rounds.AgesOf(ticket);
+                if (!AgeMessages.TryTake(context, from, ticket, reports, ref reader))
                 {
                     return false;
                 }
@@ -185,6 +186,10 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 else if ((ticket & RegisterCatchUp.TicketFlag) != 0)
                 {
                     catchUp.Take(from, ticket, page);
+                }
+                else if (AgeMessages.IsOfCatchUp(ticket))
+                {
+                    context.Acceptor.AgeCatchUpWith(from)?.EndBatch(ticket);
                 }
                 else
                 {

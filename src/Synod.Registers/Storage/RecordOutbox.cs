@@ -125,8 +125,12 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
     /// <summary>Records the running time of the node, in milliseconds.</summary>
     public void AddRunningTime(ulong time)
     {
-        StateRecordCodec.WriteRunningTime(_record, time);
-        _carry = _carry with { RunningTime = Math.Max(_carry.RunningTime, time) };
+        if (time > _carry.RunningTime)
+        {
+            MakeRoom(0);
+            StateRecordCodec.WriteRunningTime(_record, time);
+            _carry = _carry with { RunningTime = time };
+        }
     }
 
     /// <summary>

@@ -58,7 +58,8 @@ public sealed class RegisterFiles
         _storage.Records.Add(KeyHash.Of(key), new RegisterView(key, First, First, _content.Write().Span));
         if (state.TimeToLive is not null)
         {
-            _storage.Records.AddExpiresSince(1); // The time to live begins with the node's first start.
+            // The time to live begins with the node's first start.
+            _storage.Records.AddExpiresSince(Expiry.ExpiryClock.FirstStart + 1);
         }
         if (!_storage.Records.HasRoom)
         {

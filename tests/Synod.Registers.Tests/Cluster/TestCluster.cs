@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Requests;
+using Synod.Registers.Storage;
 using Synod.Simulation.Disk;
 using Synod.Storage.Journals;
 
@@ -27,7 +28,9 @@ internal sealed class TestCluster
     private ulong _lives;
     private int _paused;
 
-    public TestCluster(int count = 3, RegisterOptions? options = null, int spares = 0, QuorumSystem? quorums = null)
+    public TestCluster(
+        int count = 3, RegisterOptions? options = null, int spares = 0, QuorumSystem? quorums = null,
+        Action<RegisterFiles>? restore = null)
     {
         _options = options ?? new RegisterOptions();
         var majority = Configuration.OfMajority(count);
@@ -36,6 +39,7 @@ internal sealed class TestCluster
         _nodes = new RegisterNode?[count + spares];
         for (var i = 1; i <= count; i++)
         {
+            restore?.Invoke(new RegisterFiles(Journal, _media[i - 1].Open, () => Now));
             Start(i);
         }
         Network.Open();
@@ -54,6 +58,9 @@ internal sealed class TestCluster
 
     /// <summary>Nodes whose journals do nothing.</summary>
     public SortedSet<int> StalledDisks { get; } = [];
+
+    /// <summary>Nodes whose clocks run 1 % fast. Add them before the first step.</summary>
+    public SortedSet<int> FastClocks { get; } = [];
 
     /// <summary>The node with this number.</summary>
     public RegisterNode this[int number] => _nodes[number - 1]!;
@@ -214,5 +221,6 @@ internal sealed class TestCluster
         return keys;
     }
 
-    private Instant ClockOf(int number) => Now + -_clockLags.GetValueOrDefault(number);
+    private Instant ClockOf(int number) => Now + -_clockLags.GetValueOrDefault(number)
+        + (FastClocks.Contains(number) ? (Now - default(Instant)) / 100 : TimeSpan.Zero);
 }

@@ -27,8 +27,10 @@ internal sealed class TestChange(string key, string change)
 }
 
 /// <summary>A read that remembers its result.</summary>
-internal sealed class TestRead(string key) : ReadRequest(Encoding.UTF8.GetBytes(key))
+internal sealed class TestRead(string key, bool readsTimeToLive = true) : ReadRequest(Encoding.UTF8.GetBytes(key))
 {
+    public override bool ReadsTimeToLive => readsTimeToLive;
+
     public RegisterView? State { get; private set; }
 
     /// <summary>The payload as text; null if the register is empty.</summary>

@@ -1,0 +1,285 @@
+using Synod.Contracts;
+using Synod.Paxos;
+using Synod.Registers.Messages;
+
+namespace Synod.Registers.Tests.Cluster;
+
+/// <summary>A register ends in time and never early, although no member that saw its write has kept running.</summary>
+public sealed class AgeCatchUpTests
+{
+    private const int TimeToLive = 4000;
+
+    /// <summary>The allowance for the drift of clocks, and the time of a few rounds.</summary>
+    private const int Tolerance = 120;
+
+    private static readonly RegisterOptions Options = new() { CatchUpEvery = TimeSpan.FromMinutes(10) };
+
+    private TestCluster _cluster = new(3, Options, spares: 3);
+    private Instant _written;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Rolling_restarts_keep_the_age(bool areClocksFast)
+    {
+        _cluster.FastClocks.UnionWith(areClocksFast ? [1, 2, 3] : []);
+        Write();
+        for (var deployment = 0; deployment < 4; deployment++)
+        {
+            Restart(1, 2, 3);
+        }
+        AssertEndsInTime(1);
+    }
+
+    [Fact]
+    public void The_replacement_of_all_members_keeps_the_age()
+    {
+        Write();
+        ReplaceAll();
+        AssertEndsInTime(4);
+    }
+
+    [Fact]
+    public void A_catch_up_brings_the_age()
+    {
+        _cluster.Network.Isolate(new NodeId(3));
+        Write();
+        _cluster.Network.Rejoin(new NodeId(3));
+        _cluster.Pass(100);
+        AssertOnlyCountSuffices(3);
+    }
+
+    /// <summary>Node 3 has asked for all its keys before it gets this one.</summary>
+    [Fact]
+    public void A_change_that_keeps_a_missed_time_to_live_brings_the_age()
+    {
+        _cluster.Pass(10);
+        _cluster.Network.Passes = static (_, to, _) => to != new NodeId(3);
+        Write();
+        _cluster.Network.Passes = static (_, _, _) => true;
+        _cluster.Change(3, "key", "append b");
+        _cluster.Pass(100);
+        AssertOnlyCountSuffices(3);
+    }
+
+    [Fact]
+    public void A_node_whose_clock_has_stopped_takes_the_age()
+    {
+        Write();
+        _cluster.Suspend(3, 1000, isNoticed: true);
+        _cluster.Pass(100);
+        AssertOnlyCountSuffices(3);
+    }
+
+    [Fact]
+    public void The_only_member_with_the_age_is_asked_when_it_returns()
+    {
+        Write();
+        Stop(2, 3);
+        _cluster.Restart(2);
+        _cluster.Restart(3);
+        _cluster.Network.Isolate(new NodeId(1));
+        _cluster.Pass(300);
+        _cluster.Network.Rejoin(new NodeId(1));
+        _cluster.Pass(100);
+        AssertOnlyCountSuffices(3);
+    }
+
+    [Fact]
+    public void Lost_questions_are_repeated()
+    {
+        Write();
+        _cluster.Network.Passes = static (from, _, _) => from != new NodeId(3);
+        Restart(3);
+        _cluster.Network.Passes = static (_, _, _) => true;
+        _cluster.Pass(300);
+        AssertOnlyCountSuffices(3);
+    }
+
+    [Fact]
+    public void All_keys_of_several_batches_keep_their_age()
+    {
+        var changes = Enumerable.Range(0, 2500).Select(i => _cluster.Begin(1, $"key{i}", "ttl 2000 x")).ToList();
+        _cluster.Run(() => changes.TrueForAll(static change => change.HasEnded));
+        _cluster.Pass(1000);
+        Restart(1, 2, 3);
+        _cluster.Pass(2000 - 1000 - (3 * 250) + Tolerance);
+        Assert.Empty(_cluster.Scan(1, "", 1000));
+    }
+
+    /// <summary>The register is older than each disk.</summary>
+    [Fact]
+    public void An_age_from_a_peer_survives_a_stop_of_all_nodes()
+    {
+        Write();
+        ReplaceAll();
+        Array.ForEach([4, 5, 6], _cluster.Kill);
+        Array.ForEach([4, 5, 6], _cluster.Restart);
+        AssertEndsInTime(4, later: 100);
+    }
+
+    [Fact]
+    public void A_restored_register_keeps_its_remaining_time()
+    {
+        _cluster = new TestCluster(3, Options, restore: static files =>
+        {
+            files.Add("key"u8, new RegisterView("a"u8.ToArray(), 1, 0, TimeSpan.FromMilliseconds(TimeToLive)));
+            files.Finish(10);
+        });
+        _written = _cluster.Now;
+        _cluster.Pass(1000);
+        Restart(1, 2, 3);
+        Array.ForEach([1, 2, 3], _cluster.Kill);
+        Array.ForEach([1, 2, 3], _cluster.Restart);
+        AssertEndsInTime(1, later: 100);
+    }
+
+    [Fact]
+    public void The_age_of_an_earlier_write_does_not_count()
+    {
+        Write();
+        var held = new List<(NodeId From, byte[] Packet)>();
+        _cluster.Network.Passes = (from, to, packet) =>
+        {
+            var isHeld = to == new NodeId(3) && HasAge(packet);
+            held.AddRange(isHeld ? [(from, packet.ToArray())] : []);
+            return !isHeld;
+        };
+        Restart(3);
+        _written = _cluster.Now;
+        _cluster.Change(3, "key", $"ttl {TimeToLive} b");
+        Assert.NotEmpty(held);
+        held.ForEach(late => _cluster.Network.Forge(late.From, new NodeId(3), late.Packet));
+        AssertEndsInTime(3);
+    }
+
+    [Fact]
+    public void A_lower_count_of_a_peer_changes_nothing()
+    {
+        Write();
+        Array.ForEach([1, 2], node => _cluster.Suspend(node, 1000, isNoticed: false));
+        _cluster.ChangeMembers(1, 2, 3); // Every node asks for all its keys.
+        _cluster.CompleteChange();
+        AssertEndsInTime(3);
+    }
+
+    /// <summary>Otherwise a restart could lower the count while a message still carries it.</summary>
+    [Fact]
+    public void A_count_leaves_only_after_it_is_durable()
+    {
+        Write();
+        _cluster.StalledDisks.Add(1);
+        var hasAnswered = false;
+        _cluster.Network.Passes = (from, _, packet) =>
+        {
+            hasAnswered |= from == new NodeId(1) && HasAge(packet);
+            return true;
+        };
+        Restart(3);
+        Assert.False(hasAnswered);
+        _cluster.StalledDisks.Clear();
+        _cluster.Run(() => hasAnswered, stepsMax: 100);
+    }
+
+    /// <summary>Version 0.2.0 has the level of the relay, and version 0.1.0 that of conditional Accepts.</summary>
+    [Theory]
+    [InlineData(LinkLevel.Relay, true)]
+    [InlineData(LinkLevel.ConditionalAccepts, false)]
+    public void An_older_member_is_asked_only_if_it_can_answer(uint level, bool answers)
+    {
+        Write();
+        Stop(3);
+        _cluster.Start(3);
+        _cluster.Network.Rejoin(new NodeId(1), level);
+        _cluster.Network.Rejoin(new NodeId(2));
+        var wasAsked = false;
+        _cluster.Network.Passes = (from, to, packet) =>
+        {
+            wasAsked |= (from.Number, to.Number) == (1, 3) && HasAge(packet);
+            return true;
+        };
+        _cluster.Pass(500);
+        Assert.Equal(answers, wasAsked);
+        AssertOnlyCountSuffices(3);
+    }
+
+    [Fact]
+    public void A_new_time_to_live_causes_no_question()
+    {
+        _cluster.Pass(10);
+        var kinds = new List<MessageKind>();
+        _cluster.Network.Passes = (_, _, packet) =>
+        {
+            kinds.Add(KindOf(packet));
+            return true;
+        };
+        Write();
+        Assert.Contains(MessageKind.Accepted, kinds);
+        Assert.DoesNotContain(MessageKind.Age, kinds);
+    }
+
+    private static MessageKind KindOf(ReadOnlyMemory<byte> packet) =>
+        (MessageKind)packet.Span[RegisterPacketHeader.Length];
+
+    private static bool HasAge(ReadOnlyMemory<byte> packet) => KindOf(packet) == MessageKind.Age;
+
+    private void Write()
+    {
+        _written = _cluster.Now;
+        _cluster.Change(1, "key", $"ttl {TimeToLive} a");
+        _cluster.Pass(500);
+    }
+
+    private void Stop(params int[] nodes)
+    {
+        Array.ForEach(nodes, _cluster.Kill);
+        _cluster.Pass(200);
+    }
+
+    private void Restart(params int[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            Stop(node);
+            _cluster.Restart(node);
+            _cluster.Pass(50);
+        }
+    }
+
+    private void ReplaceAll()
+    {
+        for (var leaver = 1; leaver <= 3; leaver++)
+        {
+            _cluster.ChangeMembers(leaver + 1, leaver + 2, leaver + 3);
+            _cluster.CompleteChange();
+            _cluster.Kill(leaver);
+        }
+        _cluster.Pass(50);
+    }
+
+    /// <summary>The other nodes lose a part of their counts, and get no age from this one.</summary>
+    private void AssertOnlyCountSuffices(int node)
+    {
+        _cluster.Network.Passes = static (_, _, packet) => !HasAge(packet);
+        Array.ForEach([.. Enumerable.Range(1, 3).Except([node])], other => _cluster.Suspend(other, 500, false));
+        AssertEndsInTime(node);
+    }
+
+    /// <summary>The read asks for no age, so it cannot set the time to live again.</summary>
+    private void AssertEndsInTime(int node, int later = 0)
+    {
+        Assert.True(_cluster.Now - _written < TimeSpan.FromMilliseconds(TimeToLive), "the test has taken too long");
+        _cluster.Run(() => !Exists(node), stepsMax: TimeToLive);
+        Assert.InRange((_cluster.Now - _written).TotalMilliseconds, TimeToLive, TimeToLive + Tolerance + later);
+        Assert.Empty(_cluster.Network.Refusals);
+    }
+
+    private bool Exists(int node)
+    {
+        var read = new TestRead("key", readsTimeToLive: false);
+        _cluster[node].Submit(read);
+        _cluster.Run(() => read.HasEnded);
+        Assert.Null(read.Failure);
+        return read.Text is not null;
+    }
+}
