@@ -158,6 +158,7 @@ public sealed class AgeCatchUpTests
     {
         Write();
         Array.ForEach([1, 2], node => _cluster.Suspend(node, 1000, isNoticed: false));
+        _cluster.Network.Passes = static (from, _, packet) => from != new NodeId(3) || !HasAge(packet);
         _cluster.ChangeMembers(1, 2, 3); // Every node asks for all its keys.
         _cluster.CompleteChange();
         AssertEndsInTime(3);
