@@ -23,6 +23,9 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
     /// <summary>Values count too, because the journal stores a new count together with its value.</summary>
     private const int BatchBytesMax = 128 << 10;
 
+    /// <summary>A count lacks the delay of its answer. After a longer round trip, the key is asked for again.</summary>
+    private static readonly TimeSpan SlowAnswer = TimeSpan.FromMilliseconds(100);
+
     private readonly List<byte[]> _batch = [];
 
     /// <summary>The keys of later batches. Null stands for all keys with a time to live.</summary>
@@ -44,7 +47,7 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
 
     private bool CanAsk => context.Peers.AnswerAges.Contains(context.Configuration.PlaceOf(peer));
 
-    /// <summary>This node has accepted a time to live that had begun before.</summary>
+    /// <summary>Asks for a key whose count may be too low.</summary>
     public void Add(ReadOnlySpan<byte> key)
     {
         _waiting?.Enqueue(key.ToArray());
@@ -55,15 +58,20 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
     }
 
     /// <summary>Takes the peer's count for a key of the batch.</summary>
-    public void Take(ulong ticket, in Age age)
+    public void Take(ulong ticket, Instant askedAt, in Age age)
     {
-        if (ticket - _ticket < (ulong)_batch.Count)
+        var key = ticket - _ticket < (ulong)_batch.Count ? _batch[(int)(ticket - _ticket)] : null;
+        if (key is null || !context.Expiries.TryRaise(context.Now, key, KeyHash.Of(key), age))
         {
-            var key = _batch[(int)(ticket - _ticket)];
-            if (context.Expiries.TryRaise(context.Now, key, KeyHash.Of(key), age) && !IsDiskFull)
-            {
-                context.Acceptor.RecordAge(key);
-            }
+            return;
+        }
+        if (!IsDiskFull)
+        {
+            context.Acceptor.RecordAge(key);
+        }
+        if (askedAt + SlowAnswer < context.Now)
+        {
+            Add(key);
         }
     }
 

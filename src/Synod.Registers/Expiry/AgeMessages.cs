@@ -41,7 +41,7 @@ internal static class AgeMessages
         }
         var age = new Age(stamp, new TimeSpan((long)least), hasMost ? new TimeSpan((long)most) : null);
         reports?.Add(context.Now, from, askedAt, age);
-        context.Acceptor.AgeCatchUpWith(from)?.Take(ticket, age);
+        context.Acceptor.AgeCatchUpWith(from)?.Take(ticket, askedAt, age);
         return true;
     }
 }

@@ -97,6 +97,19 @@ public sealed class AgeCatchUpTests
     }
 
     [Fact]
+    public void The_delay_of_a_slow_answer_is_not_lost()
+    {
+        Write();
+        Stop(3);
+        _cluster.StalledDisks.UnionWith([1, 2]);
+        _cluster.Restart(3);
+        _cluster.Pass(190);
+        _cluster.StalledDisks.Clear();
+        _cluster.Pass(100);
+        AssertOnlyCountSuffices(3);
+    }
+
+    [Fact]
     public void All_keys_of_several_batches_keep_their_age()
     {
         var changes = Enumerable.Range(0, 2500).Select(i => _cluster.Begin(1, $"key{i}", "ttl 2000 x")).ToList();
