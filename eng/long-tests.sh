@@ -70,6 +70,7 @@ run_long_tests() {
   run_long "$((seeds / 20)) worlds with freezing peers" \
     random_worlds CatchUpWorldTests SYNOD_SEEDS="$((seeds / 20))"
   run_long "32 lives of a cluster" random_worlds A_cluster_stays_quick SYNOD_SEEDS=32
+  run_long "A year in the life of a cluster" random_worlds A_cluster_lives_for_a_year
   run_long "Lives of a cluster with known defects" random_worlds A_judge_finds_a_known_defect
   run_long "The slow scenarios with all their seeds" random_worlds 'DiskTests|RecoveryTests|LeaderTests' SYNOD_SEEDS=8
   run_long "$((seeds / 10)) worlds of ZooKeeper's tree" env SYNOD_SEEDS="$((seeds / 10))" \

@@ -183,8 +183,8 @@ REGISTER_BUGS = [
          "        if (key.Stage == Stage.Proposing && BUG) { _application.Renumber(key); }\n"
          "        key.Proposer.Abandon();")]),
     ("time to live of another value", "a version identifies the time to live, although competing proposals can share it", [
-        (REGISTERS + "Changes/ChangeApplication.cs", "var stamp = flags | (ballot.Round << 16)",
-         "var stamp = BUG ? _content.Version : flags | (ballot.Round << 16)")]),
+        (REGISTERS + "Changes/ChangeApplication.cs", "var stamp = flags | ExpiryStamp.Of(ballot);",
+         "var stamp = BUG ? _content.Version : flags | ExpiryStamp.Of(ballot);")]),
     ("time to live of another attempt", "all attempts of a change share the stamp of their time to live", [
         (REGISTERS + "Changes/ChangeApplication.cs", "var ballot = key.Proposer.Ballot;",
          "var ballot = key.InRound > 0 && key.Pending[key.InRound - 1].Id is { Sequence: > 0 } id && BUG\n"
@@ -287,6 +287,7 @@ FIRST_CATCH_UP_BUG = len(BUGS) + 1
 BUGS += CATCH_UP_BUGS
 
 LIFECYCLE = ENGINE + "Lifecycle/"
+NODE = "src/Synod.Node/"
 NODE_BUGS = [
     ("node: only own stores", "a node ignores the stores that its peers report", [
         (LIFECYCLE + "StoreCatalogue.cs", "        _reports = reports;",
@@ -308,6 +309,14 @@ NODE_BUGS = [
          "(seen.Run == Run ? UpTo : From) && !BUG;")]),
     ("node: removed voter counts", "a node is ready while a group needs all members beside a removed one", [
         (LIFECYCLE + "LogCopy.cs", ": CountsRemovedVoter(board) ?", ": CountsRemovedVoter(board) && !BUG ?")]),
+    ("node: ready without catch-up", "a node is ready before its registers have fetched what they have missed", [
+        (LIFECYCLE + "RegisterCopy.cs", ": catchUps == 0 ?", ": catchUps == 0 && !BUG ?"),
+        (NODE + "Stores/Registers/RegisterHost.cs", "CatchUpEvery = options.", "CatchUpEvery = BUG ? null : options.")]),
+    ("node: founders do not wait", "empty founders neither wait for their cluster nor listen to it", [
+        (NODE + "Cluster/MemberDiscovery.cs", "if (report is not null)",
+         "if (report is not null && (report.List.Origin == _board?.List?.Origin || !BUG))")]),
+    ("node: identity stays open", "an identity file is replaced while it is open, which Windows refuses", [
+        (STORAGE + "Identity/DataDirectory.cs", "disk.Close(name);", 'disk.Close(BUG ? "" : name);')]),
 ]
 FIRST_NODE_BUG = len(BUGS) + 1
 BUGS += NODE_BUGS
@@ -348,12 +357,27 @@ TRANSACTION_BUGS = [
 FIRST_TRANSACTION_BUG = len(BUGS) + 1
 BUGS += TRANSACTION_BUGS
 
+LIFE_BUGS = [
+    ("life: age of a refilled key", "a refilled member counts each time to live from zero", [
+        (REGISTERS + "Expiry/ExpiryClock.cs", "|| since + RaiseMin > entry.Since)",
+         "|| since + RaiseMin > entry.Since || BUG)")]),
+    ("life: age after a restart", "each restart loses some of the age of a key", [
+        (REGISTERS + "Expiry/AgeCatchUp.cs", "_waiting ??= context.Expiries.Keys();",
+         "_waiting ??= BUG ? [] : context.Expiries.Keys();")]),
+    ("life: damaged value stops", "a member stops at a damaged value, also when a refill needs its vote", [
+        (ENGINE + "Values/ValueRepair.cs", "node.Options.Members.Count) == 1;",
+         "node.Options.Members.Count) == 1 || BUG;")]),
+]
+FIRST_LIFE_BUG = len(BUGS) + 1
+BUGS += LIFE_BUGS
+LIFE_SEEDS_MAX = 40  # Each takes some seconds.
+
 
 def kind_of(number):
     """The worlds that can show a bug: 0 the log, 1 registers, 2 objects, 3 members, 4 catch-up, 5 whole nodes,
-    6 transactions."""
+    6 transactions, 7 the life of a cluster."""
     firsts = (FIRST_REGISTER_BUG, FIRST_OBJECT_BUG, FIRST_MEMBER_BUG, FIRST_CATCH_UP_BUG, FIRST_NODE_BUG,
-              FIRST_TRANSACTION_BUG)
+              FIRST_TRANSACTION_BUG, FIRST_LIFE_BUG)
     return sum(number >= first for first in firsts)
 
 
@@ -409,6 +433,7 @@ using Synod.Simulation.Objects;
 using Synod.Simulation.Registers;
 using Synod.Simulation.Registers.Transactions;
 using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Life;
 using Synod.Simulation.Worlds;
 
 while (Console.ReadLine() is { } line)
@@ -427,6 +452,8 @@ while (Console.ReadLine() is { } line)
             3 => MembershipWorld.Run(numbers[0]).Violations,
             4 => CatchUpWorld.Run(numbers[0]).Violations,
             6 => TransactionWorld.Run(numbers[0]).Violations,
+            7 => new ClusterLife(numbers[0], Hardships.Deployments | Hardships.NewDisks | Hardships.Accidents
+                | Hardships.Rot | Hardships.LongValues | Hardships.Expiry).Run().World.Violations,
             _ => new NodeWorld(numbers[0]).Run().Violations,
         };
         violation = violations.Count > 0 ? violations[0].ReplaceLineEndings(" ") : "";
@@ -594,7 +621,7 @@ def main():
     hunt = Hunt(len(os.sched_getaffinity(0)))
     seeds = range(options.first, options.first + options.seeds)
     kinds = {kind_of(number) for number, _ in wanted}
-    shown = {kind: hunt.survey(seeds, kind) for kind in kinds}
+    shown = {kind: hunt.survey(seeds[:LIFE_SEEDS_MAX] if kind == 7 else seeds, kind) for kind in kinds}
     not_found = 0
     print(f"{'bug':36} {'seed':>5} {'reached':>8}  violation", flush=True)
     results = hunt.find_all([number for number, _ in wanted], shown)

@@ -17,7 +17,7 @@ computing_projects=(Synod.Simulation.Tests Synod.Explorer.Tests Synod.Paxos.Test
 
 # These projects are short and need no quick answers. They run at a low priority, and are part of every --quick.
 short_projects=(Synod.Repository.Tests Synod.Blobs.Tests Synod.Contracts.Tests Synod.Engine.Tests Synod.KeyValue.Tests
-  Synod.Objects.Tests Synod.Protocol.Etcd.Tests Synod.Protocol.ZeroMq.Tests Synod.ZooKeeper.Tests)
+  Synod.Node.Tests Synod.Objects.Tests Synod.Protocol.Etcd.Tests Synod.Protocol.ZeroMq.Tests Synod.ZooKeeper.Tests)
 
 all_projects() {
   local project

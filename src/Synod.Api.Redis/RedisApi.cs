@@ -23,6 +23,7 @@ namespace Synod.Api.Redis;
 /// Serves Redis clients from registers. The registers must use <see cref="Changes.RedisChanges"/>. Add the API to an
 /// <see cref="HttpHost"/>, which listens for it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RedisApi : IConnectionApi
 {
     /// <summary>Room for the buffers of a few of the longest commands or values.</summary>

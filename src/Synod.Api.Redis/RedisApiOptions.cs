@@ -5,6 +5,7 @@ using Synod.Hosting.Serving;
 namespace Synod.Api.Redis;
 
 /// <summary>Addresses and limits of a <see cref="RedisApi"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RedisApiOptions
 {
     /// <summary>

@@ -3,6 +3,7 @@ using Synod.Hosting.Serving;
 namespace Synod.Api.ZeroMq;
 
 /// <summary>Addresses and limits of a <see cref="ZeroMqApi"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ZeroMqApiOptions
 {
     /// <summary>

@@ -8,6 +8,7 @@ using Synod.ZooKeeper;
 namespace Synod.Api.ZooKeeper;
 
 /// <summary>The tree of one node. Add its <see cref="Group"/> to the node, and a <see cref="ZooKeeperApi"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ZooKeeperStore
 {
     /// <summary>The object store and the registers have the higher numbers.</summary>

@@ -1,6 +1,7 @@
 namespace Synod.Blobs;
 
 /// <summary>Limits and times of the object store. No time affects safety.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BlobOptions
 {
     /// <summary>

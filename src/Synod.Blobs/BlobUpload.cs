@@ -8,6 +8,7 @@ namespace Synod.Blobs;
 /// upload, then the blob's list names a chunk, and only then a node is asked to keep that chunk.
 /// </summary>
 /// <remarks>Call one method at a time. After a failure, only dispose the upload.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BlobUpload : IDisposable
 {
     /// <summary>The most chunks of one upload that wait for their quorum.</summary>

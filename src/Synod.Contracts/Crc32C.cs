@@ -9,6 +9,7 @@ namespace Synod.Contracts;
 /// <summary>
 /// CRC-32C (Castagnoli), the checksum of frames, journal records and snapshots. Processors have an instruction for it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Crc32C
 {
     private const int PartWords = 12;

@@ -6,6 +6,7 @@ namespace Synod.Contracts;
 /// One of the three connections between two members, the most urgent first. They are separate so that a snapshot cannot
 /// delay a heartbeat.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum PeerLane : byte
 {
     /// <summary>Heartbeats, Prepare, read confirmations.</summary>
@@ -19,6 +20,7 @@ public enum PeerLane : byte
 }
 
 /// <summary>What happened on a link.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum PeerEventKind
 {
     /// <summary>A complete frame arrived.</summary>
@@ -43,6 +45,7 @@ public enum PeerEventKind
 /// <param name="Reason">In a LinkDown: the reason, for the log.</param>
 /// <param name="Incarnation">In a LinkUp: the incarnation that the peer claims.</param>
 /// <param name="FeatureLevel">In a LinkUp: the peer's <see cref="LinkLevel"/>; 0 if it is unknown.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerEvent(
     PeerEventKind Kind, NodeId From, PeerLane Lane, ReadOnlyMemory<byte> Frame, DataIdentity Identity, string? Reason,
     uint Incarnation = 0, uint FeatureLevel = 0);
@@ -51,6 +54,7 @@ public readonly record struct PeerEvent(
 /// Links to all other members. Sending never blocks: a frame is dropped if the link is down or the peer's bounded queue
 /// is full. There are no callbacks: the owner polls for events.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeers
 {
     /// <summary>Queues a copy of the frame. Returns false if the frame was dropped.</summary>

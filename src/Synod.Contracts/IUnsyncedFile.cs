@@ -4,6 +4,7 @@ namespace Synod.Contracts;
 /// A small file that is written without a sync. Written bytes survive the end of the process. After a power failure the
 /// file can have older or damaged content, so the reader must verify it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IUnsyncedFile
 {
     /// <summary>Reads from the start of the file.</summary>

@@ -4,6 +4,7 @@ namespace Synod.Contracts;
 /// The feature levels of the handshake. A level says which packets a process understands. An older process would refuse
 /// a peer that sends it newer ones.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LinkLevel
 {
     /// <summary>The registers understand conditional Accepts.</summary>

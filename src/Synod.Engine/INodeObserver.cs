@@ -8,6 +8,7 @@ namespace Synod.Engine;
 /// <summary>
 /// Gets the events of a node, for logs and metrics. The node's actors call it, so it must be short and must not throw.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface INodeObserver
 {
     /// <summary>Leadership changed, or an invalid message was dropped.</summary>

@@ -30,6 +30,7 @@ public sealed record NodeStatus(
 /// <param name="Name">Its name.</param>
 /// <param name="PeerUrls">The addresses for other members.</param>
 /// <param name="ClientUrls">The addresses for clients; empty until the member has announced them.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Member(
     NodeId Id, ulong PublicId, string Name, IReadOnlyList<string> PeerUrls, IReadOnlyList<string> ClientUrls)
 {

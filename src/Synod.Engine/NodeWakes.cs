@@ -4,6 +4,7 @@ namespace Synod.Engine;
 /// <param name="Core">Wakes the core actor.</param>
 /// <param name="Journal">Wakes the journal actor.</param>
 /// <param name="Apply">Wakes the apply actor.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeWakes(Action Core, Action Journal, Action Apply)
 {
     /// <summary>

@@ -20,6 +20,7 @@ namespace Synod.Engine;
 /// <param name="Observer">Gets events for logs and metrics.</param>
 /// <param name="Seed">A random number that is different for each start of each node.</param>
 /// <param name="Wakes">Wake the actors.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeEnvironment(
     DataDirectory Directory, JournalOptions Journal, IPeers Peers, INodeObserver Observer, ulong Seed, NodeWakes Wakes);
 

@@ -5,6 +5,7 @@ using Synod.Paxos;
 namespace Synod.Engine;
 
 /// <summary>Whether a state machine has room for commands that take space.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CommandRoom
 {
     /// <summary>Commands are accepted.</summary>
@@ -18,6 +19,7 @@ public enum CommandRoom
 }
 
 /// <summary>What a <see cref="StateMachineService"/> may ask of its node.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IServiceHost
 {
     /// <summary>A recent picture of the node.</summary>
@@ -56,6 +58,7 @@ public interface IServiceHost
 /// give. Every method has an implementation that does nothing. The apply actor calls all of them, unless a method says
 /// otherwise.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public class StateMachineService
 {
     /// <summary>How long a service without work of its own waits for its next turn.</summary>

@@ -5,6 +5,7 @@ namespace Synod.Hosting.Cluster;
 /// <summary>
 /// Derives the cluster's id and the members' numbers from the initial cluster. Every member gets the same result.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ClusterIdentity
 {
     /// <summary>The id of the cluster: an FNV-1a hash of the token and all members.</summary>

@@ -18,6 +18,7 @@ using Synod.Registers;
 namespace Synod.Hosting;
 
 /// <summary>A node with everything that its client APIs use.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HostedNode
 {
     private readonly NodeLife _life;

@@ -11,6 +11,7 @@ namespace Synod.Hosting.Stores;
 /// Stores for which a node has the code, although its settings do not name them. It runs such a store as soon as its
 /// data directory or another member has it. Otherwise a voter would count as a copy without being one.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StandbyStores
 {
     /// <summary>The leaderless key-value store; null if the node lacks its code.</summary>

@@ -1,6 +1,7 @@
 namespace Synod.Hosting;
 
 /// <summary>Reads a path from a settings file or a variable, where no shell has expanded or trimmed it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class UserPath
 {
     /// <summary>

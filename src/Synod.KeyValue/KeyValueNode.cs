@@ -15,6 +15,7 @@ namespace Synod.KeyValue;
 /// Receives events of the key-value store for logs. The apply actor calls the methods, so they must be short and must
 /// not throw.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IKeyValueObserver
 {
     /// <summary>
@@ -34,6 +35,7 @@ public interface IKeyValueObserver
 /// <summary>
 /// One member of a replicated key-value store: an <see cref="OrderedStore"/> on a <see cref="StateMachineNode"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyValueNode : INode
 {
     private readonly KeyValueService _service;
@@ -118,6 +120,7 @@ public sealed class KeyValueNode : INode
 }
 
 /// <summary>Gives access to the store in the state of a node.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class KeyValueState
 {
     extension(ReplicatedState state)

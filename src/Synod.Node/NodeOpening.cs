@@ -31,7 +31,7 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
     /// <summary>The store in which the attempt has ended; null if that was before the stores.</summary>
     private StoreName? _endedIn;
 
-    /// <exception cref="NodeStartException">The node cannot start for a reason that its operator can remove.</exception>
+    /// <exception cref="NodeStartException">The node cannot start. Its operator can remove the reason.</exception>
     public static async Task<NodeLife> RunAsync(NodeSetup given, CancellationToken cancellation)
     {
         try
@@ -81,11 +81,14 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
             }
         }
 
-        async Task<NodeSetup> PlaceAsync(bool isDamaged) =>
-            (given with { Settings = await DiscoveredStart.RunAsync(given, isDamaged, cancellation) }).WithStoresOnDisk();
+        async Task<NodeSetup> PlaceAsync(bool isDamaged)
+        {
+            var settings = await DiscoveredStart.RunAsync(given, isDamaged, cancellation);
+            return (given with { Settings = settings }).WithStoresOnDisk();
+        }
     }
 
-    /// <returns>Null if the node has found members that it did not know. All stores must open again, with these.</returns>
+    /// <returns>Null if the node has found members that it did not know. All stores must open again.</returns>
     private async Task<NodeLife?> TryOpenAsync(CancellationToken cancellation)
     {
         var limits = new NodeLimits(setup);
@@ -122,7 +125,8 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
         var members = list?.Members.Select(static member => member.ToInitial()).ToList() ?? settings.Founders;
         var own = members.FirstOrDefault(member => member.Id == record.Node)
             ?? throw new NodeStartException(MemberList.RemovedText);
-        var discovery = new MemberDiscovery(setup, own with { Name = settings.Name }, record.Identity, _inquiry, _fault);
+        var discovery =
+            new MemberDiscovery(setup, own with { Name = settings.Name }, record.Identity, _inquiry, _fault);
         var actors = parts.Add(new LogActors(setup.Machine, setup.Log, _fault.Raise, settings.TurnsInline));
         var links = parts.Add(new NodeLinks(setup, record, limits.Memory, actors, discovery.Answer, _fault));
         links.Peers.SetMembers(list is null ? members : discovery.Reachable(list));

@@ -1,6 +1,7 @@
 namespace Synod.Objects.FileStorage;
 
 /// <summary>A file is damaged, or has another format.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FileStorageException : Exception
 {
     /// <summary>Creates the exception.</summary>

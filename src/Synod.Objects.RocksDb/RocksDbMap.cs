@@ -12,6 +12,7 @@ namespace Synod.Objects.RocksDb;
 /// Each state has a column family of its own. Usually there is one. While the state of a snapshot is built, there are two.
 /// An entry in the default column family names the one in use.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RocksDbMap : IOrderedMap
 {
     /// <summary>The most files that a map keeps open by default.</summary>

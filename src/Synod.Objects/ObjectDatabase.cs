@@ -15,6 +15,7 @@ namespace Synod.Objects;
 /// The database implements the rules of ZODB's storages. Each command changes the map in atomic steps that contain its
 /// slot. Votes that have waited for locks continue in steps of their own; a start after a crash repeats missing ones.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ObjectDatabase : IStoredStateMachine, IDisposable
 {
     /// <summary>The most numbers that one command reserves.</summary>
@@ -419,4 +420,5 @@ public sealed class ObjectDatabase : IStoredStateMachine, IDisposable
 /// <param name="Key">Its key.</param>
 /// <param name="Step">The number of its last step. If it does not change for long, the process has ended.</param>
 /// <param name="State">Its state.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OpenTransactionInfo(TransactionKey Key, ulong Step, OpenState State);

@@ -19,6 +19,7 @@ namespace Synod.Registers;
 /// <see cref="Start"/>, turns. The node serves after <see cref="Configure"/>. Clients may submit requests from any
 /// thread at any time; each request ends exactly once.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RegisterNode : IRegisterNode
 {
     private const int PeerEventsPerTurn = 512;

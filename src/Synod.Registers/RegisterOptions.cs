@@ -1,6 +1,7 @@
 namespace Synod.Registers;
 
 /// <summary>Limits and times of a node with registers. All members have the same ones.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegisterOptions
 {
     /// <summary>The longest key, in bytes.</summary>

@@ -14,6 +14,7 @@ namespace Synod.Transport.ZeroMq;
 /// lane arrive completely and in order until its LinkDown. Of two members, the one with the lower number connects. Any
 /// thread may send frames. Only one owner thread may take events and call Hold and Flush.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ZeroMqPeers : IPeerLinks
 {
     private readonly ZeroMqPeersOptions _options;

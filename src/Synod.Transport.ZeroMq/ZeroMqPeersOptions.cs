@@ -6,6 +6,7 @@ using Synod.Transport.ZeroMq.Links;
 namespace Synod.Transport.ZeroMq;
 
 /// <summary>This node, the other members, and all limits of the peer links over ZeroMQ.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ZeroMqPeersOptions : PeerLinkOptions
 {
     /// <summary>

@@ -11,6 +11,7 @@ namespace Synod.Transport;
 /// </summary>
 /// <param name="Host">A host name, or an IPv4 or IPv6 address without brackets.</param>
 /// <param name="Port">1 to 65535.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerAddress(string Host, int Port)
 {
     /// <summary>Whether the peer listens with TLS. Its certificate must name the host.</summary>

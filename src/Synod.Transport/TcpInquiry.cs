@@ -6,6 +6,7 @@ using Synod.Transport.Links;
 namespace Synod.Transport;
 
 /// <summary>Sends one <see cref="HandshakeKind.Inquiry"/> over a connection of its own.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TcpInquiry
 {
     /// <summary>Returns the body of the answer.</summary>

@@ -12,10 +12,12 @@ namespace Synod.ZooKeeper;
 /// <param name="Bytes">The length of its data.</param>
 /// <param name="Version">The version of its data.</param>
 /// <param name="Children">The number of its children.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ListedNode(
     string Path, string Kind, ReadOnlyMemory<byte>? Start, int Bytes, int Version, int Children);
 
 /// <summary>Reads the tree for display. Call it in a query of the group.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TreeListing
 {
     /// <summary>The name of the group.</summary>

@@ -27,7 +27,8 @@ public sealed partial class FolderTests
     {
         var names = Repository.Files(Stores + store, ".cs").SelectMany(TypesIn).Concat(furtherNames).ToList();
         Assert.True(names.Count > furtherNames.Length);
-        var found = from file in Repository.Files("src/Synod.Node", ".cs").Concat(Repository.Files("src/Synod.Hosting", ".cs"))
+        var found = from file in Repository.Files("src/Synod.Node", ".cs")
+                        .Concat(Repository.Files("src/Synod.Hosting", ".cs"))
                     where !folders.Split(' ').Any(own => file.StartsWith($"{Stores}{own}/", StringComparison.Ordinal))
                     let code = CodeOf(file)
                     from name in names
@@ -62,7 +63,8 @@ public sealed partial class FolderTests
 
     private static string CodeOf(string file) => SourceText.WithoutCommentsAndLiterals(Repository.Read(file));
 
-    [GeneratedRegex(@"^(?:public|internal) [a-z ]*(?:class|record|interface|enum|struct) ([A-Z]\w+)", RegexOptions.Multiline)]
+    [GeneratedRegex(
+        @"^(?:public|internal) [a-z ]*(?:class|record|interface|enum|struct) ([A-Z]\w+)", RegexOptions.Multiline)]
     private static partial Regex Declaration();
 
     [GeneratedRegex(@"(?<![.\w])[A-Z]\w+")]

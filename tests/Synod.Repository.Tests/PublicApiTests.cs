@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Reflection;
 
 namespace Synod.Repository.Tests;
@@ -7,19 +8,32 @@ namespace Synod.Repository.Tests;
 /// </summary>
 public sealed class PublicApiTests
 {
+    private static readonly string[] ForUsers =
+    [
+        "Synod.Paxos", "Synod.Aspire.Hosting", "Synod.Client", "Synod.Client.ZeroMq", "Synod.DistributedLock",
+        "Synod.Embedding", "Synod.Objects.Client", "Synod.Objects.Embedding", "Synod.Orleans",
+    ];
+
+    public static TheoryData<string> Approved => [.. ForUsers, "Synod.Contracts"];
+
     [Theory]
-    [InlineData("Synod.Paxos")]
-    [InlineData("Synod.Aspire.Hosting")]
-    [InlineData("Synod.Client")]
-    [InlineData("Synod.Client.ZeroMq")]
-    [InlineData("Synod.Contracts")]
-    [InlineData("Synod.DistributedLock")]
-    [InlineData("Synod.Embedding")]
-    [InlineData("Synod.Objects.Client")]
-    [InlineData("Synod.Objects.Embedding")]
-    [InlineData("Synod.Orleans")]
+    [MemberData(nameof(Approved))]
     public void The_public_API_is_the_approved_one(string assembly) =>
         Approval.Check($"docs/api/{assembly}.txt", PublicApi.Of(Assembly.Load(assembly)));
+
+    /// <summary>The messages in <c>Synod.Protocol.Etcd</c> are generated, so they cannot get the attribute.</summary>
+    [Fact]
+    public void IntelliSense_shows_only_the_approved_types_of_the_inner_layers()
+    {
+        var shown = from project in ProjectFile.In("src")
+                    where !ForUsers.Contains(project.Name)
+                        && project.Name is not ("Synod.Server" or "Synod.Protocol.Etcd")
+                    from type in Assembly.Load(project.Name).GetExportedTypes()
+                    where !type.IsNested
+                        && type.GetCustomAttribute<EditorBrowsableAttribute>()?.State != EditorBrowsableState.Never
+                    select type.FullName + "\n";
+        Approval.Check("docs/api/inner-types.txt", string.Concat(shown.Order(StringComparer.Ordinal)));
+    }
 
     [Fact]
     public void A_changed_member_is_shown_with_its_type_and_the_command_that_approves_it()

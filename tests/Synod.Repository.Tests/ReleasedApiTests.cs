@@ -16,7 +16,8 @@ public sealed partial class ReleasedApiTests
     public void Every_public_type_and_member_still_exists_and_requires_nothing_new(string package)
     {
         var assembly = Assembly.Load(package);
-        var facts = assembly.GetExportedTypes().Concat(assembly.GetForwardedTypes()).SelectMany(PublicApi.FactsOf).ToList();
+        var facts = assembly.GetExportedTypes().Concat(assembly.GetForwardedTypes())
+            .SelectMany(PublicApi.FactsOf).ToList();
         Release.AssertKept($"api/{package}.txt", facts);
         Release.AssertNone(
             NewDuties(Release.Read($"api/{package}.txt"), facts),

@@ -16,6 +16,7 @@ namespace Synod.Api.Etcd.Hosting;
 /// <summary>
 /// The etcd v3 API: gRPC, the same calls as JSON over HTTP, and etcd's pages for health and debugging.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EtcdApi : IHttpApi
 {
     /// <summary>

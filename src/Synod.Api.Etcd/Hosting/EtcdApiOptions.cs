@@ -6,6 +6,7 @@ namespace Synod.Api.Etcd.Hosting;
 /// <summary>
 /// Limits of the etcd API. A request that exceeds a limit is refused with a status that names the limit.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EtcdApiOptions
 {
     /// <summary>The quota of the store in bytes, for <c>Maintenance.Status</c>; 0 if there is none.</summary>

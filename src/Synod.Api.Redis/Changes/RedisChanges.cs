@@ -9,6 +9,7 @@ namespace Synod.Api.Redis.Changes;
 /// Executes Redis commands as changes of registers. The outcome of a change is the answer in Redis's protocol. The
 /// result depends only on the register and the command.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RedisChanges : IChangeFunction
 {
     private static readonly byte[] Ok = "+OK\r\n"u8.ToArray();

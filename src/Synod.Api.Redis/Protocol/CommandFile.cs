@@ -5,6 +5,7 @@ namespace Synod.Api.Redis.Protocol;
 /// <summary>A command of a <see cref="CommandFile"/>.</summary>
 /// <param name="Line">The line at which it begins, from 1.</param>
 /// <param name="Words">Its name and arguments.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FileCommand(long Line, IReadOnlyList<byte[]> Words);
 
 /// <summary>
@@ -12,6 +13,7 @@ public readonly record struct FileCommand(long Line, IReadOnlyList<byte[]> Words
 /// a byte order mark, blank lines and lines that begin with <c>#</c>. Lines can end with or without a carriage return.
 /// </summary>
 /// <param name="stream">The file, at its beginning.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandFile(Stream stream)
 {
     private const int WordsMax = 1 << 20;

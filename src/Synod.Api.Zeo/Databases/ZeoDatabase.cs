@@ -10,6 +10,7 @@ namespace Synod.Api.Zeo.Databases;
 /// <summary>A database that ZEO clients can use. Add its group to the node.</summary>
 /// <param name="name">The name that clients give, usually <c>1</c>.</param>
 /// <param name="time">The clock of this node; null for that of the system.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ZeoDatabase(string name, TimeProvider? time = null)
 {
     private const string GroupPrefix = "objects-";

@@ -1,6 +1,7 @@
 namespace Synod.Blobs.Metadata;
 
 /// <summary>Whether a bucket keeps old versions. The numbers are on disk.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Versioning : byte
 {
     /// <summary>It has never kept them.</summary>
@@ -14,6 +15,7 @@ public enum Versioning : byte
 }
 
 /// <summary>A bucket. One that is deleted and created again has another id, so it inherits no objects.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Bucket(string Name, ulong Id, DateTimeOffset Created)
 {
     /// <summary>Whether old versions are kept.</summary>
@@ -42,7 +44,9 @@ public sealed record Bucket(string Name, ulong Id, DateTimeOffset Created)
 }
 
 /// <summary>Identifies the register of an object.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ObjectKey(string Bucket, ulong BucketId, string Name);
 
 /// <summary>A header or a tag.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Field(string Name, string Value);

@@ -2,6 +2,7 @@ namespace Synod.Blobs.Metadata;
 
 /// <summary>What the ACL of a bucket or a version allows beside the roles. The numbers are on disk.</summary>
 [Flags]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Grants
 {
     /// <summary>Only the roles count.</summary>
@@ -18,6 +19,7 @@ public enum Grants
 }
 
 /// <summary>The settings of a bucket that need <see cref="BlobNode.AreMembersUpgraded"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BucketSettings
 {
     /// <summary>The settings of a new bucket.</summary>
@@ -54,4 +56,5 @@ public sealed record BucketSettings
 /// <param name="PasswordStamp">Stands for the user's password when the key was created.</param>
 /// <param name="Created">The time of the creation.</param>
 /// <param name="Label">What the key is for.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AccessKey(ulong Id, ulong PasswordStamp, DateTimeOffset Created, string Label);

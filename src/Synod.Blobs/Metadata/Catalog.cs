@@ -3,6 +3,7 @@ using System.Text;
 namespace Synod.Blobs.Metadata;
 
 /// <summary>The buckets and the records of objects. Every operation on one of them is linearizable.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Catalog
 {
     private readonly RegisterCalls _registers;

@@ -6,6 +6,7 @@ namespace Synod.Blobs.Metadata;
 /// <summary>
 /// The only change of the object store's registers: an expected version, followed by the new payload.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CompareAndSet : IChangeFunction
 {
     internal const ulong AnyVersion = ulong.MaxValue;

@@ -18,6 +18,7 @@ namespace Synod.Contracts.Frames;
 /// The header and the Refusal are the same in all versions, so that an old and a new node can tell each other why they
 /// disconnect. Later versions can append fields to a body; unknown fields are ignored.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class HandshakeCodec
 {
     /// <summary>The protocol version of this code.</summary>

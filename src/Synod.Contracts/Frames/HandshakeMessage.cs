@@ -4,6 +4,7 @@ namespace Synod.Contracts.Frames;
 /// The kind of a handshake message. The dialing node sends a Hello, the other node answers with its own Hello, and the
 /// dialing node confirms with a Welcome. Either node can send a Refusal instead.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum HandshakeKind : byte
 {
     /// <summary>Never sent.</summary>
@@ -33,6 +34,7 @@ public enum HandshakeKind : byte
 /// <param name="Incarnation">The sender's incarnation, as assigned by the cluster.</param>
 /// <param name="FeatureLevel">The highest feature level that the sender supports.</param>
 /// <param name="Identity">The identity of the sender's data directory.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Hello(
     ulong ClusterId, uint From, uint To, byte Lane, uint Incarnation, uint FeatureLevel, UInt128 Identity);
 
@@ -40,6 +42,7 @@ public readonly record struct Hello(
 /// <param name="Kind">The kind of the message.</param>
 /// <param name="Hello">In a Hello: its contents.</param>
 /// <param name="Reason">In a Refusal: the reason.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct HandshakeMessage(HandshakeKind Kind, Hello Hello, string? Reason)
 {
     /// <summary>In an Inquiry: its body, which only the host understands.</summary>
@@ -47,6 +50,7 @@ public readonly record struct HandshakeMessage(HandshakeKind Kind, Hello Hello, 
 }
 
 /// <summary>The result of decoding a handshake message.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum HandshakeDecoding
 {
     /// <summary>A complete message with the correct checksum.</summary>

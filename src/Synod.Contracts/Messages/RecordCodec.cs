@@ -6,6 +6,7 @@ namespace Synod.Contracts.Messages;
 /// <summary>
 /// Encodes and decodes the durable records of a replica. The journal adds number, configuration and checksum.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RecordCodec
 {
     /// <summary>

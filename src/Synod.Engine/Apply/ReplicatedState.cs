@@ -37,6 +37,7 @@ internal enum AppliedKind
 /// </summary>
 /// <param name="group">The group that the log belongs to.</param>
 /// <param name="machine">The state machine. It is empty, or it has loaded the state that it keeps on disk.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicatedState(uint group, IStateMachine machine)
 {
     /// <summary>

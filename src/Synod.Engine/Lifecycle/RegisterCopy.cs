@@ -14,6 +14,7 @@ namespace Synod.Engine.Lifecycle;
 /// <param name="configure">
 /// Gives the registers their voters and the previous ones. Returns false if they refuse.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RegisterCopy(
     StoreName store, StateMachineNode log, DataIdentity directory, Func<Configuration, Configuration?, bool> configure)
 {

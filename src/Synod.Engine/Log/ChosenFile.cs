@@ -15,6 +15,7 @@ namespace Synod.Engine.Log;
 /// decree is not in the journal (CHECKLIST 28). Each ballot has its own entry, because a later leader's statement says
 /// nothing about decrees that were accepted under an earlier ballot.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ChosenFile
 {
     /// <summary>The name of the file in the data directory.</summary>

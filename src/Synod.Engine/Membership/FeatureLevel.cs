@@ -4,6 +4,7 @@ namespace Synod.Engine.Membership;
 /// What a version of Synod understands in the log. Each member announces its level with its session. The cluster uses a
 /// feature only when all members have announced its level.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum FeatureLevel
 {
     /// <summary>Keys, leases, alarms and groups, with fixed members.</summary>

@@ -4,6 +4,7 @@ using Synod.Engine.Lifecycle;
 namespace Synod.Engine.Membership;
 
 /// <summary>What the core actor of one log shares about its members with the host and with other groups.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemberBoard
 {
     internal const ulong NoRegisters = ulong.MaxValue;

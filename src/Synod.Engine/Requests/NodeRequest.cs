@@ -56,6 +56,7 @@ public abstract class QueryRequest(bool linearizable) : NodeRequest
 /// any disk.
 /// </summary>
 /// <param name="question">The bytes of the question, at most <see cref="BytesMax"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class LeaderQuery(ReadOnlyMemory<byte> question) : NodeRequest
 {
     /// <summary>The most bytes of a question or an answer.</summary>

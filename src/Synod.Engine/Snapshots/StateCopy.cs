@@ -8,12 +8,14 @@ namespace Synod.Engine.Snapshots;
 /// <param name="Slot">The last slot that the state includes.</param>
 /// <param name="EffectSum">See <see cref="IStateMachine.EffectSum"/>.</param>
 /// <param name="FormatVersion">See <see cref="IStateMachine.FormatVersion"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StateLabel(Slot Slot, ulong EffectSum, byte FormatVersion);
 
 /// <summary>
 /// Reads a state machine for a backup, as it was at one slot. Only <see cref="Abandon"/> may be called outside the
 /// apply actor.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateCopy
 {
     private readonly ISnapshotCursor _cursor;

@@ -8,6 +8,7 @@ namespace Synod.Hosting.Cluster;
 /// The CURVE keys of the members: <c>public.keys</c> has a line <c>NAME KEY</c> for each member, and <c>NAME.secret</c>
 /// has the secret key of that member. A member needs the public keys and its own secret key.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PeerKeyDirectory
 {
     private const string PublicFile = "public.keys";

@@ -8,6 +8,7 @@ using Synod.Node.Discovery;
 namespace Synod.Hosting.Discovery;
 
 /// <summary>Finds instances by names in the DNS. It keeps no answer, because instances come and go quickly.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DnsSource
 {
     private const string Forms = "write NAME:PORT or srv:NAME; with a name server of your choice, "

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 namespace Synod.Hosting.Http;
 
 /// <summary>Reads the body of a request.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BodyReads
 {
     /// <summary>

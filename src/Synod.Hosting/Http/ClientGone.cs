@@ -8,6 +8,7 @@ namespace Synod.Hosting.Http;
 /// Distinguishes a client that has disconnected from a fault of the server. A disconnected client is normal and must
 /// not be logged as an error.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ClientGone
 {
     /// <summary>

@@ -15,6 +15,7 @@ namespace Synod.Hosting.Http;
 /// thread pool first. An API only reports its work; the <see cref="ThreadPolicy"/> decides. See docs/threads.md.
 /// </summary>
 /// <param name="connection">The connection.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConnectionThreads(ConnectionContext connection)
 {
     /// <inheritdoc cref="ThreadPolicy.BytesMax"/>

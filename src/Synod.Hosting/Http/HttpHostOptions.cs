@@ -3,6 +3,7 @@ using Synod.Transport.Tls;
 namespace Synod.Hosting.Http;
 
 /// <summary>Addresses and limits of an <see cref="HttpHost"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HttpHostOptions
 {
     /// <summary>

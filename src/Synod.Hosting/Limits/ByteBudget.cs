@@ -4,6 +4,7 @@ namespace Synod.Hosting.Limits;
 /// Counts the bytes that clients hold together for one purpose. A caller can try to take bytes, take them even above
 /// the limit, or wait for room. Any thread may call it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public class ByteBudget
 {
     private readonly Func<long> _bytesMax;

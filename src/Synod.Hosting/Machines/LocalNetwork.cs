@@ -58,7 +58,8 @@ internal sealed class LocalNetwork(NodeSettings settings, ILoggerFactory loggers
                 ? ZeroMqInquiry.AskAsync(url.ZeroMqEndpoint, question, KeysFor(peer), cancellation)
                 : TcpInquiry.AskAsync(PeerLinks.TcpAddressOf(url), question, Tls, cancellation)).ConfigureAwait(false);
         }
-        catch (IOException e) when (e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+        catch (IOException e) when (
+            e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
         {
             throw new PortClosedException(e.Message, e);
         }

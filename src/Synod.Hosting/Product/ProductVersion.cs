@@ -3,6 +3,7 @@ using System.Reflection;
 namespace Synod.Hosting;
 
 /// <summary>The version of Synod itself, not of the protocols that it implements.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ProductVersion
 {
     private const int CommitCharactersShown = 12;

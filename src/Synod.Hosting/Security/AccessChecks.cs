@@ -6,6 +6,7 @@ using Synod.KeyValue.Access;
 namespace Synod.Hosting.Security;
 
 /// <summary>Authorizes work that the store does not see, such as a change of members or the renewal of a lease.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class AccessChecks
 {
     /// <summary>Checks the rights of a caller.</summary>

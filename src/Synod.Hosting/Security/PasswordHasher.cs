@@ -11,6 +11,7 @@ namespace Synod.Hosting.Security;
 /// processors, so that logins do not delay requests.
 /// </summary>
 #pragma warning disable CA1001 // The semaphore needs no disposal, because nothing uses its wait handle.
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class PasswordHasher(int cost)
 #pragma warning restore CA1001
 {

@@ -3,6 +3,7 @@ using Synod.KeyValue.Reads;
 namespace Synod.KeyValue.Access;
 
 /// <summary>What a permission allows. The numbers are etcd's, and they are on disk.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum AccessMode : byte
 {
     /// <summary>Reads, comparisons and watches.</summary>
@@ -16,6 +17,7 @@ public enum AccessMode : byte
 }
 
 /// <summary>The permission of a role for an interval of keys.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct KeyGrant(AccessMode mode, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> rangeEnd)
 {
     /// <summary>What is allowed.</summary>

@@ -12,6 +12,7 @@ namespace Synod.KeyValue.Archives;
 /// <summary>
 /// Reads keys, leases, users and revisions from a database file of etcd. It omits the history, as after a compaction.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EtcdSnapshotReader
 {
     /// <summary>Indexes from this one on count as damage, because no log reaches them.</summary>

@@ -1,6 +1,7 @@
 namespace Synod.KeyValue.Commands;
 
 /// <summary>Determines which commands an alarm refuses.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CommandGrowth
 {
     /// <summary>

@@ -7,6 +7,7 @@ using Synod.KeyValue.Reads;
 namespace Synod.KeyValue.Commands;
 
 /// <summary>Validates commands without access to the store.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CommandValidation
 {
     /// <summary>

@@ -15,6 +15,7 @@ namespace Synod.KeyValue.Commands;
 /// transactions as well.
 /// </summary>
 /// <param name="output">Receives the bytes.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct CommandWriter(IBufferWriter<byte> output)
 {
     /// <summary>Adds the caller to an anonymous command, so that every replica can decide about its rights.</summary>

@@ -3,6 +3,7 @@ using Synod.KeyValue.Reads;
 namespace Synod.KeyValue.Commands;
 
 /// <summary>A put.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct PutOperation
 {
     /// <summary>The key.</summary>
@@ -25,6 +26,7 @@ public readonly ref struct PutOperation
 }
 
 /// <summary>A deletion of all keys in an interval.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct DeleteOperation
 {
     /// <summary>The first key.</summary>
@@ -40,12 +42,14 @@ public readonly ref struct DeleteOperation
 /// <summary>A new lease.</summary>
 /// <param name="Id">The id; not 0.</param>
 /// <param name="TtlSeconds">The time to live after the grant and after each renewal, in seconds.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LeaseGrant(long Id, long TtlSeconds);
 
 /// <summary>The lengths of the three lists of a transaction, in the order in which the lists are written.</summary>
 /// <param name="Comparisons">The number of comparisons.</param>
 /// <param name="Success">The number of operations to execute if all comparisons hold.</param>
 /// <param name="Failure">The number of operations to execute if a comparison does not hold.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TxnShape(int Comparisons, int Success, int Failure)
 {
     /// <summary>The number that counts against the limit: the length of the longest list.</summary>
@@ -53,6 +57,7 @@ public readonly record struct TxnShape(int Comparisons, int Success, int Failure
 }
 
 /// <summary>The required relation between the store's data and the operand of a comparison.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ComparisonResult : byte
 {
     /// <summary>The store's data equals the operand.</summary>
@@ -69,6 +74,7 @@ public enum ComparisonResult : byte
 }
 
 /// <summary>The property of a key that is compared.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ComparisonTarget : byte
 {
     /// <summary>The number of puts since the key was created.</summary>
@@ -88,6 +94,7 @@ public enum ComparisonTarget : byte
 }
 
 /// <summary>A comparison. It holds if every key of the interval has the required relation to the operand.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct Comparison
 {
     /// <summary>The first key.</summary>

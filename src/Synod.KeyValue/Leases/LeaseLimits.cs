@@ -3,6 +3,7 @@ namespace Synod.KeyValue.Leases;
 /// <summary>
 /// Limits of leases. They must be the same on every replica, because they affect the result of commands.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LeaseLimits
 {
     /// <summary>

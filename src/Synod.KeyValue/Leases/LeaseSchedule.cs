@@ -12,6 +12,7 @@ namespace Synod.KeyValue.Leases;
 /// remaining time (<see cref="CommandKind.LeaseCheckpoint"/>). Otherwise repeated changes of leader could keep the
 /// lease of a dead holder alive without end. A renewal of such a lease first has to clear the record.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseSchedule
 {
     internal const long MicrosecondsPerSecond = 1_000_000;

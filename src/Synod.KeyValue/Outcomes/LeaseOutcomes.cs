@@ -1,6 +1,7 @@
 namespace Synod.KeyValue.Outcomes;
 
 /// <summary>A lease was granted.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseGrantOutcome(long revision, long id, long ttlSeconds) : StoreOutcome(revision)
 {
     /// <summary>The id of the lease.</summary>
@@ -11,9 +12,11 @@ public sealed class LeaseGrantOutcome(long revision, long id, long ttlSeconds) :
 }
 
 /// <summary>A lease was revoked and its keys were deleted.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseRevokeOutcome(long revision) : StoreOutcome(revision);
 
 /// <summary>A leader's command about the time of leases was executed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseUpkeepOutcome(long revision, int ended) : StoreOutcome(revision)
 {
     /// <summary>The number of leases that ended.</summary>

@@ -5,6 +5,7 @@ using Synod.KeyValue.Reads;
 namespace Synod.KeyValue.Outcomes;
 
 /// <summary>The result of a command. It contains only copies, so it can be kept.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class StoreOutcome(long revision) : Outcome
 {
     /// <summary>The store's revision right after the command, or right after this operation of a transaction.</summary>
@@ -31,6 +32,7 @@ public abstract class StoreOutcome(long revision) : Outcome
 }
 
 /// <summary>The command was refused and changed nothing, or its answer was too large.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ErrorOutcome(long revision, StoreError error) : StoreOutcome(revision)
 {
     /// <summary>The reason.</summary>
@@ -47,6 +49,7 @@ public sealed class ErrorOutcome(long revision, StoreError error) : StoreOutcome
 internal sealed record OutcomeVersions(uint[] Numbers, bool WithoutValues);
 
 /// <summary>A put was executed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PutOutcome(long revision, StoredKeyValue? previous) : StoreOutcome(revision)
 {
     // One field for the copy or a Large, because every put allocates an outcome.
@@ -67,6 +70,7 @@ public sealed class PutOutcome(long revision, StoredKeyValue? previous) : StoreO
 }
 
 /// <summary>A deletion was executed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DeleteOutcome(long revision, long deleted, IReadOnlyList<StoredKeyValue> previous)
     : StoreOutcome(revision)
 {
@@ -82,6 +86,7 @@ public sealed class DeleteOutcome(long revision, long deleted, IReadOnlyList<Sto
 }
 
 /// <summary>A range read within a transaction was executed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RangeOutcome(long revision, IReadOnlyList<StoredKeyValue> keyValues, long count, bool more)
     : StoreOutcome(revision)
 {
@@ -100,6 +105,7 @@ public sealed class RangeOutcome(long revision, IReadOnlyList<StoredKeyValue> ke
 }
 
 /// <summary>A transaction was executed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TxnOutcome(long revision, bool succeeded, IReadOnlyList<StoreOutcome> responses)
     : StoreOutcome(revision)
 {
@@ -111,7 +117,9 @@ public sealed class TxnOutcome(long revision, bool succeeded, IReadOnlyList<Stor
 }
 
 /// <summary>A compaction was executed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CompactOutcome(long revision) : StoreOutcome(revision);
 
 /// <summary>Users or roles were changed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AccessOutcome(long revision) : StoreOutcome(revision);

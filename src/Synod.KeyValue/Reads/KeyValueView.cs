@@ -8,6 +8,7 @@ namespace Synod.KeyValue.Reads;
 /// <summary>
 /// A view of a key in the store. The spans are in the store's memory and are valid until the call returns.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct KeyValueView
 {
     /// <summary>The value, or its place in <see cref="_files"/>.</summary>
@@ -86,6 +87,7 @@ public readonly ref struct KeyValueView
 /// <summary>
 /// Receives the results of a range read in order. Implement it as a struct, so that no memory is allocated per key.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IKeyValueSink
 {
     /// <summary>Receives the next key. The sink must not read the store during the call.</summary>
@@ -93,6 +95,7 @@ public interface IKeyValueSink
 }
 
 /// <summary>A copy of a key and its value.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoredKeyValue
 {
     /// <summary>Copies a view.</summary>

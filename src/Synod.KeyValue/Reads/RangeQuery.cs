@@ -1,6 +1,7 @@
 namespace Synod.KeyValue.Reads;
 
 /// <summary>The direction in which results are sorted.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SortOrder : byte
 {
     /// <summary>No order was requested. Results are ascending.</summary>
@@ -14,6 +15,7 @@ public enum SortOrder : byte
 }
 
 /// <summary>The property by which results are sorted. Equal results are in ascending key order.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SortTarget : byte
 {
     /// <summary>The key.</summary>
@@ -33,6 +35,7 @@ public enum SortTarget : byte
 }
 
 /// <summary>A read of an interval of keys.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct RangeQuery
 {
     /// <summary>The first key.</summary>
@@ -88,4 +91,5 @@ public readonly ref struct RangeQuery
 /// The number of keys in the interval at the revision of the read, regardless of limit and filters.
 /// </param>
 /// <param name="More">Whether the limit omitted keys that passed the filters.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RangeResult(StoreError Error, long Revision, long Count, bool More);

@@ -7,6 +7,7 @@ namespace Synod.KeyValue.Requests;
 
 /// <summary>A command for the key-value store.</summary>
 /// <param name="command">The bytes of the command. They must not change.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class WriteRequest(ReadOnlyMemory<byte> command) : CommandRequest(command)
 {
     /// <inheritdoc/>
@@ -32,6 +33,7 @@ public abstract class WriteRequest(ReadOnlyMemory<byte> command) : CommandReques
 /// Whether the read must see every write that was acknowledged before it started. Otherwise it sees the current state
 /// of this node.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class ReadRequest(bool linearizable) : QueryRequest(linearizable)
 {
     /// <inheritdoc/>

@@ -129,7 +129,7 @@ internal sealed class ClusterJoin(NodeSetup setup, ClusterInquiry inquiry)
     private async Task<MemberList?> FindListOfAsync(DirectoryRecord record, CancellationToken cancellation) =>
         (await inquiry.FindAsync(
             inquiry.InitialPeers,
-            answer => answer.Report?.List is { Number: > 1 } list && list.Find(record.Node)?.Identity == record.Identity,
+            each => each.Report?.List is { Number: > 1 } list && list.Find(record.Node)?.Identity == record.Identity,
             cancellation))?.Report!.List;
 
     /// <summary>Asks until a member confirms this node's place, and returns the record of an empty directory.</summary>

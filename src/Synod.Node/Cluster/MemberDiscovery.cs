@@ -39,7 +39,8 @@ internal sealed class MemberDiscovery(
 
     private readonly Machine _machine = setup.Machine;
     private readonly Signal _changes = new();
-    private readonly Loops _loops = new(setup.Machine, e => fault.Raise($"the links cannot follow the member list: {e}"));
+    private readonly Loops _loops =
+        new(setup.Machine, e => fault.Raise($"the links cannot follow the member list: {e}"));
     private readonly Call _former = new();
     private readonly Call _later = new();
     private volatile MemberBoard? _board;
@@ -72,8 +73,8 @@ internal sealed class MemberDiscovery(
         var named = setup.Network.NamesWithKeys();
         var hasKey = list.Members.Where(m => m.Id != self.Id).ToLookup(m => named?.Contains(m.Name) != false);
         Report(!hasKey.Contains(false) ? null
-            : $"{setup.Settings.PeerKeysDirectory} has no public key of {string.Join(", ", hasKey[false])}; create it with "
-                + "synod keys, and add the member by its name with synod member add");
+            : $"{setup.Settings.PeerKeysDirectory} has no public key of {string.Join(", ", hasKey[false])}; create "
+                + "it with synod keys, and add the member by its name with synod member add");
         return [self, .. hasKey[true].Select(m => (Instances?.Locate(m) ?? m).ToInitial())];
     }
 

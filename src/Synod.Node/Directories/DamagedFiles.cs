@@ -9,7 +9,7 @@ using Synod.Storage.Recovery;
 
 namespace Synod.Node.Directories;
 
-/// <summary>Moves the files of one identity out of the way. It deletes nothing, and leaves foreign files alone.</summary>
+/// <summary>Moves the files of one identity aside. It deletes nothing, and leaves foreign files alone.</summary>
 internal static class DamagedFiles
 {
     /// <summary>

@@ -8,6 +8,7 @@ namespace Synod.Hosting.Limits;
 /// <param name="ConnectionsMax">The most connections.</param>
 /// <param name="OpenCallsMax">The most open calls on all connections.</param>
 /// <param name="WatchersMax">The most watchers on all streams.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientLimits(int ConnectionsMax, int OpenCallsMax, int WatchersMax)
 {
     /// <summary>

@@ -4,6 +4,7 @@ namespace Synod.Hosting.Limits;
 /// The files that a state machine may keep open. The node does not give their descriptors to clients.
 /// </summary>
 /// <param name="wanted">The most files that the state machine can use.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FileAllowance(int wanted)
 {
     /// <summary>The most files that the state machine can use.</summary>

@@ -14,6 +14,7 @@ namespace Synod.Hosting.Limits;
 /// </summary>
 /// <param name="MemoryBytes">The memory that the process may use.</param>
 /// <param name="QuotaBytes">The store's quota that the operator has set; 0 for as much as memory allows.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemoryBudget(long MemoryBytes, long QuotaBytes = 0)
 {
     /// <summary>

@@ -7,6 +7,7 @@ namespace Synod.Hosting.Limits;
 /// shares shrink to make room. Stored data gets a fifth to half of the memory, and buffers get what remains.
 /// </summary>
 /// <param name="memoryBytes">The memory that the process may use. By default, every claim gets what it wants.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryLedger(long memoryBytes = long.MaxValue)
 {
     /// <summary>The part for shares that all stores and APIs use together.</summary>

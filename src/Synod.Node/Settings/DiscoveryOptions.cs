@@ -8,6 +8,7 @@ namespace Synod.Hosting.Discovery;
 /// Lets instances find each other, found their cluster, and join and leave it without an operator. They use mutual TLS,
 /// with <see cref="Secret"/> or <c>NodeHostOptions.PeerTls</c>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DiscoveryOptions
 {
     /// <summary>The port for other members, unless a setting names one.</summary>

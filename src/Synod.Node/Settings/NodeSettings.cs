@@ -54,7 +54,8 @@ internal sealed record NodeSettings(string Name, string DataDirectory, IReadOnly
         get
         {
             // A cluster keeps its id when it turns TLS on.
-            var texts = InitialCluster.SelectMany(static m => (string[])[m.Name, $"{m.PeerUrl with { IsTls = false }}"]);
+            var texts = InitialCluster
+                .SelectMany(static m => (string[])[m.Name, $"{m.PeerUrl with { IsTls = false }}"]);
             // A zero byte ends each text. Otherwise "ab", "c" and "a", "bc" would have the same hash.
             var hash = texts.Prepend(InitialClusterToken)
                 .Aggregate(Fnv1a.Start, static (sum, text) => Fnv1a.Of([.. Encoding.UTF8.GetBytes(text), 0], sum));

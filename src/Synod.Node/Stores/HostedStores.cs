@@ -42,7 +42,8 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
     public StoreName? Opening { get; private set; }
 
     /// <summary>The status of this node's copy of every store of the cluster, the keys first.</summary>
-    public IEnumerable<StoreStatus> Statuses => NodeStores.Statuses(context.Board, context.Keys.Status, Held(), _absent);
+    public IEnumerable<StoreStatus> Statuses =>
+        NodeStores.Statuses(context.Board, context.Keys.Status, Held(), _absent);
 
     /// <summary>The open store with this name; null if there is none.</summary>
     public IHostedStore? Find(StoreName name) => Array.Find(_open, entry => entry.Name == name)?.Store;
@@ -85,7 +86,7 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
         _loops.Repeat(context.Settings.HeartbeatInterval / 2, FollowCatalogueAsync);
     }
 
-    /// <summary>Acknowledges nothing from now on. The keys stop last, because the others follow their members.</summary>
+    /// <summary>Acknowledges nothing from now on. The keys stop last, because the others follow them.</summary>
     public void Stop()
     {
         lock (_adding)

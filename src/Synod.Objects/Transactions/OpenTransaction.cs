@@ -4,6 +4,7 @@ using Synod.Objects.Storage;
 namespace Synod.Objects.Transactions;
 
 /// <summary>The state of a transaction that is not committed. The numbers are stored.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum OpenState : byte
 {
     /// <summary>It collects operations and holds no locks.</summary>

@@ -1,10 +1,12 @@
 namespace Synod.Objects.Transactions;
 
 /// <summary>The result of a vote.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record VoteResult;
 
 /// <summary>The transaction can be committed. Nothing can prevent it but the end of the transaction.</summary>
 /// <param name="Changed">Objects whose content is not what the client has sent, because of an undo.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record VoteGranted(IReadOnlyList<ulong> Changed) : VoteResult;
 
 /// <summary>
@@ -12,6 +14,7 @@ public sealed record VoteGranted(IReadOnlyList<ulong> Changed) : VoteResult;
 /// again. The objects stay locked for it for a short time.
 /// </summary>
 /// <param name="Conflicts">The objects.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record VoteConflicts(IReadOnlyList<StoreConflict> Conflicts) : VoteResult;
 
 /// <summary>The transaction cannot be committed, and has ended.</summary>
@@ -19,6 +22,7 @@ public sealed record VoteConflicts(IReadOnlyList<StoreConflict> Conflicts) : Vot
 /// <param name="Oid">The object that is the reason.</param>
 /// <param name="Newest">Its newest revision.</param>
 /// <param name="Seen">The revision that the client has seen.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record VoteRefused(VoteRefusal Reason, ulong Oid, ulong Newest, ulong Seen) : VoteResult;
 
 /// <summary>An object that another transaction has written.</summary>
@@ -26,9 +30,11 @@ public sealed record VoteRefused(VoteRefusal Reason, ulong Oid, ulong Newest, ul
 /// <param name="Newest">Its newest revision.</param>
 /// <param name="Seen">The revision that the client has seen.</param>
 /// <param name="Data">The content that the client wants to store.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StoreConflict(ulong Oid, ulong Newest, ulong Seen, ReadOnlyMemory<byte> Data);
 
 /// <summary>Why a vote was refused.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum VoteRefusal : byte
 {
     /// <summary>The transaction is not known, or some of its operations were lost.</summary>

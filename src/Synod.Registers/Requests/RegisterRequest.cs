@@ -7,6 +7,7 @@ namespace Synod.Registers.Requests;
 /// One request of a client. Exactly one of its end methods is called, once. An end method runs on a thread of the node,
 /// so it must be short and must not block or throw.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class RegisterRequest
 {
     /// <summary>Whether a client made the request, so that the limits on clients include it.</summary>
@@ -32,6 +33,7 @@ public abstract class RegisterRequest
 /// <param name="key">The key; must not change after this call.</param>
 /// <param name="change">The change, for the node's <see cref="IChangeFunction"/>; must not change after this
 /// call.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class ChangeRequest(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> change) : RegisterRequest
 {
     /// <summary>The key.</summary>
@@ -53,6 +55,7 @@ public abstract class ChangeRequest(ReadOnlyMemory<byte> key, ReadOnlyMemory<byt
 
 /// <summary>Reads one register. The result includes every change that was acknowledged before the read began.</summary>
 /// <param name="key">The key; must not change after this call.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class ReadRequest(ReadOnlyMemory<byte> key) : RegisterRequest
 {
     /// <summary>The key.</summary>
@@ -83,6 +86,7 @@ public abstract class ReadRequest(ReadOnlyMemory<byte> key) : RegisterRequest
 /// <param name="prefix">All keys of the result begin with it.</param>
 /// <param name="from">The first possible key of the result; empty to begin with the first key.</param>
 /// <param name="countMax">The most keys of the result.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class ScanRequest(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> from, int countMax)
     : RegisterRequest
 {

@@ -4,6 +4,7 @@ namespace Synod.Registers.Requests;
 /// Uses several registers at one moment. Either all its writes happen or none, and no other request sees a part of
 /// them. Submit it only while <see cref="IRegisterNode.AllowsTransactions"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class TransactionRequest : RegisterRequest
 {
     private protected TransactionRequest(IReadOnlyList<ReadOnlyMemory<byte>> keys)
@@ -44,6 +45,7 @@ public abstract class TransactionRequest : RegisterRequest
 /// </summary>
 /// <param name="keys">See <see cref="TransactionRequest.Keys"/>.</param>
 /// <param name="changes">One change for each key; they must not change after this call.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class ChangesRequest(
     IReadOnlyList<ReadOnlyMemory<byte>> keys, IReadOnlyList<ReadOnlyMemory<byte>> changes) : TransactionRequest(keys)
 {
@@ -68,6 +70,7 @@ public abstract class ChangesRequest(
 
 /// <summary>Computes the next states of several registers from all their present states.</summary>
 /// <param name="keys">See <see cref="TransactionRequest.Keys"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class ComputeRequest(IReadOnlyList<ReadOnlyMemory<byte>> keys) : TransactionRequest(keys)
 {
     /// <summary>Whether it never writes. Then it needs no disk, unless its registers change all the time.</summary>

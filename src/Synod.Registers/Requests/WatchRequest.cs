@@ -6,6 +6,7 @@ namespace Synod.Registers.Requests;
 /// register that was written, deleted and removed would look as if it had always been empty.
 /// </summary>
 /// <param name="key">The key; must not change after this call.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class WatchRequest(ReadOnlyMemory<byte> key) : ReadRequest(key)
 {
     private volatile bool _isReleased;
@@ -24,6 +25,7 @@ public abstract class WatchRequest(ReadOnlyMemory<byte> key) : ReadRequest(key)
 /// <summary>What a <see cref="WatchRequest"/> has read.</summary>
 /// <param name="Version">The version of the register.</param>
 /// <param name="IsEmpty">Whether it had no content.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct WatchedState(ulong Version, bool IsEmpty)
 {
     /// <summary>Takes the result of the request.</summary>

@@ -9,6 +9,7 @@ namespace Synod.Registers.Storage;
 /// <summary>
 /// Writes the journal of the registers of a node that does not run. The memory does not grow with what is added.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RegisterFiles
 {
     private static readonly Ballot First = new(1, new NodeId(1), 1);

@@ -3,6 +3,7 @@ using Synod.Contracts;
 namespace Synod.Storage.Disks;
 
 /// <summary>The files of a data directory that this process has locked.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IDataFiles : IDisposable
 {
     /// <summary>The directory's full path.</summary>

@@ -4,6 +4,7 @@ using Synod.Contracts;
 namespace Synod.Storage.Durable;
 
 /// <summary>The result of reading a state file.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum StateVerdict
 {
     /// <summary>A complete, undamaged record.</summary>
@@ -23,6 +24,7 @@ public enum StateVerdict
 /// The file format of a saved state: format (8 bytes), serial (8), length (8), CRC-32C of all other bytes (4), zeros
 /// (4), state. Numbers are little-endian.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StateRecord
 {
     /// <summary>The number of bytes before the state.</summary>

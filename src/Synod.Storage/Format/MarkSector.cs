@@ -4,6 +4,7 @@ using Synod.Contracts;
 namespace Synod.Storage.Format;
 
 /// <summary>The condition of the mark file, which contains two copies of the mark.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MarkCopies
 {
     /// <summary>The file is missing or too short.</summary>

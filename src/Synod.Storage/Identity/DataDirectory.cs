@@ -11,6 +11,7 @@ namespace Synod.Storage.Identity;
 /// complete when both are durable. So if one copy is damaged, the other one contains at least the last completed save.
 /// </summary>
 /// <remarks>The owner calls <see cref="Turn"/> until a save is complete.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DataDirectory
 {
     private const int FileBytesMax = 1 << 20;

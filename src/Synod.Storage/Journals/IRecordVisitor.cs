@@ -6,6 +6,7 @@ namespace Synod.Storage.Journals;
 /// <param name="Stream">The stream of the group.</param>
 /// <param name="Configuration">The number of the configuration when the record was written.</param>
 /// <param name="Key">The key of the record, or 0.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct JournalRecord(ulong Number, uint Group, byte Stream, ulong Configuration, ulong Key);
 
 /// <summary>
@@ -16,6 +17,7 @@ public readonly record struct JournalRecord(ulong Number, uint Group, byte Strea
 /// The <em>carry</em> is a summary of the host's state, such as its highest promise. Each new segment starts with the
 /// latest carry, so that older segments can be deleted.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRecordVisitor
 {
     /// <summary>

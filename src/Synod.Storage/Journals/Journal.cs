@@ -21,6 +21,7 @@ namespace Synod.Storage.Journals;
 /// medium, and a later successful sync proves nothing (Rebello et al., ATC'20).
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Journal
 {
     private const int RoundsPerTurnMax = 64;

@@ -16,6 +16,7 @@ namespace Synod.Storage.Recovery;
 /// opening of that segment is written, and are valid only with it. The old records stay valid until then.
 /// Without space for that segment, <see cref="InPlaceRepair"/> is used instead.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class JournalOpening
 {
     private readonly IDisk _disk;

@@ -3,6 +3,7 @@ using Synod.Storage.Format;
 namespace Synod.Storage.Recovery;
 
 /// <summary>The last readable record compared with the highest mark in any file.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MarkDistance
 {
     /// <summary>Some synced records are not readable.</summary>
@@ -24,10 +25,12 @@ public enum MarkDistance
 /// <param name="TailIsBlank">
 /// There are only zeros after the last readable record, in its segment and in all later files.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RecoveryFacts(
     bool MustExist, MarkCopies Mark, bool AnyOpening, bool Continuous, MarkDistance Distance, bool TailIsBlank);
 
 /// <summary>The decision of recovery.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RecoveryDecision
 {
     /// <summary>The directory never had a journal: create one.</summary>
@@ -57,6 +60,7 @@ public enum RecoveryDecision
 /// disk. To discard a synced record would break a promise, so only the mark decides (Alagappan et al., Protocol-Aware
 /// Recovery, FAST'18, §2).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RecoveryTable
 {
     /// <summary>Decides. The order of the rows matters: each one relies on the previous ones.</summary>

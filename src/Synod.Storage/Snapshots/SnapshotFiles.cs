@@ -12,6 +12,7 @@ namespace Synod.Storage.Snapshots;
 /// <remarks>
 /// If a snapshot cannot be written, it is discarded. The only effect is that the journal cannot be trimmed yet.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotFiles
 {
     /// <summary>

@@ -3,6 +3,7 @@ using Synod.Paxos;
 namespace Synod.Storage.Snapshots;
 
 /// <summary>The source of a snapshot.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SnapshotOrigin : byte
 {
     /// <summary>This node's own state.</summary>
@@ -13,6 +14,7 @@ public enum SnapshotOrigin : byte
 }
 
 /// <summary>The step of writing a snapshot that a <see cref="SnapshotPiece"/> requests.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SnapshotStep : byte
 {
     /// <summary>Append the bytes; more will follow.</summary>
@@ -31,6 +33,7 @@ public enum SnapshotStep : byte
 /// <param name="Offset">The position in the file; 0 starts a new file.</param>
 /// <param name="Bytes">The bytes; they must not change any more.</param>
 /// <param name="Step">What to do.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotPiece(
     SnapshotOrigin Origin, Slot Slot, long Offset, ReadOnlyMemory<byte> Bytes, SnapshotStep Step)
 {
@@ -43,11 +46,13 @@ public readonly record struct SnapshotPiece(
 /// <param name="Slot">The last slot of the snapshot.</param>
 /// <param name="Offset">The position of the first byte.</param>
 /// <param name="BytesMax">The most bytes of the answer.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotRead(NodeId Reader, Slot Slot, long Offset, int BytesMax);
 
 /// <summary>A complete snapshot file.</summary>
 /// <param name="Slot">The last slot of the snapshot.</param>
 /// <param name="Bytes">The length of the file.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotFile(Slot Slot, long Bytes)
 {
     /// <summary>
@@ -61,6 +66,7 @@ public readonly record struct SnapshotFile(Slot Slot, long Bytes)
 }
 
 /// <summary>The kind of a <see cref="SnapshotEvent"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SnapshotEventKind
 {
     /// <summary>A new snapshot is complete and durable.</summary>
@@ -90,6 +96,7 @@ public enum SnapshotEventKind
 /// <param name="Text">In Failed and Damaged: the reason.</param>
 /// <param name="CoveredUpTo">In Durable and Damaged: the new value of <see cref="SnapshotFiles.CoveredUpTo"/>.</param>
 /// <param name="Newest">In Damaged: the newest undamaged snapshot; the default if there is none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotEvent(
     SnapshotEventKind Kind, SnapshotOrigin Origin, SnapshotFile File, NodeId Reader = default, long Offset = 0,
     ReadOnlyMemory<byte> Bytes = default, TimeSpan Took = default, string? Text = null,

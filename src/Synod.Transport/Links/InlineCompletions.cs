@@ -9,6 +9,7 @@ namespace Synod.Transport.Links;
 /// thread of the pool for each packet. The code that follows a completion must not block, because all sockets of the
 /// process would wait. See docs/threads.md.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class InlineCompletions
 {
     /// <summary>Returns false if the policy or the runtime refuses. Then completions run on the thread pool.</summary>

@@ -10,6 +10,7 @@ namespace Synod.Transport.Tls;
 /// <c>ca.crl</c>, and <c>NAME.crt</c> with <c>NAME.key</c> for each member and user. All keys are ECDSA P-256.
 /// </summary>
 /// <param name="directory">The directory.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CertificateAuthority(string directory)
 {
     private const string OwnName = "ca";

@@ -13,6 +13,7 @@ namespace Synod.Transport.Tls;
 /// Performs TLS handshakes with the current content of its files. It closes open connections whose certificate is
 /// revoked, or whose authority is removed.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TlsEndpoint : IDisposable
 {
     private static readonly TimeSpan ReloadInterval = TimeSpan.FromSeconds(1);

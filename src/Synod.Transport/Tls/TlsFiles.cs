@@ -14,6 +14,7 @@ internal sealed record TlsFiles(
 }
 
 /// <summary>A file for TLS is missing or malformed. The message is one line for the operator.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TlsFileException : Exception
 {
     internal TlsFileException(string message, Exception cause)

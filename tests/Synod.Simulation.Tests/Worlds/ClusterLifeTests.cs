@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Synod.Contracts;
+using Synod.Engine.Lifecycle;
 using Synod.Paxos;
 using Synod.Simulation.Network;
 using Synod.Simulation.WholeNodes.Life;
@@ -7,14 +8,18 @@ using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 
-/// <summary>Minutes in the life of three whole nodes. The variables of <see cref="SeedTests"/> apply.</summary>
+/// <summary>The life of three whole nodes. The variables of <see cref="SeedTests"/> apply.</summary>
 public sealed class ClusterLifeTests(ITestOutputHelper output)
 {
     private const int SearchedSeedsMax = 32;
 
+    /// <summary>The hardships that the product bears in any combination.</summary>
+    private const string Borne =
+        "Deployments, NewDisks, Accidents, Rot, LongValues, Expiry, Windows, NoSpace, Discovery";
+
     /// <summary><c>SYNOD_HARDSHIPS</c> replaces the hardships, for example with <c>All</c>.</summary>
     [Theory]
-    [InlineData("Deployments, NewDisks, Accidents, LongValues")]
+    [InlineData(Borne)]
     [InlineData("SlowLinks, Expiry")]
     public void A_cluster_stays_quick_small_punctual_and_strong(string hardships)
     {
@@ -30,14 +35,28 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
         Assert.True(bad.IsEmpty, string.Join(Environment.NewLine, bad));
     }
 
+    [Fact]
+    public void Keys_and_objects_of_days_end_in_time_through_daily_deployments()
+    {
+        var life = Live(seed: 3, Hardships.Deployments | Hardships.Expiry, days: 6);
+        Assert.Contains(StoreName.Objects, life.Time.Ended.Keys);
+    }
+
+    /// <summary>Discovery would refill each member on each day.</summary>
+    [Fact]
+    [Trait("Category", "Long")]
+    public void A_cluster_lives_for_a_year()
+    {
+        var life = Live(seed: 1, Enum.Parse<Hardships>(Borne) & ~Hardships.Discovery, days: 365);
+        Assert.Equal(4, life.Time.Ended.Count);
+    }
+
     /// <summary>The product has these defects. With the fix of one, its hardships move to the test above.</summary>
     [Theory]
     [Trait("Category", "Long")]
-    [InlineData("NewDisks, Expiry", "time")] // A refilled member counts each time to live from zero.
-    [InlineData("Deployments, Accidents, LongValues, Expiry", "time")] // Each restart loses some of a key's age.
     [InlineData("Absence, Expiry", "size")] // Tombstones go only while all voters run.
     [InlineData("Deployments, NewDisks, Absence, Accidents, LongValues", "size")] // So do old chunks.
-    [InlineData("NewDisks, Rot, LongValues", "strength")] // A refill reads a damaged value, which stops its source.
+    [InlineData("SlowBackups, LongValues", "progress")] // The old versions of a slow reader fill the quota.
     [InlineData("NewDisks, FullDisk", "strength")] // A chunk that one member lacks delays all votes of another.
     [InlineData("SlowLinks, LongValues", "traffic")] // Timers repeat what still waits in a queue.
     [InlineData("SlowLinks, LongValues, NewDisks", "strength")] // So a refill does not end.
@@ -61,5 +80,14 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
         Assert.Null(line.TryEnqueue(default, PeerLane.Data, 1));
         var later = default(Instant) + TimeSpan.FromSeconds(9);
         Assert.Equal(TimeSpan.FromSeconds(1), line.TryEnqueue(later, PeerLane.Data, 1 << 20));
+    }
+
+    private ClusterLife Live(ulong seed, Hardships hardships, int days)
+    {
+        var life = new ClusterLife(seed, hardships, days).Run();
+        Assert.True(life.World.Violations.Count == 0, $"{life.Plan}: {string.Join("; ", life.World.Violations)}");
+        Assert.True(life.Now - default(Instant) >= TimeSpan.FromDays(days));
+        output.WriteLine($"ran for {life.Calendar.Awake - default(Instant)}: {string.Join(", ", life.Time.Ended)}");
+        return life;
     }
 }

@@ -22,8 +22,6 @@ public sealed class SimulatedUnsyncedFile : IUnsyncedFile
     /// <summary>Creates a file whose first content is durable.</summary>
     internal SimulatedUnsyncedFile(byte[] content) => (_cache, _medium) = (content, [.. content]);
 
-    internal byte[] Content => [.. _cache];
-
     /// <summary>A planted bug: the end of the process takes what it wrote.</summary>
     public bool EndsWithProcess { get; set; }
 

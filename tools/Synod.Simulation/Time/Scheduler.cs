@@ -49,7 +49,7 @@ internal sealed class Scheduler(Chance chance)
         Now = end > Now ? end : Now;
     }
 
-    /// <summary>Lets time pass in which nothing runs. What was due meanwhile happens afterwards, in its order.</summary>
+    /// <summary>Lets time pass in which nothing runs. What was due meanwhile happens afterwards.</summary>
     public void Skip(TimeSpan time) => Now += time;
 
     /// <summary>Mixes something that happened into the trace.</summary>

@@ -119,7 +119,8 @@ internal sealed class NodeWorldOptions
             Number = store.Number,
             Name = store.Text,
             Create = _ => store == NodeWorld.Tree ? TreeState.Create(machine.NextRandom()) : new SwapMap(),
-            CreateService = store == NodeWorld.Tree ? () => new TreeService(new TreeOptions(new TreeClock(machine))) : null,
+            CreateService =
+                store == NodeWorld.Tree ? () => new TreeService(new TreeOptions(new TreeClock(machine))) : null,
         });
 
     /// <summary>Gives a part of the node the sizes and times of this world.</summary>

@@ -73,7 +73,8 @@ internal sealed class GroupKind : StoreKind
             var node = await LoneLog.RecoverAsync(
                 recovery, plan.Name, new NodeDirectory(machine, files),
                 (options, environment) => new StateMachineNode(
-                    options, group.Create(CreateStateDirectory(machine, files)), new StateMachineService(), environment),
+                    options, group.Create(CreateStateDirectory(machine, files)), new StateMachineService(),
+                    environment),
                 group.SkipNumbers);
             (node.State.Machine as IDisposable)?.Dispose();
         }

@@ -73,7 +73,8 @@ internal sealed class KeysStore : IHostedStore
 
     public Task<string> SaveAsync(ArchiveWriter archive) => LogPart.SaveAsync(
         Node, archive,
-        static state => string.Create(CultureInfo.InvariantCulture, $"revision: {((OrderedStore)state).CurrentRevision}"));
+        static state =>
+            string.Create(CultureInfo.InvariantCulture, $"revision: {((OrderedStore)state).CurrentRevision}"));
 
     public void Stop() => Node.Stop();
 

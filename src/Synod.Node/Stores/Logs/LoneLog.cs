@@ -57,7 +57,8 @@ internal static class LoneLog
             directory.Identity, offline.JournalOf(record.Identity, record.JournalBegun), new NoPeers(),
             new LogObserver(NullLogger.Instance, members, static _ => Nothing()), machine.NextRandom(),
             new NodeWakes(Nothing, Nothing, Nothing));
-        var node = create(options with { StoreBytesMax = long.MaxValue }, environment); // The member can have any quota.
+        // The member can have any quota.
+        var node = create(options with { StoreBytesMax = long.MaxValue }, environment);
         await LogFiles.RecoverAsync(machine, node, directory, NullLogger.Instance, default);
         var numbered = node.State.Machine as INumberedState;
         var certain = recovery.Note.Keep(store.Number, numbered?.LastNumber ?? 0);

@@ -5,6 +5,7 @@ namespace Synod.Hosting;
 /// <summary>
 /// A leaderless key-value store that a node has beside its log. All members of the cluster must have the same one.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegisterHostOptions
 {
     /// <summary>Interprets the changes of clients; the same on every member.</summary>

@@ -41,7 +41,8 @@ internal sealed class RegisterKind : StoreKind
         if (Place.IsIn(recovery.Offline.Machine.Files, recovery.Directory.Files.Path))
         {
             using var below = recovery.Directory.OpenBelow(Place.Name);
-            var files = RegisterPlace.Open(recovery.Offline, below, recovery.Directory.Record.Identity, mustExist: true);
+            var files =
+                RegisterPlace.Open(recovery.Offline, below, recovery.Directory.Record.Identity, mustExist: true);
             var function = code is [(RegisterPlan plan, _)] ? plan.Options.Function : null;
             var rounds = SkippedRounds.For(recovery.SkippedRevisions);
             files.Finish(Math.Max(files.HighestRound + rounds, files.MoveVersions(rounds, function)));

@@ -10,6 +10,7 @@ namespace Synod.Hosting.Backup;
 /// Names the registers that a backup or export must read again, so that it has no part of a transaction. Its methods
 /// throw a <see cref="BackupException"/> if that cannot be ensured.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WholeTransactions : IDisposable
 {
     /// <summary>With more bytes of keys, they are read again before the end. Most are read only once more.</summary>

@@ -32,8 +32,7 @@ internal sealed class LockedFiles(string path, SimulatedDirectory directory, Nod
     {
         if (directory[name] is not SimulatedUnsyncedFile file)
         {
-            file = new SimulatedUnsyncedFile(directory[name] is null ? new byte[bytes] : directory.Medium.Snapshot(name));
-            directory[name] = file;
+            directory[name] = file = new SimulatedUnsyncedFile(new byte[bytes]);
         }
         return file;
     }
@@ -57,7 +56,7 @@ internal sealed class LockedFiles(string path, SimulatedDirectory directory, Nod
             : request.Bytes.Length;
         if (replaces && process.Host.World.Options.IsWindows && HoldsOpen(request.Name))
         {
-            process.Host.World.Verdicts.Add("windows", $"{process.Host} replaces {request.Name} in {path}, which is open");
+            process.Host.World.Verdicts.Add("windows", $"{process.Host} replaces the open {path}/{request.Name}");
             return DiskFault.WriteFails;
         }
         if (replaces)
@@ -68,7 +67,7 @@ internal sealed class LockedFiles(string path, SimulatedDirectory directory, Nod
     }
 
     /// <summary>
-    /// A request takes time, and wakes the actor that has made it. A caller that blocks instead gets its result at once.
+    /// A request takes time, and wakes the actor that has made it. A caller that blocks gets its result at once.
     /// </summary>
     private sealed class Handle : IDisk, IDiskProcess
     {

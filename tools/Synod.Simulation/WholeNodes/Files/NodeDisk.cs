@@ -81,7 +81,10 @@ internal sealed class NodeDisk(Chance chance)
         Root.EndProcess(losesPower);
         if (losesPower)
         {
-            _unsynced[chance.Between(0, _unsynced.Count)..].AsEnumerable().Reverse().ToList().ForEach(static c => c.Undo());
+            foreach (var (_, undo) in _unsynced.TakeLast(chance.Between(0, _unsynced.Count)).Reverse())
+            {
+                undo();
+            }
             _unsynced.Clear();
         }
     }

@@ -41,12 +41,7 @@ internal sealed class ProcessFiles(NodeDisk disk, SimulatedProcess process) : IF
 
     public long CapacityOf(string directory) => disk.CapacityBytes;
 
-    public IOpenFile? TryOpen(string path) => EntryAt(path) switch
-    {
-        FileImage file => new OpenFile(file),
-        SimulatedUnsyncedFile file => new OpenFile(new FileImage(file.Content)),
-        _ => null,
-    };
+    public IOpenFile? TryOpen(string path) => EntryAt(path) is FileImage file ? new OpenFile(file) : null;
 
     public void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> parts)
     {

@@ -2,7 +2,7 @@ using Synod.Simulation.Disk;
 
 namespace Synod.Simulation.WholeNodes.Files;
 
-/// <summary>One directory of a <see cref="NodeDisk"/>. An entry is a file, a file without syncs, or a directory.</summary>
+/// <summary>A directory of a machine. An entry is a file, a file without syncs, or a directory.</summary>
 internal sealed class SimulatedDirectory(SimulatedMedium medium)
 {
     private readonly SortedList<string, object> _others = new(StringComparer.Ordinal);

@@ -4,12 +4,14 @@ namespace Synod.Simulation.WholeNodes.Life;
 
 /// <summary>
 /// Skips idle time. All machines stand still while their clocks go on, so every timer is overdue afterwards, and
-/// leaders are often replaced. The skip pauses at each instant that a judge waits for.
+/// leaders are often replaced. The skip pauses at each distant instant that a judge waits for.
 /// </summary>
 internal sealed class Calendar(NodeWorld world)
 {
     /// <summary>The cluster runs for this long at each pause.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(12);
+
+    private static readonly TimeSpan Distant = TimeSpan.FromMinutes(30);
 
     private readonly List<Instant> _appointments = [];
     private TimeSpan _skipped;
@@ -21,7 +23,10 @@ internal sealed class Calendar(NodeWorld world)
 
     public async Task DelayUntilAsync(Instant end)
     {
-        _appointments.Add(end);
+        if (end - Now > Distant)
+        {
+            _appointments.Add(end);
+        }
         await world.Routines.DelayAsync(end > Now ? end - Now : TimeSpan.Zero);
         _appointments.Remove(end);
     }
@@ -29,7 +34,7 @@ internal sealed class Calendar(NodeWorld world)
     /// <summary>Waits until the cluster has run for a time.</summary>
     public async Task DelayAwakeAsync(TimeSpan time)
     {
-        for (var end = Awake + time; Awake < end;)
+        for (var end = Awake + time; end - Awake > TimeSpan.Zero;)
         {
             await world.Routines.DelayAsync(end - Awake);
         }

@@ -48,7 +48,8 @@ internal sealed class Episodes(ClusterLife life, OperatorTools tools, TrafficJud
         var member = _hurt ?? chance.Pick(life.Members);
         var medium = member.Disk[StoreName.Keys];
         var files = medium.Names
-            .Where(name => name.StartsWith("values-", StringComparison.Ordinal) && medium.Cache(name).Length > 0).ToList();
+            .Where(name => name.StartsWith("values-", StringComparison.Ordinal) && medium.Cache(name).Length > 0)
+            .ToList();
         if (life.Has(Hardships.Rot) && files.Count > 0 && chance.OneIn(2))
         {
             var file = chance.Pick(files);

@@ -13,7 +13,7 @@ internal sealed class LongValues(ClusterLife life, Chance chance)
 
     private static readonly StoreName[] s_stores = [StoreName.Keys, StoreName.Registers, StoreName.Objects];
 
-    private readonly int _valueBytes = chance.Pick([50_000, 300_000, ValueBytesMax]);
+    private readonly int _valueBytes = life.HasDays ? 30_000 : chance.Pick([50_000, 300_000, ValueBytesMax]);
     private readonly ulong _keysPerStore = chance.Pick([2UL, 16UL]);
     private readonly StoreName _busiest = chance.Pick(s_stores);
     private readonly Queue<Instant> _uploads = [];
@@ -27,7 +27,7 @@ internal sealed class LongValues(ClusterLife life, Chance chance)
     /// <summary>The bytes of all values that were sent.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The bytes that a member with an empty disk needs. The keys keep their history up to their quota.</summary>
+    /// <summary>The bytes that a member with an empty disk needs. The keys keep history up to their quota.</summary>
     public long LiveBytes => Math.Min(QuotaBytes, _bytesOfKeys) + ((long)_live.Count * _valueBytes);
 
     public async Task RunAsync()

@@ -28,7 +28,7 @@ internal static class PlainWrites
         }
         return store.Log is null
             ? await UploadAsync(store, StoreCalls.Bucket, key, value)
-            : await CommandAsync(store, w => w.Put(new PutOperation { Key = Encoding.ASCII.GetBytes(key), Value = value }))
+            : await CommandAsync(store, w => w.Put(new() { Key = Encoding.ASCII.GetBytes(key), Value = value }))
                 is PutOutcome;
     }
 

@@ -60,7 +60,7 @@ internal sealed class TimeJudge(ClusterLife life, Chance chance)
         {
             return;
         }
-        var end = life.Now + thing.TimeToLive;
+        var (end, awakeEnd) = (life.Now + thing.TimeToLive, life.Calendar.Awake + thing.TimeToLive);
         await life.Calendar.DelayUntilAsync(began + (thing.TimeToLive * 0.95));
         if (!await ExistsAsync(thing) && life.Now < began + thing.TimeToLive)
         {
@@ -70,8 +70,12 @@ internal sealed class TimeJudge(ClusterLife life, Chance chance)
         do
         {
             changes = life.World.LeadersOf(thing.Store) - leadersBefore;
-            await life.Calendar.DelayUntilAsync(end + thing.LateMax(changes));
-            await life.Calendar.DelayAwakeAsync(thing is TimedThing.Object ? SizeJudge.FreedWithin : Tolerance * (changes + 1));
+            // A leader that begins after a skip has not counted the skipped time.
+            await (thing.Store.HasLog
+                ? life.Calendar.DelayAwakeAsync(awakeEnd + thing.LateMax(changes) - life.Calendar.Awake)
+                : life.Calendar.DelayUntilAsync(end + thing.LateMax(changes)));
+            await life.Calendar.DelayAwakeAsync(
+                thing is TimedThing.Object ? SizeJudge.FreedWithin : Tolerance * (changes + 1));
             if (!await ExistsAsync(thing))
             {
                 Ended[thing.Store] = Ended.GetValueOrDefault(thing.Store) + 1;

@@ -49,14 +49,15 @@ internal abstract class TimedThing(StoreName store, string name, TimeSpan timeTo
     }
 
     /// <summary>A lease that is never renewed, as that of a dead client with a lock or a session.</summary>
-    public sealed class Lease(int serial, TimeSpan timeToLive) : TimedThing(StoreName.Keys, $"lease-{serial}", timeToLive)
+    public sealed class Lease(int serial, TimeSpan timeToLive)
+        : TimedThing(StoreName.Keys, $"lease-{serial}", timeToLive)
     {
         private byte[] Key => Encoding.ASCII.GetBytes(Name);
 
         public override async Task<bool> CreateAsync(StoreAt at) =>
-            await PlainWrites.CommandAsync(at, w => w.LeaseGrant(new LeaseGrant(serial, (long)TimeToLive.TotalSeconds)))
+            await PlainWrites.CommandAsync(at, w => w.LeaseGrant(new(serial, (long)TimeToLive.TotalSeconds)))
                 is LeaseGrantOutcome
-            && await PlainWrites.CommandAsync(at, w => w.Put(new PutOperation { Key = Key, Value = new byte[8], Lease = serial }))
+            && await PlainWrites.CommandAsync(at, w => w.Put(new() { Key = Key, Value = new byte[8], Lease = serial }))
                 is PutOutcome;
 
         public override Task<Answer?> CountAsync(StoreAt at) => StoreCalls.QueryAsync(at.Log!, state =>
@@ -76,7 +77,8 @@ internal abstract class TimedThing(StoreName store, string name, TimeSpan timeTo
 
         public override async Task<bool> CreateAsync(StoreAt at)
         {
-            var handshake = new Handshake(0, (int)TimeToLive.TotalMilliseconds, 0, new byte[Frames.PasswordBytes], true);
+            var handshake =
+                new Handshake(0, (int)TimeToLive.TotalMilliseconds, 0, new byte[Frames.PasswordBytes], true);
             var outcome = await PlainWrites.CommandAsync(at, TreeCommands.Handshake(handshake));
             return (_id = (outcome as TreeOutcome)?.Session?.Id ?? 0) != 0;
         }

@@ -13,7 +13,7 @@ internal sealed class TimedActor : IActor, IActorProcess
     private readonly Actor _actor;
     private readonly Action _run;
 
-    /// <summary>The files of chunks take no time themselves, so these actors wait for the disk before each turn.</summary>
+    /// <summary>Files of chunks take no time themselves, so their actors wait for the disk before a turn.</summary>
     private readonly bool _waitsForDisk;
     private Func<Instant, Instant> _present;
     private Instant _next;

@@ -81,7 +81,8 @@ internal sealed class OldCopies(NodeWorld world, OperatorTools tools, LostDisks 
         tools.Start(member);
         var process = member.Process!;
         await tools.UntilAsync(
-            () => $"{member} does not start", () => process.IsServing || process.CountOf(nameof(NodeLog.DamageFound)) > 0);
+            () => $"{member} does not start",
+            () => process.IsServing || process.CountOf(nameof(NodeLog.DamageFound)) > 0);
         tools.Accidents.Isolate(witnesses);
         await world.Routines.DelayAsync(chance.Between(2000, 4000));
         world.Network.HealAll();

@@ -30,7 +30,7 @@ internal sealed class Platform(NodeWorld world, Chance chance)
     /// <summary>The oldest comes first.</summary>
     private List<NodeMachine> Running => _tools.Members;
 
-    private IReadOnlyList<NodeUrl> LookUp()
+    private NodeUrl[] LookUp()
     {
         var age = TimeSpan.FromMilliseconds(chance.OneIn(2) ? 0 : chance.Between(0, StaleMillisecondsMax));
         return _published.FindLast(each => each.Since + age <= world.Scheduler.Now).Addresses ?? [];
@@ -127,7 +127,7 @@ internal sealed class Platform(NodeWorld world, Chance chance)
             Flags = [.. world.Stores],
             Discovery = new DiscoveryOptions
             {
-                Find = _ => Task.FromResult(LookUp()),
+                Find = _ => Task.FromResult<IReadOnlyList<NodeUrl>>(LookUp()),
                 Autopilot = new AutopilotOptions { ReplaceAfter = _replaceAfter, Zone = $"{chance.Below(_zones)}" },
                 VoteTransferTimeout = TimeSpan.FromHours(1),
             },

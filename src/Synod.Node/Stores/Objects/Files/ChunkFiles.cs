@@ -62,7 +62,8 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
     {
         // Callers do not continue on these threads, because other chunks wait for them.
         var end = new TaskCompletionSource<ChunkStatus>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (content.Length is 0 or > ChunkPack.ChunkBytesMax || _packWriter?.TryKeep(id, content, end.SetResult) != true)
+        if (content.Length is 0 or > ChunkPack.ChunkBytesMax
+            || _packWriter?.TryKeep(id, content, end.SetResult) != true)
         {
             KeepSingle(id, content, end.SetResult);
         }

@@ -38,7 +38,7 @@ internal sealed class PackWriter : IDisposable
     private readonly Lock _waking = new();
     private volatile bool _isDisposed;
 
-    /// <summary>A chunk came alone, and is being written. Without this wait, no second one would ever join it.</summary>
+    /// <summary>A chunk that came alone is being written. Without this wait, no two would ever meet.</summary>
     private volatile bool _awaitsSingle;
     private Instant _checkAt;
     private Instant _retryAt;

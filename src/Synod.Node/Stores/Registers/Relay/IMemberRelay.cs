@@ -6,6 +6,7 @@ namespace Synod.Hosting.Relay;
 /// Sends messages to all members, without storing them. A member gets the messages of one sender in their order, and
 /// at most once. Any thread may call it. See docs/decisions/0050.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMemberRelay
 {
     /// <summary>The members as this node sees them now.</summary>
@@ -27,6 +28,7 @@ public interface IMemberRelay
 /// <summary>
 /// Takes the messages of an <see cref="IMemberRelay"/>. The calls do not overlap, and must not block.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRelayReceiver
 {
     /// <summary>Takes a message, and returns the answer for its sender. The bytes are valid during the call.</summary>
@@ -43,6 +45,7 @@ public interface IRelayReceiver
 }
 
 /// <summary>The limits of an <see cref="IMemberRelay"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RelayLimits
 {
     /// <summary>The longest message or answer. It has room for a value of 1 MiB and its name.</summary>
@@ -56,12 +59,14 @@ public static class RelayLimits
 /// <param name="WasSent">False if no member has got it, because too many messages wait or the node stops.</param>
 /// <param name="HasMajority">Whether a majority of the voters has answered.</param>
 /// <param name="Answers">The answers that came in time.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RelayResult(bool WasSent, bool HasMajority, IReadOnlyList<ReadOnlyMemory<byte>> Answers);
 
 /// <summary>A member that answers.</summary>
 /// <param name="Id">Its number.</param>
 /// <param name="IsServing">Whether its registers serve, and it reaches a majority of the voters.</param>
 /// <param name="Note">Its text from <see cref="IMemberRelay.Attach"/>; empty without a receiver.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RelayMember(NodeId Id, bool IsServing, string Note);
 
 /// <summary>The members as one node sees them.</summary>
@@ -72,5 +77,6 @@ public readonly record struct RelayMember(NodeId Id, bool IsServing, string Note
 /// Whether a majority of the voters answers. It becomes false before <see cref="IRelayReceiver.Missed"/> is called.
 /// </param>
 /// <param name="HasOlderMember">Whether a member ran a version without the relay when it was last known.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RelayView(
     NodeId Self, IReadOnlyList<RelayMember> Members, int Voters, bool HasMajority, bool HasOlderMember);
