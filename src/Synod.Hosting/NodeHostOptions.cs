@@ -11,7 +11,6 @@ using Synod.Node.Stores;
 using Synod.Node.Stores.Groups;
 using Synod.Node.Stores.Objects;
 using Synod.Node.Stores.Registers;
-using Synod.Storage.Identity;
 using Synod.Storage.Memory;
 using Synod.Transport.Memory;
 using Synod.Transport.Tls;

@@ -3,6 +3,7 @@ using Synod.Paxos;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Worlds;
+using Synod.Storage.Format;
 using Synod.Storage.Journals;
 using Synod.Storage.Recovery;
 
@@ -96,6 +97,22 @@ public class CrashTests
         {
             medium.KillProcess();
         }
+    }
+
+    [Fact]
+    public void Kills_of_a_quiet_journal_take_no_further_space()
+    {
+        var medium = World.NewMedium();
+        var segments = new List<int>();
+        for (var kills = 0; kills < 3; kills++)
+        {
+            var world = World.Opened(medium, World.Tiny with { SegmentBytes = 64 << 10 });
+            world.Post();
+            world.Turn();
+            medium.KillProcess();
+            segments.Add(medium.Names.Count(static name => SegmentName.TryParse(name, out _)));
+        }
+        Assert.Equal([1, 1, 1], segments);
     }
 
     [Checklist("28")]

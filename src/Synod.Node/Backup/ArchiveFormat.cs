@@ -1,7 +1,6 @@
 using System.Text;
 using Synod.Contracts.Messages;
 using Synod.Engine.Lifecycle;
-using Synod.Engine.Requests;
 using Synod.Hosting.Backup;
 using Synod.Storage.Snapshots;
 

@@ -3,7 +3,6 @@ using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Hosting.Cluster;
 using Synod.Node.Machines;
-using Synod.Paxos.Registers;
 
 namespace Synod.Node.Cluster;
 

@@ -8,7 +8,6 @@ using Synod.Node.Discovery;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Paxos;
-using Synod.Paxos.Registers;
 using Synod.Storage.Disks;
 
 namespace Synod.Node.Cluster;

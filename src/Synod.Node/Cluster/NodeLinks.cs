@@ -7,7 +7,6 @@ using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Stores.Logs;
 using Synod.Paxos;
-using Synod.Paxos.Registers;
 using Synod.Storage.Identity;
 
 namespace Synod.Node.Cluster;

@@ -6,7 +6,6 @@ using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
 using Synod.Paxos;
-using Synod.Paxos.Registers;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 

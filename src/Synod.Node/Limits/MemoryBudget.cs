@@ -1,4 +1,3 @@
-using Synod.Blobs.Metadata;
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.KeyValue;

@@ -1,5 +1,3 @@
-using Synod.Blobs.Metadata;
-
 namespace Synod.Hosting.Limits;
 
 /// <summary>

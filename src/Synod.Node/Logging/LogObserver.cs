@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Synod.Contracts;
 using Synod.Engine;
-using Synod.Engine.Log;
 using Synod.Engine.Membership;
 using Synod.Engine.Snapshots;
 using Synod.KeyValue;

@@ -6,7 +6,6 @@ using Synod.Hosting.Discovery;
 using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Watches;
 using Synod.Paxos;
-using Synod.Storage.Identity;
 
 namespace Synod.Node.Settings;
 

@@ -4,7 +4,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Node.Limits;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
-using Synod.Paxos.Registers;
+using Synod.Storage.Journals;
 
 namespace Synod.Node.Stores;
 
@@ -15,6 +15,9 @@ namespace Synod.Node.Stores;
 internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
 {
     private static readonly TimeSpan OpenAgainAfter = TimeSpan.FromSeconds(10);
+
+    /// <summary>An idle journal marks its end as synced. Without that mark, the next start repairs the end.</summary>
+    private static readonly TimeSpan MarkWithin = 3 * new JournalOptions().IdleBeforeMark;
 
     private readonly ILogger _log = context.Setup.Log;
     private readonly Loops _loops = new(context.Machine, e => context.Fault.ThreadFailed("stores", e));
@@ -29,6 +32,7 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
     /// <summary>The stores without a log that the directory had at the start.</summary>
     private StoreName[] _onDisk = [];
     private Meters? _meters;
+    private bool _isStarted;
     private bool _isStopped;
 
     public sealed record Entry(StoreName Name, IHostedStore Store);
@@ -77,6 +81,7 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
 
     public void Start()
     {
+        _isStarted = true;
         Array.ForEach(_open, static entry => entry.Store.Start());
         _loops.Repeat(context.Settings.HeartbeatInterval / 2, () =>
         {
@@ -103,6 +108,10 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
     {
         Stop();
         await _loops.DisposeAsync();
+        if (_isStarted)
+        {
+            await context.Machine.DelayAsync(MarkWithin);
+        }
         foreach (var store in All.Reverse())
         {
             await store.DisposeAsync();

@@ -1,7 +1,6 @@
 using Synod.Contracts;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
-using Synod.Paxos.Registers;
 
 namespace Synod.Node.Stores;
 

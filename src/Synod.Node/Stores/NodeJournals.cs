@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Synod.Engine.Lifecycle;
 using Synod.Node.Cluster;
 using Synod.Node.Machines;
-using Synod.Paxos.Registers;
 
 namespace Synod.Node.Stores;
 

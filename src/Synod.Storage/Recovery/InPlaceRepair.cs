@@ -12,8 +12,8 @@ internal readonly record struct RepairWrite(string Name, long Offset, ReadOnlyMe
 }
 
 /// <summary>
-/// Repairs the end of a journal within its files, for a disk without space for a new segment. It makes all readable
-/// records durable, and fills everything after them with zeros.
+/// Repairs the end of a journal within its files, which needs no space. It makes all readable records durable, and
+/// fills everything after them with zeros.
 /// </summary>
 /// <remarks>
 /// A crash can damage the sectors that are being written. So records are written again only if their write is

@@ -14,7 +14,7 @@ namespace Synod.Storage.Recovery;
 /// Records above the mark may come from a cache whose sync failed or never happened (Rebello et al., Can Applications
 /// Recover from fsync Failures?, ATC'20). So they are copied into a new segment. The copies are synced before the
 /// opening of that segment is written, and are valid only with it. The old records stay valid until then.
-/// Without space for that segment, <see cref="InPlaceRepair"/> is used instead.
+/// <see cref="InPlaceRepair"/> is used instead if that segment finds no space, or would waste the last one.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class JournalOpening
@@ -37,7 +37,7 @@ public sealed class JournalOpening
     private uint _hostChain;
     private ulong _requestId;
     private ulong _awaited;
-    private bool _lacksSpace;
+    private bool _repairsInPlace;
 
     /// <summary>Prepares the recovery. Nothing is read before the first step.</summary>
     public JournalOpening(IDisk disk, JournalOptions options, IRecordVisitor visitor)
@@ -93,7 +93,7 @@ public sealed class JournalOpening
         _awaited = 0;
         var isSkipped = completion.OutOfSpace && _requests.Current.Operation == DiskOperation.CreateZeroFilled
             && _survey.Opened.Count > 0;
-        _lacksSpace |= isSkipped;
+        _repairsInPlace |= isSkipped;
         return completion.Error is null || isSkipped
             ? true
             : throw RefusalMessage.Failed(
@@ -125,11 +125,12 @@ public sealed class JournalOpening
         }
         else
         {
-            foreach (var request in WriteFreshSegment(carry))
+            _repairsInPlace = WouldWasteSegment();
+            foreach (var request in _repairsInPlace ? [] : WriteFreshSegment(carry))
             {
                 yield return request;
             }
-            foreach (var request in _lacksSpace ? RepairInPlace() : [])
+            foreach (var request in _repairsInPlace ? RepairInPlace() : [])
             {
                 yield return request;
             }
@@ -175,6 +176,13 @@ public sealed class JournalOpening
         return Request(DiskOperation.WriteAndSync, SegmentName.MarkFile, _mark.Offset, sector, 0);
     }
 
+    /// <summary>
+    /// A segment keeps its length until it is trimmed, so the crashes of a quiet node would fill its disk. A repair in
+    /// place is as safe as a new segment if the disk can tell what its medium has.
+    /// </summary>
+    private bool WouldWasteSegment() => _survey.Opened is [.., var youngest] && _walk.End < youngest.Length / 2
+        && _disk.IsOnMedium(youngest.Name, 0, new byte[_walk.Alignment]) is not null;
+
     private void ContinueYoungest(long position)
     {
         var youngest = _survey.Opened[^1];
@@ -218,7 +226,7 @@ public sealed class JournalOpening
         {
             yield return Request(DiskOperation.CreateZeroFilled, name, 0, default, _current.Length);
         }
-        if (_lacksSpace)
+        if (_repairsInPlace)
         {
             yield break;
         }
@@ -269,7 +277,7 @@ public sealed class JournalOpening
 
     private bool IsSpare(SegmentFound segment) =>
         segment.Number != _current.Number && segment.Length == _options.SegmentBytes
-        && (_lacksSpace ? segment.Number > _current.Number : _walk.IsBlank(segment.Number));
+        && (_repairsInPlace ? segment.Number > _current.Number : _walk.IsBlank(segment.Number));
 
     private DiskRequest Request(
         DiskOperation operation, string name, long offset, ReadOnlyMemory<byte> bytes, long length) =>

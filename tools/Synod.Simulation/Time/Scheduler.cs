@@ -1,6 +1,5 @@
 using Synod.Contracts;
 using Synod.Paxos;
-using Synod.Simulation.Nodes;
 
 namespace Synod.Simulation.Time;
 

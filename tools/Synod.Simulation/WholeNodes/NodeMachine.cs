@@ -3,7 +3,6 @@ using Synod.Hosting.Cluster;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes.Files;
-using Synod.Simulation.Worlds;
 
 namespace Synod.Simulation.WholeNodes;
 

@@ -12,10 +12,8 @@ using Synod.Node.Stores.Keys;
 using Synod.Node.Stores.Objects;
 using Synod.Node.Stores.Registers;
 using Synod.Registers;
-using Synod.Simulation.Nodes;
 using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Machines;
-using Synod.Simulation.Worlds;
 using Synod.Storage.Identity;
 
 namespace Synod.Simulation.WholeNodes;

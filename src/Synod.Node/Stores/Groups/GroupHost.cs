@@ -9,7 +9,6 @@ using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Stores.Logs;
 using Synod.Paxos;
-using Synod.Paxos.Multi;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 using Synod.Storage.Journals;

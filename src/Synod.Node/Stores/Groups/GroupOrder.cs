@@ -4,7 +4,6 @@ using Synod.Hosting;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
-using Synod.Paxos.Registers;
 
 namespace Synod.Node.Stores.Groups;
 

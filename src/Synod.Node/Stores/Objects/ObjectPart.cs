@@ -5,7 +5,6 @@ using Synod.Blobs;
 using Synod.Blobs.Chunks;
 using Synod.Blobs.Maintenance;
 using Synod.Blobs.Metadata;
-using Synod.Engine.Requests;
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
 using Synod.Node.Stores.Objects.Files;

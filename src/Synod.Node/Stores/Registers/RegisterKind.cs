@@ -1,4 +1,3 @@
-using Synod.Blobs.Metadata;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting;
 using Synod.Node.Backup;

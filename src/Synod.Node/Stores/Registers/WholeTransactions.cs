@@ -1,4 +1,3 @@
-using Synod.Engine.Requests;
 using Synod.Node.Backup;
 using Synod.Node.Stores.Registers;
 using Synod.Registers;

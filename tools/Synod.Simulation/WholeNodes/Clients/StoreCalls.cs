@@ -10,7 +10,6 @@ using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Reads;
 using Synod.Node.Stores.Keys;
-using Synod.Paxos;
 using Synod.Registers.Requests;
 using Synod.Simulation.Clients;
 

@@ -97,7 +97,7 @@ internal sealed class LockedFiles(string path, SimulatedDirectory directory, Nod
         public int Read(string name, long offset, Span<byte> into) => _atOnce.Read(Open(name), offset, into);
 
         public bool? IsOnMedium(string name, long offset, ReadOnlySpan<byte> bytes) =>
-            _atOnce.IsOnMedium(Open(name), offset, bytes);
+            _process.Host.World.Options.IsWindows ? null : _atOnce.IsOnMedium(Open(name), offset, bytes);
 
         public void DropCache(string name) => Open(name);
 

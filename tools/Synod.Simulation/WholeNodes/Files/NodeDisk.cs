@@ -1,5 +1,4 @@
 using Synod.Engine.Lifecycle;
-using Synod.Node.Backup;
 using Synod.Node.Stores;
 using Synod.Node.Stores.Objects;
 using Synod.Node.Stores.Registers;

@@ -2,7 +2,6 @@ using Synod.Engine.Lifecycle;
 using Synod.Paxos;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes.Operators;
-using Synod.Simulation.Worlds;
 
 namespace Synod.Simulation.WholeNodes.Life;
 

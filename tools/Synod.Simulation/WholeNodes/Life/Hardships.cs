@@ -1,6 +1,3 @@
-using Synod.Blobs.Maintenance;
-using Synod.Simulation.WholeNodes.Operators;
-
 namespace Synod.Simulation.WholeNodes.Life;
 
 /// <summary>The faults and loads of a <see cref="ClusterLife"/>. Each seed draws its own subset.</summary>

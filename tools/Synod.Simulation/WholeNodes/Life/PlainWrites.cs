@@ -5,7 +5,6 @@ using Synod.Contracts;
 using Synod.Engine.Requests;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
-using Synod.Paxos;
 using Synod.Registers.Requests;
 using Synod.Simulation.WholeNodes.Clients;
 

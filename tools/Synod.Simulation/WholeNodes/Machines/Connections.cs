@@ -3,7 +3,6 @@ using Synod.Engine;
 using Synod.Node.Machines;
 using Synod.Paxos;
 using Synod.Simulation.Network;
-using Synod.Simulation.WholeNodes.Clients;
 using Synod.Storage.Identity;
 
 namespace Synod.Simulation.WholeNodes.Machines;

@@ -2,7 +2,6 @@ using Synod.Contracts;
 using Synod.Hosting;
 using Synod.Node.Machines;
 using Synod.Paxos;
-using Synod.Simulation.WholeNodes.Clients;
 using Synod.Storage.Identity;
 
 namespace Synod.Simulation.WholeNodes.Machines;

@@ -1,5 +1,4 @@
 using Synod.Paxos;
-using Synod.Paxos.Registers;
 
 namespace Synod.Node.Stores.Registers.Relay;
 
