@@ -8,7 +8,6 @@ using Synod.Engine.Requests;
 using Synod.Hosting.Cluster;
 using Synod.KeyValue;
 using Synod.Paxos;
-using Synod.Transport.Tests.World;
 using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Tests;
@@ -78,23 +77,6 @@ public sealed class NodeHostTests : IDisposable
     }
 
     [Fact]
-    public async Task A_new_member_with_a_group_joins_after_it_was_started_as_a_founder_by_mistake()
-    {
-        var first = Options("first") with { Groups = [Group("group", 1)] };
-        var second = Options("second") with { Groups = first.Groups };
-        second = second with { InitialCluster = [.. first.InitialCluster, .. second.InitialCluster] };
-        await (await NodeHost.StartAsync(second, NullLoggerFactory.Instance)).StopAsync();
-        await using var founder = await NodeHost.StartAsync(first, NullLoggerFactory.Instance);
-        await LeaderAsync(founder);
-        var addition = new Addition(second.ListenPeerUrl);
-        founder.Store.Submit(addition);
-        Assert.Null(await addition.Problem.Task);
-        second = second with { ExpectsExistingCluster = true };
-        await using var joiner = await NodeHost.StartAsync(second, NullLoggerFactory.Instance);
-        await LeaderAsync(joiner);
-    }
-
-    [Fact]
     public async Task A_group_can_be_added_to_a_cluster_that_exists()
     {
         var options = Options("node");
@@ -120,45 +102,6 @@ public sealed class NodeHostTests : IDisposable
         {
             await Task.Delay(10, deadline.Token); // The group fails on a thread of its own.
         }
-    }
-
-    [Fact]
-    public async Task A_group_is_opened_again_until_a_temporary_fault_is_over()
-    {
-        var (machines, services) = (0, 0);
-        var full = new StateStorageException("the disk is full", isTemporary: true);
-        var group = Group("paused", 1) with
-        {
-            Create = _ => ++machines == 2 ? throw full : new OrderedStore(),
-            CreateService = () => ++services == 1 ? new BrokenService(full) : new StateMachineService(),
-        };
-        var options = Options("node") with { Groups = [group] };
-        await using var node = await NodeHost.StartAsync(options, NullLoggerFactory.Instance);
-
-        await UntilAsync(() => node.Group("paused").Status is { Serving: true, Leader.Number: > 0 } && machines > 2);
-
-        Assert.Equal(3, machines);
-    }
-
-    [Fact]
-    public async Task A_node_that_has_run_starts_although_a_group_has_no_space_and_opens_it_later()
-    {
-        var isFull = false;
-        var group = Group("paused", 1) with
-        {
-            Create = _ =>
-                Volatile.Read(ref isFull) ? throw new StateStorageException("full", true) : new OrderedStore(),
-        };
-        var options = Options("node") with { Groups = [group] };
-        await (await NodeHost.StartAsync(options, NullLoggerFactory.Instance)).StopAsync();
-        isFull = true;
-
-        await using var node = await NodeHost.StartAsync(options, NullLoggerFactory.Instance);
-        await LeaderAsync(node);
-        Assert.Equal("full", node.Group("paused").Fault);
-
-        Volatile.Write(ref isFull, false);
-        await UntilAsync(() => node.Group("paused").Status is { Serving: true, Leader.Number: > 0 });
     }
 
     [Fact]
@@ -208,91 +151,6 @@ public sealed class NodeHostTests : IDisposable
             () => NodeHost.StartAsync(options, NullLoggerFactory.Instance));
         Assert.Contains(
             "up to slot 5, but the journal of the group is missing", error.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_wiped_member_that_was_started_as_a_founder_finds_its_cluster_when_the_setting_is_corrected()
-    {
-        var first = Options("n1") with { Groups = [Group("group", 1)] };
-        await using var founder = await NodeHost.StartAsync(first, NullLoggerFactory.Instance);
-        var second = await AddAsync(founder, first, "n2");
-        await using (var added = await NodeHost.StartAsync(second, NullLoggerFactory.Instance))
-        {
-            await LeaderAsync(added);
-        }
-        Directory.Delete(second.DataDirectory, recursive: true);
-        var mistaken = second with { ExpectsExistingCluster = false };
-        await (await NodeHost.StartAsync(mistaken, NullLoggerFactory.Instance)).StopAsync();
-        await using var wiped = await NodeHost.StartAsync(second, NullLoggerFactory.Instance);
-        Assert.Equal(founder.Store.Membership.List!.Origin, wiped.Store.Membership.List?.Origin);
-    }
-
-    [Fact]
-    public async Task A_sole_founder_that_lost_its_disk_waits_for_its_grown_cluster()
-    {
-        var url = FreeUrl() with { Host = "127.0.0.2" };
-        var first = Options("n1") with { ListenPeerUrl = url, InitialCluster = [new ClusterMember("n1", url)] };
-        await using var founder = await NodeHost.StartAsync(first, NullLoggerFactory.Instance);
-        var second = await AddAsync(founder, first, "n2");
-        await using (var added = await NodeHost.StartAsync(second, NullLoggerFactory.Instance))
-        {
-            await LeaderAsync(added);
-        }
-        await founder.StopAsync();
-        Directory.Delete(first.DataDirectory, recursive: true);
-        var starting = NodeHost.StartAsync(first with { ElectionTimeout = Deadline }, NullLoggerFactory.Instance);
-        await using var survivor = await NodeHost.StartAsync(second, NullLoggerFactory.Instance);
-        await using var wiped = await starting;
-        await UntilAsync(() => wiped.Store.Membership.List is not null);
-        Assert.Equal(survivor.Store.Membership.List!.Origin, wiped.Store.Membership.List!.Origin);
-    }
-
-    [Fact]
-    public async Task A_wiped_member_that_no_quorum_can_refill_logs_the_possible_commands()
-    {
-        var first = Options("n1");
-        await using var founder = await NodeHost.StartAsync(first, NullLoggerFactory.Instance);
-        var second = await AddAsync(founder, first, "n2");
-        await using (await NodeHost.StartAsync(second, NullLoggerFactory.Instance))
-        {
-            await UntilAsync(() => founder.Store.Membership.List!.Members.All(static member => member.IsVoter));
-        }
-        Directory.Delete(second.DataDirectory, recursive: true);
-        using var log = new CollectedLog(static () => { });
-        await using var wiped = await NodeHost.StartAsync(
-            second with { ElectionTimeout = second.HeartbeatInterval * 5 }, log);
-        await UntilAsync(() => log.CountOf("synod recover --from-node") == 1);
-    }
-
-    /// <summary>For example, the node has once started while its disk was not mounted.</summary>
-    [Fact]
-    public async Task A_replaced_directory_of_a_group_is_refilled_when_it_returns()
-    {
-        var first = Options("n1") with
-        {
-            Groups = [Group("group", 1)],
-            HeartbeatInterval = TimeSpan.FromMilliseconds(20),
-            ElectionTimeout = TimeSpan.FromMilliseconds(400),
-        };
-        await using var founder = await NodeHost.StartAsync(first, NullLoggerFactory.Instance);
-        var second = await AddAsync(founder, first, "n2", staysLearner: true);
-        var (group, kept) = (Path.Combine(second.DataDirectory, "groups", "group"), second.DataDirectory + "-kept");
-        await RunUntilAsync(static node => node.Group("group").Status.Serving);
-        Directory.Move(group, kept);
-        await RunUntilAsync(static node => node.Group("group").Status.Serving);
-        Directory.Delete(group, recursive: true);
-        Directory.Move(kept, group);
-        await RunUntilAsync(static node => node.Group("group").Status.Fault is not null);
-
-        await RunUntilAsync(static node => node.Group("group").Status is { Serving: true } or { Fault: not null });
-
-        Assert.Single(Directory.GetDirectories(group, "damaged-*"));
-
-        async Task RunUntilAsync(Func<NodeHost, bool> condition)
-        {
-            await using var node = await NodeHost.StartAsync(second, NullLoggerFactory.Instance);
-            await UntilAsync(() => condition(node));
-        }
     }
 
     /// <summary>Otherwise a stranger at that address could answer with any member list.</summary>
@@ -349,16 +207,12 @@ public sealed class NodeHostTests : IDisposable
         }
     }
 
-    private async Task<NodeHostOptions> AddAsync(
-        NodeHost founder, NodeHostOptions first, string name, bool staysLearner = false)
+    private async Task<NodeHostOptions> AddAsync(NodeHost founder, NodeHostOptions first, string name)
     {
         var url = FreeUrl() with { IsTls = first.ListenPeerUrl.IsTls };
         var added = Options(name) with
         {
             ExpectsExistingCluster = true,
-            Groups = first.Groups,
-            HeartbeatInterval = first.HeartbeatInterval,
-            ElectionTimeout = first.ElectionTimeout,
             ListenPeerUrl = url,
             PeerTls = first.PeerTls,
         };
@@ -367,7 +221,7 @@ public sealed class NodeHostTests : IDisposable
         // The founder refuses changes until it has announced its version.
         while (founder.Store.Membership.List!.Members.Count == 1)
         {
-            var change = new Addition(url, staysLearner);
+            var change = new Addition(url);
             founder.Store.Submit(change);
             await change.Problem.Task.WaitAsync(deadline.Token);
         }
@@ -390,8 +244,7 @@ public sealed class NodeHostTests : IDisposable
 
     private static NodeUrl FreeUrl() => new("127.0.0.1", TestPorts.Take());
 
-    private sealed class Addition(NodeUrl peer, bool staysLearner = false)
-        : MemberChangeRequest(new AddMember(peer.ToString(), staysLearner))
+    private sealed class Addition(NodeUrl peer) : MemberChangeRequest(new AddMember(peer.ToString(), false))
     {
         public TaskCompletionSource<Enum?> Problem { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -2,8 +2,6 @@ using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting.Cluster;
-using Synod.Hosting.Discovery;
-using Synod.Hosting.Stores;
 using Synod.Paxos;
 using Synod.Registers;
 using Synod.Registers.Requests;
@@ -46,28 +44,6 @@ public sealed class RegisterHostTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_that_has_lost_only_its_registers_is_refilled()
-    {
-        await AppendAsync(0, "a");
-        await _nodes[0]!.StopAsync();
-        Directory.Delete(Path.Combine(_options[0].DataDirectory, "registers"), recursive: true);
-        Array.ForEach(Directory.GetFiles(_options[0].DataDirectory, "registers*"), File.Delete);
-        await StartAsync(0);
-        Assert.Single(Directory.GetDirectories(_options[0].DataDirectory, "damaged-*"));
-        Assert.Equal("ab", await AppendAsync(0, "b"));
-    }
-
-    [Fact]
-    public async Task Registers_that_are_switched_off_never_report_a_complete_change_of_members()
-    {
-        await _nodes[0]!.StopAsync();
-        _options[0] = _options[0] with { Registers = null };
-        await StartAsync(0);
-        var board = _nodes[0]!.Store.Membership;
-        Assert.Equal((0UL, ulong.MaxValue), (board.RegistersCompleteAt, board.ChunksCompleteAt));
-    }
-
-    [Fact]
     public async Task After_a_fault_outside_the_registers_their_thread_still_answers()
     {
         await AppendAsync(0, "a");
@@ -87,45 +63,6 @@ public sealed class RegisterHostTests : IAsyncLifetime
         var change = new Append("b");
         _nodes[0]!.Registers!.Submit(change);
         Assert.Equal(RegisterFailure.NotServing, (await change.Ended.Task.WaitAsync(Deadline)).Failure);
-    }
-
-    [Fact]
-    public async Task A_rolling_restart_switches_the_registers_on_while_the_autopilot_moves_the_votes()
-    {
-        await Task.WhenAll(_nodes.Select(node => node!.StopAsync()));
-        var (registers, all) = (_options[0].Registers, _options.Select(options => options.ListenPeerUrl).ToList());
-        _options = Array.ConvertAll(_options, options => options with
-        {
-            DataDirectory = $"{options.DataDirectory}-discovered",
-            Registers = null,
-            Standby = new StandbyStores { Registers = registers },
-            Discovery = new DiscoveryOptions
-            {
-                Find = _ => Task.FromResult<IReadOnlyList<NodeUrl>>(all),
-                Secret = "only the instances know this",
-            },
-        });
-        await Task.WhenAll(Enumerable.Range(0, 3).Select(StartAsync));
-        await ReadyAsync();
-        await _nodes[2]!.StopAsync();
-
-        _options[2] = _options[2] with { Registers = registers };
-        await StartAsync(2);
-
-        await ReadyAsync();
-        Assert.Equal("a", await AppendAsync(2, "a"));
-
-        async Task ReadyAsync()
-        {
-            using var deadline = new CancellationTokenSource(Deadline);
-            while (_nodes.Any(node => node!.State is not { Phase: NodePhase.Ready, FailuresTolerated: 1 }))
-            {
-                Assert.DoesNotContain(_nodes.SelectMany(node => node!.State.Stores), IsStopped);
-                await Task.Delay(10, deadline.Token);
-            }
-        }
-
-        static bool IsStopped(StoreStatus store) => store.Condition == StoreCondition.Stopped;
     }
 
     private async Task StartAsync(int node) =>

@@ -89,8 +89,9 @@ public sealed class WholeNodeTests
             await tools.AuditAsync(founder);
         });
 
-    private static void Run(
-        ulong seed, StoreName[] stores, Func<NodeWorld, OperatorTools, Task> script, int founders = 3)
+    internal static void Run(
+        ulong seed, StoreName[] stores, Func<NodeWorld, OperatorTools, Task> script, int founders = 3,
+        bool discovers = false)
     {
         var world = new NodeWorld(seed);
         var tools = new OperatorTools(world, new Chance(seed));
@@ -100,7 +101,7 @@ public sealed class WholeNodeTests
 
         world.Run(async () =>
         {
-            await tools.FoundAsync();
+            await tools.FoundAsync(discovers: discovers);
             await tools.ProgressAsync();
             await script(world, tools);
         });

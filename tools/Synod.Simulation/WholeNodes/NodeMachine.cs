@@ -42,6 +42,9 @@ internal sealed class NodeMachine
     /// <summary>Whether clients cannot reach the machine.</summary>
     public bool IsHidden { get; set; }
 
+    /// <summary>Whether the state machine of the group finds no space for its own files.</summary>
+    public bool StateLacksSpace { get; set; }
+
     public NodeProcess? Process { get; private set; }
 
     /// <summary>The process that takes requests, or null. One that has stopped may be asked in any case.</summary>

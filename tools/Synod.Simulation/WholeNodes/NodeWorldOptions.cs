@@ -15,6 +15,7 @@ using Synod.Registers;
 using Synod.Registers.Storage;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes.Clients;
+using Synod.Simulation.WholeNodes.Machines;
 using Synod.Simulation.Worlds;
 using Synod.Storage.Journals;
 using Synod.ZooKeeper;
@@ -111,14 +112,14 @@ internal sealed class NodeWorldOptions
     public BlobOptions Blobs { get; }
 
     /// <summary>The code of a store beside the keys. The tokens of the group are its slots.</summary>
-    public StorePlan PlanOf(StoreName store, Machine machine) =>
+    public StorePlan PlanOf(StoreName store, SimulatedProcess machine) =>
         store == StoreName.Objects ? new ObjectPlan(Blobs)
         : store == StoreName.Registers ? new RegisterPlan(new() { Function = new SwapFunction() })
         : new GroupPlan(new()
         {
             Number = store.Number,
             Name = store.Text,
-            Create = _ => store == NodeWorld.Tree ? TreeState.Create(machine.NextRandom()) : new SwapMap(),
+            Create = _ => store == NodeWorld.Tree ? TreeState.Create(machine.NextRandom()) : new SwapMap(machine.Host),
             CreateService =
                 store == NodeWorld.Tree ? () => new TreeService(new TreeOptions(new TreeClock(machine))) : null,
         });

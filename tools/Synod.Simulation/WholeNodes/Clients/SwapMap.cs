@@ -71,6 +71,14 @@ internal sealed class SwapFunction : IChangeFunction
 /// <summary>The state machine of the further group. The token of a swap is its slot.</summary>
 internal sealed class SwapMap : IStateMachine, ISnapshotCursor, ISnapshotBuilder
 {
+    private readonly NodeMachine _machine;
+
+    public SwapMap(NodeMachine machine)
+    {
+        _machine = machine;
+        RequireSpace();
+    }
+
     public ulong[] Values { get; private init; } = new ulong[NodeClients.Keys];
 
     public Slot DurableUpTo => Slot.Zero;
@@ -85,6 +93,7 @@ internal sealed class SwapMap : IStateMachine, ISnapshotCursor, ISnapshotBuilder
 
     public Outcome? Apply(Slot slot, ReadOnlySpan<byte> command, bool wantOutcome)
     {
+        RequireSpace();
         var swap = Swap.Read(command);
         if (Values[swap.Key] != swap.Expected)
         {
@@ -93,9 +102,9 @@ internal sealed class SwapMap : IStateMachine, ISnapshotCursor, ISnapshotBuilder
         return new Answer(Values[swap.Key] = swap.Value, slot.Number);
     }
 
-    public ISnapshotCursor OpenSnapshot() => new SwapMap { Values = [.. Values] };
+    public ISnapshotCursor OpenSnapshot() => new SwapMap(_machine) { Values = [.. Values] };
 
-    public ISnapshotBuilder BuildFromSnapshot(byte formatVersion) => new SwapMap();
+    public ISnapshotBuilder BuildFromSnapshot(byte formatVersion) => new SwapMap(_machine);
 
     public bool WriteSlice(ByteWriter into, int bytesMax)
     {
@@ -119,4 +128,12 @@ internal sealed class SwapMap : IStateMachine, ISnapshotCursor, ISnapshotBuilder
     }
 
     public IStateMachine? Finish() => Taken == 1 ? this : null;
+
+    private void RequireSpace()
+    {
+        if (_machine.StateLacksSpace)
+        {
+            throw new StateStorageException("the state has no space", isTemporary: true);
+        }
+    }
 }

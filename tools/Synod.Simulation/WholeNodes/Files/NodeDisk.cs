@@ -88,7 +88,7 @@ internal sealed class NodeDisk(Chance chance)
         }
     }
 
-    /// <summary>Replaces the directory of one store beside the keys by that of a copy.</summary>
+    /// <summary>Replaces the directory of one store beside the keys by that of another disk, or by none.</summary>
     public void PutBack(StoreName store, NodeDisk copy)
     {
         var path = PathOf(store);

@@ -20,9 +20,9 @@ internal sealed class OfflineTool(NodeMachine host) : SimulatedProcess(host)
     public override Instant Now => _now;
 
     /// <summary>Fills the empty disk of a founder, as <c>synod restore</c> does.</summary>
-    public void Restore(byte[] backup) => Restoration.Run(
+    public void Restore(byte[] backup, params string[] without) => Restoration.Run(
         this, Host.Settings.ToSettings(Host), () => new ArchiveReader(new MemoryStream(backup), null, default),
-        SkippedRevisions, without: []);
+        SkippedRevisions, without);
 
     /// <summary>Makes a member a cluster of its own, as <c>synod recover</c> does.</summary>
     public void Recover()

@@ -103,7 +103,7 @@ internal sealed class ClusterChanges(NodeWorld world, OperatorTools tools, LostD
         await ContinueAsync(old, disk, settings);
     }
 
-    private static async Task<byte[]?> BackUpAsync(NodeLife life)
+    public static async Task<byte[]?> BackUpAsync(NodeLife life)
     {
         using var file = new MemoryStream();
         try
