@@ -5,6 +5,9 @@ namespace Synod.Node.Machines;
 /// <param name="failed">Gets the exception that has ended one of them.</param>
 internal sealed class Loops(Machine machine, Action<Exception> failed) : IAsyncDisposable
 {
+    /// <summary>A shorter delay ends at once, so the loop would never return to its caller.</summary>
+    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(1);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _running = [];
 
@@ -15,7 +18,7 @@ internal sealed class Loops(Machine machine, Action<Exception> failed) : IAsyncD
     {
         while (true)
         {
-            await Task.Delay(pause, machine.Time, stop);
+            await Task.Delay(pause > PauseMin ? pause : PauseMin, machine.Time, stop);
             await step(stop);
         }
     });
