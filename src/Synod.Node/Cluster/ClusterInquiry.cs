@@ -46,6 +46,7 @@ internal sealed class ClusterInquiry(NodeSetup setup)
         while (open.Count > 0)
         {
             var ended = await Task.WhenAny(open);
+            cancellation.ThrowIfCancellationRequested(); // Otherwise the caller would take the node for silent.
             open.Remove(ended);
             if (await ended is var answer && isWanted(answer))
             {
