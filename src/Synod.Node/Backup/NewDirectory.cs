@@ -77,6 +77,10 @@ internal sealed class NewDirectory
     /// <exception cref="NodeStartException">A restore or recovery of the directory has not ended.</exception>
     public static void RefuseUnfinished(IFileSystem files, string path)
     {
+        if (files.IsInMemory)
+        {
+            return;
+        }
         if (files.FileExists(Path.Combine(path, UnfinishedName)))
         {
             throw new NodeStartException(

@@ -22,9 +22,9 @@ internal static class StoreKinds
         one.Number == other.Number || (one.Text == other.Text && Of(one) == Of(other));
 
     public static IEnumerable<StoreName> FindIn(IFileSystem files, string root) =>
-        All.SelectMany(kind => kind.FindIn(files, root));
+        files.IsInMemory ? [] : All.SelectMany(kind => kind.FindIn(files, root));
 
     /// <inheritdoc cref="StoreKind.OwnDirectories"/>
     public static List<string> OwnDirectories(IFileSystem files, string root) =>
-        [.. All.SelectMany(kind => kind.OwnDirectories(files, root))];
+        files.IsInMemory ? [] : [.. All.SelectMany(kind => kind.OwnDirectories(files, root))];
 }

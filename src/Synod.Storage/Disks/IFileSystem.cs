@@ -6,7 +6,10 @@ namespace Synod.Storage.Disks;
 /// </summary>
 internal interface IFileSystem
 {
-    /// <summary>Whether locked directories keep their files in memory, where they cannot be damaged.</summary>
+    /// <summary>
+    /// Whether locked directories keep their files in memory, where they cannot be damaged. The other methods do not
+    /// see those files, and what they find at the same path belongs to another node.
+    /// </summary>
     bool IsInMemory { get; }
 
     /// <summary>Locks a directory, and creates it if necessary.</summary>
