@@ -45,7 +45,7 @@ internal static class HostedApis
         {
             http.Add(create(hosted));
         }
-        http.Poller = poller;
+        http.Poller = registers is null ? null : poller; // An earlier attempt of the start has closed its own.
         foreach (var create in options.ConnectionApis)
         {
             http.Add(create(hosted));
