@@ -5,7 +5,12 @@ internal sealed class Signal
 {
     private TaskCompletionSource _next = New();
 
-    public void Set() => Volatile.Read(ref _next).TrySetResult();
+    public void Set()
+    {
+        // Either this thread sees the next wait, or the woken method sees what this thread has written.
+        Interlocked.MemoryBarrier();
+        Volatile.Read(ref _next).TrySetResult();
+    }
 
     public async Task WaitAsync(CancellationToken cancellation)
     {
