@@ -42,6 +42,8 @@ internal sealed class LocalMachine(MemoryMedium? files = null) : Machine
 
     public override void Pause() => Thread.Sleep(1);
 
+    public override Task RunAsync(Func<Task> method) => Task.Run(method);
+
     public override Action Coalesce(Action wake, bool onlyFromPool = false)
     {
         Action later = new CoalescedWake(wake).Request;

@@ -42,6 +42,9 @@ internal abstract class Machine
     /// <param name="onlyFromPool">Whether callers with a thread of their own wake at once.</param>
     public virtual Action Coalesce(Action wake, bool onlyFromPool = false) => wake;
 
+    /// <summary>Runs an async method that the application has called, outside the context of that caller.</summary>
+    public virtual Task RunAsync(Func<Task> method) => method();
+
     /// <summary>Lets a machine with other proportions change the sizes and times of a part.</summary>
     public virtual T Tune<T>(T options) => options;
 

@@ -32,7 +32,7 @@ internal sealed class MemberLevels(StateMachineNode log, IMemberRelay? relay, Ma
     }
 
     /// <summary>See <see cref="IRegisterNode.ConfirmOlderMember"/>.</summary>
-    public void ConfirmOlderMember(Action<bool> ended) => _ = ConfirmAsync(ended);
+    public void ConfirmOlderMember(Action<bool> ended) => _ = machine.RunAsync(() => ConfirmAsync(ended));
 
     /// <summary>
     /// This node's copy of the log can be from before the upgrade, so only a linearizable read counts. A member that

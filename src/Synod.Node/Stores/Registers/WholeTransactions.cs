@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Synod.Node.Backup;
 using Synod.Node.Stores.Registers;
 using Synod.Registers;
@@ -31,6 +32,7 @@ public sealed class WholeTransactions : IDisposable
 
     private readonly IRegisterNode _node;
     private readonly TimeProvider _time;
+    private readonly bool _keepsContext;
     private TransactionTrace? _trace;
     private int _bytes;
     private int _lastReports;
@@ -38,20 +40,20 @@ public sealed class WholeTransactions : IDisposable
 
     /// <summary>Begins nothing yet.</summary>
     /// <param name="node">The registers.</param>
-#pragma warning disable RS0030 // A node passes the time of its machine.
-    public WholeTransactions(IRegisterNode node) => (_node, _time) = (node, TimeProvider.System);
-#pragma warning restore RS0030
+#pragma warning disable RS0030 // A node passes the time of its machine, and stays in its context.
+    public WholeTransactions(IRegisterNode node) => (_node, _time, _keepsContext) = (node, TimeProvider.System, false);
 
-    internal WholeTransactions(IRegisterNode node, TimeProvider time) => (_node, _time) = (node, time);
+    internal WholeTransactions(IRegisterNode node, TimeProvider time) =>
+        (_node, _time, _keepsContext) = (node, time, true);
 
     /// <summary>Call it before the first scan or read.</summary>
     public async Task BeginAsync(CancellationToken cancellation)
     {
-        for (var began = _time.GetTimestamp(); ; await Task.Delay(RetryAfter, _time, cancellation))
+        for (var began = _time.GetTimestamp(); ; await PauseAsync(cancellation))
         {
             Dispose();
             _trace = new TransactionTrace();
-            await AskAsync(TraceStep.Report, cancellation);
+            await AskAsync(TraceStep.Report, cancellation).ConfigureAwait(_keepsContext);
             if (!_trace.IsBroken || await HasOlderMemberAsync()
                 || _time.GetElapsedTime(began) > RetryFor)
             {
@@ -67,7 +69,7 @@ public sealed class WholeTransactions : IDisposable
         for (var before = -FewKeys; _keys.Count - before >= FewKeys && _bytes <= KeyBytesMax;)
         {
             before = _keys.Count; // A report has a limited length, so a long one can have a rest.
-            await CollectAsync(TraceStep.Report, cancellation);
+            await CollectAsync(TraceStep.Report, cancellation).ConfigureAwait(_keepsContext);
         }
         return _bytes > KeyBytesMax ? TakeKeys() : [];
     }
@@ -81,7 +83,7 @@ public sealed class WholeTransactions : IDisposable
             throw new BackupException("transactions change keys faster than they can be saved. Repeat with less load");
         }
         var step = _pausedAt is null ? TraceStep.Report : TraceStep.Pause;
-        await CollectAsync(step, cancellation);
+        await CollectAsync(step, cancellation).ConfigureAwait(_keepsContext);
         if (_keys.Count <= FewKeys || ++_lastReports >= ReportsWithoutPauseMax)
         {
             _pausedAt ??= _time.GetTimestamp();
@@ -99,12 +101,15 @@ public sealed class WholeTransactions : IDisposable
         }
     }
 
+    private ConfiguredTaskAwaitable PauseAsync(CancellationToken cancellation) =>
+        Task.Delay(RetryAfter, _time, cancellation).ConfigureAwait(_keepsContext);
+
     /// <summary>Then there are no transactions, so a broken trace does no harm.</summary>
-    private Task<bool> HasOlderMemberAsync()
+    private ConfiguredTaskAwaitable<bool> HasOlderMemberAsync()
     {
         var confirmed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         _node.ConfirmOlderMember(confirmed.SetResult);
-        return confirmed.Task;
+        return confirmed.Task.ConfigureAwait(_keepsContext);
     }
 
     private ReadOnlyMemory<byte>[] TakeKeys()
@@ -117,7 +122,7 @@ public sealed class WholeTransactions : IDisposable
 
     private async Task CollectAsync(TraceStep step, CancellationToken cancellation)
     {
-        var keys = _trace!.IsBroken ? [] : await AskAsync(step, cancellation);
+        var keys = _trace!.IsBroken ? [] : await AskAsync(step, cancellation).ConfigureAwait(_keepsContext);
         if (_trace.IsBroken && !await HasOlderMemberAsync())
         {
             throw new BackupException(
@@ -132,11 +137,11 @@ public sealed class WholeTransactions : IDisposable
 
     private async Task<IReadOnlyList<ReadOnlyMemory<byte>>> AskAsync(TraceStep step, CancellationToken cancellation)
     {
-        for (var began = _time.GetTimestamp(); ; await Task.Delay(RetryAfter, _time, cancellation))
+        for (var began = _time.GetTimestamp(); ; await PauseAsync(cancellation))
         {
             var request = new Request(_trace!, step);
             _node.Submit(request);
-            if (await request.Ended.Task is { } keys)
+            if (await request.Ended.Task.ConfigureAwait(_keepsContext) is { } keys)
             {
                 return keys;
             }
@@ -147,6 +152,7 @@ public sealed class WholeTransactions : IDisposable
             }
         }
     }
+#pragma warning restore RS0030
 
     private sealed class Request(TransactionTrace trace, TraceStep step) : TraceRequest(trace, step)
     {
