@@ -84,12 +84,8 @@ public class CommitWorldTests
 
     [Theory]
     [InlineData("two participants, a recovery", 12_572, 22)]
-    [InlineData("two participants, one crashes, a recovery", 72_536, 24)]
-    [InlineData("a participant, a recovery that crashes", 73_589, 30)]
-    [InlineData("two participants, a recovery, finished transactions are discarded", 77_334, 25)]
     [InlineData("two participants, a recovery, an acceptor crashes", 25_144, 23)]
     [InlineData("a participant, a recovery, acceptors with late writes, one crashes", 19_261, 30)]
-    [InlineData("the same, and the participant crashes", 74_326, 32)]
     [InlineData("three participants of which two are needed", 1_923, 15)]
     public void All_properties_hold_in_every_state_of(string world, int states, int depth)
     {
@@ -101,6 +97,10 @@ public class CommitWorldTests
 
     [Theory]
     [Trait("Category", "Long")]
+    [InlineData("two participants, one crashes, a recovery", 72_536, 24)]
+    [InlineData("a participant, a recovery that crashes", 73_589, 30)]
+    [InlineData("two participants, a recovery, finished transactions are discarded", 77_334, 25)]
+    [InlineData("the same, and the participant crashes", 74_326, 32)]
     [InlineData("two prepared participants, rival recoveries", 569_448, 34)]
     [InlineData("the same, finished transactions are discarded", 154_668, 26)]
     public void All_properties_hold_in_the_slow_world(string world, int states, int depth) =>

@@ -51,12 +51,12 @@ public class LeadershipWorldTests
     [InlineData("heartbeats, a crash", 12_960, 21)]
     [InlineData("an external detector", 11_045, 22)]
     [InlineData("an external detector, a crash", 7_647, 21)]
-    [InlineData("an external detector, phase 1 of one", 71_037, 20)]
     public void All_properties_hold_in_every_state_of(string world, int states, int depth) =>
         WorldAssert.IsClean(new LeadershipWorld(Canonical[world]), LeadershipProperties.All, states, depth);
 
     [Theory]
     [Trait("Category", "Long")]
+    [InlineData("an external detector, phase 1 of one", 71_037, 20)]
     [InlineData("heartbeats, phase 1 of one", 115_123, 20)]
     public void All_properties_hold_in_the_slow_world(string world, int states, int depth) =>
         All_properties_hold_in_every_state_of(world, states, depth);

@@ -10,11 +10,8 @@ namespace Synod.Explorer.Tests.Practical;
 public class PracticalWorldTests
 {
     [Theory]
-    [InlineData("three members, two proposers", 93_549, 24)]
-    [InlineData("two members, refusals, a crash between write and reply", 89_968, 33)]
     [InlineData("two members, refusals, late writes, one learns", 52_759, 35)]
     [InlineData("three members, a crash", 29_029, 16)]
-    [InlineData("three members, refusals", 86_825, 22)]
     public void All_properties_hold_in_every_state_of(string world, int states, int depth)
     {
         var options = CanonicalWorlds.ByName[world];
@@ -23,6 +20,9 @@ public class PracticalWorldTests
 
     [Theory]
     [Trait("Category", "Long")]
+    [InlineData("three members, two proposers", 93_549, 24)]
+    [InlineData("two members, refusals, a crash between write and reply", 89_968, 33)]
+    [InlineData("three members, refusals", 86_825, 22)]
     [InlineData("two members, refusals, a crash", 147_338, 20)]
     [InlineData("two members, a crash between write and reply", 161_699, 26)]
     [InlineData("one proposer, two ballots, a crash between write and reply", 194_879, 27)]

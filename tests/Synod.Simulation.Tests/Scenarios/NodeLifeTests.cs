@@ -1,6 +1,7 @@
 using Synod.Engine.Lifecycle;
 using Synod.Hosting;
 using Synod.Hosting.Backup;
+using Synod.Node.Backup;
 using Synod.Node.Logging;
 using Synod.Node.Stores.Objects;
 using Synod.Simulation.WholeNodes;
@@ -183,7 +184,8 @@ public sealed class NodeLifeTests
             foreach (var key in Enumerable.Range(0, 3))
             {
                 Array.ForEach([.. Enumerable.Range(0, 10)], part => value[part * 100_000] = (byte)(key + (10 * part)));
-                Assert.True(await PlainWrites.WriteAsync(member.Process!.Find(StoreName.Objects)!, $"{key}", [.. value]));
+                var store = member.Process!.Find(StoreName.Objects)!;
+                Assert.True(await PlainWrites.WriteAsync(store, $"{key}", [.. value]));
             }
             await member.TerminateAsync();
             var packs = ((SimulatedDirectory)member.Disk.Chunks!["packs"]!).Medium;
@@ -199,7 +201,8 @@ public sealed class NodeLifeTests
             await tools.ReadyAsync(member);
             await tools.AuditAsync(member);
             Assert.Equal(1, member.Process!.CountOf(nameof(BlobLog.PackDamaged)));
-            await tools.UntilAsync(static () => "no check", () => member.Process.CountOf(nameof(BlobLog.ChunkDamaged)) > 1);
+            await tools.UntilAsync(
+                static () => "no check", () => member.Process.CountOf(nameof(BlobLog.ChunkDamaged)) > 1);
         });
 
     [Fact]
@@ -224,6 +227,57 @@ public sealed class NodeLifeTests
 
             Assert.Equal([false, true, true], NodeWorld.OtherStores.Select(spare.Disk.Has));
         });
+
+    [Fact]
+    public void No_node_starts_with_a_part_of_a_restore() =>
+        Run(1, [.. NodeWorld.OtherStores], static async (_, tools) =>
+        {
+            var backup = (await tools.Members[0].Process!.CallAsync(ClusterChanges.BackUpAsync))!;
+            var spare = tools.FreeMachine;
+            spare.Settings = new CommandLine("n1", [new ClusterMember("n1", spare.Url)]);
+            var changes = 0;
+            for (; IsInterrupted(spare, changes, tool => tool.Restore(backup)); changes++)
+            {
+                var isWhole = spare.Disk.Has(StoreName.Keys) && spare.Disk.Record is not null;
+                Assert.True(spare.Disk.UsedBytes == 0 || IsRefused(spare) || (isWhole && changes > 50));
+                spare.Wipe();
+            }
+            Assert.True(changes > 50);
+        });
+
+    [Fact]
+    public void A_recovery_that_was_interrupted_anywhere_can_be_repeated() =>
+        Run(2, [.. NodeWorld.OtherStores], static async (world, tools) =>
+        {
+            var survivor = tools.Members[0];
+            await tools.RestClientsAsync();
+            await world.Routines.DelayAsync(2000);
+            tools.Members.ForEach(static member => member.Stop());
+            var (kept, changes, refusals) = (survivor.Disk.Copy(), 0, 0);
+            for (; IsInterrupted(survivor, changes, static tool => tool.Recover()); changes += 2)
+            {
+                refusals += IsRefused(survivor) ? 1 : 0;
+                new OfflineTool(survivor).Recover();
+                world.Clients.Origin = null;
+                tools.Start(survivor, [.. world.Stores]);
+                await tools.AuditAsync(survivor);
+                survivor.Stop();
+                survivor.Disk = kept.Copy();
+            }
+            // Only the first and the last changes lie outside the note of the recovery.
+            Assert.InRange(refusals, Math.Max(10, (changes / 2) - 5), changes / 2);
+        });
+
+    private static bool IsInterrupted(NodeMachine machine, int changesMax, Action<OfflineTool> command)
+    {
+        var tool = new OfflineTool(machine) { ChangesMax = changesMax };
+        Assert.Equal(Record.Exception(() => command(tool)) is not null, tool.HasLostPower);
+        return tool.HasLostPower;
+    }
+
+    private static bool IsRefused(NodeMachine machine) => Record.Exception(
+        () => NewDirectory.RefuseUnfinished(new OfflineTool(machine).Files, NodeDisk.DataDirectory))
+        is NodeStartException;
 
     private static Task RestartWithAsync(OperatorTools tools, NodeMachine member, StoreName store, NodeDisk other)
     {

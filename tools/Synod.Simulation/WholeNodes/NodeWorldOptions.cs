@@ -119,7 +119,8 @@ internal sealed class NodeWorldOptions
         {
             Number = store.Number,
             Name = store.Text,
-            Create = _ => store == NodeWorld.Tree ? TreeState.Create(machine.NextRandom()) : new SwapMap(machine.Host),
+            Create = _ =>
+                store == NodeWorld.Tree ? TreeState.Create(machine.NextRandom()) : new SwapMap(machine.Host),
             CreateService =
                 store == NodeWorld.Tree ? () => new TreeService(new TreeOptions(new TreeClock(machine))) : null,
         });

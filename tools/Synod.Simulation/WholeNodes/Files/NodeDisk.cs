@@ -74,13 +74,15 @@ internal sealed class NodeDisk(Chance chance)
 
     public void Sync(SimulatedDirectory directory) => _unsynced.RemoveAll(change => change.In == directory);
 
-    /// <summary>A power failure also undoes the last changes of names that were not synced.</summary>
+    /// <summary>A power failure also undoes, in each directory, the last changes that were not synced.</summary>
     public void EndProcess(bool losesPower)
     {
         Root.EndProcess(losesPower);
         if (losesPower)
         {
-            foreach (var (_, undo) in _unsynced.TakeLast(chance.Between(0, _unsynced.Count)).Reverse())
+            var lost = _unsynced.GroupBy(static change => change.In)
+                .SelectMany(changes => changes.TakeLast(chance.Between(0, changes.Count())));
+            foreach (var (_, undo) in _unsynced.Intersect(lost).Reverse())
             {
                 undo();
             }

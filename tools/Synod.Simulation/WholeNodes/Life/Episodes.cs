@@ -54,7 +54,7 @@ internal sealed class Episodes(ClusterLife life, OperatorTools tools, TrafficJud
         {
             var file = chance.Pick(files);
             medium.Rot(file, chance.Below((int)medium.Cache(file).Length), bits: 1);
-            (_hurt, member.Disk.IsSuspect) = (member, true);
+            _hurt = member;
             life.Note($"rot on m{member.Index + 1}");
         }
         if (life.Has(Hardships.FullDisk) && !member.Disk.IsCrowded && chance.OneIn(3))

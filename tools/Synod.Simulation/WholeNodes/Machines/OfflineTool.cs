@@ -16,6 +16,12 @@ internal sealed class OfflineTool(NodeMachine host) : SimulatedProcess(host)
     private const long SkippedRevisions = 1_000_000_000;
 
     private Instant _now;
+    private int _changes;
+
+    /// <summary>The power fails after so many changes of files. The command then throws.</summary>
+    public int ChangesMax { get; init; } = int.MaxValue;
+
+    public bool HasLostPower => _changes > ChangesMax;
 
     public override Instant Now => _now;
 
@@ -49,7 +55,14 @@ internal sealed class OfflineTool(NodeMachine host) : SimulatedProcess(host)
 
     public override void MayEnd()
     {
-        // The operator waits for the command.
+        if (_changes++ == ChangesMax)
+        {
+            Host.Disk.EndProcess(losesPower: true);
+        }
+        if (HasLostPower)
+        {
+            throw new ProcessEndedException();
+        }
     }
 
     protected override void After(TimeSpan time, Action action)
