@@ -22,6 +22,9 @@ public sealed record NodeStatus(
 
     /// <summary>Other members whose last message said that their disk is full.</summary>
     public IReadOnlyList<NodeId> FullPeers { get; init; } = [];
+
+    /// <summary>Whether the node has applied nothing for an election timeout, because it lacks a value.</summary>
+    internal bool IsStalled { get; init; }
 }
 
 /// <summary>A member as clients see it.</summary>

@@ -400,13 +400,14 @@ public sealed class StateMachineNode : IServiceHost
         var old = Volatile.Read(ref _status);
         if (old.Leader != host.Leader || old.Ballot != host.Promised || old.ChosenUpTo != host.ChosenUpTo ||
             old.AppliedUpTo != applied || old.Serving != isServing || old.NoSpace != host.NoSpace ||
-            !ReferenceEquals(old.FullPeers, _core.FullPeers))
+            !ReferenceEquals(old.FullPeers, _core.FullPeers) || old.IsStalled != _core.IsStalled)
         {
             Volatile.Write(ref _status, new NodeStatus(
                 _node.Options.Self, host.Leader, host.Promised, host.ChosenUpTo, applied, isServing, null)
             {
                 NoSpace = host.NoSpace,
                 FullPeers = _core.FullPeers,
+                IsStalled = _core.IsStalled,
             });
         }
     }

@@ -124,6 +124,10 @@ internal sealed class KeyValueService : StateMachineService
     public override Instant Turn(Instant now, bool isIdle)
     {
         var hasMore = Hub!.Turn(_store, now);
+        if (_host.Status.IsStalled)
+        {
+            Hub.Stop(); // Otherwise clients would take the silence for a store without changes.
+        }
         _store.Holds.RevokeUnused();
         // Each command reclaims some obsolete versions, and idle turns reclaim the rest. A busy turn requests another
         // turn at once if there are versions to reclaim. Otherwise occasional reads would prevent idle turns.

@@ -88,6 +88,9 @@ internal sealed class CoreActor
     /// <summary>Peers that reported a full disk.</summary>
     public IReadOnlyList<NodeId> FullPeers => _disks.FullPeers;
 
+    /// <inheritdoc cref="NodeStatus.IsStalled"/>
+    public bool IsStalled => _values.IsStalledLong;
+
     /// <summary>The number of requests in progress.</summary>
     public int Waiting => _commands.Count + _held.Count + _reads.Count;
 

@@ -53,11 +53,13 @@ public sealed class LogCopy(StoreName store, StateMachineNode node)
             return Incomplete("waits for the other members to admit and fill this copy");
         }
         var hasRead = Volatile.Read(ref _readAtRecord) <= node.Records.Durable;
-        if (status.Leader == NodeId.None)
+        if (status.IsStalled || status.Leader == NodeId.None)
         {
             return new StoreStatus(
                 store, hasRead ? StoreCondition.Unavailable : StoreCondition.Incomplete,
-                "no leader; a majority of the members must run");
+                status.IsStalled
+                    ? "applies no write until another member sends a damaged value"
+                    : "no leader; a majority of the members must run");
         }
         if (!hasRead && Interlocked.Exchange(ref _isReading, 1) == 0)
         {

@@ -23,6 +23,12 @@ internal sealed class SnapshotExchange
     private readonly JournalRepair _repair;
     private Slot _installed;
 
+    /// <summary>
+    /// A snapshot was given up while a value is damaged, so none is offered until the repair. Otherwise each fetch
+    /// would cost another one, and their files would fill the disk.
+    /// </summary>
+    private bool _withholdsOffers;
+
     public SnapshotExchange(
         NodeContext node, LogHost host, SnapshotBoard board, SnapshotMailboxes files, SnapshotFile newest)
     {
@@ -91,6 +97,7 @@ internal sealed class SnapshotExchange
             Take(now, e);
             _repair.Take(now, e);
         }
+        _withholdsOffers &= _sessions.HasDamagedValues;
         _repair.Turn(now);
         _board.Copy.Turn(now);
         while (_board.Built.TryTake(out var report))
@@ -117,7 +124,7 @@ internal sealed class SnapshotExchange
         _copy?.Select(now, _source.Newest, _host.SnapshotsWanted);
         foreach (var peer in _host.SnapshotsWanted)
         {
-            _source.Offer(peer);
+            OfferTo(peer);
         }
         _host.SnapshotsWanted.Clear();
     }
@@ -127,11 +134,19 @@ internal sealed class SnapshotExchange
     {
         if (_source.Newest.Slot >= slot)
         {
-            _source.Offer(peer);
+            OfferTo(peer);
         }
         else
         {
             _board.IsOwnWanted = true;
+        }
+    }
+
+    private void OfferTo(NodeId peer)
+    {
+        if (!_withholdsOffers)
+        {
+            _source.Offer(peer);
         }
     }
 
@@ -154,6 +169,7 @@ internal sealed class SnapshotExchange
                 _source.Newest = e.Newest;
                 _observer.Snapshot(
                     new SnapshotNotice(SnapshotNoticeKind.Rotten, e.File.Slot, e.File.Bytes, Text: e.Text));
+                _withholdsOffers = true;
                 _board.NewestSound = e.Newest.Slot;
                 _board.IsOwnWanted = true;
                 break;

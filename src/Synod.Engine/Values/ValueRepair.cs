@@ -51,6 +51,7 @@ internal sealed class ValueRepair(NodeContext node)
             AskForNext(now, state, files, awaited);
         }
 
+        node.Sessions.HasDamagedValues = files.Damaged.Count > 0;
         return files.Damaged.Count > 0 ? _askAt : Instant.Never;
     }
 

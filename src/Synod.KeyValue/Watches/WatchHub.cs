@@ -214,7 +214,7 @@ public sealed partial class WatchHub
         }
     }
 
-    /// <summary>Ends all watchers, because the node stops.</summary>
+    /// <summary>Ends all watchers, because the node stops or applies no writes.</summary>
     public void Stop()
     {
         while (_all.Count > 0)

@@ -18,7 +18,7 @@ public enum WatchEnding
     TooMany,
 
     /// <summary>
-    /// The node stops, or a value of the watcher's stream is damaged. Events that were not sent must be dropped,
+    /// The node stops, or a damaged value holds up the watcher's stream. Events that were not sent must be dropped,
     /// because their revision can be incomplete. The client continues on a new stream.
     /// </summary>
     Stopped,

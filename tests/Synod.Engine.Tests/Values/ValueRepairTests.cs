@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Contracts.Messages;
+using Synod.Engine.Lifecycle;
 using Synod.Engine.Requests;
 using Synod.Engine.Values;
 using Synod.KeyValue;
@@ -281,6 +282,74 @@ public sealed class ValueRepairTests
         Assert.Equal(1, cluster[2].Node.Snapshots!.Received);
         Assert.Equal(ValueOf(Marker), cluster.Get(2, Marker).Value);
         Assert.Equal(ValueOf(Marker + 1), cluster.Get(2, Marker + 1).Value);
+    }
+
+    [Fact]
+    public void A_member_that_is_behind_costs_no_stream_of_snapshots_while_a_value_has_no_sound_copy()
+    {
+        var cluster = new FiledCluster();
+        cluster.Kill(2);
+        cluster.Pass(Moment);
+        for (var key = Marker; key < Marker + Keys; key++)
+        {
+            cluster.Put(0, key, ValueOf(key));
+        }
+
+        Array.ForEach([0, 1], node => cluster.Rot(node, Marker));
+        cluster.Start(2);
+        WriteFor(seconds: 15);
+        var taken = Taken();
+        WriteFor(seconds: 15);
+
+        Assert.InRange(Taken() - taken, 0, 2);
+        Assert.All([0, 1], node => Assert.NotEqual(Slot.Zero, cluster[node].Node.Snapshots!.Newest.Slot));
+        cluster.Put(0, Marker, [1]);
+        cluster.Put(0, Marker, [2]); // A compaction keeps the previous value of its own revision.
+        var revision = cluster[0].Node.State.Store.CurrentRevision;
+        Assert.Null(cluster.Run(0, Command(writer => writer.Compact(revision))));
+        cluster.AssertEqualStores();
+
+        long Taken() => cluster[0].Node.Snapshots!.Taken + cluster[1].Node.Snapshots!.Taken;
+
+        void WriteFor(int seconds)
+        {
+            for (var write = 0; write < 2 * seconds; write++)
+            {
+                cluster.Put(0, Keys, [1]);
+                cluster.Pass(TimeSpan.FromMilliseconds(500));
+            }
+        }
+    }
+
+    [Fact]
+    public void A_member_is_not_ready_while_it_waits_for_a_value()
+    {
+        var cluster = new FiledCluster { LosesValues = true };
+        var copy = new LogCopy(StoreName.Keys, cluster[1].Node);
+        cluster.RunUntil("the member is ready", () => copy.Check().Condition == StoreCondition.Ready);
+        cluster.Rot(1, key: 0);
+
+        Assert.Null(cluster.Run(0, Needing(0)));
+        cluster.Pass(Moment);
+
+        Assert.Equal(StoreCondition.Unavailable, copy.Check().Condition);
+        cluster.LosesValues = false;
+        cluster.RunUntil("the member is ready again", () => copy.Check().Condition == StoreCondition.Ready);
+    }
+
+    [Fact]
+    public void A_watch_ends_while_its_member_waits_for_a_value()
+    {
+        var cluster = new FiledCluster { LosesValues = true };
+        var store = cluster[1].Node.State.Store;
+        var watcher = new ValueWatcher(new RecordingStream(), store.CurrentRevision + 1);
+        cluster[1].KeyValue.Watches!.Add(watcher, store);
+        cluster.Rot(1, key: 1);
+
+        Assert.Null(cluster.Run(0, Needing(1)));
+        cluster.Pass(Moment);
+
+        Assert.Equal(WatchEnding.Stopped, watcher.Ended);
     }
 
     [Fact]
