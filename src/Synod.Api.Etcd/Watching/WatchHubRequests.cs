@@ -16,7 +16,7 @@ internal sealed class CreateWatcher(GrpcWatchStream stream, GrpcWatcher watcher)
     /// <inheritdoc/>
     public override void Fail(Failure failure)
     {
-        if (failure == Failure.NotMember)
+        if (failure is Failure.NotMember or Failure.ValueDamaged)
         {
             // The client resumes its watchers on another member. It would not do that for a canceled watcher.
             stream.End(EtcdErrors.Of(failure));

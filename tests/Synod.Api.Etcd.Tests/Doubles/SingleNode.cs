@@ -222,6 +222,9 @@ public sealed class SingleNode : INode, IDisposable
                 LeaseRequests++;
                 Answer(lease);
                 break;
+            case WatchHubRequest when FailWith is Failure.ValueDamaged:
+                request.Fail(Failure.ValueDamaged); // As on a member that cannot apply its journal.
+                break;
             case WatchHubRequest watch:
                 watch.Run(Hub, _store);
                 break;

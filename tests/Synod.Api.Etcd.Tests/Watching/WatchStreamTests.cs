@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Synod.Api.Etcd.Hosting;
+using Synod.Engine.Requests;
 using Synod.KeyValue.Watches;
 using Synod.Protocol.Etcd;
 using WatchRequest = Synod.Protocol.Etcd.WatchRequest;
@@ -287,6 +288,17 @@ public sealed class WatchStreamTests : IAsyncLifetime
         _api.Node.StopWatching();
         Assert.Null(await watch.NextAsync(WatchResponse.Parser));
         Assert.Equal(new GrpcEnding(14, "etcdserver: server stopped", false), watch.Ending);
+    }
+
+    /// <summary>Clients resume the watchers of an ended stream, but not a canceled watcher.</summary>
+    [Fact]
+    public async Task The_stream_ends_on_a_member_that_lacks_a_value_of_its_journal()
+    {
+        _api.Node.FailWith = Failure.ValueDamaged;
+        using var watch = await _api.Client.OpenAsync(Path);
+        await watch.SendAsync(CreateOf("a"));
+        Assert.Null(await watch.NextAsync(WatchResponse.Parser));
+        Assert.Equal(14, watch.Ending?.Code);
     }
 
     [Fact]
