@@ -321,6 +321,38 @@ public sealed class ValueRepairTests
         }
     }
 
+    /// <summary>A snapshot names only the files that are older than itself, and reads the others.</summary>
+    [Fact]
+    public void A_snapshot_that_meets_damage_is_followed_by_one_from_which_the_member_starts()
+    {
+        var cluster = new FiledCluster { LosesValues = true };
+        var (disk, files) = (cluster[1].ValueDisk, cluster[1].Node.Snapshots!);
+        var (seen, taken) = (disk.List().ToHashSet(), files.Taken);
+
+        for (var key = 0; key < Keys; key++)
+        {
+            cluster[0].Node.Submit(
+                Command(writer => writer.Put(new PutOperation { Key = Key(key), Value = ValueOf(Marker + key) })));
+            cluster.Pass(TimeSpan.FromMilliseconds(key % 2));
+            foreach (var name in disk.List().Where(seen.Add))
+            {
+                if (name.StartsWith("values-0", StringComparison.Ordinal) && !Path.HasExtension(name))
+                {
+                    for (var at = 0; at < disk.LengthOf(name); at += ValueBytes)
+                    {
+                        disk.Rot(name, at);
+                    }
+                }
+            }
+        }
+
+        cluster.Pass(Moment);
+        Assert.True(files.Taken > taken);
+        cluster.LosesValues = false;
+        cluster.Start(1);
+        Assert.All(Enumerable.Range(0, Keys), key => Assert.Equal(ValueOf(Marker + key), cluster.GetRepaired(1, key)));
+    }
+
     [Fact]
     public void A_member_is_not_ready_while_it_waits_for_a_value()
     {
