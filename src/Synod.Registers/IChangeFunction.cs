@@ -81,7 +81,7 @@ public interface IChangeFunction
     /// </summary>
     /// <param name="payload">The payload.</param>
     /// <param name="version">The version of the register with this payload, before it is raised.</param>
-    /// <param name="count">What is added to each version.</param>
+    /// <param name="moved">The new version of the register. No lost write had it, or a higher one.</param>
     /// <returns>The new payload.</returns>
-    ReadOnlyMemory<byte> MoveVersions(ReadOnlyMemory<byte> payload, ulong version, ulong count) => payload;
+    ReadOnlyMemory<byte> MoveVersions(ReadOnlyMemory<byte> payload, ulong version, ulong moved) => payload;
 }

@@ -36,8 +36,8 @@ public sealed class RedisChanges : IChangeFunction
     }
 
     /// <inheritdoc/>
-    public ReadOnlyMemory<byte> MoveVersions(ReadOnlyMemory<byte> payload, ulong version, ulong count) =>
-        Locks.LockCommands.MoveToken(payload, version, count);
+    public ReadOnlyMemory<byte> MoveVersions(ReadOnlyMemory<byte> payload, ulong version, ulong moved) =>
+        Locks.LockCommands.MoveToken(payload, version, moved);
 
     /// <summary>
     /// Executes a change. Returns false if its edits must be discarded; the outcome is an error then.

@@ -119,16 +119,16 @@ internal static class LockCommands
     /// <c>synod recover</c> also gets the registers of programs with a change function of their own. So the first byte
     /// is not enough: the token must be a version that this register can have had.
     /// </remarks>
-    public static ReadOnlyMemory<byte> MoveToken(ReadOnlyMemory<byte> payload, ulong version, ulong count)
+    public static ReadOnlyMemory<byte> MoveToken(ReadOnlyMemory<byte> payload, ulong version, ulong moved)
     {
         if (payload.Span is not [(byte)ValueKind.Lock, .. var content]
             || !BinaryPrimitives.TryReadUInt64LittleEndian(content, out var token) || token == 0 || token > version)
         {
             return payload;
         }
-        var moved = payload.ToArray();
-        BinaryPrimitives.WriteUInt64LittleEndian(moved.AsSpan(1), token + count);
-        return moved;
+        var raised = payload.ToArray();
+        BinaryPrimitives.WriteUInt64LittleEndian(raised.AsSpan(1), moved);
+        return raised;
     }
 
     private static long TokenOf(RegisterEdit register) =>

@@ -72,13 +72,15 @@ public sealed class RegisterFiles
     /// Raises the version of every register, for a member that is recovered alone. It may have a value that was never
     /// chosen, and the lost members can have shown the same version for another value.
     /// </summary>
-    /// <param name="count">What is added to each version.</param>
+    /// <param name="count">How far beyond <see cref="HighestRound"/> the lost members can have come.</param>
     /// <param name="function">Finds the versions in payloads; null if they have none.</param>
-    /// <returns>The highest new version.</returns>
+    /// <returns>The round for <see cref="Finish"/>. No new version is above it.</returns>
     /// <exception cref="StateStorageException">The journal cannot be written.</exception>
     public ulong MoveVersions(ulong count, IChangeFunction? function)
     {
-        var (key, highest) = (ReadOnlyMemory<byte>.Empty, 0UL);
+        // A register that nobody has written since a restore is far below the round, and its lost writes are not.
+        var floor = HighestRound + count;
+        var (key, highest) = (ReadOnlyMemory<byte>.Empty, floor);
         for (var isFirst = true; _storage.Table.TryNext(key.Span, isFirst, out key, out var state); isFirst = false)
         {
             if (state.AcceptedValue is null)
@@ -86,11 +88,11 @@ public sealed class RegisterFiles
                 continue;
             }
             Check.That(_content.TryRead(state.AcceptedValue));
-            (_content.Version, _content.Payload) = Move(_content.Version, _content.Payload);
+            (_content.Version, _content.Payload) = Move(_content.Version, _content.Payload, floor);
             if (_content.Transactions.Intent is { Write: { } write } intent
                 && TransactionCodec.TryRead(write, out var staged, out var version))
             {
-                (version, var payload) = Move(version, staged.Payload);
+                (version, var payload) = Move(version, staged.Payload, floor + 1);
                 _content.Transactions = new(
                     intent with { Write = TransactionCodec.Encode(staged with { Payload = payload }, version) },
                     _content.Transactions.Records.ToArray());
@@ -103,16 +105,17 @@ public sealed class RegisterFiles
         }
         return highest;
 
-        (ulong, ReadOnlyMemory<byte>?) Move(ulong version, ReadOnlyMemory<byte>? payload)
+        (ulong, ReadOnlyMemory<byte>?) Move(ulong version, ReadOnlyMemory<byte>? payload, ulong least)
         {
             // No client has written this. A staged list of keys has no version, and is not for the function.
             if (version == 0)
             {
                 return (version, payload);
             }
-            highest = Math.Max(highest, version + count);
-            return (version + count,
-                payload is { } bytes && function is not null ? function.MoveVersions(bytes, version, count) : payload);
+            var moved = Math.Max(version + count, least);
+            highest = Math.Max(highest, moved);
+            return (moved,
+                payload is { } bytes && function is not null ? function.MoveVersions(bytes, version, moved) : payload);
         }
     }
 

@@ -26,14 +26,14 @@ public sealed class LockTests(RedisUnderTest server) : IClassFixture<RedisUnderT
 
     /// <summary>The registers of a recovered directory can belong to another change function.</summary>
     [Theory]
-    [InlineData("06" + "0700000000000000" + "6D65", "06" + "0701000000000000" + "6D65")]
+    [InlineData("06" + "0700000000000000" + "6D65", "06" + "0901000000000000" + "6D65")]
     [InlineData("01" + "0700000000000000" + "6D65", null)]
     [InlineData("06" + "00000000000000", null)]
     [InlineData("06" + "0000000000000000", null)]
     [InlineData("06" + "736563726574732E", null)]
     public void A_recovery_changes_only_payloads_that_are_locks(string payload, string? moved) => Assert.Equal(
         moved ?? payload,
-        Convert.ToHexString(new RedisChanges().MoveVersions(Convert.FromHexString(payload), 9, count: 256).Span));
+        Convert.ToHexString(new RedisChanges().MoveVersions(Convert.FromHexString(payload), 9, moved: 265).Span));
 
     [Fact]
     public void Extending_keeps_the_token()

@@ -1,3 +1,4 @@
+using System.Text;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Paxos.Transactions;
@@ -20,9 +21,44 @@ public sealed class MovedVersionTests : IChangeFunction
         var list = new KeyLists(Transaction, TransactionCodec.EncodeKeys(["a"u8.ToArray()], 100)).WriteOf(0);
         Stage("list"u8, list);
         Stage("a"u8, WriteOf("new"u8, version: 5));
+        var storage = Recover();
+        Assert.Equal(WriteOf("1005"u8, version: 1005), StagedIn(storage, "a"u8));
+        Assert.Equal(list, StagedIn(storage, "list"u8));
+    }
+
+    /// <summary>A restore raises the round and keeps the versions. Lost writes had versions above that round.</summary>
+    [Fact]
+    public void A_version_from_before_a_restore_moves_above_the_round()
+    {
+        var restored = new RegisterContent { Payload = "lock"u8.ToArray(), Version = 10 }.Write();
+        _world.Storage.Records.Add("lock"u8, 0, new RegisterState(Transaction, Transaction, restored));
+        Stage("a"u8, WriteOf("new"u8, version: 11));
+        _world.Storage.Records.AddMark(50_000);
+        var (storage, content) = (Recover(), new RegisterContent());
+
+        Assert.True(content.TryRead(storage.Table.Find("lock"u8).AcceptedValue!));
+        Assert.Equal(51_000UL, content.Version);
+        Assert.Equal("51000"u8, content.Payload!.Value.Span);
+        Assert.Equal(WriteOf("51001"u8, version: 51_001), StagedIn(storage, "a"u8));
+        Assert.Equal(51_001UL, storage.Mark);
+    }
+
+    ChangeResult IChangeFunction.Apply(in RegisterView current, ReadOnlySpan<byte> change) =>
+        throw new NotSupportedException();
+
+    ReadOnlyMemory<byte> IChangeFunction.MoveVersions(ReadOnlyMemory<byte> payload, ulong version, ulong moved) =>
+        Encoding.ASCII.GetBytes($"{moved}");
+
+    private static Value? StagedIn(RegisterStorage storage, ReadOnlySpan<byte> key) =>
+        RegisterContent.TransactionsOf(storage.Table.Find(key).AcceptedValue).Intent?.Write;
+
+    private static Value WriteOf(ReadOnlySpan<byte> payload, ulong version) =>
+        TransactionCodec.Encode(new ChangeResult { Payload = payload.ToArray() }, version);
+
+    private RegisterStorage Recover()
+    {
         _world.Settle();
         _world.Medium.KillProcess();
-
         var files = new RegisterFiles(StorageWorld.Journal, _world.Medium.Open, () => _world.Now);
         files.Finish(files.MoveVersions(1000, this));
         _world.Medium.KillProcess();
@@ -34,21 +70,8 @@ public sealed class MovedVersionTests : IChangeFunction
         {
             // Each step reads a part of the journal.
         }
-        Assert.Equal(WriteOf("moved"u8, version: 1005), StagedIn("a"u8));
-        Assert.Equal(list, StagedIn("list"u8));
-
-        Value? StagedIn(ReadOnlySpan<byte> key) =>
-            RegisterContent.TransactionsOf(storage.Table.Find(key).AcceptedValue).Intent?.Write;
+        return storage;
     }
-
-    ChangeResult IChangeFunction.Apply(in RegisterView current, ReadOnlySpan<byte> change) =>
-        throw new NotSupportedException();
-
-    ReadOnlyMemory<byte> IChangeFunction.MoveVersions(ReadOnlyMemory<byte> payload, ulong version, ulong count) =>
-        "moved"u8.ToArray();
-
-    private static Value WriteOf(ReadOnlySpan<byte> payload, ulong version) =>
-        TransactionCodec.Encode(new ChangeResult { Payload = payload.ToArray() }, version);
 
     private void Stage(ReadOnlySpan<byte> key, Value write)
     {

@@ -43,8 +43,7 @@ internal sealed class RegisterKind : StoreKind
             var files =
                 RegisterPlace.Open(recovery.Offline, below, recovery.Directory.Record.Identity, mustExist: true);
             var function = code is [(RegisterPlan plan, _)] ? plan.Options.Function : null;
-            var rounds = SkippedRounds.For(recovery.SkippedRevisions);
-            files.Finish(Math.Max(files.HighestRound + rounds, files.MoveVersions(rounds, function)));
+            files.Finish(files.MoveVersions(SkippedRounds.For(recovery.SkippedRevisions), function));
         }
         return Task.CompletedTask;
     }
