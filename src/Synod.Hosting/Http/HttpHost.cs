@@ -170,7 +170,7 @@ public sealed class HttpHost : IAsyncDisposable
         }
         catch (Exception e) when (e is IOException or SocketException or AddressInUseException)
         {
-            throw ListenProblem.Of(use, string.Join(", ", urls), e);
+            throw ListenProblem.OfAny(use, urls, e);
         }
         foreach (var address in _addresses.Concat(_dedicatedAddresses)
             .Concat(_endpoints.SelectMany(static endpoint => endpoint.Listening)))

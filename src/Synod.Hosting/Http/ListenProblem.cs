@@ -12,6 +12,14 @@ internal static class ListenProblem
     public static NodeStartException Of(string use, string addresses, Exception exception) =>
         new($"cannot listen for {use} on {addresses}: {CauseOf(exception)}", exception);
 
+    /// <summary>The same, if one of several addresses has failed. Only Kestrel's message tells which.</summary>
+    public static NodeStartException OfAny(string use, IReadOnlyList<string> urls, Exception exception)
+    {
+        string[] named = [.. urls.Where(url => Uri.TryCreate(url, UriKind.Absolute, out var address)
+            && exception.Message.Contains($":{address.Port}:", StringComparison.Ordinal))];
+        return Of(use, string.Join(", ", named.Length > 0 ? named : urls), exception);
+    }
+
     private static string CauseOf(Exception exception)
     {
         for (var inner = exception; inner is not null; inner = inner.InnerException)

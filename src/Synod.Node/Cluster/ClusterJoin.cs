@@ -68,7 +68,7 @@ internal sealed class ClusterJoin(NodeSetup setup, ClusterInquiry inquiry)
     public async Task RepairAsync(StoreName? damaged, Exception damage, CancellationToken cancellation)
     {
         using var files = _machine.Files.Lock(_settings.DataDirectory);
-        setup.Log.DamageFound(damage.Message);
+        setup.Log.DamageFound(damaged is { } store ? $"{store}: {damage.Message}" : damage.Message);
         var record = IdentityUnlessDamaged(files);
         DirectoryRecord joiner;
         try

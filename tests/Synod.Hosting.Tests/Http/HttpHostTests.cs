@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -86,6 +87,18 @@ public sealed class HttpHostTests : IAsyncLifetime
             }
         }));
         await Task.WhenAll(rounds).WaitAsync(TimeSpan.FromMinutes(2));
+    }
+
+    [Fact]
+    public async Task Of_several_addresses_only_the_busy_one_is_named()
+    {
+        using var taken = new TcpListener(IPAddress.Loopback, 0);
+        taken.Start();
+        var busy = $"http://{taken.LocalEndpoint}";
+        await using var host = new HttpHost(
+            new HttpHostOptions { ListenUrls = ["http://127.0.0.1:0", busy] }, NullLoggerFactory.Instance);
+        var error = await Assert.ThrowsAsync<NodeStartException>(() => host.StartAsync());
+        Assert.StartsWith($"cannot listen for clients on {busy}: the address", error.Message, StringComparison.Ordinal);
     }
 
     private static async Task<HttpHost> StartAsync(List<PathApi> apis)
