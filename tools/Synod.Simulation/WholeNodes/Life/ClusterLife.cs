@@ -118,9 +118,9 @@ internal sealed class ClusterLife
     /// <summary>About once a week something happens beside the deployment.</summary>
     private async Task LiveDayAsync(int day)
     {
-        if (Has(Hardships.Expiry) && _chance.OneIn(3))
+        if (Has(Hardships.Expiry) && (day == 1 || _chance.OneIn(5)))
         {
-            Time.StartLongOne();
+            Time.StartLongOnes();
         }
         await RunEpisodeAsync(_episodes.DeployAsync);
         if (_chance.OneIn(7))

@@ -46,10 +46,12 @@ internal sealed class TimeJudge(ClusterLife life, Chance chance)
         }
     }
 
-    /// <summary>Creates something that lives for days.</summary>
-    public void StartLongOne() => Start(chance.OneIn(3)
-        ? new TimedThing.Object(++_serial)
-        : new TimedThing.Register(++_serial, TimeSpan.FromHours(chance.Between(12, 14 * 24))));
+    /// <summary>Creates an object and a register that live for days.</summary>
+    public void StartLongOnes()
+    {
+        Start(new TimedThing.Object(++_serial));
+        Start(new TimedThing.Register(++_serial, TimeSpan.FromHours(chance.Between(12, 14 * 24))));
+    }
 
     private void Start(TimedThing thing) => Routines.Start(() => JudgeAsync(thing));
 
