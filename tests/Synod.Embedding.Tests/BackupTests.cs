@@ -235,8 +235,11 @@ public sealed class BackupTests : IDisposable
             get => base.Position;
             set
             {
-                _isCut = true;
-                SetLength(Length - 1);
+                if (value < base.Position)
+                {
+                    _isCut = true;
+                    SetLength(Length - 1);
+                }
                 base.Position = value;
             }
         }
