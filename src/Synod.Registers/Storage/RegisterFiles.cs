@@ -78,7 +78,7 @@ public sealed class RegisterFiles
     /// <exception cref="StateStorageException">The journal cannot be written.</exception>
     public ulong MoveVersions(ulong count, IChangeFunction? function)
     {
-        // A register that nobody has written since a restore is far below the round, and its lost writes are not.
+        // A restore raises the round and keeps the versions. So adding count alone can stay below a lost write.
         var floor = HighestRound + count;
         var (key, highest) = (ReadOnlyMemory<byte>.Empty, floor);
         for (var isFirst = true; _storage.Table.TryNext(key.Span, isFirst, out key, out var state); isFirst = false)

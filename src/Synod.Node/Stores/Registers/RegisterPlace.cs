@@ -21,7 +21,7 @@ internal sealed record RegisterPlace(StoreName Store, string Name)
     /// <inheritdoc cref="StoreKind.Entries"/>
     public IEnumerable<string> Entries => [Name, FormerMarker, Marker];
 
-    /// <summary>The name that earlier builds gave the marker.</summary>
+    /// <summary>Another name of the marker, which existing data directories can have.</summary>
     private string FormerMarker => $"{Name}-begun";
 
     /// <summary>Whether the registers have run in a data directory.</summary>
