@@ -122,7 +122,8 @@ def report(title: str, rounds: Rounds) -> None:
 
 
 def main() -> None:
-    parser = harness.parser(__doc__, port_base=19100, ports=18)
+    parser = harness.parser(__doc__, port_base=19100, ports=27)
+    parser.add_argument("--before", type=harness.executable, metavar="PATH", help="measure this earlier Synod too")
     parser.add_argument("--minio", type=harness.executable, metavar="PATH", help="measure this MinIO too")
     parser.add_argument("--garage", type=harness.executable, metavar="PATH", help="measure this Garage too")
     parser.add_argument("--seconds", type=float, default=3,
@@ -131,10 +132,13 @@ def main() -> None:
                         help="of a large object (default: %(default)s)")
     options = parser.parse_args()
     base = options.port_base
-    harness.need_ports(range(base, base + 18))
+    harness.need_ports(range(base, base + 27))
     s3_stores.enter_namespace()
     with harness.data_folder(options.data) as root, contextlib.ExitStack() as stack:
         stores = [stack.enter_context(s3_stores.synod(options.synod, root, base))]
+        if options.before:
+            stores.append(stack.enter_context(s3_stores.synod(options.before, f"{root}/before", base + 18)))
+            stores[-1].name = "Synod before"
         if options.minio:
             stores.append(stack.enter_context(s3_stores.minio(options.minio, root, base + 9)))
         if options.garage:
@@ -143,7 +147,8 @@ def main() -> None:
         for store in stores:
             prepare(store)
         for method, size in ("PUT", 4096), ("GET", 4096), ("PUT", 65536):
-            until_compiled([node.pid for node in stores[0].nodes], functools.partial(small, stores[0], method, size, 1))
+            for store in stores[:2 if options.before else 1]:
+                until_compiled([node.pid for node in store.nodes], functools.partial(small, store, method, size, 1))
             rounds: Rounds = {store.name: [] for store in stores}
             for _, store in itertools.product(range(3), stores):
                 load = functools.partial(small, store, method, size, options.seconds)
