@@ -223,6 +223,32 @@ REGISTER_BUGS = [
         (REGISTERS + "Deletion/TombstoneRemoval.cs", "&& !_context.IsChanging;", "&& (!_context.IsChanging || BUG);"),
         (REGISTERS + "Messages/PacketReader.cs", "if (!reader.IsBad && !context.IsChanging &&",
          "if (!reader.IsBad && (!context.IsChanging || BUG) &&")]),
+    ("horizon: dead value counts", "a proposer continues with a value whose tombstone was removed", [
+        (REGISTERS + "Changes/ChangeApplication.cs", "key.Proposer.ValueBallot, key.Horizon))",
+         "key.Proposer.ValueBallot, key.Horizon) && !BUG)")]),
+    ("horizon: dead basis counts", "an acceptor takes a conditional Accept that is based on a dead value", [
+        (REGISTERS + "Core/RegisterAcceptor.cs", "Horizons.State.Own))", "Horizons.State.Own) && !BUG)")]),
+    ("horizon: without a pass", "a node takes a horizon before it has caught up", [
+        (REGISTERS + "Repair/RegisterCatchUp.cs", "context.PromiseAll(_horizon = context.Horizons.Wanted);",
+         "context.PromiseAll(_horizon = context.Horizons.Wanted);\n"
+         "                context.Horizons.RaiseOwn(_horizon != 0 && BUG ? _horizon : 0);")]),
+    ("horizon: without a promise", "the peers of a pass do not promise its horizon", [
+        (REGISTERS + "Messages/PacketReader.cs", "context.PromiseAll(round);",
+         "context.PromiseAll(round != 0 && BUG ? 0 : round);")]),
+    ("horizon: removed too early", "a majority removes a tombstone that is above its horizons", [
+        (REGISTERS + "Deletion/MissingVoters.cs", "horizon >= tombstone.Round &&", "(horizon >= tombstone.Round || BUG) &&")]),
+    ("horizon: lost by a restart", "a node forgets its horizon", [
+        (REGISTERS + "Storage/RecordOutbox.cs", "private RegisterCarry _carry = carry;",
+         "private RegisterCarry _carry = carry.Horizons != default && BUG ? carry with { Horizons = default } : carry;")]),
+    ("horizon: change runs twice", "a node that was not asked repeats a change whose record was removed", [
+        (REGISTERS + "Changes/ChangeApplication.cs", "change.RisesBefore != horizons.Rises)",
+         "change.RisesBefore != horizons.Rises && !BUG)")]),
+    ("horizon: watch sees nothing", "a watch of a node that was not asked takes a removed register for unchanged", [
+        (REGISTERS + "Changes/ChangeApplication.cs", "!watches.HasOlder(key.Hash, horizons.Rises))",
+         "!watches.HasOlder(key.Hash, horizons.Rises) || BUG)")]),
+    ("horizon: lost with its members", "a change of members does not pass the horizons on", [
+        (REGISTERS + "Membership/RegisterRescan.cs", "RaiseCommon(_horizonBefore);",
+         "RaiseCommon(_horizonBefore != 0 && BUG ? 0 : _horizonBefore);")]),
     ("mark not synced at start", "recovery relies on a mark that is only in the cache", [
         (STORAGE + "Recovery/JournalOpening.cs", "if (_markCopies == MarkCopies.Intact)",
          "if (_markCopies == MarkCopies.Intact && !BUG)")]),
@@ -401,6 +427,10 @@ RARE = {
     "low ballots after a change":
         "After_a_change_of_members_every_register_refuses_the_rounds_that_were_promised_in_any",
     "removed during a change of members": "Deleted_registers_stay_until_the_change_of_members_is_complete",
+    "horizon: dead basis counts": "A_conditional_Accept_is_not_based_on_a_deleted_value",
+    "horizon: without a promise": "A_peer_of_a_pass_refuses_the_rounds_below_its_horizon",
+    "horizon: change runs twice": "A_change_whose_answer_was_lost_is_not_applied_again_after_the_removal",
+    "horizon: lost with its members": "A_deleted_value_stays_dead_when_the_members_with_a_horizon_are_replaced",
     "one slot early": "A_wrong_vote_during_a_change_is_found",
     "mark not synced at start": "The_mark_survives_a_killed_process_and_then_a_power_failure",
     "renewed above its checkpoint": "A_recorded_time_is_cleared_before_a_renewal_is_confirmed",

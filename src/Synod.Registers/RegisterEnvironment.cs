@@ -48,6 +48,12 @@ public sealed record RegisterEnvironment(
     /// </summary>
     public Func<bool> AllowsTransactions { get; init; } = static () => false;
 
+    /// <summary>
+    /// Whether all members understand the horizons of decision 0065. Until then, deleted registers stay while a voter is
+    /// away.
+    /// </summary>
+    public Func<bool> AllowsHorizons { get; init; } = static () => false;
+
     /// <summary>See <see cref="IRegisterNode.ConfirmOlderMember"/>. Any thread may call it.</summary>
     public Action<Action<bool>> ConfirmOlderMember { get; init; } = static ended => ended(true);
 

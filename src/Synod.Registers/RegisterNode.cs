@@ -68,6 +68,9 @@ public sealed class RegisterNode : IRegisterNode
     /// <summary>Whether this node has stored a step of a transaction since its start. Read it between turns.</summary>
     public bool HasStoredTransactions => _storage.Records.HadTransactions;
 
+    /// <summary>Whether the journal has a horizon (decision 0065). Read it between turns.</summary>
+    public bool HasStoredHorizons => _storage.Records.Horizons != default;
+
     /// <summary>
     /// Why the disk cannot take new records or checkpoints at present, or null. Read it between turns of the core
     /// actor.
@@ -131,6 +134,7 @@ public sealed class RegisterNode : IRegisterNode
             _environment.Self, _options, _storage.Table, _storage.Records, _storage.Expiries, _storage.Floor);
         _acceptor.RefuseUpTo(_storage.Records.Membership.RefusedUpTo);
         _acceptor.PromiseAll(_storage.Mark);
+        _acceptor.Horizons.AreAllowed = _environment.AllowsHorizons;
         _membership = new RegisterMembership(
             _environment, _options, _function, _storage, _acceptor, _inbox, Counters);
     }

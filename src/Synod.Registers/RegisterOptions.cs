@@ -81,6 +81,12 @@ public sealed record RegisterOptions
     /// <summary>How long a deleted register stays in the acceptors before they remove it.</summary>
     public TimeSpan RemoveAfter { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>
+    /// How many deleted registers wait for a voter that is away. Above this, or when half of the memory is in use, a
+    /// majority removes them without that voter. That needs <see cref="CatchUpEvery"/>.
+    /// </summary>
+    public int WaitingTombstonesMax { get; init; } = 65_536;
+
     /// <summary>The first limit of the random wait after a refused attempt.</summary>
     public TimeSpan BackoffMin { get; init; } = TimeSpan.FromMilliseconds(1);
 

@@ -42,9 +42,11 @@ internal sealed class NodeUnderTest : IAsyncDisposable
 
     public string DataDirectory { get; }
 
-    /// <summary>Whether the data directory has format 5. The copy of the identity is written last.</summary>
-    public bool HasFormat5 => File.ReadLines(Path.Combine(DataDirectory, "identity-copy")).First()
-        .EndsWith("format 5", StringComparison.Ordinal);
+    /// <summary>The format of the data directory. The copy of the identity is written last.</summary>
+    public int Format =>
+        int.Parse(File.ReadLines(Path.Combine(DataDirectory, "identity-copy")).First().Split(' ')[^1], null);
+
+    public bool HasFormat5 => Format == 5;
 
     public int ClientPort { get; }
 

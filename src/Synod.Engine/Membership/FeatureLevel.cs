@@ -18,4 +18,7 @@ public enum FeatureLevel
 
     /// <summary>Transactions over several registers, and the other content of data format 5.</summary>
     Transactions = 4,
+
+    /// <summary>Registers are removed while a voter is away: data format 6.</summary>
+    Horizons = 5,
 }

@@ -63,6 +63,13 @@ public sealed class MemberBoard
         set => _hasValueFormat = value;
     }
 
+    /// <summary>See <see cref="RequestFormat6"/>.</summary>
+    internal bool WantsHorizonFormat
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>In group 0: the stores that this node and its connected peers hold.</summary>
     public StoreCatalogue Catalogue
     {
@@ -182,6 +189,16 @@ public sealed class MemberBoard
             _wakeCore();
         }
         return _hasValueFormat;
+    }
+
+    /// <summary>Moves the data directory to format 6. No journal waits, and a failure stops nothing.</summary>
+    public void RequestFormat6()
+    {
+        if (!WantsHorizonFormat)
+        {
+            WantsHorizonFormat = true;
+            _wakeCore();
+        }
     }
 
     /// <summary>In group 0: sets the other stores that this node holds. One thread at a time may call it.</summary>

@@ -53,7 +53,7 @@ internal sealed class OwnMembership
 
     /// <summary>Whether the next turn saves a list. A real disk blocks that turn until the list is durable.</summary>
     public bool HasUnsavedList =>
-        ((_unsaved ?? _realCluster) is not null || NeedsValueFormat) && _directory.Fault is null;
+        ((_unsaved ?? _realCluster) is not null || NeedsLaterFormat) && _directory.Fault is null;
 
     /// <summary>When the next turn is due.</summary>
     public Instant Next => _bootstrap?.Next ?? Instant.Never;
@@ -67,8 +67,8 @@ internal sealed class OwnMembership
 
     private MemberList? List => _node.Members.List;
 
-    private bool NeedsValueFormat =>
-        (_node.Members.WantsValueFormat || _node.Members.AwaitsValueFormat) && IsActive && !Record.HasValueFiles;
+    private bool NeedsLaterFormat => IsActive && ((_node.Members.WantsHorizonFormat && !Record.HasHorizons)
+        || ((_node.Members.WantsValueFormat || _node.Members.AwaitsValueFormat) && !Record.HasValueFiles));
 
     /// <summary>The configuration of slot 0, as far as the directory and the settings tell.</summary>
     public static Configuration FirstOf(NodeOptions options, DirectoryRecord record)
@@ -145,9 +145,10 @@ internal sealed class OwnMembership
                 return;
             }
         }
-        if (NeedsValueFormat && _directory.Fault is null)
+        if (NeedsLaterFormat && _directory.Fault is null)
         {
-            _directory.BeginSave(Record with { HasValueFiles = true });
+            _directory.BeginSave(
+                Record with { HasValueFiles = true, HasHorizons = Record.HasHorizons || _node.Members.WantsHorizonFormat });
             _directory.Turn();
         }
 

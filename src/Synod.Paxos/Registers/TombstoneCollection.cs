@@ -67,6 +67,24 @@ public sealed class TombstoneCollection(
     /// <summary>The ballot of the tombstone.</summary>
     public Ballot Tombstone { get; private set; } = tombstone;
 
+    /// <summary>
+    /// The voters that the collection does not wait for, by their places. It is empty unless the caller makes sure that
+    /// every later quorum ignores their older values, and that they repeat no earlier change.
+    /// </summary>
+    public MemberSet Skipped
+    {
+        get;
+        init
+        {
+            field = _holders = value;
+            for (var place = 0; place < proposers.Count; place++)
+            {
+                var isSkipped = configuration.PlaceOf(proposers[place]) is >= 0 and var voter && value.Contains(voter);
+                _settled = isSkipped ? _settled.With(place) : _settled;
+            }
+        }
+    }
+
     /// <summary>What the collection waits for.</summary>
     public CollectionPhase Phase =>
         _holders != MemberSet.First(configuration.Voters.Count) ? CollectionPhase.Spreading

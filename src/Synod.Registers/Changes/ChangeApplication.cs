@@ -3,6 +3,7 @@ using Synod.Paxos;
 using Synod.Paxos.Transactions;
 using Synod.Registers.Contents;
 using Synod.Registers.Core;
+using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
 using Synod.Registers.Requests;
 using Synod.Registers.Transactions;
@@ -12,7 +13,7 @@ namespace Synod.Registers.Changes;
 /// <summary>Computes the next value of a register from the current one and the changes that wait.</summary>
 internal sealed class ChangeApplication(
     RegisterOptions options, Configuration members, IChangeFunction function, ExpiryClock expiries,
-    BallotSource ballots, RegisterMemory memory, WaitingNodes waiting)
+    BallotSource ballots, RegisterMemory memory, WaitingNodes waiting, Horizons horizons, WatchedKeys watches)
 {
     /// <summary>The most changes of one round. The register keeps all their outcomes until the next round.</summary>
     private const int ChangesMax = 128;
@@ -39,7 +40,7 @@ internal sealed class ChangeApplication(
         var current = key.Proposer.Value;
         Check.That(_content.TryRead(current));
         var round = key.Proposer.Ballot.Round;
-        var writes = RemoveIfExpired(now, key, round);
+        var writes = RenewTombstone(key, round) || RemoveIfExpired(now, key, round);
         var pending = key.Pending;
         var oldestOwn = OldestOwn(pending);
         key.InRound = 0;
@@ -96,7 +97,7 @@ internal sealed class ChangeApplication(
                     ? kept.Status == KeptStatus.NotDone : last >= change.Id.Sequence))
             {
                 change.Id = change.Id with { Sequence = ballots.Next().Round };
-                change.MayHaveHappened = false;
+                (change.MayHaveHappened, change.FirstRound) = (false, null);
             }
         }
     }
@@ -212,6 +213,25 @@ internal sealed class ChangeApplication(
             }
         }
         return oldest;
+    }
+
+    /// <summary>
+    /// Replaces a tombstone that a majority can have removed without this node or another voter. It hides the dead value
+    /// of that voter, and its version shows a watch that the register can have changed.
+    /// </summary>
+    private bool RenewTombstone(KeyProposer key, ulong round)
+    {
+        var version = NextVersion(round);
+        if (horizons.IsDead(key.Proposer.ValueBallot, key.Horizon))
+        {
+            Check.That(_content.TryRead(null)); // The changes in a dead value may never have happened.
+        }
+        else if (_content.Version != 0 || !watches.HasOlder(key.Hash, horizons.Rises))
+        {
+            return false;
+        }
+        _content.Version = version;
+        return true;
     }
 
     private bool RemoveIfExpired(Instant now, KeyProposer key, ulong round)
@@ -410,6 +430,12 @@ internal sealed class ChangeApplication(
                 KeptStatus.OutcomeRemoved => ChangeStatus.OutcomeRemoved,
                 _ => ChangeStatus.Overtaken,
             }, kept.Outcome);
+            return true;
+        }
+        if (change.Request is not null && change.FirstRound <= horizons.Highest && change.RisesBefore != horizons.Rises)
+        {
+            // A majority can have applied the change, and removed the register without asking this node.
+            (change.Status, change.Outcome) = (ChangeStatus.OutcomeRemoved, default);
             return true;
         }
         if (last == 0 && change.Request is null)

@@ -41,6 +41,7 @@ internal sealed class ChangeForwarding(
         {
             ref var change = ref pending[count++];
             (change.WasForwarded, change.AwaitsOutcome, change.MayHaveHappened) = (true, true, true);
+            change.FirstRound = 0;
             MessageWriter.Forward(
                 context.Outbox, key.Ticket, change.Id.Sequence, forgetBelow, key.Key.Span, change.Change.Span,
                 change.IsStep);

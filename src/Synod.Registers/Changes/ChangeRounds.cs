@@ -90,6 +90,15 @@ internal sealed class ChangeRounds
     public bool TryTake(ulong ticket, in Reply reply) =>
         _attempts.Find(ticket) is not { } key || reply.Ballot != key.Proposer.Ballot || TryStep(key, reply);
 
+    /// <summary>Takes the horizon of a peer that lacks the register, before its promise.</summary>
+    public void TakeHorizon(ulong ticket, Ballot ballot, ulong horizon)
+    {
+        if (_attempts.Find(ticket) is { } key && key.Proposer.Ballot == ballot)
+        {
+            key.Horizon = Math.Max(key.Horizon, horizon);
+        }
+    }
+
     /// <summary>Takes the promise of a peer for a conditional Accept.</summary>
     public void TakeConditionHolds(ulong ticket, Ballot ballot)
     {
@@ -202,6 +211,7 @@ internal sealed class ChangeRounds
     {
         _context.Memory.Reserve(key, 0);
         var state = _context.Acceptor.Find(key.Key.Span);
+        key.Horizon = state.AcceptedBallot.IsNone ? _context.Horizons.State.Own : 0;
         if (_forwarding.TryForward(key, state))
         {
             _attempts.SetDue(key, _context.Now + _context.Options.ForwardPatience);
@@ -219,7 +229,9 @@ internal sealed class ChangeRounds
         }
         else
         {
-            Prepare(key, state, persistedUpTo, mayBeConditional: true);
+            // Only the promise of a peer shows whether an empty register was removed without this node.
+            Prepare(key, state, persistedUpTo, mayBeConditional: !state.AcceptedBallot.IsNone
+                || !(key.HasSentChanges || _context.Watches.Contains(key.Hash)));
         }
     }
 

@@ -76,6 +76,12 @@ internal sealed class KeyProposer(
     /// </summary>
     public RegisterState Known { get; set; }
 
+    /// <summary>The highest horizon of the acceptors that lack the register, in the current round.</summary>
+    public ulong Horizon { get; set; }
+
+    /// <summary>Whether a pending change was proposed or forwarded before.</summary>
+    public bool HasSentChanges => _pending.Exists(static change => change.FirstRound is not null);
+
     /// <summary>See <see cref="RegisterMemory.Reserve"/>.</summary>
     public int ReservedBytes { get; set; }
 
@@ -121,7 +127,11 @@ internal sealed class KeyProposer(
     {
         foreach (ref var change in Pending[..InRound])
         {
-            change.MayHaveHappened |= change.IsChange && change.Status == ChangeStatus.Done;
+            if (change.IsChange && change.Status == ChangeStatus.Done)
+            {
+                change.MayHaveHappened = true;
+                change.FirstRound ??= accept.Ballot.Round;
+            }
         }
         (Stage, Accept, Basis) = (Stage.Proposing, accept, basis);
     }

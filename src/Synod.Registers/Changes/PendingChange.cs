@@ -31,7 +31,7 @@ internal enum ChangeStatus : byte
     /// </summary>
     Declined = 5,
 
-    /// <summary>It happened in an earlier attempt, and its outcome is no longer stored.</summary>
+    /// <summary>It can have happened in an earlier attempt, and its outcome is no longer stored.</summary>
     OutcomeRemoved = 6,
 
     /// <summary>
@@ -80,6 +80,12 @@ internal struct PendingChange
 
     /// <summary>Whether the change was proposed, here or elsewhere, so that it can still happen.</summary>
     public bool MayHaveHappened;
+
+    /// <summary>The lowest round in which it can have happened; null if it has not left this node.</summary>
+    public ulong? FirstRound;
+
+    /// <summary>The <see cref="Deletion.Horizons.Rises"/> when this node's client made the change.</summary>
+    public long RisesBefore;
 
     /// <summary>The result in the current round.</summary>
     public ChangeStatus Status;

@@ -39,6 +39,9 @@ internal sealed class RegisterAcceptor(
     /// <summary>The deleted registers that this acceptor holds.</summary>
     public RemovalQueue Tombstones { get; } = new();
 
+    /// <summary>What replaces the tombstones that were removed without an absent voter.</summary>
+    public Horizons Horizons { get; } = new(records);
+
     /// <summary>The digests of the accepted registers, durable or not.</summary>
     public DigestTree Digests => table.Digests;
 
@@ -263,6 +266,12 @@ internal sealed class RegisterAcceptor(
             || !_content.TryRead(accept.Value))
         {
             return false;
+        }
+        if (basis is { } known && register.Accepted.IsNone && Horizons.IsDead(known, Horizons.State.Own))
+        {
+            // The proposer has missed a deletion.
+            reply = new Reply(ReplyKind.Nack, self, accept.Ballot, state.Promised, Ballot.None, null);
+            return true;
         }
         state = isRepeated ? state with { AcceptedValue = accept.Value } : state;
         reply = basis is null

@@ -49,7 +49,8 @@ internal sealed class RegisterActor
         _links = links;
         var application = new ChangeApplication(
             context.Options, context.Members, function, context.Expiries, context.Ballots, context.Memory,
-            new WaitingNodes(context.Self, context.Peers));
+            new WaitingNodes(context.Self, context.Peers), context.Horizons, context.Watches);
+        context.Horizons.KeepOnly(context.Configuration);
         _rounds = new ChangeRounds(context, application);
         _reads = new ReadExchange(context, application, _rounds);
         _scans = new ScanExchange(context, _reads);
@@ -110,6 +111,7 @@ internal sealed class RegisterActor
                     Change = change.Change,
                     Id = new ChangeId(_context.Self, _context.Incarnation, _context.Ballots.Next().Round),
                     IsStep = change.IsOfTransaction,
+                    RisesBefore = _context.Horizons.Rises,
                     Deadline = change.Deadline ?? _context.Now + _context.Options.RequestTimeout,
                 });
                 break;
@@ -117,7 +119,7 @@ internal sealed class RegisterActor
                 var hash = KeyHash.Of(read.Key.Span);
                 if (read is WatchRequest { Blockage: null } watch)
                 {
-                    _context.Watches.Add(hash, watch);
+                    _context.Watches.Add(hash, watch, _context.Horizons.Rises);
                 }
                 _reads.Add(read, hash);
                 break;
@@ -165,6 +167,11 @@ internal sealed class RegisterActor
             Expire();
         }
         _context.Memory.Turn();
+        if (_context.Horizons.TryTakeRaised())
+        {
+            MessageWriter.Horizons(_context.Outbox.Begin(), _context.Horizons.State);
+            _context.Outbox.SendToOthers(after: 0);
+        }
         _removal.Turn();
         Rescan.Turn(persistedUpTo);
         CatchUp.Turn(persistedUpTo);

@@ -37,6 +37,9 @@ internal sealed record RegisterContext(
     /// <summary>The registers that other nodes have just changed.</summary>
     public RecentPeerChanges PeerChanges { get; } = new(Options.ForwardPatienceMax);
 
+    /// <summary>What replaces the tombstones that were removed without an absent voter.</summary>
+    public Horizons Horizons => Acceptor.Horizons;
+
     /// <summary>Whether the registers may grow.</summary>
     public RegisterMemory Memory => field ??= new(this);
 
@@ -51,6 +54,19 @@ internal sealed record RegisterContext(
 
     /// <summary>A promise counts when this record is durable. It depends on the mark and on the value.</summary>
     public ulong RecordOfPromise(ulong hash) => Math.Max(Ballots.Record, Acceptor.RecordOf(hash));
+
+    /// <summary>Refuses every ballot up to a round, in all registers. That counts when the mark is durable.</summary>
+    public void PromiseAll(ulong round)
+    {
+        Ballots.Cover(Ballot.None with { Round = round });
+        Acceptor.PromiseAll(round);
+    }
+
+    /// <summary>
+    /// Whether a value can be dead although a quorum holds it. The voters that have missed its deletion are a minority
+    /// of the old members, but they can be a majority of the new ones.
+    /// </summary>
+    public bool MayBeDead(Ballot accepted) => IsChanging && Horizons.IsDead(accepted, Horizons.Highest);
 
     /// <summary>Asks the peers for the age of a time to live. They answer before any later message.</summary>
     public void AskForAges(ulong ticket, ReadOnlySpan<byte> key)

@@ -8,7 +8,7 @@ namespace Synod.Registers.Deletion;
 
 /// <summary>
 /// Removes deleted registers from all acceptors in the background (<see cref="TombstoneCollection"/>). It needs the
-/// answer of every member, so it waits while one is down. An abandoned removal begins again later.
+/// answer of every voter except the <see cref="MissingVoters"/>. An abandoned removal begins again later.
 /// </summary>
 internal sealed class TombstoneRemoval
 {
@@ -22,25 +22,29 @@ internal sealed class TombstoneRemoval
 
     private readonly RegisterContext _context;
     private readonly ChangeRounds _rounds;
+    private readonly MissingVoters _missing;
     private readonly AttemptTable<RemovalAttempt> _attempts;
     private readonly Action<RemovalAttempt> _postpone;
 
     public TombstoneRemoval(RegisterContext context, ChangeRounds rounds)
     {
-        (_context, _rounds) = (context, rounds);
+        (_context, _rounds, _missing) = (context, rounds, new MissingVoters(context));
         _attempts = new AttemptTable<RemovalAttempt>(context.DrawTicket(), static () => new RemovalAttempt());
         _postpone = Postpone;
     }
 
     /// <summary>When the next turn is due.</summary>
-    public Instant Next => Instant.Min(_attempts.NextDue, CanBegin ? _context.Acceptor.Tombstones.Next : Instant.Never);
+    public Instant Next => Instant.Min(
+        Instant.Min(_attempts.NextDue, _missing.Next), CanBegin ? _context.Acceptor.Tombstones.Next : Instant.Never);
 
-    private bool CanBegin => _attempts.Count < AttemptsMax && _context.Peers.AreAllUp && !_context.IsChanging;
+    private bool CanBegin =>
+        _attempts.Count < AttemptsMax && (_context.Peers.AreAllUp || _missing.AreSkipped) && !_context.IsChanging;
 
     /// <summary>Begins removals that are due, and gives up those without an answer.</summary>
     public void Turn()
     {
         _attempts.ContinueDue(_context.Now, _postpone);
+        _missing.Turn();
         while (CanBegin && _context.Acceptor.Tombstones.TryTake(_context.Now, out var register))
         {
             // The preferred node of the key removes the register. If that node has missed the deletion, the other nodes
@@ -72,8 +76,10 @@ internal sealed class TombstoneRemoval
     /// <summary>Takes the report of an acceptor.</summary>
     public void Take(ulong ticket, in Report report)
     {
+        _missing.Answered(report.From);
         if (_attempts.Find(ticket & ~TicketFlag) is not { } removal
-            || removal.Collection.Phase != CollectionPhase.Spreading)
+            || removal.Collection.Phase != CollectionPhase.Spreading
+            || removal.Collection.Skipped.Contains(_context.Configuration.PlaceOf(report.From)))
         {
             return;
         }
@@ -122,10 +128,19 @@ internal sealed class TombstoneRemoval
             Postpone(register);
             return;
         }
+        if (_missing.SkippedFor(tombstone) is not { } skipped)
+        {
+            _context.Acceptor.Tombstones.Add(register, _context.Now + _missing.RaiseEvery);
+            return;
+        }
+        _missing.Asked();
         var removal = _attempts.Rent();
         (removal.Register, removal.Version) = (register, version);
         removal.Collection = new TombstoneCollection(
-            _context.Configuration, _context.Configuration.Voters, tombstone);
+            _context.Configuration, _context.Configuration.Voters, tombstone)
+        {
+            Skipped = skipped,
+        };
         _attempts.SetDue(removal, _context.Now + _context.Options.RequestTimeout);
         MessageWriter.Query(_context.Outbox, removal.Ticket | TicketFlag, tombstone, register.Key.Span);
         _context.Outbox.SendToOthers(after: 0);

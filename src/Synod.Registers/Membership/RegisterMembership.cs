@@ -139,7 +139,8 @@ internal sealed class RegisterMembership(
         storage.Records.Configuration = configuration.Number;
         Context = new RegisterContext(
             self, options, configuration, _members, acceptor, _ballots, storage.Expiries, inbox,
-            new PacketOutbox(environment.Peers, self, configuration), _draws, counters, _watches, Transactions)
+            new PacketOutbox(environment.Peers, self, configuration, acceptor.Horizons), _draws, counters, _watches,
+            Transactions)
         {
             Now = acceptor.Now,
         };

@@ -33,6 +33,7 @@ internal sealed class RegisterRescan(
     private MemberSet _answered = MemberSet.Empty.With(context.Configuration.PlaceOf(context.Self));
     private MemberSet _complete = MemberSet.Empty.With(context.Configuration.PlaceOf(context.Self));
     private ulong _highestBefore = context.Acceptor.RefusedUpTo;
+    private ulong _horizonBefore = context.Horizons.State.OfAbsent;
     private Instant _surveyDue;
     private Instant _pageDue;
     private bool _isRunning;
@@ -64,13 +65,14 @@ internal sealed class RegisterRescan(
     /// <param name="from">The member.</param>
     /// <param name="round">The highest round that it refuses in all registers.</param>
     /// <param name="isComplete">Whether it knows that all registers are written.</param>
-    public void TakeSurveyed(NodeId from, ulong round, bool isComplete)
+    /// <param name="horizon">The horizon of the registers that it lacks.</param>
+    public void TakeSurveyed(NodeId from, ulong round, bool isComplete, ulong horizon)
     {
         var place = context.Configuration.PlaceOf(from);
         if (!isComplete)
         {
             _answered = _answered.With(place);
-            _highestBefore = Math.Max(_highestBefore, round);
+            (_highestBefore, _horizonBefore) = (Math.Max(_highestBefore, round), Math.Max(_horizonBefore, horizon));
         }
         else if (context.IsChanging)
         {
@@ -193,6 +195,8 @@ internal sealed class RegisterRescan(
         }
         else if (_isLastPage)
         {
+            // The members with these horizons may leave, while one that has missed deletions stays.
+            context.Horizons.RaiseCommon(_horizonBefore);
             CompleteAt = _highestBefore;
         }
         else

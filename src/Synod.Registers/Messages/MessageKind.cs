@@ -86,4 +86,10 @@ internal enum MessageKind : byte
 
     /// <summary>The answer to a Trace.</summary>
     Traced = 37,
+
+    /// <summary>The horizons of the sender. A node that has one begins each packet with this message.</summary>
+    Horizons = 38,
+
+    /// <summary>A Compare that begins with a round. The receiver first promises that round in all registers.</summary>
+    PrepareAll = 39,
 }

@@ -2,6 +2,7 @@ using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Changes;
+using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
 using Synod.Registers.Repair;
 using Synod.Registers.Scans;
@@ -148,9 +149,17 @@ internal static class MessageWriter
         writer.U8(0);
     }
 
-    public static void Compare(PacketOutbox outbox, ulong ticket, HashRange[] ranges)
+    public static void Horizons(ByteWriter writer, in HorizonState state) =>
+        state.Write(Begin(writer, MessageKind.Horizons, ticket: 0));
+
+    // round: what the receiver promises in all registers; 0 for nothing.
+    public static void Compare(PacketOutbox outbox, ulong ticket, HashRange[] ranges, ulong round)
     {
-        var writer = Begin(outbox, MessageKind.Compare, ticket);
+        var writer = Begin(outbox, round == 0 ? MessageKind.Compare : MessageKind.PrepareAll, ticket);
+        if (round != 0)
+        {
+            writer.U64(round);
+        }
         writer.U8((byte)ranges.Length);
         foreach (var range in ranges)
         {
@@ -195,9 +204,12 @@ internal static class MessageWriter
         writer.U8(isComplete ? (byte)1 : (byte)0);
     }
 
-    private static ByteWriter Begin(PacketOutbox outbox, MessageKind kind, ulong ticket)
+    private static ByteWriter Begin(PacketOutbox outbox, MessageKind kind, ulong ticket) =>
+        Begin(outbox.Begin(), kind, ticket);
+
+    private static ByteWriter Begin(ByteWriter writer, MessageKind kind, ulong ticket)
     {
-        var writer = outbox.Begin(kind);
+        writer.U8((byte)kind);
         writer.U64(ticket);
         return writer;
     }

@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
+using Synod.Registers.Deletion;
 
 namespace Synod.Registers.Messages;
 
@@ -8,7 +9,7 @@ namespace Synod.Registers.Messages;
 /// Packs the messages of one turn: for each peer one packet that is sent at once, and one that is sent when the records
 /// of the turn are durable. Buffers are reused, so sending allocates nothing.
 /// </summary>
-internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration configuration)
+internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration configuration, Horizons horizons)
 {
     /// <summary>The most packets that wait for the disk.</summary>
     private const int HeldPacketsMax = 4096;
@@ -45,10 +46,9 @@ internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration conf
     public long Dropped { get; private set; }
 
     /// <summary>Starts a message. The caller writes it and then calls one of the methods that send it.</summary>
-    public ByteWriter Begin(MessageKind kind)
+    public ByteWriter Begin()
     {
         _message.Clear();
-        _message.U8((byte)kind);
         return _message;
     }
 
@@ -180,6 +180,10 @@ internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration conf
         var packet = _pool.Count > 0 ? _pool.Pop() : new ByteWriter();
         packet.Clear();
         _header.Write(packet);
+        if (horizons.State != default)
+        {
+            MessageWriter.Horizons(packet, horizons.State); // Without it, an empty answer would revive a dead value.
+        }
         return packet;
     }
 }

@@ -29,6 +29,12 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
 
     private ulong _highestRound = Math.Max(1, context.Acceptor.HighestRound);
 
+    /// <summary>
+    /// The horizon of the registers that the sender of the present packet lacks. That of a later packet does not count,
+    /// because the sender can have got the register in between.
+    /// </summary>
+    private ulong _horizon;
+
     /// <summary>Takes a packet.</summary>
     /// <returns>False if a message was malformed. The messages before it were taken.</returns>
     public bool TryDeliver(NodeId from, ReadOnlyMemory<byte> packet)
@@ -46,6 +52,7 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
             context.Counters.PacketsRefused++;
             return true;
         }
+        _horizon = 0;
         while (!reader.IsAtEnd)
         {
             if (!TryDeliver(from, header.Incarnation, (MessageKind)reader.U8(), reader.U64(), ref reader))
@@ -76,10 +83,16 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
             case MessageKind.Promise:
                 var promise = OwnBallot(reader.U64());
                 var known = rounds.KnownOf(ticket);
-                return TryReadAccepted(
-                    ref reader, known.AcceptedBallot, known.AcceptedValue, out var accepted, out var value)
-                    && rounds.TryTake(
-                        ticket, new Reply(ReplyKind.Promise, from, promise, Ballot.None, accepted, value));
+                if (!TryReadAccepted(
+                    ref reader, known.AcceptedBallot, known.AcceptedValue, out var accepted, out var value))
+                {
+                    return false;
+                }
+                if (accepted.IsNone && _horizon != 0)
+                {
+                    rounds.TakeHorizon(ticket, promise, _horizon);
+                }
+                return rounds.TryTake(ticket, new Reply(ReplyKind.Promise, from, promise, Ballot.None, accepted, value));
             case MessageKind.Accepted:
                 var chosen = OwnBallot(reader.U64());
                 return !reader.IsBad
@@ -185,7 +198,7 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 }
                 else if ((ticket & RegisterCatchUp.TicketFlag) != 0)
                 {
-                    catchUp.Take(from, ticket, page);
+                    catchUp.Take(from, ticket, page with { Horizon = _horizon });
                 }
                 else if (AgeMessages.IsOfCatchUp(ticket))
                 {
@@ -196,17 +209,19 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                     scans.Take(from, ticket, page);
                 }
                 return true;
-            case MessageKind.Compare:
-                if (RangeAnswer.TryReadQuestion(ref reader) is not { } ranges)
+            case MessageKind.Compare or MessageKind.PrepareAll:
+                return TryCompare(from, ticket, kind == MessageKind.Compare ? 0 : reader.U64(), ref reader);
+            case MessageKind.Compared:
+                return RangeAnswer.TryRead(ref reader) is { } answer
+                    && catchUp.TryTake(from, ticket, answer with { Page = answer.Page with { Horizon = _horizon } });
+            case MessageKind.Horizons:
+                var horizons = HorizonState.Read(ref reader);
+                if (reader.IsBad || !IsPossible(Ballot.None with { Round = _horizon = horizons.OfAbsent }))
                 {
                     return false;
                 }
-                // The answer is no vote, and a state in memory is at least as new as the durable one.
-                MessageWriter.Compared(context.Outbox, ticket, RangeAnswer.Of(context.Acceptor.Digests, ranges));
-                context.Outbox.Send(from, after: 0);
+                context.Horizons.Take(from, incarnation, horizons);
                 return true;
-            case MessageKind.Compared:
-                return RangeAnswer.TryRead(ref reader) is { } answer && catchUp.TryTake(from, ticket, answer);
             case MessageKind.Survey:
                 MessageWriter.Surveyed(context.Outbox, context.Acceptor.RefusedUpTo, !context.IsChanging);
                 context.Outbox.Send(from, after: 0);
@@ -217,7 +232,7 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 {
                     return false;
                 }
-                rescan.TakeSurveyed(from, refusedUpTo, isComplete);
+                rescan.TakeSurveyed(from, refusedUpTo, isComplete, _horizon);
                 return true;
             default:
                 return false;
@@ -266,6 +281,20 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         context.PeerChanges.Add(context.Now, hash);
         MessageWriter.Reply(context.Outbox, ticket, reply, Ballot.None);
         context.Outbox.Send(from, context.Acceptor.RecordOf(hash));
+        return true;
+    }
+
+    private bool TryCompare(NodeId from, ulong ticket, ulong round, ref ByteReader reader)
+    {
+        if (RangeAnswer.TryReadQuestion(ref reader) is not { } ranges || !IsPossible(Ballot.None with { Round = round }))
+        {
+            return false;
+        }
+        context.PromiseAll(round);
+        context.Horizons.Want(round); // A removal needs the horizons of a majority.
+        // The answer is no vote, and a state in memory is at least as new as the durable one. Only a promise waits.
+        MessageWriter.Compared(context.Outbox, ticket, RangeAnswer.Of(context.Acceptor.Digests, ranges));
+        context.Outbox.Send(from, after: round == 0 ? 0 : context.Ballots.Record);
         return true;
     }
 

@@ -170,7 +170,8 @@ internal sealed class ReadExchange
     private void End(ReadAttempt read)
     {
         var key = read.Request.Key.Span;
-        if (read.Reader.Value is { } value && _application.HasExpired(_context.Now, key, read.Hash, value))
+        if (read.Reader.Value is { } value && (_application.HasExpired(_context.Now, key, read.Hash, value)
+            || _context.MayBeDead(read.Reader.ValueBallot)))
         {
             // The client may see the register as empty only after its removal is chosen.
             WriteBack(read);

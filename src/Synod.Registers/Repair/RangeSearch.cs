@@ -1,3 +1,4 @@
+using Synod.Registers.Scans;
 using Synod.Registers.Storage;
 
 namespace Synod.Registers.Repair;
@@ -13,8 +14,12 @@ internal sealed class RangeSearch(DigestTree own)
     public HashRange[] Asked { get; private set; } = [HashRange.All];
 
     /// <summary>Finds the ranges that the answers of a quorum leave open.</summary>
-    /// <returns>False if a peer can neither list nor divide a range.</returns>
-    public bool TryCompare(IReadOnlyList<RangeAnswer> answers)
+    /// <param name="answers">The answers.</param>
+    /// <param name="held">
+    /// Receives this node's registers in the ranges that all peers have listed; null if only those of peers matter.
+    /// </param>
+    /// <returns>False if a node can neither list nor divide a range.</returns>
+    public bool TryCompare(IReadOnlyList<RangeAnswer> answers, List<ScanEntry>? held)
     {
         var answered = answers.Aggregate(Asked.Length, static (least, answer) => Math.Min(least, answer.Digests.Count));
         _found.Clear();
@@ -22,6 +27,15 @@ internal sealed class RangeSearch(DigestTree own)
         for (var i = 0; i < answered; i++)
         {
             var theirs = answers.Select(answer => answer.Digests[i]).OfType<ulong[]>().ToList();
+            if (held is not null && theirs.Count < answers.Count && (theirs.Count > 0 || !own.TryList(Asked[i], held)))
+            {
+                if (Asked[i].Depth == HashRange.DepthMax)
+                {
+                    return false;
+                }
+                _found.AddRange(Enumerable.Range(0, HashRange.Parts).Select(Asked[i].Part));
+                continue;
+            }
             var digests = theirs.Count == 0 ? [] : own.DigestsOf(Asked[i]);
             _found.AddRange(Enumerable.Range(0, digests.Length)
                 .Where(part => theirs.Exists(peer => peer[part] != digests[part])).Select(Asked[i].Part));

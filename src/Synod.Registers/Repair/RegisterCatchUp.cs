@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Paxos.Registers;
 using Synod.Registers.Changes;
 using Synod.Registers.Contents;
 using Synod.Registers.Core;
@@ -18,6 +19,10 @@ namespace Synod.Registers.Repair;
 /// An acknowledged change is on a quorum, so any quorum has its ballot or a higher one. A range is done when each
 /// peer of a quorum has listed it, or has shown the digest that this acceptor has. After a pass, this acceptor
 /// therefore has all that was acknowledged before the pass began.
+/// <para>
+/// If that quorum has first promised a round in all registers, the pass is phase 1 for every register that this
+/// acceptor still lacks. The round becomes its horizon (decision 0065).
+/// </para>
 /// </remarks>
 internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds rounds)
 {
@@ -54,6 +59,9 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
     private bool _hasFailed;
     private ulong _durableAfter;
 
+    /// <summary>The horizon that the pass establishes; 0 for none.</summary>
+    private ulong _horizon;
+
     /// <summary>Whether the disk is full. The rest of the journal is then needed for deletions.</summary>
     public bool IsPaused { get; set; }
 
@@ -61,7 +69,9 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
     public Instant Next => !IsEnabled || IsPaused || _stage == Stage.Syncing || _writing == WritesMax
         || (_writing > 0 && _missed.Count == 0)
         ? Instant.Never
-        : _due;
+        : Due;
+
+    private Instant Due => _stage == Stage.Resting && context.Horizons.Wanted != 0 ? context.Now : _due;
 
     /// <summary>While the members change, the rescan writes the registers.</summary>
     private bool IsEnabled => context.Options.CatchUpEvery is not null && context.IsMember && !context.IsChanging;
@@ -106,7 +116,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
     /// <param name="persistedUpTo">The last durable record.</param>
     public void Turn(ulong persistedUpTo)
     {
-        if (!IsEnabled || IsPaused || context.Now < _due)
+        if (!IsEnabled || IsPaused || context.Now < Due)
         {
             return;
         }
@@ -115,6 +125,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
             case Stage.Resting:
                 context.Counters.CatchUpsBegun++;
                 (_search, _hasCompared) = (new RangeSearch(context.Acceptor.Digests), false);
+                context.PromiseAll(_horizon = context.Horizons.Wanted);
                 BeginPage(default);
                 break;
             case Stage.Listing:
@@ -127,6 +138,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
         if (_stage == Stage.Syncing && _durableAfter <= persistedUpTo)
         {
             context.Counters.CatchUps++;
+            context.Horizons.RaiseOwn(_horizon);
             _due = _isWantedAgain ? context.Now : context.Now + context.Options.CatchUpEvery!.Value;
             (_stage, _isWantedAgain) = (Stage.Resting, false);
         }
@@ -146,7 +158,8 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
 
     private void ListAll()
     {
-        _search = null;
+        (_search, _horizon) = (null, 0); // A list is no promise.
+        context.Horizons.Abandon();
         BeginPage(default);
     }
 
@@ -164,7 +177,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
         }
         else
         {
-            MessageWriter.Compare(context.Outbox, _ticket, _search.Asked);
+            MessageWriter.Compare(context.Outbox, _ticket, _search.Asked, _horizon);
             context.Outbox.Send(context.Peers.AnswerDigests, after: 0);
         }
     }
@@ -177,7 +190,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
             return;
         }
         _hasCompared = true;
-        if (_search?.TryCompare([.. _answers.OfType<RangeAnswer>()]) == false)
+        if (!TryCompare())
         {
             ListAll();
             return;
@@ -186,7 +199,9 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
         ReadOnlyMemory<byte> last = default;
         while (ScanExchange.TryLowest(_pages, position, out var key))
         {
+            var removed = RemovalOf(key, position);
             var newest = ScanExchange.TakeNewest(_pages, position, last = key, out _);
+            newest = removed > newest.Accepted ? new ScanEntry(key, removed, HasPayload: false) : newest;
             if (Lacks(newest))
             {
                 _missed.Enqueue(newest);
@@ -195,6 +210,38 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
         var isLast = Array.TrueForAll(_pages, static page => page is null or { IsLast: true });
         _next = isLast ? default(ReadOnlyMemory<byte>?) : ScanRequest.Following(last);
         (_stage, _due) = (Stage.Writing, context.Now);
+    }
+
+    /// <summary>A peer with a horizon can have removed registers, so this acceptor's own ones are compared too.</summary>
+    private bool TryCompare()
+    {
+        List<ScanEntry>? held = Array.Exists(_pages, static page => page?.Horizon > 0) ? [] : null;
+        if (_search?.TryCompare([.. _answers.OfType<RangeAnswer>()], held) == false)
+        {
+            return false;
+        }
+        if (held is not null)
+        {
+            var isLast = _search is not null
+                || context.Acceptor.List(default, _from.Span, PageKeys, ScanExchange.PageBytesMax, held);
+            held.Sort(static (left, right) => left.Key.Span.SequenceCompareTo(right.Key.Span));
+            _pages[context.Configuration.PlaceOf(context.Self)] = new ScanPage(held, isLast);
+        }
+        return true;
+    }
+
+    /// <summary>For a key of this acceptor's page: the highest horizon of the peers that lack it, as a ballot.</summary>
+    private Ballot RemovalOf(ReadOnlyMemory<byte> key, int[] position)
+    {
+        var horizon = 0UL;
+        for (var place = 0; place < _pages.Length; place++)
+        {
+            horizon = Has(place) ? horizon : Math.Max(horizon, _pages[place]?.Horizon ?? 0);
+        }
+        return Has(context.Configuration.PlaceOf(context.Self)) ? new RegisterFloor(horizon).Absent.Promised : default;
+
+        bool Has(int place) => _pages[place] is { } page && position[place] < page.Entries.Count
+            && page.Entries[position[place]].Key.Span.SequenceEqual(key.Span);
     }
 
     /// <summary>A deleted register equals one that the acceptor does not hold.</summary>

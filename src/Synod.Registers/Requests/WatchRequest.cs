@@ -1,7 +1,7 @@
 namespace Synod.Registers.Requests;
 
 /// <summary>
-/// Reads a register, so that a later request through the same node can tell whether it has changed
+/// Reads a register, so that a later change or transaction through the same node can tell whether it has changed
 /// (<see cref="WatchedState"/>). The register is not removed after a deletion until <see cref="Release"/>. Otherwise a
 /// register that was written, deleted and removed would look as if it had always been empty.
 /// </summary>

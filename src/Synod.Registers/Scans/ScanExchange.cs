@@ -171,7 +171,7 @@ internal sealed class ScanExchange
                 progress = reader.Step(new Report(_context.Configuration.Voters[place], entry.Accepted, null));
             }
             scan.Last = key;
-            var isCertain = progress == ReadProgress.Known && !isUnfinished;
+            var isCertain = progress == ReadProgress.Known && !isUnfinished && !_context.MayBeDead(reader.ValueBallot);
             if (!isCertain || hasPayload)
             {
                 scan.Found.Add((key, isCertain));

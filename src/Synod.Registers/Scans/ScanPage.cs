@@ -24,6 +24,9 @@ internal sealed record ScanPage(IReadOnlyList<ScanEntry> Entries, bool IsLast)
     private const int PayloadFlag = 1;
     private const int UnfinishedFlag = 2;
 
+    /// <summary>The horizon of the registers that the page lacks. It comes with the packet.</summary>
+    public ulong Horizon { get; init; }
+
     /// <summary>Reads a page of a peer. The keys must ascend.</summary>
     /// <returns>Null if it is malformed.</returns>
     public static ScanPage? TryRead(ref ByteReader reader)

@@ -1,6 +1,7 @@
 using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
+using Synod.Registers.Deletion;
 using Synod.Registers.Membership;
 using Synod.Storage.Journals;
 
@@ -119,6 +120,19 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
     {
         StateRecordCodec.WriteMembership(_record, state);
         _carry = _carry with { Membership = _carry.Membership.Max(state) };
+        return LastRecord + 1;
+    }
+
+    /// <summary>The recorded horizons, durable or not.</summary>
+    public HorizonState Horizons => _carry.Horizons;
+
+    /// <summary>Records higher horizons.</summary>
+    /// <returns>The number of the record.</returns>
+    public ulong AddHorizons(in HorizonState state)
+    {
+        MakeRoom(0);
+        StateRecordCodec.WriteHorizons(_record, state);
+        _carry = _carry with { Horizons = _carry.Horizons.Max(state) };
         return LastRecord + 1;
     }
 

@@ -1,4 +1,5 @@
 using Synod.Contracts.Messages;
+using Synod.Registers.Deletion;
 using Synod.Registers.Membership;
 
 namespace Synod.Registers.Storage;
@@ -11,8 +12,10 @@ namespace Synod.Registers.Storage;
 /// <param name="TrimmedUpTo">Records up to this number may be missing, because two checkpoints contain them.</param>
 /// <param name="RunningTime">The running time of the node, in milliseconds; see <see cref="Expiry.ExpiryClock"/>.</param>
 /// <param name="Membership">What the node must remember about changes of its members.</param>
+/// <param name="Horizons">They replace tombstones that were removed without an absent voter.</param>
 internal readonly record struct RegisterCarry(
-    ulong Mark, ulong Floor, ulong TrimmedUpTo, ulong RunningTime = 0, MembershipState Membership = default)
+    ulong Mark, ulong Floor, ulong TrimmedUpTo, ulong RunningTime = 0, MembershipState Membership = default,
+    HorizonState Horizons = default)
 {
     /// <summary>
     /// Version 1 has no running time, and version 2 nothing about members. Version 3 has the same fields as version 4,
@@ -20,14 +23,18 @@ internal readonly record struct RegisterCarry(
     /// </summary>
     private const byte Version = 4;
 
+    /// <summary>The version with horizons. The release 0.2.0 refuses it, and would otherwise revive deleted values.</summary>
+    private const byte HorizonVersion = 5;
+
     /// <summary>Returns the higher value of each field.</summary>
     public RegisterCarry Max(in RegisterCarry other) => new(
         Math.Max(Mark, other.Mark), Math.Max(Floor, other.Floor), Math.Max(TrimmedUpTo, other.TrimmedUpTo),
-        Math.Max(RunningTime, other.RunningTime), Membership.Max(other.Membership));
+        Math.Max(RunningTime, other.RunningTime), Membership.Max(other.Membership),
+        Horizons.Max(other.Horizons));
 
     public void Write(ByteWriter writer)
     {
-        writer.U8(Version);
+        writer.U8(Horizons == default ? Version : HorizonVersion);
         writer.U64(Mark);
         writer.U64(Floor);
         writer.U64(TrimmedUpTo);
@@ -35,6 +42,10 @@ internal readonly record struct RegisterCarry(
         writer.U64(Membership.Adopted);
         writer.U64(Membership.RefusedUpTo);
         writer.U64(Membership.Rewritten);
+        if (Horizons != default)
+        {
+            Horizons.Write(writer);
+        }
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote. False if the bytes are anything else.</summary>
@@ -44,7 +55,8 @@ internal readonly record struct RegisterCarry(
         var version = reader.U8();
         carry = new RegisterCarry(
             reader.U64(), reader.U64(), reader.U64(), version == 1 ? 0 : reader.U64(),
-            version < 3 ? default : new MembershipState(reader.U64(), reader.U64(), reader.U64()));
-        return !reader.IsBad && reader.IsAtEnd && version is >= 1 and <= Version;
+            version < 3 ? default : new MembershipState(reader.U64(), reader.U64(), reader.U64()),
+            version < HorizonVersion ? default : HorizonState.Read(ref reader));
+        return !reader.IsBad && reader.IsAtEnd && version is >= 1 and <= HorizonVersion;
     }
 }

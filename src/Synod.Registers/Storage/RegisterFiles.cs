@@ -40,6 +40,7 @@ public sealed class RegisterFiles
     public ulong HighestRound => new[]
     {
         _storage.Mark, _storage.Floor, _storage.Table.HighestRound, _storage.Records.Membership.RefusedUpTo,
+        _storage.Records.Horizons.OfAbsent,
     }.Max();
 
     /// <summary>
@@ -96,6 +97,13 @@ public sealed class RegisterFiles
                 _content.Transactions = new(
                     intent with { Write = TransactionCodec.Encode(staged with { Payload = payload }, version) },
                     _content.Transactions.Records.ToArray());
+            }
+            if (state.AcceptedBallot.Round <= _storage.Records.Horizons.Common)
+            {
+                // This member has missed the rewriting of the register, and its value is now the only one.
+                highest = Math.Max(highest, floor + 1);
+                var ballot = First with { Round = floor + 1 };
+                state = state with { Promised = ballot, AcceptedBallot = ballot };
             }
             _storage.Records.Add(key.Span, KeyHash.Of(key.Span), state with { AcceptedValue = _content.Write() });
             if (!_storage.Records.HasRoom)

@@ -3,6 +3,7 @@ using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Contents;
+using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
 using Synod.Registers.Membership;
 
@@ -10,7 +11,8 @@ namespace Synod.Registers.Storage;
 
 /// <summary>
 /// The journal records of an acceptor. A record is a sequence of entries: the complete new state of a register, a
-/// removed register, the ballot mark, the floor, a running time, or a change of members. Checkpoints contain the same entries.
+/// removed register, the ballot mark, the floor, horizons, a running time, or a change of members. Checkpoints contain
+/// the same entries.
 /// </summary>
 internal static class StateRecordCodec
 {
@@ -32,6 +34,9 @@ internal static class StateRecordCodec
     /// A state whose value has an intent or commit records. Version 0.1.0 must refuse it at its start.
     /// </summary>
     private const byte StateInTransaction = 9;
+
+    /// <summary>Version 0.2.0 must refuse it at its start.</summary>
+    private const byte Horizons = 10;
 
     /// <summary>A node cannot have run for longer: 1,000 years in milliseconds.</summary>
     private const ulong RunningTimeMax = 1000UL * 366 * 24 * 3600 * 1000;
@@ -92,6 +97,13 @@ internal static class StateRecordCodec
         writer.U64(state.Adopted);
         writer.U64(state.RefusedUpTo);
         writer.U64(state.Rewritten);
+    }
+
+    /// <summary>Appends the horizons.</summary>
+    public static void WriteHorizons(ByteWriter writer, in HorizonState state)
+    {
+        writer.U8(Horizons);
+        state.Write(writer);
     }
 
     /// <summary>Appends the floor.</summary>
@@ -157,6 +169,9 @@ internal static class StateRecordCodec
                 case Membership:
                     var state = new MembershipState(reader.U64(), Round(ref reader), reader.U64());
                     carry = carry with { Membership = carry.Membership.Max(state) };
+                    break;
+                case Horizons:
+                    carry = carry with { Horizons = carry.Horizons.Max(HorizonState.Read(ref reader)) };
                     break;
                 case Floor:
                     carry = carry with { Floor = Math.Max(carry.Floor, Round(ref reader)) };

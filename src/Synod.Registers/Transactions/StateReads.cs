@@ -1,3 +1,4 @@
+using Synod.Registers.Contents;
 using Synod.Registers.Requests;
 
 namespace Synod.Registers.Transactions;
@@ -52,6 +53,7 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
     /// <summary>After this many passes, the request locks its registers. Otherwise writers could starve it.</summary>
     private const int PassesMax = 4;
 
+    private readonly long _risesBefore = exchange.Rises;
     private WatchedState[]? _before;
     private StateReads? _reads;
     private int _passes;
@@ -66,7 +68,11 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
             return;
         }
         var states = _reads.States;
-        if (_reads.Failure is not null || states.Length == 1 || IsUnchanged(states))
+        if (_reads.Failure is null && MayBeRemoved(states))
+        {
+            exchange.Begin(client);
+        }
+        else if (_reads.Failure is not null || states.Length == 1 || IsUnchanged(states))
         {
             if ((_reads.Failure ?? client.Compute(states, out _)) is { } failure)
             {
@@ -86,6 +92,12 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
             Continue();
         }
     }
+
+    /// <summary>Whether a majority can have removed a tombstone that the passes or a watch needed.</summary>
+    private bool MayBeRemoved(RegisterView[] states) => exchange.Rises > 0 && client.Request.Keys
+        .Where((_, i) => states[i].Version == 0)
+        .Any(key => exchange.Rises != _risesBefore
+            || exchange.Serving?.Context.Watches.HasOlder(KeyHash.Of(key.Span), exchange.Rises) != false);
 
     private bool IsUnchanged(RegisterView[] states)
     {

@@ -72,6 +72,9 @@ internal sealed class TransactionExchange
     /// <summary>The bytes of the values and outcomes that all transactions hold.</summary>
     public long HeldBytes { get; set; }
 
+    /// <summary>See <see cref="Deletion.Horizons.Rises"/>.</summary>
+    public long Rises => _acceptor.Horizons.Rises;
+
     /// <summary>When the next turn is due.</summary>
     public Instant Next => Serving is null ? Instant.Never
         : _ended.Count > 0 || _blocked.HasWoken ? Now : Instant.Min(

@@ -37,6 +37,9 @@ public sealed record DirectoryRecord(
     /// </summary>
     public bool HasValueFiles { get; init; }
 
+    /// <summary>Whether the registers may have horizons: format 6. It includes format 5.</summary>
+    public bool HasHorizons { get; init; }
+
     /// <summary>The record of a new directory.</summary>
     public static DirectoryRecord Fresh(DataIdentity identity, ulong clusterId, NodeId node, string name) =>
         new(identity, clusterId, node, name, false, false, []);

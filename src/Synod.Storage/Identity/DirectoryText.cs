@@ -27,6 +27,11 @@ internal static class DirectoryText
     internal const int ValuesFormatVersion = 5;
 
     /// <summary>
+    /// The format from the first horizon of registers on. It has the lines of format 4. The release 0.2.0 refuses it.
+    /// </summary>
+    internal const int HorizonsFormatVersion = 6;
+
+    /// <summary>
     /// The format of the first build, which is still read. To upgrade a directory, only the identity file is rewritten,
     /// because each journal record and each snapshot contains its own format.
     /// </summary>
@@ -50,7 +55,9 @@ internal static class DirectoryText
         Check.That(record.Name.Length <= NameCharactersMax && !record.Name.Any(char.IsControl));
         var text = new StringBuilder();
         var hasChanged = record.Incarnation != Configuration.FirstIncarnation || !record.MemberList.IsEmpty;
-        var format = record.HasValueFiles ? ValuesFormatVersion : hasChanged ? MembershipFormatVersion : FormatVersion;
+        var format = record.HasHorizons ? HorizonsFormatVersion
+            : record.HasValueFiles ? ValuesFormatVersion
+            : hasChanged ? MembershipFormatVersion : FormatVersion;
         Line(text, $"{Title}, format {format}");
         Line(text, $"serial {serial}");
         Line(text, $"identity {record.Identity}");
@@ -83,7 +90,8 @@ internal static class DirectoryText
         }
         var lines = text[..last].Split('\n', StringSplitOptions.RemoveEmptyEntries);
         var isFirstFormat = lines.Length > 0 && lines[0] == $"{Title}, format {FirstFormatVersion}";
-        var hasValueFiles = lines.Length > 2 && lines[0] == $"{Title}, format {ValuesFormatVersion}";
+        var hasHorizons = lines.Length > 2 && lines[0] == $"{Title}, format {HorizonsFormatVersion}";
+        var hasValueFiles = hasHorizons || (lines.Length > 2 && lines[0] == $"{Title}, format {ValuesFormatVersion}");
         var hasChanged =
             hasValueFiles || (lines.Length > 2 && lines[0] == $"{Title}, format {MembershipFormatVersion}");
         if (!isFirstFormat && !hasChanged && (lines.Length == 0 || lines[0] != $"{Title}, format {FormatVersion}"))
@@ -97,6 +105,7 @@ internal static class DirectoryText
                 Incarnation = uint.Parse(After(lines[^2], "incarnation "), CultureInfo.InvariantCulture),
                 MemberList = Convert.FromBase64String(After(lines[^1], "list ")),
                 HasValueFiles = hasValueFiles,
+                HasHorizons = hasHorizons,
             };
             return isFirstFormat ? Verdict.FirstFormat : Verdict.Intact;
         }

@@ -49,6 +49,8 @@ internal sealed class TestCluster
 
     public bool AllowsTransactions { get; set; } = true;
 
+    public bool AllowsHorizons { get; set; } = true;
+
     public Configuration Configuration { get; private set; }
 
     /// <summary>The configuration before the last change of members, or null.</summary>
@@ -75,6 +77,7 @@ internal sealed class TestCluster
             self, Journal, Network.Connect(self), ++_lives, static () => { }, static () => { })
         {
             AllowsTransactions = () => AllowsTransactions,
+            AllowsHorizons = () => AllowsHorizons,
             Clock = () => ClockOf(number),
             HasClockStopped = () => _noticedStops.Remove(number),
         });

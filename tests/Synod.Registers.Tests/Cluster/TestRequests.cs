@@ -56,7 +56,7 @@ internal sealed class TestRead(string key, bool readsTimeToLive = true) : ReadRe
 /// <summary>
 /// Understands "set x", "ttl milliseconds x", "append x", "replace x" (of an existing payload), "delete", "get",
 /// "big length" and "throw". The outcome is the payload after the change. "ban" sets a time to live of 100 ms for each
-/// byte of the payload, and "left" returns the milliseconds that remain.
+/// byte of the payload, "left" returns the milliseconds that remain, and "version" writes the former version.
 /// </summary>
 internal sealed class TextFunction : IChangeFunction
 {
@@ -76,6 +76,7 @@ internal sealed class TextFunction : IChangeFunction
             {
                 Outcome = Encoding.UTF8.GetBytes($"{(long?)current.TimeToLive?.TotalMilliseconds}"),
             },
+            "version" => Written($"{current.Version}", ExpiryChange.Keep),
             "append" => Written(old + words[1], ExpiryChange.Keep),
             "replace" => current.Payload is null ? default : Written(words[1], ExpiryChange.Keep),
             "big" => Written(new string('x', int.Parse(words[1], null)), ExpiryChange.Keep) with { Outcome = default },

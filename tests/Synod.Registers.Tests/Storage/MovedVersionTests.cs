@@ -3,6 +3,7 @@ using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Paxos.Transactions;
 using Synod.Registers.Contents;
+using Synod.Registers.Deletion;
 using Synod.Registers.Storage;
 using Synod.Registers.Transactions;
 
@@ -41,6 +42,17 @@ public sealed class MovedVersionTests : IChangeFunction
         Assert.Equal("51000"u8, content.Payload!.Value.Span);
         Assert.Equal(WriteOf("51001"u8, version: 51_001), StagedIn(storage, "a"u8));
         Assert.Equal(51_001UL, storage.Mark);
+    }
+
+    /// <summary>The member has learnt that a change of members was complete, but has missed one of its writes.</summary>
+    [Fact]
+    public void A_value_below_the_common_horizon_moves_above_it()
+    {
+        var value = new RegisterContent { Payload = "old"u8.ToArray(), Version = 2 }.Write();
+        _world.Storage.Records.Add("key"u8, 0, new RegisterState(Transaction, Transaction, value));
+        _world.Storage.Records.AddHorizons(new HorizonState(Own: 0, Common: 5000));
+        var storage = Recover();
+        Assert.InRange(storage.Table.Find("key"u8).AcceptedBallot.Round, 5001UL, storage.Mark);
     }
 
     ChangeResult IChangeFunction.Apply(in RegisterView current, ReadOnlySpan<byte> change) =>

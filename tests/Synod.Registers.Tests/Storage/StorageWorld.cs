@@ -21,7 +21,7 @@ internal sealed class StorageWorld
         BatchBytesMax = 2048,
         GatheredBytesMax = 2048,
         WriteBytesMax = 2048,
-        CarryBytesMax = 64,
+        CarryBytesMax = 80,
     };
 
     public static readonly CheckpointOptions Checkpoints = new()

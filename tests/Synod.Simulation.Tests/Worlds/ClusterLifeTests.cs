@@ -21,6 +21,7 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
     [Theory]
     [InlineData(Borne)]
     [InlineData("SlowLinks, Expiry")]
+    [InlineData("Absence, Expiry")]
     public void A_cluster_stays_quick_small_punctual_and_strong(string hardships)
     {
         var allowed = Enum.Parse<Hardships>(Environment.GetEnvironmentVariable("SYNOD_HARDSHIPS") ?? hardships);
@@ -54,8 +55,7 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
     /// <summary>The product has these defects. With the fix of one, its hardships move to the test above.</summary>
     [Theory]
     [Trait("Category", "Long")]
-    [InlineData("Absence, Expiry", "size")] // Tombstones go only while all voters run.
-    [InlineData("Deployments, NewDisks, Absence, Accidents, LongValues", "size")] // So do old chunks.
+    [InlineData("Deployments, NewDisks, Absence, Accidents, LongValues", "size")] // Old chunks wait for all voters.
     [InlineData("SlowBackups, LongValues", "progress")] // The old versions of a slow reader fill the quota.
     [InlineData("NewDisks, FullDisk", "strength")] // A chunk that one member lacks delays all votes of another.
     [InlineData("SlowLinks, LongValues", "traffic")] // Timers repeat what still waits in a queue.

@@ -24,6 +24,8 @@ internal static class RandomRegisterWorld
         var isChanging = new Chance(seed ^ 0x3E3).OneIn(3);
         // Many requests time out there while their values are on the way.
         var isHasty = new Chance(seed ^ 0x4A57).OneIn(3);
+        // A majority removes tombstones there as soon as a voter is missing. With more keys, some rest for that long.
+        var isTight = new Chance(seed ^ 0x7167).OneIn(2);
         var clients = chance.OneIn(6) ? 16 : chance.Between(3, 9);
         var chaos = chance.Between(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(6)) * length;
         var thinkLeast = chaos * clients * 2 / OperationsMost;
@@ -37,7 +39,7 @@ internal static class RandomRegisterWorld
             MembersChangeEvery = chance.Between(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(1500)),
             Clients = clients,
             HasWatcher = new Chance(seed ^ 0x3A7C).OneIn(3),
-            Values = chance.Between(1, 4),
+            Values = chance.Between(1, 4) * (isTight ? 6 : 1),
             Lists = chance.Between(1, 2),
             ThinkMost = think > thinkLeast ? think : thinkLeast,
             TimeToLiveMost = TimeSpan.FromMilliseconds(chance.OneIn(2) ? 100 : 1500),
@@ -58,7 +60,8 @@ internal static class RandomRegisterWorld
                 ForwardPatience = TimeSpan.FromMilliseconds(chance.OneIn(2) ? 50 : 5),
                 ForwardPatienceMax = TimeSpan.FromMilliseconds(chance.OneIn(2) ? 1000 : 60),
                 RefusalPatience = TimeSpan.FromMilliseconds(chance.OneIn(2) ? 20 : 3),
-                CatchUpEvery = new Chance(seed ^ 0xCA7C).OneIn(3) ? TimeSpan.FromMilliseconds(500) : null,
+                WaitingTombstonesMax = isTight ? 1 : int.MaxValue,
+                CatchUpEvery = isTight || new Chance(seed ^ 0xCA7C).OneIn(3) ? TimeSpan.FromMilliseconds(500) : null,
                 RescanPerSecondMax = chance.OneIn(2) ? 50_000 : 20,
                 RemoveAfter = chance.Between(TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(200)),
                 BackoffMax = TimeSpan.FromMilliseconds(chance.OneIn(2) ? 200 : 20),

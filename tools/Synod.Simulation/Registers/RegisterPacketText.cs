@@ -67,6 +67,10 @@ internal static class RegisterPacketText
                 return Key(ref r);
             case MessageKind.Compare:
                 return string.Join(' ', RangeAnswer.TryReadQuestion(ref r)?.Select(static at => $"{at.Path:x}") ?? []);
+            case MessageKind.PrepareAll:
+                return $"{r.U64()} {Body(MessageKind.Compare, ref r)}";
+            case MessageKind.Horizons:
+                return $"own {r.U64()} common {r.U64()}";
             case MessageKind.Compared:
                 var answer = RangeAnswer.TryRead(ref r);
                 return $"{answer?.Digests.Count} ranges, {answer?.Page.Entries.Count} registers";

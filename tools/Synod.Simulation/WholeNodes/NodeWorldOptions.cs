@@ -49,6 +49,7 @@ internal sealed class NodeWorldOptions
         {
             RequestTimeout = RequestTimeout,
             RemoveAfter = TimeSpan.FromMilliseconds(chance.Between(100, 3000)),
+            WaitingTombstonesMax = 1,
             // With a slow rescan, a change of members lasts as long as in a large store.
             RescanPerSecondMax = chance.OneIn(2) ? 50_000 : 40,
         };
@@ -58,7 +59,7 @@ internal sealed class NodeWorldOptions
     public NodeWorldOptions()
     {
         (Founders, Members, HasAllStores, ClientPauseMillisecondsMax) = (3, 3, true, 3000);
-        (Registers, Checkpoints) = (new(), new());
+        (Registers, Checkpoints) = (new() { WaitingTombstonesMax = 64 }, new());
         (RequestTimeout, VerifyPause) = (Registers.RequestTimeout, TimeSpan.FromMinutes(10));
         Journal = new() { SegmentBytes = 8 << 20, BatchBytesMax = 2 << 20, WriteBytesMax = 3 << 20 };
         Snapshots = new() { EveryDecrees = 200, TailDecrees = 20, JournalPerSnapshotMin = 0 };

@@ -9,7 +9,7 @@ using Synod.Registers;
 
 namespace Synod.Node.Stores.Registers;
 
-/// <summary>Tells the registers whether all members understand transactions. Any thread may call it.</summary>
+/// <summary>Tells the registers what all members understand. Any thread may call it.</summary>
 /// <param name="log">The node of the keys. The members announce their levels in its log.</param>
 /// <param name="relay">Knows the levels of the links; null for registers that have no transactions.</param>
 /// <param name="machine">Has the clock.</param>
@@ -18,21 +18,26 @@ internal sealed class MemberLevels(StateMachineNode log, IMemberRelay? relay, Ma
 {
     private static readonly TimeSpan CheckedEvery = TimeSpan.FromMilliseconds(50);
 
-    private volatile Tuple<Instant, bool>? _levels;
+    private volatile Tuple<Instant, FeatureLevel>? _lowest;
 
     /// <summary>The relay knows an older member from its link, also while the log is still being applied.</summary>
-    public bool AllowsTransactions()
-    {
-        var (now, levels) = (machine.Now, _levels);
-        if (levels is null || now - levels.Item1 > CheckedEvery)
-        {
-            _levels = levels = new(now, log.Members.All(static member => member.Level >= FeatureLevel.Transactions));
-        }
-        return levels.Item2 && relay is { View.HasOlderMember: false };
-    }
+    public bool AllowsTransactions() => Lowest() >= FeatureLevel.Transactions && relay is { View.HasOlderMember: false };
+
+    public bool AllowsHorizons() => Lowest() >= FeatureLevel.Horizons;
 
     /// <summary>See <see cref="IRegisterNode.ConfirmOlderMember"/>.</summary>
     public void ConfirmOlderMember(Action<bool> ended) => _ = machine.RunAsync(() => ConfirmAsync(ended));
+
+    private FeatureLevel Lowest()
+    {
+        var (now, lowest) = (machine.Now, _lowest);
+        if (lowest is null || now - lowest.Item1 > CheckedEvery)
+        {
+            var levels = log.Members.Select(static member => member.Level);
+            _lowest = lowest = new(now, levels.Append(FeatureLevel.Horizons).Min());
+        }
+        return lowest.Item2;
+    }
 
     /// <summary>
     /// This node's copy of the log can be from before the upgrade, so only a linearizable read counts. A member that

@@ -152,6 +152,7 @@ internal sealed class RegisterHost : IHostedStore
             Clock = () => _machine.Now,
             HasClockStopped = new ClockStops(_machine.Time).HasStopped,
             AllowsTransactions = levels.AllowsTransactions,
+            AllowsHorizons = levels.AllowsHorizons,
             ConfirmOlderMember = levels.ConfirmOlderMember,
             RoundMin = () => SkippedRounds.For(context.Keys.CompactedRevision),
         }));
@@ -205,6 +206,10 @@ internal sealed class RegisterHost : IHostedStore
         {
             // 0.1.0 would take a checkpoint with intents for damage. No record waits, so a full disk can still delete.
             _board.RequestFormat5();
+        }
+        if (Node.HasStoredHorizons)
+        {
+            _board.RequestFormat6(); // No record waits, because 0.2.0 also refuses the journal.
         }
         if (Node.Membership is { IsComplete: true } complete)
         {
