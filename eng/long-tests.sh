@@ -26,6 +26,14 @@ random_worlds() {
   env "$@" dotnet test tests/Synod.Simulation.Tests -c Release --no-build --nologo --filter "$test"
 }
 
+projects_with_long_tests() {
+  grep -rlF --include='*.cs' 'Trait("Category", "Long")' tests | cut -d/ -f2 | sort -u
+}
+
+run_long_category() { # project
+  dotnet test "tests/$1" -c Release --no-build --nologo --filter Category=Long
+}
+
 # Debian has neither helm nor kube-apiserver.
 check_kubernetes() { # script
   local place=$PWD/artifacts/kubernetes
@@ -39,7 +47,7 @@ check_kubernetes() { # script
 }
 
 run_long_tests() {
-  local slice=1000 first
+  local slice=1000 first project
   test_tools+=('libcurator-recipes-java|test -f /usr/share/java/curator-recipes.jar'
     'default-jdk-headless|command -v javac')
   need_test_packages
@@ -70,24 +78,17 @@ run_long_tests() {
   run_long "$((seeds / 20)) worlds with freezing peers" \
     random_worlds CatchUpWorldTests SYNOD_SEEDS="$((seeds / 20))"
   run_long "32 lives of a cluster" random_worlds A_cluster_stays_quick SYNOD_SEEDS=32
-  run_long "A year in the life of a cluster" random_worlds A_cluster_lives_for_a_year
-  run_long "Lives of a cluster with known defects" random_worlds A_judge_finds_a_known_defect
   run_long "The slow scenarios with all their seeds" random_worlds 'DiskTests|RecoveryTests|LeaderTests' SYNOD_SEEDS=8
   run_long "$((seeds / 10)) worlds of ZooKeeper's tree" env SYNOD_SEEDS="$((seeds / 10))" \
     dotnet test tests/Synod.ZooKeeper.Tests -c Release --no-build --nologo --filter Trees_show_nothing_wrong
   run_long "40,000 random requests, compared with ZooKeeper" env SYNOD_LENGTH=20 \
     dotnet test tests/Synod.Api.ZooKeeper.Tests -c Release --no-build --nologo --filter DifferentialTests
-  run_long "Imports of random files, compared with ZooKeeper" \
-    dotnet test tests/Synod.Api.ZooKeeper.Tests -c Release --no-build --nologo --filter Category=Long
-  run_long "Imports of random files, compared with Redis" \
-    dotnet test tests/Synod.Api.Redis.Tests -c Release --no-build --nologo --filter Category=Long
-  run_long "The slowest worlds of the explorer" \
-    dotnet test tests/Synod.Explorer.Tests -c Release --no-build --nologo --filter Category=Long
+  for project in $(projects_with_long_tests); do
+    run_long "The long tests of $project" run_long_category "$project"
+  done
   run_long "100 deployments of instances with discovery" \
     bench/deployments.py "${TESTED_SYNOD:-$(eng/publish.sh | tail -n 1)}" --instances 0
   run_long "A power failure on full disks of ext4, xfs and btrfs" eng/full-disks.py
-  run_long "Real processes: a rolling upgrade, an operator who makes mistakes, overload, packages" \
-    dotnet test tests/Synod.EndToEnd.Tests -c Release --no-build --nologo --filter Category=Long
   run_long "A rolling upgrade from data directories of format 3" eng/rolling-upgrade.py
   run_long "The Helm chart, with a real API server" check_kubernetes eng/kubernetes.py
   run_long "The control plane of Kubernetes on three members" check_kubernetes eng/kubernetes-store.py

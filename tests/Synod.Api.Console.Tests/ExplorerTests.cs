@@ -6,6 +6,7 @@ namespace Synod.Api.Console.Tests;
 public sealed class ExplorerTests(Site site) : BrowserTest(site)
 {
     [Fact]
+    [Trait("Category", "Long")]
     public async Task The_hints_solve_the_three_tasks_and_lead_to_a_shortest_counter_example()
     {
         await Page.GotoAsync("/learn");
@@ -49,6 +50,7 @@ public sealed class ExplorerTests(Site site) : BrowserTest(site)
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Every_scenario_of_the_command_line_plays_to_its_end()
     {
         var list = (await LearnAsync("--list")).Split('\n', StringSplitOptions.RemoveEmptyEntries);

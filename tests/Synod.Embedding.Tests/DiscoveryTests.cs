@@ -18,6 +18,7 @@ namespace Synod.Embedding.Tests;
 public sealed class DiscoveryTests(ITestOutputHelper output)
 {
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_deployment_replaces_every_name_address_and_disk(bool startsNewOnesFirst)
@@ -106,6 +107,7 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task An_instance_with_a_damaged_journal_joins_anew_after_its_removal_and_keeps_the_files()
     {
         await using var platform = new Platform(output) { Configure = o => o.ReplaceAfter = TimeSpan.FromSeconds(1) };
@@ -211,6 +213,7 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task One_instance_grows_to_six_and_shrinks_to_a_learner_of_them()
     {
         await using var platform = new Platform(output) { Configure = options => options.Founders = 1 };
@@ -229,6 +232,7 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_new_instance_is_ready_only_when_the_dead_voter_is_replaced_which_then_joins_anew()
     {
         await using var platform = new Platform(output) { Configure = o => o.ReplaceAfter = TimeSpan.FromSeconds(1) };

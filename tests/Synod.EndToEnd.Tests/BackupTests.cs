@@ -126,6 +126,7 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Tokens_grow_over_two_restores_and_a_restore_of_the_keys_alone()
     {
         await using var cluster = await StartAsync(1);
@@ -256,6 +257,7 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_store_is_given_up_by_all_members_or_by_none()
     {
         await using var cluster = await StartAsync(2);

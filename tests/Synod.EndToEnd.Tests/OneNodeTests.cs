@@ -19,6 +19,7 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Members_that_lose_their_disks_and_flags_one_after_the_other_keep_every_store()
     {
         await using var cluster = await StartWithContentAsync(3);
@@ -37,6 +38,7 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_member_that_was_down_has_all_writes_when_it_is_ready()
     {
         await using var cluster = await StartWithContentAsync(3);
@@ -89,6 +91,7 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Founders_that_have_founded_a_second_cluster_stop_and_are_refilled_in_every_store()
     {
         await using var cluster = await StartWithContentAsync(2);
@@ -149,6 +152,7 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task An_old_copy_of_one_database_is_refilled()
     {
         await using var cluster = await StartWithContentAsync(3);
@@ -168,6 +172,7 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task An_old_copy_does_not_outvote_the_only_other_member_with_a_write()
     {
         await using var cluster = await StartWithContentAsync(3);
@@ -212,6 +217,7 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Journals_that_are_damaged_on_running_members_are_repaired_before_all_restart()
     {
         (string Store, string Directory)[] journals =
@@ -245,6 +251,7 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Identity_files_that_are_damaged_on_running_members_are_repaired_before_all_restart()
     {
         await using var cluster = await StartWithContentAsync(3);

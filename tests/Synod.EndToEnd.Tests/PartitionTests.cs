@@ -42,6 +42,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_leader_that_is_mute_or_deaf_does_not_stop_the_others(bool isMute)

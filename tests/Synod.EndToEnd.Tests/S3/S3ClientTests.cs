@@ -34,11 +34,16 @@ public sealed class S3ClientTests(ITestOutputHelper output)
         Assert.Equal("BucketNotEmpty", refusal.ErrorCode);
     }
 
+    [Theory]
+    [Trait("Category", "Long")]
+    [InlineData("bash", "tools.sh", "s3cmd")]
+    public Task A_further_client_works_unchanged(string program, string script, string argument) =>
+        A_client_works_unchanged(program, script, argument);
+
     [Claim("29")]
     [Theory]
     [InlineData("/usr/bin/python3", "boto3_rules.py", "-v")]
     [InlineData("bash", "tools.sh", "aws")]
-    [InlineData("bash", "tools.sh", "s3cmd")]
     [InlineData("bash", "tools.sh", "rclone")]
     public async Task A_client_works_unchanged(string program, string script, string argument)
     {

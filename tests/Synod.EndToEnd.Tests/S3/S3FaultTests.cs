@@ -27,6 +27,7 @@ public sealed class S3FaultTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Killed_nodes_lose_no_acknowledged_object_and_no_space()
     {
         await using var s3 = new S3Cluster();

@@ -47,6 +47,7 @@ public class DeadMessageTests
     public static TheoryData<string> PracticalWorlds => [.. Practical.Keys];
 
     [Theory]
+    [Trait("Category", "Long")]
     [MemberData(nameof(EssentialWorlds))]
     public void Without_dead_messages_the_same_states_of_Essential_are_reached(string name) => AssertSameStates(
         new PaxosWorld(Essential[name]),

@@ -87,6 +87,7 @@ public class PaxosWorldTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public void States_are_merged_if_and_only_if_they_are_renamings_of_each_other()
     {
         int[][] renamings = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]];

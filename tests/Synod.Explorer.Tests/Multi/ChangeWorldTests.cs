@@ -30,13 +30,18 @@ public class ChangeWorldTests
         ["incarnation unchecked"] = (self, first) => new IgnoresIncarnationReplica(self, first),
     };
 
+    [Theory]
+    [Trait("Category", "Long")]
+    [InlineData("a removed voter campaigns", 135_680, 26)]
+    [InlineData("three voters become one", 74_828, 20)]
+    public void One_log_is_kept_in_the_slow_world(string world, int states, int depth) =>
+        One_change_and_one_crash_keep_one_log_in_every_order(world, states, depth);
+
     [Checklist("36", "37")]
     [Theory]
     [InlineData("a learner is promoted", 52_270, 25)]
     [InlineData("a voter becomes a learner", 13_962, 21)]
     [InlineData("a voter is removed", 4_172, 23)]
-    [InlineData("a removed voter campaigns", 135_680, 26)]
-    [InlineData("three voters become one", 74_828, 20)]
     [InlineData("a disk is replaced", 1_751, 17)]
     [InlineData("all voters are replaced", 6_334, 17)]
     [InlineData("a second voter, late syncs", 4_566, 20)]

@@ -34,13 +34,18 @@ public class PlantedBugTests
         ["removal while a change is unfinished"] = Collector((all, nodes) => new ImpatientCollector(all, nodes)),
     };
 
+    [Theory]
+    [Trait("Category", "Long")]
+    [InlineData("an accept does not prepare the next ballot", 19)]
+    [InlineData("a floor below the promise", 23)]
+    public void A_slow_world_loses_a_change_or_makes_it_twice_after(string bug, int steps) =>
+        A_chosen_change_is_lost_or_made_twice_after(bug, steps);
+
     [Checklist("17", "40", "41")]
     [Theory]
     [InlineData("phase-1 quorum minus one", 10)]
     [InlineData("an accept erases the promise", 14)]
-    [InlineData("an accept does not prepare the next ballot", 19)]
     [InlineData("an acceptor ignores the condition", 10)]
-    [InlineData("a floor below the promise", 23)]
     [InlineData("removal before all acceptors hold the tombstone", 15)]
     [InlineData("removal while a change is unfinished", 14)]
     public void A_chosen_change_is_lost_or_made_twice_after(string bug, int steps) =>

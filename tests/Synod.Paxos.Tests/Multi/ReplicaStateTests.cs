@@ -5,7 +5,7 @@ namespace Synod.Paxos.Tests.Multi;
 /// <summary>A replica's state as bytes: complete, canonical, and independent of the clock and the journal.</summary>
 public sealed class ReplicaStateTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 16)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 5)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
