@@ -32,12 +32,14 @@ public sealed class WatchDifferentialTests(ITestOutputHelper output)
     private sealed class Round(TwoServers servers, RandomRequests requests)
     {
         private readonly List<(WatchCreateRequest Request, long Id, long From)> _watchers = [];
+        private long _createdAt;
 
         public async Task<int> RunAsync()
         {
             await DifferentialTests.BeginAnewAsync(servers, requests);
             var first = requests.Revision;
             await ChangeAsync(ChangesBefore, mayCompact: true);
+            _createdAt = requests.Revision;
             var everything = new WatchCreateRequest
             {
                 Key = s_all,
@@ -176,8 +178,16 @@ public sealed class WatchDifferentialTests(ITestOutputHelper output)
             servers.Expect(
                 $"cancel of {request}", Normal.Of((await etcd.EndingAsync(id)).Clone()), Normal.Of(
                     (await synod.EndingAsync(id)).Clone()));
-            servers.Expect($"events of {request}", Text(etcd.EventsOf(id)), Text(synod.EventsOf(id)));
+            var (theirs, ours) = (etcd.EventsOf(id), synod.EventsOf(id));
+            // etcd starts a watcher before it notes the wish for previous values, so its first batch can lack them all.
+            if (request.PrevKv && theirs.Where(IsPast).All(static e => e.PrevKv is null))
+            {
+                ours = [.. ours.Select(e => IsPast(e) ? new Event(e) { PrevKv = null } : e)];
+            }
+            servers.Expect($"events of {request}", Text(theirs), Text(ours));
         }
+
+        private bool IsPast(Event e) => e.Kv.ModRevision <= _createdAt;
 
         private static string Text(IReadOnlyList<Event> events) =>
             string.Join("\n    ", events.Select(e => e.ToString()));
