@@ -88,6 +88,8 @@ run_long_tests() {
   done
   run_long "100 deployments of instances with discovery" \
     bench/deployments.py "${TESTED_SYNOD:-$(eng/publish.sh | tail -n 1)}" --instances 0
+  run_long "An hour without one node, and 100 rolling restarts" \
+    bench/absence.py --synod "${TESTED_SYNOD:-$(eng/publish.sh | tail -n 1)}"
   run_long "A power failure on full disks of ext4, xfs and btrfs" eng/full-disks.py
   run_long "A rolling upgrade from data directories of format 3" eng/rolling-upgrade.py
   run_long "The Helm chart, with a real API server" check_kubernetes eng/kubernetes.py
