@@ -22,6 +22,9 @@ internal sealed class KeyValueService : StateMachineService
 {
     private const int ReclaimedPerTurn = 1024;
 
+    /// <summary>The time between turns while writes wait for space.</summary>
+    private static readonly TimeSpan RoomTick = TimeSpan.FromMilliseconds(20);
+
     private readonly KeyValueOptions _options;
     private readonly IKeyValueObserver? _observer;
     private OrderedStore _store = null!;
@@ -53,6 +56,8 @@ internal sealed class KeyValueService : StateMachineService
 
     /// <inheritdoc/>
     public override CommandRoom Room => (CommandRoom)Volatile.Read(ref _room);
+
+    internal override bool IsPinnedByReaders => _quota.IsPinned;
 
     /// <inheritdoc/>
     public override bool TakesSpace(ReadOnlySpan<byte> command) => CommandGrowth.TakesSpace(command);
@@ -139,7 +144,7 @@ internal sealed class KeyValueService : StateMachineService
         _compactor.Turn(now, isLeader, _store);
         TurnQuota(now, isLeader);
         ShowAlarms();
-        return hasMore ? now : Instant.Min(next, now + IdleTick);
+        return hasMore ? now : Instant.Min(next, now + (Room == CommandRoom.Soon ? RoomTick : IdleTick));
     }
 
     /// <inheritdoc/>

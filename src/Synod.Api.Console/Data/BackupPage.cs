@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Synod.Hosting;
 using Synod.Hosting.Backup;
@@ -7,6 +8,8 @@ namespace Synod.Api.Console.Data;
 /// <summary><c>/backup</c>: a backup of all stores. A failure after the first byte breaks the response.</summary>
 internal static class BackupPage
 {
+    private const double DrainSecondsMax = 60;
+
     public static async Task ServeAsync(HttpContext http, HostedNode node)
     {
         http.Response.ContentType = "application/octet-stream";
@@ -14,6 +17,7 @@ internal static class BackupPage
         {
             return;
         }
+        var began = Stopwatch.GetTimestamp();
         try
         {
             await node.BackupAsync(http.Response.Body, http.RequestAborted).ConfigureAwait(false);
@@ -25,7 +29,10 @@ internal static class BackupPage
         catch (BackupException)
         {
             // The last record has the reason. A client that only saves the bytes must not see a complete response.
-            await Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None).ConfigureAwait(false);
+            // The abort discards unread bytes, so a client that has been slow gets more time for them.
+            var seconds = Math.Clamp(Stopwatch.GetElapsedTime(began).TotalSeconds, 1, DrainSecondsMax);
+            await Task.Delay(TimeSpan.FromSeconds(seconds), http.RequestAborted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             http.Abort();
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)

@@ -61,7 +61,10 @@ internal sealed class SnapshotQueue : SnapshotStream
     /// <inheritdoc/>
     public override void Fail(Failure failure)
     {
-        Status = EtcdErrors.Of(failure);
+        Status = failure != Failure.NoSpace ? EtcdErrors.Of(failure) : new GrpcStatus(
+            GrpcCode.ResourceExhausted,
+            "etcdserver: the snapshot was read too slowly, and writes need the space of its old versions. Save it to "
+            + "a fast disk near the member, or repeat it when there are fewer writes");
         _slices.Writer.Complete();
     }
 }

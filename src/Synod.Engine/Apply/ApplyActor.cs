@@ -93,8 +93,8 @@ internal sealed class ApplyActor
             Run(request);
         }
         ExpireReads(now);
-        _state.CloseCopies(all: false);
         var next = _service.Turn(now, isIdle: taken == 0);
+        _state.CloseCopies(all: false);
         var hasMore = _builder.Turn();
         next = Instant.Min(next, _taker.Turn(now, _state));
         next = Instant.Min(next, _repair.Turn(now));

@@ -144,12 +144,14 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
         return _copies[^1];
     }
 
-    /// <summary>Closes the copies that their readers have abandoned, or all of them.</summary>
+    /// <summary>Closes the copies that are abandoned or must give way to writes, or all of them.</summary>
     internal void CloseCopies(bool all)
     {
         for (var i = _copies.Count - 1; i >= 0; i--)
         {
-            if (_copies[i] is var copy && (all || copy.IsAbandoned))
+            var copy = _copies[i];
+            copy.GaveWay = copy.CommandBytesLeft < 0 || Service?.IsPinnedByReaders == true;
+            if (all || copy.IsAbandoned || copy.GaveWay)
             {
                 _copies.RemoveAt(i);
                 copy.Close();
@@ -291,6 +293,10 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
         if (AppliedUpTo > _durableUpTo)
         {
             Service?.BeforeCommand(command);
+            foreach (var copy in _copies)
+            {
+                copy.CommandBytesLeft -= command.Length;
+            }
             try
             {
                 outcome = Machine.Apply(AppliedUpTo, command, call.WantsOutcome);

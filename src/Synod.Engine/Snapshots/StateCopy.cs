@@ -27,13 +27,21 @@ public sealed class StateCopy
     /// <summary>Describes the state.</summary>
     public StateLabel Label { get; }
 
-    /// <summary>Whether no slice can be read any more, because the state was replaced or the node stops.</summary>
+    /// <summary>
+    /// Whether no slice can be read any more, because the state was replaced, writes need the space, or the node stops.
+    /// </summary>
     public bool IsClosed { get; private set; }
 
     /// <inheritdoc cref="ISnapshotCursor.Written"/>
     public long Written => _cursor.Written;
 
     internal bool IsAbandoned => _isAbandoned;
+
+    /// <summary>The copy keeps all that later commands replace. So it is closed after so many bytes of them.</summary>
+    internal long CommandBytesLeft { get; set; } = long.MaxValue;
+
+    /// <summary>Whether it was closed because writes need its space.</summary>
+    internal bool GaveWay { get; set; }
 
     /// <inheritdoc cref="ISnapshotCursor.WriteSlice"/>
     public bool WriteSlice(ByteWriter into, int bytesMax)

@@ -43,12 +43,14 @@ internal sealed class StoreQuota(
     /// </summary>
     private const int SlackDivisor = 16;
 
+    /// <summary>
+    /// Readers give way at once when the quota is exceeded by this part, because writes at other members do not wait.
+    /// </summary>
+    private const int ExcessDivisor = 8;
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>
-    /// After this time slow readers of snapshots are cancelled, because the store cannot reclaim the versions that they
-    /// need.
-    /// </summary>
+    /// <summary>After writes have waited so long, the readers of compacted versions give way.</summary>
     private static readonly TimeSpan PinnedMax = TimeSpan.FromSeconds(2);
 
     private volatile bool _isUnderWay;
@@ -84,7 +86,7 @@ internal sealed class StoreQuota(
         Room = Judge(used, bytesMax, store);
         _compactingSince = Room != CommandRoom.Soon ? Instant.Never : Instant.Min(_compactingSince, now);
         IsPinned = Room == CommandRoom.Soon && store.HasWaste && !store.CanReclaim
-            && now - _compactingSince >= PinnedMax;
+            && (now - _compactingSince >= PinnedMax || used - bytesMax >= bytesMax / ExcessDivisor);
         if (_isUnderWay || now < _nextCommand)
         {
             return;

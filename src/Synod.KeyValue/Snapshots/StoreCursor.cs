@@ -65,12 +65,13 @@ public sealed class StoreCursor : ISnapshotCursor
     private int _lease;
     private byte[] _from = [];
     private long _event;
+    private long _pinned;
     private bool _isOpen = true;
 
     internal StoreCursor(KeySpace space, LocalCursor? local = null)
     {
         (_space, _local) = (space, local);
-        CompactedRevision = space.Pin();
+        _pinned = CompactedRevision = space.Pin();
         Revision = space.Revision;
         _effectSum = space.EffectSum;
         _leaseLeader = space.Leases.Leader;
@@ -149,7 +150,7 @@ public sealed class StoreCursor : ISnapshotCursor
         if (_isOpen)
         {
             _isOpen = false;
-            _space.Unpin(CompactedRevision);
+            _space.Unpin(_pinned);
         }
     }
 
@@ -262,6 +263,11 @@ public sealed class StoreCursor : ISnapshotCursor
                 WriteValue(into, in record);
             }
             Written++;
+        }
+        if (_event < _endOfEvents)
+        {
+            // History fills most of a quota. So a reader that is faster than the writes must not keep what it has read.
+            _pinned = _space.MovePin(_pinned, _space.Versions[_space.Events[_event]].ModRevision);
         }
         return _event < _endOfEvents;
     }

@@ -9,11 +9,9 @@ namespace Synod.KeyValue.Versions;
 /// </content>
 internal sealed partial class KeySpace
 {
-    private readonly List<long> _pins = []; // In ascending order, because the compacted revision never falls.
+    private readonly List<long> _pins = []; // In ascending order.
 
-    /// <summary>
-    /// The lowest compacted revision of all open cursors. They need the versions from this revision on.
-    /// </summary>
+    /// <summary>The open cursors need the versions from this revision on.</summary>
     private long Pinned => _pins.Count > 0 ? _pins[0] : long.MaxValue;
 
     /// <summary>The version that was installed last.</summary>
@@ -24,8 +22,15 @@ internal sealed partial class KeySpace
     public long Pin()
     {
         Check.That(!HasChanged);
-        _pins.Add(CompactedRevision);
-        return CompactedRevision;
+        return PinFrom(CompactedRevision);
+    }
+
+    /// <summary>Releases the versions that the events below a revision have superseded.</summary>
+    /// <returns>The revision, for <see cref="Unpin"/>.</returns>
+    public long MovePin(long from, long to)
+    {
+        Unpin(from);
+        return PinFrom(to);
     }
 
     /// <summary>Releases the versions of a closed cursor.</summary>
@@ -156,5 +161,11 @@ internal sealed partial class KeySpace
             position = new KeyPosition(leaf.Next, 0, false);
         }
         return true;
+    }
+
+    private long PinFrom(long revision)
+    {
+        _pins.Insert(_pins.FindLastIndex(pin => pin <= revision) + 1, revision);
+        return revision;
     }
 }

@@ -26,6 +26,11 @@ internal sealed class ArchiveWriter(Machine machine, Stream destination, Cancell
 
     public CancellationToken Cancellation => cancellation;
 
+    public Machine Machine => machine;
+
+    /// <summary>The free space beside the data directory when the backup began.</summary>
+    public long FreeDiskBytes { get; init; } = long.MaxValue;
+
     public Task WriteAsync(RecordKind kind, string text) => WriteAsync(kind, Encoding.UTF8.GetBytes(text));
 
     /// <exception cref="IOException">The destination has failed or stalls.</exception>

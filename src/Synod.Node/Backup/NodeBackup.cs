@@ -1,5 +1,6 @@
 using Synod.Engine.Lifecycle;
 using Synod.Hosting.Backup;
+using Synod.Node.Logging;
 using Synod.Node.Stores;
 
 namespace Synod.Node.Backup;
@@ -34,7 +35,12 @@ internal sealed class NodeBackup(StoreContext context, HostedStores stores, Node
         try
         {
             var names = state.Stores.Select(static status => status.Store).ToList();
-            return await WriteAsync(new ArchiveWriter(context.Machine, destination, cancellation), names);
+            var (files, directory) = (context.Machine.Files, context.Directory.Files.Path);
+            var archive = new ArchiveWriter(context.Machine, destination, cancellation)
+            {
+                FreeDiskBytes = files.IsInMemory ? long.MaxValue : files.SpaceOf(directory).FreeBytes,
+            };
+            return await WriteAsync(archive, names);
         }
         finally
         {
@@ -69,6 +75,7 @@ internal sealed class NodeBackup(StoreContext context, HostedStores stores, Node
         catch (Exception e) when (e is BackupException or StoreBusyException)
         {
             var reason = $"the store {name} cannot be read: {e.Message}";
+            context.Setup.Log.BackupFailed(reason);
             await archive.WriteAsync(RecordKind.Failure, reason);
             throw new BackupException(reason, e);
         }

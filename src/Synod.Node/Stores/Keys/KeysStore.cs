@@ -74,7 +74,8 @@ internal sealed class KeysStore : IHostedStore
     public Task<string> SaveAsync(ArchiveWriter archive) => LogPart.SaveAsync(
         Node, archive,
         static state =>
-            string.Create(CultureInfo.InvariantCulture, $"revision: {((OrderedStore)state).CurrentRevision}"));
+            string.Create(CultureInfo.InvariantCulture, $"revision: {((OrderedStore)state).CurrentRevision}"),
+        hasQuota: true);
 
     public void Stop() => Node.Stop();
 

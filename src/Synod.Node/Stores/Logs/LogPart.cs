@@ -22,13 +22,21 @@ internal static class LogPart
     /// <summary>A slice of a state machine, and the number of its records so far.</summary>
     public const RecordKind Slice = (RecordKind)6;
 
+    /// <summary>The part of the memory for what the commands replace while a state in memory is read.</summary>
+    private const int MemoryDivisor = 16;
+
     /// <summary>The newest snapshot, which can be far behind in a young cluster.</summary>
     public static long EstimateBytes(StateMachineNode node) => node.Snapshots?.Newest.WholeBytes ?? 0;
 
     /// <summary>Writes the state after a linearizable read. Commands are applied between the slices.</summary>
+    /// <param name="node">The node of the store.</param>
+    /// <param name="archive">The backup.</param>
+    /// <param name="describe">Says what the state holds.</param>
+    /// <param name="hasQuota">Whether the service of the state knows when its readers must give way.</param>
     /// <returns>What the part holds: the description of the saved state, or its slot.</returns>
     public static async Task<string> SaveAsync(
-        StateMachineNode node, ArchiveWriter archive, Func<IStateMachine, string>? describe = null)
+        StateMachineNode node, ArchiveWriter archive, Func<IStateMachine, string>? describe = null,
+        bool hasQuota = false)
     {
         var (copy, content) = await QueryAsync(node, archive, linearizable: true, Open);
         try
@@ -54,6 +62,12 @@ internal static class LogPart
         (StateCopy, string) Open(IStateMachine machine)
         {
             var opened = node.State.TryOpenCopy() ?? throw new StoreBusyException("it has not caught up");
+            if (!hasQuota)
+            {
+                opened.CommandBytesLeft = node.State.Stored is null && machine.DurableUpTo == Slot.Zero
+                    ? archive.Machine.MemoryBytes / MemoryDivisor
+                    : archive.FreeDiskBytes / 2;
+            }
             return (opened, describe?.Invoke(machine) ?? $"slot: {opened.Label.Slot}");
         }
     }
@@ -86,7 +100,10 @@ internal static class LogPart
     {
         if (copy.IsClosed)
         {
-            throw new BackupException("this member fell behind, and its state was replaced. Try again");
+            throw new BackupException(copy.GaveWay
+                ? "the backup was read too slowly, and writes need the space of its old versions. Write it to a "
+                    + "fast disk near the member and copy it from there, or repeat it when there are fewer writes"
+                : "this member fell behind, and its state was replaced. Try again");
         }
         record.Clear();
         var hasMore = copy.WriteSlice(record, ArchiveWriter.RecordBytes);
