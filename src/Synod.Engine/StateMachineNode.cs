@@ -140,6 +140,8 @@ public sealed class StateMachineNode : IServiceHost
 
     Ballot IServiceHost.LeaderBallot => _node.Leadership.Leader;
 
+    int IServiceHost.Arrivals => _node.Leadership.Arrivals;
+
     private bool IsEnding => _isStopping || Fault is not null;
 
     /// <summary>The last round trip to a peer.</summary>

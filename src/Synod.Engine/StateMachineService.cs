@@ -34,6 +34,9 @@ public interface IServiceHost
     /// <summary>The last slot applied; may be read only by the apply actor.</summary>
     Slot AppliedUpTo { get; }
 
+    /// <summary>Grows whenever a member has caught up with this node while it leads.</summary>
+    internal int Arrivals => 0;
+
     /// <summary>Submits a command as a client would.</summary>
     void Submit(CommandRequest request);
 

@@ -22,6 +22,9 @@ internal enum CommandKind : byte
 
     /// <summary>Deletes empty containers, and nodes whose TTL has passed.</summary>
     Sweep = 6,
+
+    /// <summary>The keeper's <see cref="SilenceCounts"/>. It changes no replicated state, and 0.2.0 skips it.</summary>
+    Silences = 7,
 }
 
 /// <summary>What the leader has found out about a session. The numbers are in the log.</summary>
@@ -87,7 +90,26 @@ internal static class TreeCommands
         into.Long(bytesMax);
     }
 
-    public static byte[] Keeper(Ballot leader) => Begin(CommandKind.Keeper, leader).Span.ToArray();
+    /// <param name="leader">The keeper.</param>
+    /// <param name="countsAll">Adds all sessions to the <see cref="SilenceCounts"/>. 0.2.0 ignores this byte.</param>
+    public static byte[] Keeper(Ballot leader, bool countsAll = false)
+    {
+        var command = Begin(CommandKind.Keeper, leader);
+        command.Bool(countsAll);
+        return command.Span.ToArray();
+    }
+
+    public static byte[] Silences(Ballot leader, IEnumerable<(Session Session, TimeSpan Silence)> silences)
+    {
+        var command = Begin(CommandKind.Silences, leader);
+        foreach (var (session, silence) in silences)
+        {
+            command.Long(session.Id);
+            command.Long(session.Attachment);
+            command.Long(silence.Ticks / TimeSpan.TicksPerMillisecond);
+        }
+        return command.Span.ToArray();
+    }
 
     public static byte[] Verdicts(Ballot leader, IEnumerable<(Session Session, Verdict Verdict)> verdicts)
     {

@@ -47,7 +47,7 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
     public Tally CommandBytes { get; } = new();
 
     /// <inheritdoc cref="SessionKeeper.TimeLeftOf"/>
-    public TimeSpan TimeLeftOf(Session session) => _keeper.TimeLeftOf(session);
+    public TimeSpan TimeLeftOf(Session session) => _keeper.TimeLeftOf(session, State);
 
     public override bool TakesSpace(ReadOnlySpan<byte> command) => command is [(byte)CommandKind.Writes, ..];
 
@@ -58,7 +58,7 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
         Watches = new WatchTable(State.Comparer, options.WatchBytesMax);
     }
 
-    public override void Advance(Instant now) => _keeper.Advance(now);
+    public override void Advance(Instant now) => _keeper.Advance(now, State);
 
     public override void BeforeCommand(ReadOnlySpan<byte> command)
     {

@@ -33,6 +33,8 @@ internal sealed class TreeState : IStateMachine, INumberedState
 
     public SessionTable Sessions { get; } = new();
 
+    public SilenceCounts Silences { get; } = new();
+
     public Zxids Zxids { get; set; } = new();
 
     /// <summary>The ballot of the leader whose verdicts count.</summary>
@@ -84,6 +86,7 @@ internal sealed class TreeState : IStateMachine, INumberedState
             CommandKind.Keeper => SetKeeper(reader),
             CommandKind.Verdicts => Judge(reader),
             CommandKind.Sweep => Sweep(reader),
+            CommandKind.Silences => RaiseSilences(reader),
             _ => CommandResult.Malformed,
         };
         return wantOutcome ? new TreeOutcome(result) { Session = attached, Replies = _replies.Memory } : null;
@@ -140,6 +143,7 @@ internal sealed class TreeState : IStateMachine, INumberedState
         }
         while (Sessions.Find(Zxids.Last) is not null); // An imported session can have any id.
         Sessions.Put(attached = new Session(known?.Id ?? Zxids.Last, password, timeout, Zxids.Last));
+        Silences.Forget(attached.Id);
         Observer?.Detached(attached.Id);
         return CommandResult.Done;
     }
@@ -191,7 +195,26 @@ internal sealed class TreeState : IStateMachine, INumberedState
     private CommandResult SetKeeper(JuteReader reader)
     {
         var leader = TreeCommands.ReadBallot(ref reader);
-        Keeper = reader.IsBad ? Keeper : leader;
+        if (reader.IsBad)
+        {
+            return CommandResult.Malformed;
+        }
+        Keeper = leader;
+        Silences.Begin(reader.Rest is [1] ? Sessions.All : null); // A keeper of 0.2.0 renews without a verdict.
+        return CommandResult.Done;
+    }
+
+    private CommandResult RaiseSilences(JuteReader reader)
+    {
+        var counts = TreeCommands.ReadBallot(ref reader) == Keeper;
+        while (counts && !reader.Rest.IsEmpty)
+        {
+            var (session, attachment, milliseconds) = (Sessions.Find(reader.Long()), reader.Long(), reader.Long());
+            if (!reader.IsBad && session?.Attachment == attachment)
+            {
+                Silences.Raise(session.Id, TimeSpan.FromMilliseconds(Math.Clamp(milliseconds, 0, uint.MaxValue)));
+            }
+        }
         return reader.IsBad ? CommandResult.Malformed : CommandResult.Done;
     }
 
@@ -209,10 +232,16 @@ internal sealed class TreeState : IStateMachine, INumberedState
             if (verdict == Verdict.Expired)
             {
                 End(session);
+                continue;
+            }
+            Sessions.Put(session with { IsSilent = verdict == Verdict.Silent });
+            if (verdict == Verdict.Silent)
+            {
+                Silences.Raise(session.Id, session.Life / 2);
             }
             else
             {
-                Sessions.Put(session with { IsSilent = verdict == Verdict.Silent });
+                Silences.Forget(session.Id);
             }
         }
         return reader.IsBad ? CommandResult.Malformed : CommandResult.Done;
@@ -237,6 +266,7 @@ internal sealed class TreeState : IStateMachine, INumberedState
             _changes.Delete(Nodes.Find(path)!, zxid);
         }
         Sessions.Remove(session);
+        Silences.Forget(session.Id);
         _changes.Commit(Observer);
         Observer?.Detached(session.Id);
     }

@@ -28,6 +28,9 @@ internal sealed class LeaderQueryExchange(
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ProposeAgainAfter = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>No member restarts within this time.</summary>
+    private static readonly TimeSpan CountArrivalsEvery = TimeSpan.FromMilliseconds(10);
+
     private sealed class Pending(LeaderQuery query, ulong number, Instant since)
     {
         public LeaderQuery Query { get; } = query;
@@ -48,7 +51,9 @@ internal sealed class LeaderQueryExchange(
     private readonly List<Pending> _pending = []; // In the order of their numbers, so the oldest is first.
     private readonly ByteWriter _packet = new(256);
     private readonly ByteBlocks _blocks = new();
+    private readonly HashSet<NodeId> _keepingUp = [];
     private ulong _number = firstNumber;
+    private Instant _countAt;
     private LeaderCommand _command;
     private Instant _leaderSeenAt;
 
@@ -70,6 +75,7 @@ internal sealed class LeaderQueryExchange(
     /// <returns>When the next turn is due.</returns>
     public Instant Turn(Instant now)
     {
+        CountArrivals(now);
         var next = ProposeCommands(now);
         while (_leadership.Replies.TryTake(out var answered))
         {
@@ -141,6 +147,27 @@ internal sealed class LeaderQueryExchange(
             node.Peers.TrySend(leader, PeerLane.Control, packet.Span);
         }
         return true;
+    }
+
+    private void CountArrivals(Instant now)
+    {
+        if (!host.IsLeading || now < _countAt)
+        {
+            return;
+        }
+        _countAt = now + CountArrivalsEvery;
+        var members = host.Configuration.Members;
+        for (var i = 0; i < members.Count; i++)
+        {
+            if (!host.KeepsUp(members[i]))
+            {
+                _keepingUp.Remove(members[i]);
+            }
+            else if (_keepingUp.Add(members[i]))
+            {
+                _leadership.Arrivals++;
+            }
+        }
     }
 
     private void Ask(Instant now, Pending pending, Ballot leader, NodeId hop)

@@ -33,6 +33,17 @@ internal sealed class LeadershipState(NodeOptions options, Action wakeCore, Acti
         }
     }
 
+    /// <summary>See <see cref="IServiceHost.Arrivals"/>. The core actor writes it.</summary>
+    public int Arrivals
+    {
+        get => Volatile.Read(ref field);
+        set
+        {
+            Volatile.Write(ref field, value);
+            wakeApply();
+        }
+    }
+
     /// <summary>From the apply actor: commands to propose as the leader.</summary>
     public Mailbox<LeaderCommand> Commands { get; } = new(CommandsMax, wakeCore);
 

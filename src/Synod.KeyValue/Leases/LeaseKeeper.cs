@@ -1,5 +1,6 @@
 using System.Buffers;
 using Synod.Engine;
+using Synod.Engine.LeaderQueries;
 using Synod.KeyValue.Commands;
 using Synod.Paxos;
 
@@ -14,69 +15,49 @@ namespace Synod.KeyValue.Leases;
 /// applied. By then it has applied all commands of earlier leaders, and expiries that they propose later have no
 /// effect. After a query arrives, the leader waits until a quorum has confirmed its ballot. So no other leader had
 /// replaced it when the query arrived. Every later leader therefore starts its schedule after the renewal, and gives
-/// the lease at least as much time.
+/// the lease at least as much time as its holder was told.
 /// </remarks>
 internal sealed class LeaseKeeper(IServiceHost host)
 {
-    /// <summary>
-    /// The most time that can pass on the lease clock between two turns. A longer pause of this node extends the
-    /// leases, because their holders could not renew them during the pause.
-    /// </summary>
-    private static readonly TimeSpan PauseCountedMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TurnEvery = SilenceClock.TurnEvery;
 
-    /// <summary>
-    /// The time between turns while there are leases. It is well below <see cref="PauseCountedMax"/>.
-    /// </summary>
-    private static readonly TimeSpan TurnEvery = TimeSpan.FromMilliseconds(250);
-
+    private readonly SilenceClock _clock = new(host);
     private readonly List<long> _ended = [];
     private readonly List<LeaseTimeLeft> _checkpoints = [];
-    private Instant _turnedAt;
+    private (Ballot Leader, bool HasInherited) _term;
     private Ballot _proposedFor;
     private Ballot _keepsFor;
     private OrderedStore? _store;
     private int _openCommands;
 
-    /// <summary>
-    /// Advances the lease clock. It must be called before commands are applied and queries are answered. Otherwise a
-    /// lease would start too early.
-    /// </summary>
-    public void Advance(Instant now, OrderedStore store)
-    {
-        var elapsed = now - _turnedAt;
-        if (elapsed >= PauseCountedMax)
-        {
-            elapsed = PauseCountedMax;
-            _turnedAt = now;
-        }
-        var microseconds = Math.Max(0, elapsed.Ticks / TimeSpan.TicksPerMicrosecond);
-        if (_turnedAt != now)
-        {
-            _turnedAt += TimeSpan.FromMicroseconds(microseconds); // The next turn counts the rest of a microsecond.
-        }
-        if (Keeps(store))
-        {
-            store.LeaseSchedule.Advance((ulong)microseconds);
-        }
-    }
+    /// <summary>See <see cref="SilenceClock.Advance"/>.</summary>
+    public void Advance(Instant now, OrderedStore store) => store.LeaseSchedule.Advance(
+        (ulong)(_clock.Advance(now, store.LeaseLeader).Ticks / TimeSpan.TicksPerMicrosecond));
 
     /// <summary>Runs one turn.</summary>
     /// <returns>When the next turn is due.</returns>
     public Instant Turn(Instant now, OrderedStore store)
     {
         var leader = host.LeaderBallot;
+        _term = _term.Leader == leader ? _term : (leader, store.LeaseCount > 0);
         if (leader.IsNone || store.LeaseCount == 0)
         {
-            return Instant.Never;
+            return store.LeaseCount == 0 ? Instant.Never : now + TurnEvery; // A follower counts too.
         }
         if (!Keeps(store))
         {
             if (store.LeaseLeader == leader)
             {
                 store.LeaseSchedule.Restart();
+                if (_term.HasInherited)
+                {
+                    store.LeaseSchedule.RecordSoon(all: true);
+                }
+                _clock.BeginTerm();
                 (_keepsFor, _store, _openCommands) = (leader, store, 0);
+                return now;
             }
-            else if (_proposedFor != leader)
+            if (_proposedFor != leader)
             {
                 var writer = Begin(out var command);
                 writer.LeaseLeader(leader);
@@ -84,6 +65,10 @@ internal sealed class LeaseKeeper(IServiceHost host)
                 _proposedFor = leader;
             }
             return now + TurnEvery;
+        }
+        if (_openCommands == 0 && _clock.TakeRecordDue(store.LeaseCount))
+        {
+            store.LeaseSchedule.RecordSoon(all: false);
         }
         ProposeDue(leader, store.LeaseSchedule);
         return NextTurn(now, store.LeaseSchedule);

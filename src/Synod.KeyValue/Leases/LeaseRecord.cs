@@ -21,10 +21,16 @@ internal struct LeaseRecord
     public Slot GrantedIn;
 
     /// <summary>
-    /// Replicated: the remaining time in microseconds that a new leader gives the lease. An earlier leader recorded it
-    /// because no renewal came. 0 means the full time.
+    /// Replicated: the remaining time in microseconds that a new leader gives the lease. An earlier leader recorded it,
+    /// and has renewed nothing since. 0 means the full time.
     /// </summary>
     public ulong Checkpoint;
+
+    /// <summary>Local: when this member has applied the checkpoint, on the clock of the schedule.</summary>
+    public ulong CheckpointAt;
+
+    /// <summary>Local: the <see cref="LeaseTable.Term"/> of that moment; 0 if it came with a snapshot.</summary>
+    public int CheckpointTerm;
 
     /// <summary>The first link in the list of attached keys, or 0.</summary>
     public uint FirstAttachment;

@@ -60,6 +60,7 @@ internal sealed class LeaseRunner(KeySpace space)
         if (leader > _leases.Leader)
         {
             _leases.Leader = leader;
+            _leases.Term++;
             space.AddLeaseEffect(CommandKind.LeaseLeader, (long)leader.Round, leader.Node.Number);
         }
     }
@@ -77,6 +78,7 @@ internal sealed class LeaseRunner(KeySpace space)
             {
                 ref var record = ref _leases[number];
                 record.Checkpoint = Math.Min(microseconds, LeaseSchedule.FullTime(record.TtlSeconds));
+                (record.CheckpointAt, record.CheckpointTerm) = (_leases.Schedule.Now, _leases.Term);
                 record.HasOpenCheckpoint = false;
                 space.AddLeaseEffect(CommandKind.LeaseCheckpoint, id, microseconds);
             }

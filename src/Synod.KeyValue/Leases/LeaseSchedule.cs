@@ -9,8 +9,9 @@ namespace Synod.KeyValue.Leases;
 /// <remarks>
 /// A lease lives slightly longer than the time that its holder is told. This margin covers the delay of the answer and
 /// clocks that run at different speeds. If a lease is not renewed for half of its time, the leader records the
-/// remaining time (<see cref="CommandKind.LeaseCheckpoint"/>). Otherwise repeated changes of leader could keep the
-/// lease of a dead holder alive without end. A renewal of such a lease first has to clear the record.
+/// remaining time (<see cref="CommandKind.LeaseCheckpoint"/>). A new leader does so at once for all leases. A renewal
+/// of such a lease first has to clear the record. So every member can count the recorded time down, and changes of
+/// leader do not keep the lease of a dead holder alive.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseSchedule
@@ -55,7 +56,7 @@ public sealed class LeaseSchedule
 
     /// <summary>
     /// Sets all deadlines when this node becomes the leader. Every command of earlier leaders must be applied. A lease
-    /// gets its full time from now on, or the remaining time that an earlier leader recorded.
+    /// gets its full time from now on, or what is left of the time that an earlier leader recorded.
     /// </summary>
     public void Restart()
     {
@@ -63,7 +64,12 @@ public sealed class LeaseSchedule
         {
             ref var record = ref _leases[number];
             record.HasOpenCheckpoint = false;
-            Start(number, record.Checkpoint != 0 ? record.Checkpoint : FullTime(record.TtlSeconds));
+            // A leader that has not repeated a checkpoint may have reported its whole time to a client.
+            var isCounted = record.CheckpointTerm != 0 && record.CheckpointTerm == _leases.Term - 1;
+            var counted = isCounted ? Now - record.CheckpointAt : 0;
+            Start(
+                number,
+                record.Checkpoint == 0 ? FullTime(record.TtlSeconds) : Math.Max(record.Checkpoint, counted) - counted);
         }
     }
 
@@ -85,7 +91,7 @@ public sealed class LeaseSchedule
             // The next leader would use the recorded time, which is shorter than the time in the answer. So the
             // checkpoint must be cleared first.
             record.WantsFullTime = true;
-            SetNextDue(number, Now);
+            SetNextDue(number, 0); // The holder waits, so it goes before all other checkpoints.
             return Answer(in record, LeaseState.Pending);
         }
         Start(number, FullTime(record.TtlSeconds));
@@ -121,13 +127,25 @@ public sealed class LeaseSchedule
                 continue;
             }
             var left = record.WantsFullTime ? 0 : record.Deadline - Now;
-            if (left != record.Checkpoint || record.HasOpenCheckpoint)
+            if (left != 0 || record.Checkpoint != 0 || record.HasOpenCheckpoint)
             {
                 checkpoints.Add(new LeaseTimeLeft(record.Id, left));
                 record.HasOpenCheckpoint = true;
             }
             record.WantsFullTime = false;
             SetNextDue(number, NextDueOf(in record));
+        }
+    }
+
+    /// <summary>Makes a checkpoint due for the leases that have one, or for all.</summary>
+    internal void RecordSoon(bool all)
+    {
+        foreach (var number in _leases.All.ToArray())
+        {
+            if ((all || _leases[number].Checkpoint != 0) && _leases[number].Deadline > Now)
+            {
+                SetNextDue(number, Math.Min(_leases[number].NextDue, Now));
+            }
         }
     }
 

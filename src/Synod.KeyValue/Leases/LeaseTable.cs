@@ -53,6 +53,9 @@ internal sealed class LeaseTable
     /// </summary>
     public Ballot Leader { get; set; }
 
+    /// <summary>Local: grows by one with each new <see cref="Leader"/>.</summary>
+    public int Term { get; set; } = 1;
+
     public int Count => _queue.Count;
 
     /// <summary>The record numbers of all leases, in no particular order.</summary>

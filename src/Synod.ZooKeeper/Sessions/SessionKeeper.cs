@@ -1,4 +1,5 @@
 using Synod.Engine;
+using Synod.Engine.LeaderQueries;
 using Synod.Paxos;
 using Synod.ZooKeeper.Protocol;
 
@@ -26,47 +27,39 @@ internal sealed class SessionKeeper(IServiceHost host, TreeOptions options)
     /// </summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
-    private const int VerdictsMax = 512;
-
-    /// <summary>The timeout grows by this part, because the clocks of the members run at different rates.</summary>
-    private const int DriftDivisor = 100;
-
-    /// <summary>A longer pause of this node does not count, because clients could not renew during it.</summary>
-    private static readonly TimeSpan PauseCountedMax = TimeSpan.FromSeconds(1);
+    private const int SessionsPerCommandMax = 512;
 
     private static readonly TimeSpan ScanEvery = TimeSpan.FromMilliseconds(200);
 
+    private readonly SilenceClock _clock = new(host);
     private readonly Dictionary<long, Deadline> _deadlines = [];
-    private Instant _advancedAt;
-    private TimeSpan _clock;
-    private TimeSpan _scanAt;
-    private TimeSpan _sweepAt = options.SweepEvery;
+
+    /// <summary>The sessions whose renewal waits for a verdict, and those whose silence is to be recorded.</summary>
+    private readonly SortedSet<long> _heard = [];
+    private readonly SortedSet<long> _unrecorded = [];
+    private Instant _scanAt;
+    private Instant? _sweepAt;
     private Ballot _leader;
     private byte[] _proposed = [];
     private bool _isProposing;
 
-    public void Advance(Instant now)
-    {
-        if (now > _advancedAt)
-        {
-            var elapsed = now - _advancedAt;
-            _clock += elapsed < PauseCountedMax ? elapsed : PauseCountedMax;
-            _advancedAt = now;
-        }
-    }
+    public void Advance(Instant now, TreeState state) => state.Silences.Now += _clock.Advance(now, state.Keeper);
 
     /// <summary>Forgets all deadlines, because the leader or the state has changed.</summary>
     public void Restart()
     {
         _deadlines.Clear();
-        (_leader, _isProposing, _scanAt) = (host.LeaderBallot, false, _clock);
+        _heard.Clear();
+        _unrecorded.Clear();
+        _clock.BeginTerm();
+        (_leader, _isProposing, _scanAt) = (host.LeaderBallot, false, default);
     }
 
     public void Forget(long session) => _deadlines.Remove(session);
 
     /// <summary>The time until a session expires without a renewal. Only the leader knows it.</summary>
-    public TimeSpan TimeLeftOf(Session session) =>
-        LifeOf(session) - (_clock - (_deadlines.GetValueOrDefault(session.Id)?.HeardAt ?? _clock));
+    public TimeSpan TimeLeftOf(Session session, TreeState state) =>
+        session.Life - (state.Silences.Now - _deadlines.GetValueOrDefault(session.Id)?.HeardAt ?? TimeSpan.Zero);
 
     /// <summary>Called before each command. Commands of earlier leaders must not count as the open one.</summary>
     public void BeforeCommand(ReadOnlySpan<byte> command) =>
@@ -76,23 +69,25 @@ internal sealed class SessionKeeper(IServiceHost host, TreeOptions options)
     public Instant Turn(Instant now, TreeState state)
     {
         Follow();
+        _sweepAt ??= now + options.SweepEvery;
         if (_leader.IsNone || _isProposing)
         {
             return now + ScanEvery;
         }
-        if (state.Keeper != _leader && state.Sessions.Count > 0)
+        if (Keeps(state))
         {
-            Propose(TreeCommands.Keeper(_leader));
+            ProposeDue(now, state);
         }
-        else if (_clock >= _scanAt)
+        else if (state.Sessions.Count > 0)
         {
-            Scan(state);
+            // The first keeper inherits no session from another one.
+            Propose(TreeCommands.Keeper(_leader, countsAll: !state.Keeper.IsNone));
         }
-        if (!_isProposing && _clock >= _sweepAt)
+        if (!_isProposing && now >= _sweepAt)
         {
-            Sweep(state);
+            Sweep(now, state);
         }
-        return now + (_scanAt > _clock ? _scanAt - _clock : ScanEvery);
+        return _scanAt > now ? _scanAt : now + ScanEvery;
     }
 
     /// <summary>Renews sessions. A quorum has confirmed this leader after the question came.</summary>
@@ -104,13 +99,30 @@ internal sealed class SessionKeeper(IServiceHost host, TreeOptions options)
         for (var i = 0; i < answer.Length; i++)
         {
             answer[i] = (byte)(state.Sessions.Find(reader.Long()) is not { } session ? Renewal.Gone
-                : _leader.IsNone || state.Keeper != _leader ? Renewal.AskAgain : Renew(session));
+                : Keeps(state) ? Renew(session, state) : Renewal.AskAgain);
         }
         return answer;
     }
 
-    private static TimeSpan LifeOf(Session session) =>
-        TimeSpan.FromMilliseconds((long)session.Timeout + (session.Timeout / DriftDivisor)) + Grace;
+    /// <summary>Whether the next leader would give a session less than its full time.</summary>
+    private static bool IsCounted(Session session, TreeState state) =>
+        session.IsSilent || state.Silences.Of(session.Id) is not null;
+
+    /// <summary>Takes the sessions for one command. Only those that are still counted need it.</summary>
+    private static List<Session> Take(SortedSet<long> ids, TreeState state)
+    {
+        List<Session> taken = [];
+        for (; ids.Count > 0 && taken.Count < SessionsPerCommandMax; ids.Remove(ids.Min))
+        {
+            if (state.Sessions.Find(ids.Min) is { } session && IsCounted(session, state))
+            {
+                taken.Add(session);
+            }
+        }
+        return taken;
+    }
+
+    private bool Keeps(TreeState state) => !_leader.IsNone && state.Keeper == _leader && state.Silences.IsComplete;
 
     private void Follow()
     {
@@ -120,48 +132,68 @@ internal sealed class SessionKeeper(IServiceHost host, TreeOptions options)
         }
     }
 
-    private Renewal Renew(Session session)
+    private Renewal Renew(Session session, TreeState state)
     {
-        var deadline = DeadlineOf(session);
-        deadline.HeardAt = _clock;
-        if (session.IsSilent || (_isProposing && deadline.Verdicts == _proposed))
+        var deadline = DeadlineOf(session, state);
+        deadline.HeardAt = state.Silences.Now;
+        if (IsCounted(session, state) || (_isProposing && deadline.Verdicts == _proposed))
         {
-            _scanAt = _clock; // The next leader would give it only half of its time.
+            _heard.Add(session.Id);
             return Renewal.AskAgain;
         }
         return Renewal.Renewed;
     }
 
-    /// <summary>The time of a session begins when this leader first sees it, also after each handshake.</summary>
-    private Deadline DeadlineOf(Session session) => _deadlines.GetValueOrDefault(session.Id)
-        ?? (_deadlines[session.Id] = new() { HeardAt = session.IsSilent ? _clock - (LifeOf(session) / 2) : _clock });
+    /// <summary>Unless it is counted, the time of a session begins when this leader first sees it.</summary>
+    private Deadline DeadlineOf(Session session, TreeState state) =>
+        _deadlines.GetValueOrDefault(session.Id) ?? (_deadlines[session.Id] =
+            new() { HeardAt = state.Silences.Now - (state.Silences.Of(session.Id) ?? TimeSpan.Zero) });
 
-    private void Scan(TreeState state)
+    /// <summary>Proposes at most one command. Clients wait for the first kind.</summary>
+    private void ProposeDue(Instant now, TreeState state)
+    {
+        if (_heard.Count > 0)
+        {
+            Propose(Take(_heard, state).ConvertAll(static session => (session, Verdict.Heard)), state);
+        }
+        if (!_isProposing && now >= _scanAt)
+        {
+            Scan(now, state);
+        }
+        if (_unrecorded.Count == 0 && _clock.TakeRecordDue(state.Sessions.Count))
+        {
+            _unrecorded.UnionWith(state.Sessions.All.Where(each => IsCounted(each, state)).Select(static s => s.Id));
+        }
+        if (!_isProposing && _unrecorded.Count > 0 && Take(_unrecorded, state) is [_, ..] counted)
+        {
+            Propose(TreeCommands.Silences(
+                _leader, counted.Select(session => (session, state.Silences.Of(session.Id) ?? TimeSpan.Zero))));
+        }
+    }
+
+    private void Scan(Instant now, TreeState state)
     {
         List<(Session Session, Verdict Verdict)> verdicts = [];
         foreach (var session in state.Sessions.All)
         {
-            var (silence, life) = (_clock - DeadlineOf(session).HeardAt, LifeOf(session));
+            var (silence, life) = (state.Silences.Now - DeadlineOf(session, state).HeardAt, session.Life);
             var verdict = silence >= life ? Verdict.Expired : silence >= life / 2 ? Verdict.Silent : Verdict.Heard;
-            if (verdict != (session.IsSilent ? Verdict.Silent : Verdict.Heard) && verdicts.Count < VerdictsMax)
+            var recorded = session.IsSilent ? Verdict.Silent : Verdict.Heard;
+            if (verdict != recorded && verdicts.Count < SessionsPerCommandMax)
             {
                 verdicts.Add((session, verdict));
             }
         }
-        _scanAt = verdicts.Count < VerdictsMax ? _clock + ScanEvery : _clock;
-        if (verdicts.Count > 0)
-        {
-            Propose(TreeCommands.Verdicts(_leader, verdicts));
-            verdicts.ForEach(each => DeadlineOf(each.Session).Verdicts = _proposed);
-        }
+        _scanAt = verdicts.Count < SessionsPerCommandMax ? now + ScanEvery : now;
+        Propose(verdicts, state);
     }
 
-    private void Sweep(TreeState state)
+    private void Sweep(Instant now, TreeState state)
     {
         var time = options.Clock.Now.UnixMilliseconds;
         if (state.Nodes.FirstExpired(time) is null)
         {
-            _sweepAt = _clock + options.SweepEvery;
+            _sweepAt = now + options.SweepEvery;
         }
         else
         {
@@ -169,7 +201,16 @@ internal sealed class SessionKeeper(IServiceHost host, TreeOptions options)
         }
     }
 
-    /// <summary>If the queue is full, a later turn comes to the same conclusion.</summary>
+    private void Propose(List<(Session Session, Verdict Verdict)> verdicts, TreeState state)
+    {
+        if (verdicts.Count > 0)
+        {
+            Propose(TreeCommands.Verdicts(_leader, verdicts));
+            verdicts.ForEach(each => DeadlineOf(each.Session, state).Verdicts = _proposed);
+        }
+    }
+
+    /// <summary>If the queue is full, a later turn or renewal comes to the same conclusion.</summary>
     private void Propose(byte[] command) => _isProposing = host.TryProposeAsLeader(_leader, _proposed = command);
 
     private sealed class Deadline

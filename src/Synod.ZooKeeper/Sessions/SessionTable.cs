@@ -9,10 +9,16 @@ namespace Synod.ZooKeeper.Sessions;
 /// <param name="Attachment">The zxid of its last handshake. Only that connection can write.</param>
 internal sealed record Session(long Id, byte[] Password, int Timeout, long Attachment)
 {
+    /// <summary>The timeout grows by this part, because the clocks of the members run at different rates.</summary>
+    private const int DriftDivisor = 100;
+
+    /// <summary>The silence after which it expires.</summary>
+    public TimeSpan Life => TimeSpan.FromMilliseconds((long)Timeout + (Timeout / DriftDivisor)) + SessionKeeper.Grace;
+
     /// <summary>The number of the last command of the attachment. Only the next number is applied.</summary>
     public long Sequence { get; init; }
 
-    /// <summary>Whether half of its time has passed without a renewal. A new leader gives it only the rest.</summary>
+    /// <summary>Whether half of its time has passed without a renewal. It gets at most the rest.</summary>
     public bool IsSilent { get; init; }
 
     public ulong Sum

@@ -1,3 +1,4 @@
+using Synod.Engine;
 using Synod.Engine.Lifecycle;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes.Clients;
@@ -17,6 +18,8 @@ internal sealed class TimeJudge(ClusterLife life, Chance chance)
     /// <summary>What the manual adds for a stop of all nodes. It also covers an election.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(10);
 
+    /// <summary>For how long each log has had a leader. Only that time counts for leases and sessions.</summary>
+    private readonly Dictionary<StoreName, TimeSpan> _led = [];
     private int _serial;
 
     /// <summary>The things that have ended in time, by their store.</summary>
@@ -28,6 +31,10 @@ internal sealed class TimeJudge(ClusterLife life, Chance chance)
     {
         for (; ; await Routines.DelayAsync(LimiterEvery))
         {
+            foreach (var log in new[] { StoreName.Keys, NodeWorld.Tree }.Where(HasLeader))
+            {
+                _led[log] = _led.GetValueOrDefault(log) + LimiterEvery;
+            }
             if (chance.OneIn(50))
             {
                 var (serial, seconds) = (++_serial, chance.Between(20, life.HasDays ? 30 : 180));
@@ -55,6 +62,16 @@ internal sealed class TimeJudge(ClusterLife life, Chance chance)
 
     private void Start(TimedThing thing) => Routines.Start(() => JudgeAsync(thing));
 
+    /// <summary>Whether a majority follows one member that leads the store.</summary>
+    private bool HasLeader(StoreName store)
+    {
+        var views = life.Members
+            .Select(member => member.Process is { IsServing: true } process ? process.Find(store)?.Log?.Status : null)
+            .OfType<NodeStatus>().ToList();
+        return views.Exists(own => own.Leader == own.Self
+            && views.Count(view => view.Leader == own.Self) > life.Members.Count / 2);
+    }
+
     private async Task JudgeAsync(TimedThing thing)
     {
         var (began, leadersBefore) = (life.Now, life.World.LeadersOf(thing.Store));
@@ -62,30 +79,38 @@ internal sealed class TimeJudge(ClusterLife life, Chance chance)
         {
             return;
         }
-        var (end, awakeEnd) = (life.Now + thing.TimeToLive, life.Calendar.Awake + thing.TimeToLive);
+        for (var left = thing.Store.HasLog ? chance.Below(3) : 0; left > 0; left--)
+        {
+            await Routines.DelayAsync(thing.TimeToLive * chance.Between(0, 80) / 100);
+            var asked = life.Now;
+            began = life.Pick(thing.Store, chance) is { } at && await thing.RenewAsync(at) ? asked : began;
+        }
+        var (end, ledEnd) = (life.Now + thing.TimeToLive, _led.GetValueOrDefault(thing.Store) + thing.TimeToLive);
         await life.Calendar.DelayUntilAsync(began + (thing.TimeToLive * 0.95));
         if (!await ExistsAsync(thing) && life.Now < began + thing.TimeToLive)
         {
             life.World.Verdicts.Add("time", $"{thing} has ended after {life.Now - began}, and had {thing.TimeToLive}");
         }
-        int changes;
-        do
+        if (thing.Store.HasLog)
         {
-            changes = life.World.LeadersOf(thing.Store) - leadersBefore;
-            // A leader that begins after a skip has not counted the skipped time.
-            await (thing.Store.HasLog
-                ? life.Calendar.DelayAwakeAsync(awakeEnd + thing.LateMax(changes) - life.Calendar.Awake)
-                : life.Calendar.DelayUntilAsync(end + thing.LateMax(changes)));
-            await life.Calendar.DelayAwakeAsync(
-                thing is TimedThing.Object ? SizeJudge.FreedWithin : Tolerance * (changes + 1));
-            if (!await ExistsAsync(thing))
+            while (ledEnd + thing.LateMax - _led.GetValueOrDefault(thing.Store) is { Ticks: > 0 } rest)
             {
-                Ended[thing.Store] = Ended.GetValueOrDefault(thing.Store) + 1;
-                return;
+                await Routines.DelayAsync(rest + LimiterEvery);
             }
         }
-        while (life.World.LeadersOf(thing.Store) > leadersBefore + changes);
-        life.World.Verdicts.Add("time", $"{thing} exists after {life.Now - began}, and had {thing.TimeToLive}");
+        else
+        {
+            await life.Calendar.DelayUntilAsync(end + thing.LateMax);
+        }
+        await life.Calendar.DelayAwakeAsync(thing is TimedThing.Object ? SizeJudge.FreedWithin : Tolerance);
+        if (await ExistsAsync(thing))
+        {
+            var leaders = life.World.LeadersOf(thing.Store) - leadersBefore;
+            life.World.Verdicts.Add(
+                "time", $"{thing} exists after {life.Now - began} and {leaders} leaders, and had {thing.TimeToLive}");
+            return;
+        }
+        Ended[thing.Store] = Ended.GetValueOrDefault(thing.Store) + 1;
     }
 
     private async Task<bool> ExistsAsync(TimedThing thing)

@@ -1,20 +1,27 @@
 using System.Text;
 using Synod.Blobs.Metadata;
+using Synod.Contracts.Messages;
 using Synod.Engine.Lifecycle;
+using Synod.Engine.Requests;
 using Synod.KeyValue;
+using Synod.KeyValue.Leases;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Reads;
+using Synod.KeyValue.Requests;
 using Synod.Registers;
 using Synod.Simulation.Clients;
 using Synod.Simulation.WholeNodes.Clients;
 using Synod.ZooKeeper;
 using Synod.ZooKeeper.Protocol;
+using Synod.ZooKeeper.Sessions;
 
 namespace Synod.Simulation.WholeNodes.Life;
 
 /// <summary>Something that a client creates, and that must end by itself.</summary>
 internal abstract class TimedThing(StoreName store, string name, TimeSpan timeToLive)
 {
+    private const int RetryMilliseconds = 10;
+
     public StoreName Store => store;
 
     public TimeSpan TimeToLive => timeToLive;
@@ -27,8 +34,11 @@ internal abstract class TimedThing(StoreName store, string name, TimeSpan timeTo
     /// <returns>1 if it exists, otherwise 0; null if the request has failed.</returns>
     public abstract Task<Answer?> CountAsync(StoreAt at);
 
+    /// <returns>Whether it has its full time again. Only leases and sessions are renewed.</returns>
+    public virtual Task<bool> RenewAsync(StoreAt at) => Task.FromResult(false);
+
     /// <summary>How much later than its time to live the manual lets it end.</summary>
-    public abstract TimeSpan LateMax(int changesOfLeader);
+    public abstract TimeSpan LateMax { get; }
 
     public override string ToString() => name;
 
@@ -43,10 +53,10 @@ internal abstract class TimedThing(StoreName store, string name, TimeSpan timeTo
         public override Task<Answer?> CountAsync(StoreAt at) => StoreCalls.TryAsync(async () =>
             Count((await new RegisterCalls(at.Registers!).ReadAsync(Name)).Payload is not null));
 
-        public override TimeSpan LateMax(int changesOfLeader) => TimeToLive * new RegisterOptions().ClockDriftMax;
+        public override TimeSpan LateMax => TimeToLive * new RegisterOptions().ClockDriftMax;
     }
 
-    /// <summary>A lease that is never renewed, as that of a dead client with a lock or a session.</summary>
+    /// <summary>The lease of a client with a lock or a session.</summary>
     public sealed class Lease(int serial, TimeSpan timeToLive)
         : TimedThing(StoreName.Keys, $"lease-{serial}", timeToLive)
     {
@@ -64,10 +74,34 @@ internal abstract class TimedThing(StoreName store, string name, TimeSpan timeTo
             return Count(((OrderedStore)state).Range(new RangeQuery { Key = Key }, ref found).Count > 0);
         });
 
-        public override TimeSpan LateMax(int changesOfLeader) => TimeToLive * (0.001 + (changesOfLeader / 2.0));
+        public override async Task<bool> RenewAsync(StoreAt at)
+        {
+            for (; ; await at.Process.World.Routines.DelayAsync(RetryMilliseconds))
+            {
+                var renewal = new Renewing(serial);
+                at.Log!.Submit(renewal);
+                var state = (await NodeClients.AwaitAsync(at.Process, renewal.Ended.Task))?[0].State;
+                if (state != LeaseState.Pending)
+                {
+                    return state == LeaseState.Alive;
+                }
+            }
+        }
+
+        public override TimeSpan LateMax => TimeToLive * 0.501;
+
+        private sealed class Renewing(long id) : LeaseRequest([id], renews: true)
+        {
+            public TaskCompletionSource<IReadOnlyList<LeaseAnswer>?> Ended { get; } = new();
+
+            public override void Answered(long revision, IReadOnlyList<LeaseAnswer> leases, TimeSpan age) =>
+                Ended.SetResult(leases);
+
+            public override void Fail(Failure failure) => Ended.SetResult(null);
+        }
     }
 
-    /// <summary>The session of a dead ZooKeeper client, with its ephemeral nodes.</summary>
+    /// <summary>The session of a ZooKeeper client, with its ephemeral nodes.</summary>
     public sealed class Session(int serial, TimeSpan timeToLive)
         : TimedThing(NodeWorld.Tree, $"session-{serial}", timeToLive)
     {
@@ -84,7 +118,33 @@ internal abstract class TimedThing(StoreName store, string name, TimeSpan timeTo
         public override Task<Answer?> CountAsync(StoreAt at) =>
             StoreCalls.QueryAsync(at.Log!, state => Count(((TreeState)state).Sessions.Find(_id) is not null));
 
-        public override TimeSpan LateMax(int changesOfLeader) => TimeToLive * changesOfLeader / 2;
+        public override async Task<bool> RenewAsync(StoreAt at)
+        {
+            var id = new ByteWriter();
+            id.Long(_id);
+            for (; ; await at.Process.World.Routines.DelayAsync(RetryMilliseconds))
+            {
+                var renewal = new Renewing(id.Memory);
+                at.Log!.Submit(renewal);
+                var result = (Renewal?)(await NodeClients.AwaitAsync(at.Process, renewal.Ended.Task))?[0];
+                if (result != Renewal.AskAgain)
+                {
+                    return result == Renewal.Renewed;
+                }
+            }
+        }
+
+        public override TimeSpan LateMax => TimeToLive * 0.51;
+
+        private sealed class Renewing(ReadOnlyMemory<byte> id) : LeaderQuery(id)
+        {
+            public TaskCompletionSource<byte[]?> Ended { get; } = new();
+
+            public override bool TryAnswer(ReadOnlyMemory<byte> answer, TimeSpan age) =>
+                Ended.TrySetResult(answer.ToArray());
+
+            public override void Fail(Failure failure) => Ended.SetResult(null);
+        }
     }
 
     /// <summary>An object in a bucket whose lifecycle rule ends it after two days.</summary>
@@ -102,6 +162,6 @@ internal abstract class TimedThing(StoreName store, string name, TimeSpan timeTo
             Count((await at.Blobs!.Catalog.ReadAsync(s_bucket.KeyOf(Name))).Current is not null));
 
         /// <summary>The period ends at a midnight, and the next pass applies it.</summary>
-        public override TimeSpan LateMax(int changesOfLeader) => TimeSpan.FromDays(1);
+        public override TimeSpan LateMax => TimeSpan.FromDays(1);
     }
 }

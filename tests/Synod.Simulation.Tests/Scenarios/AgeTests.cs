@@ -1,0 +1,90 @@
+using Synod.Engine.Lifecycle;
+using Synod.Paxos;
+using Synod.Simulation.Time;
+using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Clients;
+using Synod.Simulation.WholeNodes.Life;
+using Synod.Simulation.WholeNodes.Operators;
+using Xunit.Abstractions;
+
+namespace Synod.Simulation.Tests;
+
+#pragma warning disable CA2007 // The scripts run in simulated time.
+
+/// <summary>A lease and a session on whole nodes, while no leader stays for half of their time.</summary>
+public sealed class AgeTests(ITestOutputHelper output)
+{
+    private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(20);
+
+    /// <summary>The client renews once, when several leaders have recorded its silence, and then dies.</summary>
+    [Theory]
+    [InlineData("move", 3, 1.2)]
+    [InlineData("restart", 3, 1.3)]
+    [InlineData("kill", 3, 1.4)]
+    [InlineData("wipe", 3, 1.3)]
+    [InlineData("restart", 1, 3)]
+    public void A_dead_clients_lease_and_session_end_however_often_the_leader_changes(
+        string change, int members, double livesMax) => SeedRange.FromEnvironment(1).ForEach((seed, _) =>
+    {
+        var world = new NodeWorld(seed, options: new NodeWorldOptions { HasTree = true, Founders = members });
+        var tools = new OperatorTools(world, new Chance(seed));
+        world.Run(async () =>
+        {
+            await tools.FoundAsync();
+            world.Routines.Start(() => ChangeLeadersAsync(world, tools, change));
+            await Task.WhenAll(
+                JudgeAsync(new TimedThing.Lease(1, TimeToLive)), JudgeAsync(new TimedThing.Session(1, TimeToLive)));
+        });
+        Assert.True(world.Violations.Count == 0, $"seed {seed}: {string.Join("; ", world.Violations)}");
+
+        async Task JudgeAsync(TimedThing thing)
+        {
+            StoreAt? Store() => tools.Members.Find(static member => member.IsReady)?.Process!.Find(thing.Store);
+            await tools.RetryAsync("no creation", async () => Store() is { } at && await thing.CreateAsync(at));
+            await world.Routines.DelayAsync(TimeToLive * 0.7);
+            var (asked, leaders) = (default(Instant), world.LeadersOf(thing.Store));
+            await tools.RetryAsync("no renewal", async () =>
+            {
+                asked = world.Scheduler.Now;
+                return Store() is { } at && await thing.RenewAsync(at);
+            });
+            await tools.RetryAsync($"{thing} does not end", async () =>
+                Store() is { } at && await NodeClients.AwaitAsync(at.Process, thing.CountAsync(at)) is { Value: 0 });
+            var (lived, changes) = (world.Scheduler.Now - asked, world.LeadersOf(thing.Store) - leaders);
+            output.WriteLine($"seed {seed}: {thing} has lived for {lived}, with {changes} changes of leader");
+            Assert.InRange(lived, TimeToLive, TimeToLive * livesMax);
+            Assert.True(changes >= 3, $"{thing} has seen {changes} changes of leader");
+        }
+    });
+
+    /// <summary>Restarts hit all members in turn, so none has counted all the time.</summary>
+    private static async Task ChangeLeadersAsync(NodeWorld world, OperatorTools tools, string change)
+    {
+        for (var turn = 0; ; turn++)
+        {
+            await world.Routines.DelayAsync(tools.Members.Count == 1 ? 9500 : 1000);
+            var member = tools.Members[turn % tools.Members.Count];
+            if (change == "move")
+            {
+                foreach (var store in (StoreName[])[StoreName.Keys, NodeWorld.Tree])
+                {
+                    tools.Members.ForEach(
+                        each => each.Process!.Find(store)!.Log!.TransferLeadership(member.Process!.Record.Node));
+                }
+                continue;
+            }
+            if (change == "kill")
+            {
+                member.Stop();
+            }
+            await member.TerminateAsync();
+            if (change == "wipe")
+            {
+                member.Wipe();
+                member.Settings = tools.AsExisting(member);
+            }
+            tools.Start(member);
+            await tools.ReadyAsync(member);
+        }
+    }
+}
