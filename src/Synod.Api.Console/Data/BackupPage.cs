@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Synod.Hosting;
 using Synod.Hosting.Backup;
@@ -8,7 +7,9 @@ namespace Synod.Api.Console.Data;
 /// <summary><c>/backup</c>: a backup of all stores. A failure after the first byte breaks the response.</summary>
 internal static class BackupPage
 {
-    private const double DrainSecondsMax = 60;
+    /// <summary>The time for the bytes in the buffers of the connection, because an abort discards them.</summary>
+    private static readonly TimeSpan Drain = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SlowDrain = TimeSpan.FromMinutes(3);
 
     public static async Task ServeAsync(HttpContext http, HostedNode node)
     {
@@ -17,7 +18,6 @@ internal static class BackupPage
         {
             return;
         }
-        var began = Stopwatch.GetTimestamp();
         try
         {
             await node.BackupAsync(http.Response.Body, http.RequestAborted).ConfigureAwait(false);
@@ -26,12 +26,10 @@ internal static class BackupPage
         {
             await Answers.Error(http, StatusCodes.Status503ServiceUnavailable, e.Message).ConfigureAwait(false);
         }
-        catch (BackupException)
+        catch (BackupException e)
         {
             // The last record has the reason. A client that only saves the bytes must not see a complete response.
-            // The abort discards unread bytes, so a client that has been slow gets more time for them.
-            var seconds = Math.Clamp(Stopwatch.GetElapsedTime(began).TotalSeconds, 1, DrainSecondsMax);
-            await Task.Delay(TimeSpan.FromSeconds(seconds), http.RequestAborted)
+            await Task.Delay(e.WasTooSlow ? SlowDrain : Drain, http.RequestAborted)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             http.Abort();
         }

@@ -98,12 +98,15 @@ internal static class LogPart
 
     private static bool WriteSlice(StateCopy copy, ByteWriter record)
     {
+        if (copy.GaveWay)
+        {
+            const string Reason = "the backup was read too slowly, and writes need the space of its old versions. "
+                + "Write it to a fast disk near the member, or repeat it when there are fewer writes";
+            throw new BackupException(Reason) { WasTooSlow = true };
+        }
         if (copy.IsClosed)
         {
-            throw new BackupException(copy.GaveWay
-                ? "the backup was read too slowly, and writes need the space of its old versions. Write it to a "
-                    + "fast disk near the member and copy it from there, or repeat it when there are fewer writes"
-                : "this member fell behind, and its state was replaced. Try again");
+            throw new BackupException("this member fell behind, and its state was replaced. Try again");
         }
         record.Clear();
         var hasMore = copy.WriteSlice(record, ArchiveWriter.RecordBytes);
