@@ -71,6 +71,34 @@ public class LeaseScheduleTests
         Assert.Equal([7], Due().Ended);
     }
 
+    /// <summary>A leader of 0.2.0 does not repeat the record, and reports its whole time to clients.</summary>
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 5)]
+    public void A_successor_counts_down_only_what_the_last_leader_has_recorded(uint changes, long secondsLeft)
+    {
+        Pass(6);
+        _store.Run(new Checkpoint(Leader, 5, 7));
+        Pass(3);
+        for (var change = 1u; change <= changes; change++)
+        {
+            _store.Run(new Lead(Leader + change));
+        }
+        Schedule.Restart();
+        Assert.Equal(secondsLeft, Schedule.Find(7).SecondsLeft(TimeSpan.Zero));
+    }
+
+    [Fact]
+    public void A_successor_does_not_count_a_lease_whose_record_was_cleared()
+    {
+        _store.Run(new Checkpoint(Leader, 5, 7));
+        _store.Run(new Checkpoint(Leader, 0, 7));
+        Pass(60);
+        _store.Run(new Lead(Leader + 1));
+        Schedule.Restart();
+        Assert.Equal(10, Schedule.Find(7).SecondsLeft(TimeSpan.Zero));
+    }
+
     [Fact]
     public void A_recorded_time_is_cleared_before_a_renewal_is_confirmed()
     {

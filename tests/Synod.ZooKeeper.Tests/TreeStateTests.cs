@@ -53,6 +53,43 @@ public sealed class TreeStateTests
         Assert.Equal(CommandResult.Expired, Attach(_session.Id).Result);
     }
 
+    /// <summary>Release 0.2.0 skips the command, and ignores the flag of the keeper.</summary>
+    [Fact]
+    public void Counts_of_silence_change_nothing_that_is_replicated()
+    {
+        var earlier = TreeState.Create(seed: 1);
+        earlier.Apply(new Slot(1), TreeCommands.Handshake(new Handshake(0, 4000, 0, s_password, true)), false);
+        earlier.Apply(new Slot(2), TreeCommands.Keeper(s_first).AsSpan(..^1), false);
+        earlier.Apply(new Slot(3), [byte.MaxValue], false);
+
+        Apply(TreeCommands.Keeper(s_first, countsAll: true));
+        Apply(TreeCommands.Silences(s_first, [(_session, TimeSpan.FromSeconds(2))]));
+        _state.Silences.Now += TimeSpan.FromSeconds(1);
+
+        Assert.Equal(TimeSpan.FromSeconds(3), _state.Silences.Of(_session.Id));
+        Assert.Equal(earlier.EffectSum, _state.EffectSum);
+    }
+
+    [Theory]
+    [InlineData("verdict")]
+    [InlineData("handshake")]
+    [InlineData("keeper of 0.2.0")]
+    public void A_count_ends_when_the_session_may_be_renewed_and_no_earlier_leader_revives_it(string cause)
+    {
+        Apply(TreeCommands.Keeper(s_second, countsAll: true));
+        Assert.NotNull(_state.Silences.Of(_session.Id));
+
+        Apply(cause switch
+        {
+            "verdict" => TreeCommands.Verdicts(s_second, [(_session, Verdict.Heard)]),
+            "handshake" => TreeCommands.Handshake(new Handshake(0, 4000, _session.Id, s_password, true)),
+            _ => TreeCommands.Keeper(s_second)[..^1],
+        });
+        Apply(TreeCommands.Silences(s_first, [(_session, TimeSpan.FromSeconds(2))]));
+
+        Assert.Null(_state.Silences.Of(_session.Id));
+    }
+
     [Fact]
     public void Skipped_slots_raise_zxids_and_end_the_sessions_that_have_seen_lost_writes()
     {

@@ -21,12 +21,24 @@ public sealed class TreeWorldTests(ITestOutputHelper output)
         Assert.True(replies > 0 && expiries > 0);
     }
 
+    /// <summary>The seed decides whether the member takes the ping before it hears of the session's end.</summary>
     [Theory]
     [InlineData(TreeBug.None, 0)]
     [InlineData(TreeBug.NoWallClock, 1)]
-    public void A_member_that_was_suspended_does_not_rely_on_its_last_renewal(TreeBug bug, int replies)
+    public void A_member_that_was_suspended_does_not_rely_on_its_last_renewal(TreeBug bug, int replies) =>
+        Assert.Equal(replies, Enumerable.Range(1, 6).Max(seed => RepliesAfterSuspension((ulong)seed, bug)));
+
+    [Theory]
+    [InlineData(TreeBug.FrozenClock, "a reply has promised")]
+    [InlineData(TreeBug.LateEvents, "before its event")]
+    [InlineData(TreeBug.SwappedRequests, "order")]
+    public void The_judges_find_planted_bugs(TreeBug bug, string finding) => Assert.Contains(
+        Enumerable.Range(1, 10).SelectMany(seed => new TreeWorld((ulong)seed, bug).Run()),
+        violation => violation.Contains(finding, StringComparison.Ordinal));
+
+    private static int RepliesAfterSuspension(ulong seed, TreeBug bug)
     {
-        var tree = new TreeWorld(1, bug);
+        var tree = new TreeWorld(seed, bug);
         Assert.True(tree.World.Form());
         var member = tree.World.Machines.First(machine => machine != tree.World.Leader());
         var port = new SimulatedPort(tree, member.Life!);
@@ -37,16 +49,8 @@ public sealed class TreeWorldTests(ITestOutputHelper output)
         port.Handler.Receive(new Call(OpCode.Ping).ToFrame(Frames.PingXid));
         member.Resume();
         Assert.True(tree.World.Until(TimeSpan.FromSeconds(10), () => port.IsBroken));
-        Assert.Equal(replies, port.Arrived.Count);
+        return port.Arrived.Count;
     }
-
-    [Theory]
-    [InlineData(TreeBug.FrozenClock, "a reply has promised")]
-    [InlineData(TreeBug.LateEvents, "before its event")]
-    [InlineData(TreeBug.SwappedRequests, "order")]
-    public void The_judges_find_planted_bugs(TreeBug bug, string finding) => Assert.Contains(
-        Enumerable.Range(1, 10).SelectMany(seed => new TreeWorld((ulong)seed, bug).Run()),
-        violation => violation.Contains(finding, StringComparison.Ordinal));
 
     private static ulong Read(string variable, ulong otherwise) =>
         Environment.GetEnvironmentVariable(variable) is { } text
