@@ -25,6 +25,9 @@ internal sealed class ClusterInquiry(NodeSetup setup)
     public IEnumerable<ClusterMember> InitialPeers =>
         setup.Settings.InitialCluster.Where(member => member.Name != setup.Settings.Name);
 
+    /// <summary>Gives a member its present address. With discovery, a stored list can have an old one.</summary>
+    public Func<MemberEntry, MemberEntry> Locate { get; set; } = static member => member;
+
     public static IEnumerable<ClusterMember> AddressesOf(IEnumerable<MemberEntry> members) => members.SelectMany(
         static m => NodeUrl.TryParsePeer(m.PeerUrl, out var url, out _) ? [new ClusterMember(m.Name, url)]
             : Array.Empty<ClusterMember>());

@@ -81,6 +81,7 @@ internal sealed class MemberDiscovery(
     {
         _board = node.Membership;
         Instances?.ListHeard += Hear;
+        inquiry.Locate = member => Instances?.Locate(member) ?? member;
         _loops.Start(stop => UpdateLinksAsync(links, stop));
         _loops.Start(WarnUnlessAdmittedAsync);
         _loops.Repeat(AskEvery, RetryLinks);

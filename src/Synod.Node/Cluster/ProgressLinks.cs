@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
+using Synod.Node.Directories;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
@@ -36,6 +37,7 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
     /// <summary>Guards the files. A stalled disk must not hold <see cref="_deciding"/>.</summary>
     private readonly Lock _saving = new();
     private readonly Dictionary<StoreName, IUnsyncedFile> _files = [];
+    private readonly SortedList<uint, (string Path, DataIdentity Identity)> _places = [];
     private readonly Signal _unsaved = new();
     private readonly Loops _loops;
     private Action<string>? _fault;
@@ -75,6 +77,7 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
                 _ledger.Open(store, directory, saved);
             }
             _files[store] = file;
+            _places[store.Number] = (Path.Combine(files.Path, FileName), directory);
         }
     }
 
@@ -123,6 +126,7 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
     /// <summary>
     /// Asks all members, before any store has a turn. The gate alone would let the node vote with the member that
     /// connects first, although another one knows more. A member that connects later can still stop the node.
+    /// A directory that is a copy waits for all answers.
     /// </summary>
     /// <param name="inquiry">Asks the members.</param>
     /// <param name="options">A silent member delays the start by one election timeout.</param>
@@ -130,21 +134,32 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
     /// <exception cref="DirectoryRefusedException">A store went back in time.</exception>
     public async Task StartAsync(ClusterInquiry inquiry, NodeSettings options, CancellationToken cancellation)
     {
-        using var patience = new Deadline(_machine, options.ElectionTimeout, cancellation);
         var others = _members()?.Members.Where(member => member.Id != _self && member.Incarnation != 0) ?? [];
-        await Task.WhenAll(others.Select(member => AskAsync(inquiry, member, patience.Token)));
-        cancellation.ThrowIfCancellationRequested();
+        var silent = await AskAllAsync([.. others]);
+        if (!_machine.Files.IsInMemory)
+        {
+            var (keys, identity) = _places[StoreName.Keys.Number];
+            var birth = new BirthFile(_machine.Files, Path.GetDirectoryName(keys)!, identity, [.. _places.Values]);
+            await new CopyCheck(_machine, birth, _log).RunAsync(silent, AskAllAsync, cancellation);
+        }
         lock (_deciding)
         {
-            _ledger.Judge();
-            if (_ledger.Refusal is { } refusal)
-            {
-                throw refusal;
-            }
             (_isStarted, _fault) = (true, _nodeFault.Raise);
         }
         _loops.Repeat(options.HeartbeatInterval, () => Send());
         _loops.Start(SaveAsync);
+
+        async Task<List<MemberEntry>> AskAllAsync(List<MemberEntry> members)
+        {
+            using var patience = new Deadline(_machine, options.ElectionTimeout, cancellation);
+            var answered = await Task.WhenAll(members.Select(member => AskAsync(inquiry, member, patience.Token)));
+            cancellation.ThrowIfCancellationRequested();
+            lock (_deciding)
+            {
+                _ledger.Judge();
+                return _ledger.Refusal is { } refusal ? throw refusal : [.. members.Where((_, i) => !answered[i])];
+            }
+        }
     }
 
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) => _links.TrySend(to, lane, frame);
@@ -181,21 +196,27 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
 
     public ValueTask DisposeAsync() => _loops.DisposeAsync();
 
-    private async Task AskAsync(ClusterInquiry inquiry, MemberEntry member, CancellationToken cancellation)
+    /// <returns>Whether that member has answered, and not another node at its address.</returns>
+    private async Task<bool> AskAsync(ClusterInquiry inquiry, MemberEntry member, CancellationToken cancellation)
     {
         byte[] own;
         lock (_deciding)
         {
             own = _ledger.ReportFor(member.Id);
         }
-        foreach (var address in ClusterInquiry.AddressesOf([member]))
+        if (ClusterInquiry.AddressesOf([inquiry.Locate(member)]).FirstOrDefault() is not { } address)
         {
-            var answer = await inquiry.AskAsync(address, own, cancellation);
-            lock (_deciding)
-            {
-                _ledger.Take(member.Id, DataIdentity.None, answer.Bytes.Span); // Release 0.1.0 answers with its list.
-            }
+            return false;
         }
+        var answer = await inquiry.AskAsync(address, own, cancellation);
+        lock (_deciding)
+        {
+            _ledger.Take(member.Id, DataIdentity.None, answer.Bytes.Span);
+        }
+        var origin = _members()!.Origin;
+        return JournalProgress.Read(answer.Bytes.Span) is { } journals
+            ? journals.Any(journal => journal.Member == member.Id && journal.Origin == origin)
+            : answer.Report?.List.Origin == origin; // Release 0.1.0 remembers nothing, and answers with its list.
     }
 
     /// <summary>Sends outside the lock, because the links can run the turn of another actor.</summary>

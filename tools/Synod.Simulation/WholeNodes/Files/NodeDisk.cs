@@ -106,6 +106,17 @@ internal sealed class NodeDisk(Chance chance)
         return copy;
     }
 
+    /// <summary>Like <see cref="Copy"/>, as <c>cp</c> or <c>tar</c> makes it.</summary>
+    public NodeDisk CopyFiles()
+    {
+        var copy = Copy();
+        foreach (var directory in copy.Root.Tree)
+        {
+            directory.Birth = (long)chance.Next();
+        }
+        return copy;
+    }
+
     private static string PathOf(StoreName store) =>
         store == StoreName.Registers ? Path.Combine(DataDirectory, RegisterKind.Place.Name)
         : store == StoreName.Objects ? Path.Combine(DataDirectory, ObjectKind.Metadata.Name)

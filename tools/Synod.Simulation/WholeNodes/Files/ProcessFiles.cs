@@ -9,7 +9,7 @@ namespace Synod.Simulation.WholeNodes.Files;
 /// <summary>
 /// A <see cref="NodeDisk"/> as one process sees it. Its calls take no time, but the process can end before each change.
 /// </summary>
-internal sealed class ProcessFiles(NodeDisk disk, SimulatedProcess process) : IFileSystem
+internal sealed class ProcessFiles(NodeDisk disk, SimulatedProcess process) : IFileSystem, IFileBirths
 {
     public bool IsInMemory => false;
 
@@ -28,6 +28,8 @@ internal sealed class ProcessFiles(NodeDisk disk, SimulatedProcess process) : IF
     }
 
     public bool FileExists(string path) => EntryAt(path) is FileImage or SimulatedUnsyncedFile;
+
+    public long? BirthOf(string path) => FileExists(path) ? Require(Path.GetDirectoryName(path)!).Birth : null;
 
     public bool DirectoryExists(string path) => disk.Find(path) is not null;
 

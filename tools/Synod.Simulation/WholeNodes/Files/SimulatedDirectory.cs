@@ -10,6 +10,9 @@ internal sealed class SimulatedDirectory(SimulatedMedium medium)
     /// <summary>The files that are written with syncs.</summary>
     public SimulatedMedium Medium => medium;
 
+    /// <summary>When its files were created. A snapshot keeps that, and a copy of the files does not.</summary>
+    public long Birth { get; set; }
+
     /// <summary>The process that has locked it, or null.</summary>
     public LockedFiles? Owner { get; set; }
 
@@ -58,7 +61,7 @@ internal sealed class SimulatedDirectory(SimulatedMedium medium)
 
     public SimulatedDirectory Clone()
     {
-        var copy = new SimulatedDirectory(medium.Clone());
+        var copy = new SimulatedDirectory(medium.Clone()) { Birth = Birth };
         foreach (var (name, entry) in _others)
         {
             copy[name] = entry is SimulatedDirectory below ? below.Clone() : ((SimulatedUnsyncedFile)entry).Clone();

@@ -1,0 +1,112 @@
+using Synod.Engine.Lifecycle;
+using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Files;
+using Synod.Simulation.WholeNodes.Operators;
+using static Synod.Simulation.Tests.WholeNodeTests;
+
+namespace Synod.Simulation.Tests;
+
+#pragma warning disable CA2007 // The scripts run in simulated time.
+
+/// <summary>Whole nodes whose files were copied with a tool such as <c>cp</c>.</summary>
+public sealed class CopiedDirectoryTests
+{
+    private const int WatchedMilliseconds = 5000;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_old_copy_does_not_vote_while_its_only_witness_is_down(bool isOneStore) =>
+        Run(1, [StoreName.Registers], async (world, tools) =>
+        {
+            var (member, witness, laggard) = (tools.Members[0], tools.Members[1], tools.Members[2]);
+            var copy = member.Disk.CopyFiles();
+            laggard.Stop();
+            await tools.ProgressAsync();
+            await world.Routines.DelayAsync(ProgressGate.RepeatEvery * 2);
+            await Task.WhenAll(member.TerminateAsync(), witness.TerminateAsync());
+            if (isOneStore)
+            {
+                member.Disk.PutBack(StoreName.Registers, copy);
+            }
+            else
+            {
+                member.Disk = copy;
+            }
+
+            tools.Start(member);
+            tools.Start(laggard);
+            await world.Routines.DelayAsync(WatchedMilliseconds);
+
+            Assert.Empty(world.Violations);
+            Assert.False(member.Process!.IsServing);
+            tools.Start(witness);
+            await tools.ReadyAsync(tools.Members);
+            Assert.True(member.Process!.Record.Incarnation > 1);
+            await tools.AuditAsync(member);
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void All_members_move_to_new_disks_without_an_operator_and_then_restart_beside_a_dead_one(bool discovers) =>
+        Run(1, [NodeWorld.Group], discovers: discovers, script: async (_, tools) =>
+        {
+            var identities = tools.Members.Select(static member => member.Process!.Record.Identity);
+            var before = identities.ToHashSet();
+            tools.Members.ForEach(static member => member.Stop());
+            var copies = tools.Members.ConvertAll(static member => member.Disk.CopyFiles());
+            foreach (var member in tools.Members)
+            {
+                member.Disk = copies[(member.Index + (discovers ? 1 : 0)) % copies.Count]; // Addresses change too.
+                tools.Start(member);
+            }
+            await tools.ReadyAsync(tools.Members);
+            Assert.True(before.SetEquals(identities));
+
+            tools.Members.ForEach(static member => member.Stop());
+            tools.Members[..2].ForEach(member => tools.Start(member));
+            await tools.ProgressAsync();
+        });
+
+    [Fact]
+    public void The_operator_confirms_a_move_beside_a_dead_member_as_the_log_says() =>
+        Run(1, [], static async (world, tools) =>
+        {
+            var (moved, advice) = (tools.Members[0], "");
+            world.Scheduler.Reader =
+                (_, line) => advice = line.Contains("is a copy", StringComparison.Ordinal) ? line : advice;
+            tools.Members[2].Stop();
+            await MoveAsync(tools, moved);
+            await tools.UntilAsync(static () => "no advice", () => advice.Length > 0);
+            Assert.Contains("no answer from n3.", advice);
+            Assert.Contains($"delete {Path.Combine(NodeDisk.DataDirectory, "birth")}", advice);
+            Assert.False(moved.Process!.IsServing);
+
+            moved.Disk.Find(NodeDisk.DataDirectory)!["birth"] = null;
+
+            await tools.ReadyAsync(moved);
+            await tools.ProgressAsync();
+        });
+
+    [Fact]
+    public void A_copy_is_not_confirmed_by_a_restart() =>
+        Run(1, [], static async (world, tools) =>
+        {
+            var moved = tools.Members[0];
+            tools.Members[2].Stop();
+            await MoveAsync(tools, moved);
+            await world.Routines.DelayAsync(WatchedMilliseconds);
+            moved.Stop();
+            tools.Start(moved);
+            await world.Routines.DelayAsync(WatchedMilliseconds);
+            Assert.False(moved.Process!.IsServing);
+        });
+
+    private static async Task MoveAsync(OperatorTools tools, NodeMachine member)
+    {
+        await member.TerminateAsync();
+        member.Disk = member.Disk.CopyFiles();
+        tools.Start(member);
+    }
+}
