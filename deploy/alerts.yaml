@@ -80,6 +80,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} lacks data or its vote. synod status says what."
+      - alert: SynodStoreWeakened
+        expr: max by (job, store, member, cause, remedy) (synod_store_weakened) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.store }} is below full strength: {{ $labels.member }} {{ $labels.cause }}. {{ $labels.remedy }}"
       - alert: SynodFilesDamaged
         expr: synod_damaged_files_total > 0
         for: 1m

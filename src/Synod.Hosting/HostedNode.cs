@@ -81,6 +81,9 @@ public sealed class HostedNode
     /// <inheritdoc cref="NodeHost.State"/>
     public NodeState State => _life.Health.State;
 
+    /// <summary>What keeps the stores of the cluster below full strength, as this node sees it.</summary>
+    public IReadOnlyList<Weakness> Weaknesses => _life.Health.Weaknesses;
+
     /// <inheritdoc cref="NodeHost.BackupAsync"/>
     public Task<BackupSummary> BackupAsync(Stream destination, CancellationToken cancellationToken = default) =>
         Task.Run(() => _life.BackupAsync(destination, cancellationToken), CancellationToken.None);

@@ -1,21 +1,51 @@
+using System.Diagnostics.Metrics;
 using Synod.Engine;
 using Synod.Engine.Lifecycle;
+using Synod.Hosting;
 using Synod.Node.Stores;
+using Synod.Node.Strength;
 
 namespace Synod.Node;
 
-/// <summary>Collects the status of all stores of a node, so that <see cref="NodeState"/> can decide.</summary>
-internal sealed class NodeHealth(StoreContext context, HostedStores stores)
+/// <summary>
+/// Collects the status of all stores of a node, so that <see cref="NodeState"/> and <see cref="StrengthRules"/> can
+/// decide.
+/// </summary>
+internal sealed class NodeHealth
 {
     private static readonly TimeSpan SettleMax = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan SettlePoll = TimeSpan.FromMilliseconds(2);
 
-    private readonly StateMachineNode _keys = context.Keys.Node;
+    private readonly StoreContext _context;
+    private readonly HostedStores _stores;
+    private readonly StateMachineNode _keys;
+
+    public NodeHealth(StoreContext context, HostedStores stores)
+    {
+        (_context, _stores, _keys) = (context, stores, context.Keys.Node);
+        context.Links.Reports.Start(OwnReports);
+    }
 
     /// <summary>The present state. Any thread may read it.</summary>
     public NodeState State => NodeState.Of(
-        _keys.Status.Self, _keys.Membership, [.. stores.Statuses],
-        context.Fault.Reason is { IsCompleted: true } fault ? fault.Result : null);
+        _keys.Status.Self, _keys.Membership, [.. _stores.Statuses],
+        _context.Fault.Reason is { IsCompleted: true } fault ? fault.Result : null);
+
+    /// <summary>What keeps the stores of the cluster below full strength, as this node sees it.</summary>
+    public IReadOnlyList<Weakness> Weaknesses
+    {
+        get
+        {
+            var own = OwnReports();
+            return _keys.Membership.List is not { } list ? [] : StrengthRules.Weaknesses(
+                list.Members, _context.Settings.Discovery?.Autopilot.Voters ?? 0,
+                own.ConvertAll(static report => report.Store),
+                member => member.Id == _keys.Status.Self ? own
+                    : _context.Links.Reports.ReportsOf(member.Id) is var reports
+                        && (reports.Count > 0 || _keys.LastHeartbeatOf(member.Id) is not null) ? reports
+                    : null);
+        }
+    }
 
     /// <summary>The public ids of the other members whose heartbeats arrive.</summary>
     public IEnumerable<ulong> ConnectedMembers => _keys.Members
@@ -27,11 +57,11 @@ internal sealed class NodeHealth(StoreContext context, HostedStores stores)
     /// </summary>
     public async Task<NodeState> CheckAsync()
     {
-        var end = context.Machine.Now + SettleMax;
+        var end = _context.Machine.Now + SettleMax;
         NodeState state;
-        while ((state = State).Phase == NodePhase.Joining && context.Machine.Now < end)
+        while ((state = State).Phase == NodePhase.Joining && _context.Machine.Now < end)
         {
-            await context.Machine.DelayAsync(SettlePoll);
+            await _context.Machine.DelayAsync(SettlePoll);
         }
         return state;
     }
@@ -45,5 +75,22 @@ internal sealed class NodeHealth(StoreContext context, HostedStores stores)
         meter.CreateObservableGauge(
             "synod_node_failures_tolerated", () => (long)State.FailuresTolerated,
             description: "The ready voters that can fail while the others remain a majority.");
+        meter.CreateObservableGauge(
+            "synod_store_weakened", MeasureWeaknesses,
+            description: "1 for each cause that keeps a store below full strength; 0 for a store without one.");
+    }
+
+    private List<CopyReport> OwnReports() =>
+        [.. _stores.Statuses.Select(status => CopyReport.Of(status, _stores.Find(status.Store) as IStoreShortage))];
+
+    private IEnumerable<Measurement<long>> MeasureWeaknesses()
+    {
+        var weak = Weaknesses.SelectMany(static each => each.Stores, static (each, store) => (store, each)).ToList();
+        var strong = _stores.Statuses.Select(static own => own.Store.Text).Except(weak.Select(static w => w.store));
+        return weak.Select(static w => new Measurement<long>(
+                1, new("store", w.store), new("member", w.each.Member), new("cause", w.each.Cause),
+                new("remedy", w.each.Remedy)))
+            .Concat(strong.Select(
+                static store => new Measurement<long>(0, new KeyValuePair<string, object?>("store", store))));
     }
 }

@@ -13,6 +13,8 @@ internal sealed record NodeReport(
 {
     public bool HasExplorer { get; init; }
 
+    public IReadOnlyList<Weakness> Weaknesses { get; init; } = [];
+
     /// <summary>Reads counters only, so it works without a quorum and delays no request.</summary>
     public static NodeReport Of(HostedNode hosted)
     {
@@ -33,7 +35,10 @@ internal sealed record NodeReport(
                 syncs?.Sum.TotalSeconds ?? 0),
             hosted.Registers is not null,
             state.Stores.Any(static store => store is { Store.HasLog: false, Condition: StoreCondition.Stopped }),
-            state.PhaseText, state.Problem);
+            state.PhaseText, state.Problem)
+        {
+            Weaknesses = hosted.Weaknesses,
+        };
     }
 
     public static string Hex(ulong id) => id.ToString("x", CultureInfo.InvariantCulture);

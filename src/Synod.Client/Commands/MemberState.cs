@@ -11,11 +11,20 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
     /// <summary>The ids of the members that it hears; null if its release does not report them.</summary>
     public IReadOnlyList<string?>? Connected { get; private init; }
 
+    /// <summary>What keeps stores below full strength; null if its release does not report that.</summary>
+    public JsonElement? Weaknesses { get; private init; }
+
+    /// <summary>One line for each of the <see cref="Weaknesses"/>.</summary>
+    public IReadOnlyList<string?> WeaknessTexts { get; private init; } = [];
+
     public static MemberState Read(JsonElement page) => new(
         page.GetProperty("state").GetString() ?? "", page.GetProperty("problem").GetString() ?? "",
         page.GetProperty("failuresTolerated").GetInt32())
     {
         Connected = page.TryGetProperty("connected", out var ids)
             ? [.. ids.EnumerateArray().Select(static id => id.GetString())] : null,
+        Weaknesses = page.TryGetProperty("weaknesses", out var weak) ? weak.Clone() : null,
+        WeaknessTexts = weak.ValueKind != JsonValueKind.Array ? []
+            : [.. weak.EnumerateArray().Select(static each => each.GetProperty("text").GetString())],
     };
 }

@@ -157,6 +157,11 @@ internal sealed class StatusTable(
         }
         // A member that is cut off knows less than the leader.
         var best = Array.Find(rows, static row => row.Status is { } status && RoleOf(status) == "leader")?.State;
+        var judge = best?.Weaknesses is null ? Array.Find(rows, static row => row.State?.Weaknesses is not null) : null;
+        foreach (var weakness in (judge?.State ?? best)?.WeaknessTexts ?? [])
+        {
+            yield return $"Below full strength: {weakness}";
+        }
         if (best?.FailuresTolerated is { } failures)
         {
             yield return failures == 0
@@ -234,6 +239,11 @@ internal sealed class StatusTable(
             json.WriteString("state", state.Phase);
             json.WriteString("problem", state.Problem);
             json.WriteNumber("failuresTolerated", state.FailuresTolerated);
+        }
+        if (row.State?.Weaknesses is { } weaknesses)
+        {
+            json.WritePropertyName("weaknesses");
+            weaknesses.WriteTo(json);
         }
     });
 

@@ -33,6 +33,12 @@ internal sealed class StatePage(NodeHealth health) : PlainPage
                 json.WriteEndObject();
             }
             json.WriteEndArray();
+            json.WriteStartArray("weaknesses");
+            foreach (var weakness in health.Weaknesses)
+            {
+                Write(json, weakness);
+            }
+            json.WriteEndArray();
             json.WriteStartArray("connected");
             foreach (var member in health.ConnectedMembers)
             {
@@ -42,5 +48,22 @@ internal sealed class StatePage(NodeHealth health) : PlainPage
             json.WriteEndObject();
         }
         return Write(http, StatusCodes.Status200OK, Json, text.WrittenSpan.ToArray());
+    }
+
+    private static void Write(Utf8JsonWriter json, Weakness weakness)
+    {
+        json.WriteStartObject();
+        json.WriteStartArray("stores");
+        foreach (var store in weakness.Stores)
+        {
+            json.WriteStringValue(store);
+        }
+        json.WriteEndArray();
+        json.WriteString("member", weakness.Member);
+        json.WriteString("cause", weakness.Cause);
+        json.WriteString("problem", weakness.Problem);
+        json.WriteString("remedy", weakness.Remedy);
+        json.WriteString("text", weakness.Text);
+        json.WriteEndObject();
     }
 }

@@ -6,6 +6,7 @@ using Synod.Hosting.Limits;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Stores.Logs;
+using Synod.Node.Strength;
 using Synod.Paxos;
 using Synod.Storage.Identity;
 
@@ -31,18 +32,22 @@ internal sealed class NodeLinks : IAsyncDisposable
             setup.Settings.Name, record, memory, ToOwner(keys.WakeCore, _thread.Wake),
             ToOwner(keys.TakeInput, _thread.TurnOrWake), inquiry => Progress!.Answer(inquiry) ?? answer(inquiry)));
         Progress = new ProgressLinks(setup.Machine, Peers, record.Node, () => _board?.List, fault, _log);
+        Reports = new ReportLinks(setup.Machine, Progress, fault);
     }
 
     /// <summary>The connections.</summary>
     public IMemberLinks Peers { get; }
 
-    /// <summary>The connections as the stores see them.</summary>
+    /// <summary>The connections whose peers have checked this node's journals.</summary>
     public ProgressLinks Progress { get; }
+
+    /// <summary>The connections as the stores see them.</summary>
+    public ReportLinks Reports { get; }
 
     /// <summary>Creates the links of group 0. Call it once, after the members are set.</summary>
     public FirstGroupLinks OpenFirst(DataIdentity identity, Action wakeCore)
     {
-        _shared = new SharedLinks(Progress, Peers.ReceiveBytesMax, _thread.Wake)
+        _shared = new SharedLinks(Reports, Peers.ReceiveBytesMax, _thread.Wake)
         {
             PeerLacksGroup = ReportLackingPeer,
             Members = () => _board!.List,
@@ -68,6 +73,7 @@ internal sealed class NodeLinks : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _thread.Stop(_log);
+        await Reports.DisposeAsync();
         await Progress.DisposeAsync();
         await Peers.DisposeAsync();
         _thread.Dispose();

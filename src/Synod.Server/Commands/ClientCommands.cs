@@ -115,8 +115,8 @@ internal static class ClientCommands
             "status",
             "Print a table of all members of the cluster: the version of Synod (VERSION), the version of the etcd\n" +
             "API (API), the leader, its ballot round (TERM), the last applied slot (INDEX), and whether it is ready\n" +
-            "(STATE). Notes say what each store still lacks, and how many failures the cluster can take. The exit\n" +
-            "code is 1 if a member does not answer.\n\n" +
+            "(STATE). Notes say what keeps a store below full strength, what to do about it, and how many failures\n" +
+            "the cluster can take. The exit code is 1 if a member does not answer.\n\n" +
             "  synod status --endpoints 10.0.0.1:2379") { json };
         Bind(
             command, (parsed, actions, cancellation) => actions.StatusAsync(parsed.GetValue(json), cancellation),

@@ -19,7 +19,7 @@ export function roleOf(member, report) {
   return member.isLearner ? 'learner' : member.hearsLeader ? 'follower' : 'no leader';
 }
 
-export function healthOf({ members, groups, alarms, haveRegistersStopped, problem }) {
+export function healthOf({ members, groups, alarms, haveRegistersStopped, problem, weaknesses }) {
   const up = members.filter(member => member.isConnected).length;
   if (!groups[0].leader) return ['No leader', 'bad'];
   if (alarms.length) return [`Alarm: ${alarms[0].kind}`, 'bad'];
@@ -28,7 +28,8 @@ export function healthOf({ members, groups, alarms, haveRegistersStopped, proble
   if (members.some(member => member.isDiskFull)) return ['A disk is full', 'bad'];
   if (up < members.length) return [`${up} of ${members.length} reachable`, 'bad'];
   if (!groups.every(group => group.isServing && group.leader)) return ['A group is waiting', 'bad'];
-  return problem ? [`Not ready: ${problem}`, 'bad'] : ['Healthy', 'good'];
+  if (problem) return [`Not ready: ${problem}`, 'bad'];
+  return weaknesses?.length ? ['Below full strength', 'bad'] : ['Healthy', 'good'];
 }
 
 const factsOf = ({ members, groups: [keys], alarms }) => new Map([

@@ -9,12 +9,13 @@ using Synod.Node.Directories;
 using Synod.Node.Limits;
 using Synod.Node.Logging;
 using Synod.Node.Stores.Logs;
+using Synod.Node.Strength;
 using Synod.Storage.Journals;
 
 namespace Synod.Node.Stores.Keys;
 
 /// <summary>Runs the keys, which are group 0. Their log decides the members, so their fault stops the node.</summary>
-internal sealed class KeysStore : IHostedStore
+internal sealed class KeysStore : IHostedStore, IStoreShortage
 {
     private readonly NodeSetup _setup;
     private readonly NodeDirectory _directory;
@@ -51,6 +52,8 @@ internal sealed class KeysStore : IHostedStore
     public StateMachineNode Node => Service.Node;
 
     public StoreStatus Status => _copy.Check();
+
+    public bool IsDiskFull => Node.Status.NoSpace is not null;
 
     /// <summary>Whether clients of all stores must be users.</summary>
     public bool NeedsLogin => Node.State.Store.Access.IsEnabled;

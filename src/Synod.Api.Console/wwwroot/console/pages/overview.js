@@ -7,7 +7,7 @@ import { card, heading, refresh } from '../widgets.js';
 
 export function overview(signal) {
   const [tiles, picture, events] = [h('div', { class: 'tiles' }), h('div'), h('ul', { class: 'feed' })];
-  const viewpoint = h('span');
+  const [viewpoint, weaknesses] = [h('span'), h('div', { class: 'stack' })];
   const charts = [
     { title: 'Writes', field: 'writes', unit: '/ s', digits: 0 },
     { title: 'Disk sync', field: 'sync', unit: 'ms', tone: 'good' },
@@ -15,13 +15,14 @@ export function overview(signal) {
   ].map(options => chart(options, signal));
   return {
     content: [
-      heading('Overview', viewpoint), tiles,
+      heading('Overview', viewpoint), weaknesses, tiles,
       h('div', { class: 'split' }, card('Cluster map', picture), card('Events since this page was opened', events)),
       h('div', { class: 'charts' }, charts.map(each => each.element)),
     ],
     update(report) {
       const { store, groups: [log] } = report;
       say(viewpoint, `Cluster ${report.cluster}, as ${report.name} sees it.`);
+      refresh(weaknesses, (report.weaknesses ?? []).map(({ text }) => h('p', { class: 'notice bad' }, text)));
       refresh(tiles, Object.entries({
         Leader: log.leader ?? 'none', Ballot: ballotOf(log), Slot: number(log.chosen),
         Keys: number(store.keys), Leases: number(store.leases), Data: size(store.bytes),

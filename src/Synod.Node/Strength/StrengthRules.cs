@@ -1,0 +1,80 @@
+using System.Globalization;
+using Synod.Engine.Lifecycle;
+using Synod.Engine.Membership;
+using Synod.Hosting;
+
+namespace Synod.Node.Strength;
+
+/// <summary>Decides what keeps the stores below full strength. Status, console and metrics only show it.</summary>
+internal static class StrengthRules
+{
+    /// <summary>Learners and removed members do not count, because no quorum needs them.</summary>
+    /// <param name="members">The members of the cluster.</param>
+    /// <param name="votersWanted">With discovery, the voters that the cluster should have; otherwise 0.</param>
+    /// <param name="stores">The stores of the cluster, the keys first.</param>
+    /// <param name="reportsOf">Returns the reports of a member; null if it is not connected.</param>
+    public static List<Weakness> Weaknesses(
+        IReadOnlyList<MemberEntry> members, int votersWanted, IReadOnlyList<string> stores,
+        Func<MemberEntry, IReadOnlyList<CopyReport>?> reportsOf)
+    {
+        var counted = members.Where(static member => member.Role is MemberRole.Voter or MemberRole.Joining).ToList();
+        var found = counted.SelectMany(member => OfMember(member, stores, reportsOf(member))).ToList();
+        if (counted.Count < votersWanted)
+        {
+            var problem = string.Create(CultureInfo.InvariantCulture, $"only {counted.Count} of {votersWanted} voters");
+            found.Add(new Weakness(stores, "", "few_voters", problem, "Start another instance, or lower --voters."));
+        }
+        return found;
+    }
+
+    private static IEnumerable<Weakness> OfMember(
+        MemberEntry member, IReadOnlyList<string> stores, IReadOnlyList<CopyReport>? reports)
+    {
+        if (reports is null)
+        {
+            return
+            [
+                new Weakness(
+                    stores, member.ToString(), "down",
+                    member.Incarnation == 0 ? "the new member has not started" : "the member does not answer",
+                    "Start it, and check its log and the network. If it is lost, run synod member replace."),
+            ];
+        }
+        if (!member.IsVoter && reports.All(report => report.Store != stores[0] || report.IsSound))
+        {
+            reports = [new CopyReport(stores[0], StoreCondition.Incomplete, "has no vote yet"), .. reports];
+        }
+        return from report in reports
+               where !report.IsSound
+               group report.Store by CauseOf(report) into same
+               select new Weakness([.. same], member.ToString(), same.Key.Cause, same.Key.Problem, same.Key.Remedy);
+    }
+
+    /// <summary>A full disk comes first, because it also stops a store or its repair.</summary>
+    private static (string Cause, string Problem, string Remedy) CauseOf(CopyReport report)
+    {
+        var chunks = string.Create(CultureInfo.InvariantCulture, $"lacks {report.MissingChunks} of its chunks");
+        return report switch
+        {
+            { IsDiskFull: true } => (
+                "disk_full", "the disk is too full for new data" + (report.MissingChunks > 0 ? $"; {chunks}" : ""),
+                "Free or add space on the disk of this member. It then catches up by itself."),
+            { Condition: StoreCondition.Stopped } => (
+                "stopped", ProblemOr("stopped"),
+                "Remove the cause that its log shows. Restart this member unless the store then opens by itself."),
+            { Condition: StoreCondition.Absent } => (
+                "absent", ProblemOr("does not run"),
+                "Start this member with a program that has the store. Its log says why it does not run."),
+            { MissingChunks: > 0 } => (
+                "chunks_missing", chunks,
+                "Start all members. If that does not help, replace or delete the objects that its log names."),
+            { Condition: StoreCondition.Unavailable } => (
+                "unavailable", ProblemOr("cannot serve"), "Start the other members, and check the network to them."),
+            _ => (
+                "incomplete", ProblemOr("lacks data or its vote"),
+                "Wait, and stop no other member meanwhile. If it makes no progress, remove the other causes."),
+        };
+
+        string ProblemOr(string general) => report.Problem.Length > 0 ? report.Problem : general;
+    }
+}

@@ -1,0 +1,66 @@
+using Synod.Engine.Lifecycle;
+using Synod.Engine.Membership;
+using Synod.Node.Strength;
+using Synod.Paxos;
+
+namespace Synod.Node.Tests.Strength;
+
+public sealed class StrengthRulesTests
+{
+    private static readonly string[] s_stores = ["keys", "registers", "s3"];
+
+    [Theory]
+    [InlineData(StoreCondition.Ready, false, 0, null)]
+    [InlineData(StoreCondition.Ready, true, 2, "disk_full")]
+    [InlineData(StoreCondition.Ready, false, 2, "chunks_missing")]
+    [InlineData(StoreCondition.Incomplete, false, 0, "incomplete")]
+    [InlineData(StoreCondition.Unavailable, false, 0, "unavailable")]
+    [InlineData(StoreCondition.Stopped, false, 2, "stopped")]
+    [InlineData(StoreCondition.Stopped, true, 0, "disk_full")]
+    [InlineData(StoreCondition.Absent, false, 0, "absent")]
+    public void A_copy_has_one_cause(StoreCondition condition, bool isDiskFull, long missing, string? cause) =>
+        Assert.Equal(
+            cause, Of(MemberRole.Voter, [new("s3", condition, "", isDiskFull, missing)]).SingleOrDefault()?.Cause);
+
+    [Fact]
+    public void Stores_with_the_same_trouble_share_a_line() => Assert.Equal(
+        "registers, s3 on n1: has no vote yet. Wait, and stop no other member meanwhile. If it makes no progress, "
+        + "remove the other causes.",
+        Assert.Single(Of(
+            MemberRole.Voter,
+            [.. s_stores[1..].Select(name => new CopyReport(name, StoreCondition.Incomplete, "has no vote yet"))]))
+            .Text);
+
+    [Theory]
+    [InlineData(MemberRole.Voter, 1)]
+    [InlineData(MemberRole.Joining, 1)]
+    [InlineData(MemberRole.Learner, 0)]
+    [InlineData(MemberRole.Leaving, 0)]
+    public void A_member_that_is_down_counts_only_if_it_should_vote(MemberRole role, int count) =>
+        Assert.Equal(count, Of(role, null).Count);
+
+    /// <summary>A member of an earlier release does not report its keys.</summary>
+    [Fact]
+    public void A_joining_member_without_a_report_has_no_vote_yet() =>
+        Assert.StartsWith("keys on n1: has no vote yet.", Assert.Single(Of(MemberRole.Joining, [])).Text);
+
+    [Fact]
+    public void A_cluster_with_too_few_voters_says_so() => Assert.Equal(
+        "keys, registers, s3: only 1 of 3 voters. Start another instance, or lower --voters.",
+        Assert.Single(Of(MemberRole.Voter, [], votersWanted: 3)).Text);
+
+    [Fact]
+    public void Any_problem_reaches_the_peers_as_one_line_and_a_cut_packet_is_refused()
+    {
+        var packet = CopyReport.Write([new("s3", StoreCondition.Absent, "a\nb" + new string('ä', 999), true, 5)]);
+
+        var read = Assert.Single(CopyReport.Read(packet)!);
+
+        Assert.Equal(new CopyReport("s3", StoreCondition.Absent, "a b" + new string('ä', 253), true, 5), read);
+        Assert.All(Enumerable.Range(3, packet.Length - 3), length => Assert.Null(CopyReport.Read(packet[..length])));
+    }
+
+    private static List<Hosting.Weakness> Of(MemberRole role, CopyReport[]? reports, int votersWanted = 0) =>
+        StrengthRules.Weaknesses(
+            [new MemberEntry(new NodeId(1), 1, "n1", "http://n1:2380", role)], votersWanted, s_stores, _ => reports);
+}

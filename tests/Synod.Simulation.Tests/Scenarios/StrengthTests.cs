@@ -1,0 +1,77 @@
+using Synod.Engine.Lifecycle;
+using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Operators;
+using static Synod.Simulation.Tests.WholeNodeTests;
+
+namespace Synod.Simulation.Tests;
+
+#pragma warning disable CA2007 // The scripts run in simulated time.
+
+/// <summary>Every member of a cluster of whole nodes names what keeps a store below full strength.</summary>
+public sealed class StrengthTests
+{
+    [Fact]
+    public void A_member_that_is_down_weakens_all_stores_until_it_is_back() =>
+        Run(1, [NodeWorld.Group, StoreName.Registers], static async (_, tools) =>
+        {
+            await AllSayAsync(tools, "");
+            tools.Members[2].Stop();
+            await AllSayAsync(tools, "keys group registers on n3: down");
+            tools.Start(tools.Members[2]);
+            await AllSayAsync(tools, "");
+        });
+
+    [Fact]
+    public void A_stopped_store_is_named_with_the_words_of_its_member() =>
+        Run(1, [NodeWorld.Group], static async (_, tools) =>
+        {
+            tools.Members[1].StateLacksSpace = tools.Members[1].Disk.IsSuspect = true;
+            await AllSayAsync(tools, "group on n2: stopped");
+            Assert.Contains("the state has no space", tools.Members[0].Process!.Life.Health.Weaknesses[0].Text);
+        });
+
+    [Fact]
+    public void A_store_that_a_member_cannot_run_is_named() =>
+        Run(1, [NodeWorld.Group], static async (_, tools) =>
+        {
+            var member = tools.Members[1];
+            await member.TerminateAsync();
+            member.Settings = member.Settings with { LacksCodeOf = NodeWorld.Group };
+            tools.Start(member, []);
+            await AllSayAsync(tools, "group on n2: absent");
+        });
+
+    [Fact]
+    public void A_member_that_is_refilled_is_incomplete_and_not_down() =>
+        Run(1, [], static async (_, tools) =>
+        {
+            var member = tools.Members[0];
+            await member.TerminateAsync();
+            member.Wipe();
+            member.Settings = tools.AsExisting(member);
+            member.Conditions.SyncLeast = member.Conditions.SyncMost = TimeSpan.FromSeconds(2);
+            tools.Start(member);
+            await AllSayAsync(tools, "keys on n1: incomplete");
+            member.Conditions.MakePerfect();
+            await AllSayAsync(tools, "");
+        });
+
+    [Fact]
+    public void A_cluster_with_discovery_names_the_voter_that_it_lacks() =>
+        Run(1, [], discovers: true, script: static async (_, tools) =>
+        {
+            await tools.Members[2].TerminateAsync();
+            await tools.UntilAsync(static () => "no voter is missed", () => tools.Members[..2].TrueForAll(
+                static member => member.Process!.Life.Health.Weaknesses is [{ Cause: "few_voters" or "down" }]));
+        });
+
+    private static Task AllSayAsync(OperatorTools tools, string expected)
+    {
+        var views = tools.Members.Where(static member => member.IsOn).Select(static member =>
+            member.Process is not { IsServing: true } process ? "no answer" : string.Join(
+                "; ",
+                process.Life.Health.Weaknesses.Select(w => $"{string.Join(' ', w.Stores)} on {w.Member}: {w.Cause}")));
+        return tools.UntilAsync(
+            () => $"[{string.Join("] [", views)}] instead of [{expected}]", () => views.All(view => view == expected));
+    }
+}
