@@ -34,6 +34,9 @@ public interface IServiceHost
     /// <summary>The last slot applied; may be read only by the apply actor.</summary>
     Slot AppliedUpTo { get; }
 
+    /// <summary>Grows whenever a member has caught up with this node while it leads.</summary>
+    internal int Arrivals => 0;
+
     /// <summary>Submits a command as a client would.</summary>
     void Submit(CommandRequest request);
 
@@ -66,6 +69,9 @@ public class StateMachineService
 
     /// <summary>Whether there is room for commands that take space. Called by the core actor in every turn.</summary>
     public virtual CommandRoom Room => CommandRoom.Enough;
+
+    /// <summary>Whether commands wait for space that only the readers of old versions keep in use.</summary>
+    internal virtual bool IsPinnedByReaders => false;
 
     /// <summary>
     /// Whether a command takes space; the others are accepted even when the disk is full. Called by the core actor.
