@@ -181,7 +181,7 @@ public sealed class NodeLifeTests
         Run(1, [StoreName.Objects], static async (_, tools) =>
         {
             var (member, value) = (tools.Members[0], new byte[1_000_000]);
-            foreach (var key in Enumerable.Range(0, 3))
+            foreach (var key in Enumerable.Range(0, 6))
             {
                 Array.ForEach([.. Enumerable.Range(0, 10)], part => value[part * 100_000] = (byte)(key + (10 * part)));
                 var store = member.Process!.Find(StoreName.Objects)!;

@@ -31,6 +31,21 @@ public sealed class StrengthTests
         });
 
     [Fact]
+    public void A_disk_that_takes_no_chunk_weakens_only_the_objects_although_its_member_is_ready() =>
+        Run(1, [StoreName.Registers, StoreName.Objects], static async (_, tools) =>
+        {
+            var member = tools.Members[0];
+            member.Disk.LeaveFree(400 << 20);
+            await AllSayAsync(tools, "s3 on n1: disk_full");
+            await tools.UntilAsync(
+                static () => "no chunk is missed",
+                () => tools.Members[2].Process!.Life.Health.Weaknesses[0].Problem.EndsWith(
+                    "of its chunks", StringComparison.Ordinal));
+            member.Disk.LeaveFree(null);
+            await AllSayAsync(tools, "");
+        });
+
+    [Fact]
     public void A_store_that_a_member_cannot_run_is_named() =>
         Run(1, [NodeWorld.Group], static async (_, tools) =>
         {

@@ -15,7 +15,7 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
 
     /// <summary>The hardships that the product bears for minutes, in any combination.</summary>
     private const string Borne =
-        "Deployments, NewDisks, Accidents, Rot, LongValues, Expiry, Windows, NoSpace, Discovery";
+        "Deployments, NewDisks, Accidents, Rot, LongValues, Expiry, Windows, NoSpace, Discovery, SlowBackups";
 
     /// <summary><c>SYNOD_HARDSHIPS</c> replaces the hardships, for example with <c>All</c>.</summary>
     [Theory]
@@ -56,7 +56,6 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
     [Theory]
     [Trait("Category", "Long")]
     [InlineData("Deployments, NewDisks, Absence, Accidents, LongValues", "size")] // Old chunks wait for all voters.
-    [InlineData("SlowBackups, LongValues", "progress")] // The old versions of a slow reader fill the quota.
     [InlineData("NewDisks, FullDisk", "strength")] // A chunk that one member lacks delays all votes of another.
     [InlineData("SlowLinks, LongValues", "traffic")] // Timers repeat what still waits in a queue.
     [InlineData("SlowLinks, LongValues, NewDisks", "strength")] // So a refill does not end.

@@ -7,6 +7,7 @@ using Synod.Node.Directories;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Stores.Logs;
+using Synod.Node.Strength;
 using Synod.Paxos;
 
 namespace Synod.Node.Stores.Groups;
@@ -18,7 +19,8 @@ namespace Synod.Node.Stores.Groups;
 /// <param name="first">The opened group.</param>
 /// <param name="options">Its code.</param>
 /// <param name="context">The node.</param>
-internal sealed class GroupSupervisor(GroupHost first, GroupOptions options, StoreContext context) : IHostedStore
+internal sealed class GroupSupervisor(GroupHost first, GroupOptions options, StoreContext context)
+    : IHostedStore, IStoreShortage
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1);
 
@@ -38,6 +40,9 @@ internal sealed class GroupSupervisor(GroupHost first, GroupOptions options, Sto
 
     /// <inheritdoc/>
     public StoreStatus Status => _current.Copy.Check();
+
+    /// <inheritdoc/>
+    public bool IsDiskFull => _current.Node.Status.NoSpace is not null;
 
     /// <inheritdoc/>
     public Task TransferLeadershipAsync() =>

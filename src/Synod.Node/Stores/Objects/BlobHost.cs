@@ -10,6 +10,7 @@ using Synod.Node.Backup;
 using Synod.Node.Machines;
 using Synod.Node.Stores.Objects.Files;
 using Synod.Node.Stores.Registers;
+using Synod.Node.Strength;
 using Synod.Paxos;
 using Synod.Storage.Disks;
 
@@ -18,7 +19,7 @@ namespace Synod.Node.Stores.Objects;
 /// <summary>
 /// Runs the object store of a node: registers that no other API can reach, the chunk files, and one actor.
 /// </summary>
-internal sealed class BlobHost : IHostedStore
+internal sealed class BlobHost : IHostedStore, IStoreShortage
 {
     private const uint ChunksGroup = SharedLinks.GroupsMax - 3;
 
@@ -51,6 +52,10 @@ internal sealed class BlobHost : IHostedStore
 
     public StoreStatus Status =>
         _copy.Check(_registers.Status, Node.Counters.HasCaughtUp, Node.Counters.Missing, Node.Counters.Repaired);
+
+    public bool IsDiskFull => _registers.IsDiskFull || !_chunks!.HasRoom;
+
+    public long MissingChunks => Node.Counters.Missing;
 
     private bool AwaitsChunks => _copy.AwaitsChunks(Node.Counters.HasCaughtUp);
 

@@ -10,6 +10,7 @@ using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Stores.Logs;
 using Synod.Node.Stores.Registers.Relay;
+using Synod.Node.Strength;
 using Synod.Paxos;
 using Synod.Registers;
 using Synod.Storage.Disks;
@@ -19,7 +20,7 @@ namespace Synod.Node.Stores.Registers;
 
 /// <summary>Runs the registers of a node, with their own directory and threads. A fault stops only the
 /// registers.</summary>
-internal sealed class RegisterHost : IHostedStore
+internal sealed class RegisterHost : IHostedStore, IStoreShortage
 {
     private static readonly TimeSpan CatchUpEveryDefault = TimeSpan.FromMinutes(10);
 
@@ -56,6 +57,9 @@ internal sealed class RegisterHost : IHostedStore
     /// <inheritdoc/>
     public StoreStatus Status =>
         Copy.Check(_hasFailed || Node.Fault is not null, Node.Counters.CatchUps, Node.Counters.CaughtUp);
+
+    /// <inheritdoc/>
+    public bool IsDiskFull => Volatile.Read(ref _diskTrouble) is not null;
 
     /// <summary>Decides when the registers vote, and whether they are ready.</summary>
     public RegisterCopy Copy { get; }

@@ -53,6 +53,22 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         _packWriter = allowsPacks is null ? null : new PackWriter(machine, _packs, singles, log, failed);
     }
 
+    /// <summary>Whether the disk takes a further chunk of any length. Any thread may read it.</summary>
+    public bool HasRoom
+    {
+        get
+        {
+            try
+            {
+                return HasRoomFor(ChunkId.ContentBytesMax);
+            }
+            catch (Exception e) when (DiskErrors.IsFailure(e))
+            {
+                return false; // Each write fails in the same way, and logs the reason.
+            }
+        }
+    }
+
     public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id) => ReadAsync(id, default);
 
     public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id, Memory<byte> buffer) =>
