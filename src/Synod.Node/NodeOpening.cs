@@ -14,6 +14,7 @@ using Synod.Node.Stores;
 using Synod.Node.Stores.Keys;
 using Synod.Node.Stores.Logs;
 using Synod.Paxos;
+using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 using Synod.Storage.Recovery;
 
@@ -42,6 +43,11 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
         catch (Exception e) when (e is DirectoryRefusedException or JournalRefusedException or StateStorageException)
         {
             throw new NodeStartException(e.Message, e); // Each of these messages is one line for the operator.
+        }
+        catch (Exception e) when (DiskErrors.IsFailure(e))
+        {
+            throw new NodeStartException(
+                $"The data directory {given.Settings.DataDirectory} cannot be used: {e.Message}", e);
         }
     }
 

@@ -1,10 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Synod.Engine.Lifecycle;
-using Synod.Hosting;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
 using Synod.Node.Stores;
-using Synod.Storage.Disks;
 
 namespace Synod.Node;
 
@@ -28,24 +26,16 @@ internal sealed record NodeSetup(
     public IEnumerable<StoreName> StoresOnDisk => StoreKinds.FindIn(Machine.Files, Settings.DataDirectory);
 
     /// <summary>This setup with each standby store that the data directory holds.</summary>
-    /// <exception cref="NodeStartException">The directory cannot be read.</exception>
     public NodeSetup WithStoresOnDisk()
     {
-        try
+        var all = Stores.ToList();
+        foreach (var name in StoresOnDisk)
         {
-            var all = Stores.ToList();
-            foreach (var name in StoresOnDisk)
+            if (!all.Exists(store => StoreKinds.Collide(store.Name, name)) && Standby(name) is { } held)
             {
-                if (!all.Exists(store => StoreKinds.Collide(store.Name, name)) && Standby(name) is { } held)
-                {
-                    all.Add(held);
-                }
+                all.Add(held);
             }
-            return this with { Stores = [.. StoreKinds.All.SelectMany(kind => all.Where(s => kind.Includes(s.Name)))] };
         }
-        catch (Exception e) when (DiskErrors.IsFailure(e))
-        {
-            throw new NodeStartException($"The data directory {Settings.DataDirectory} cannot be used: {e.Message}", e);
-        }
+        return this with { Stores = [.. StoreKinds.All.SelectMany(kind => all.Where(s => kind.Includes(s.Name)))] };
     }
 }

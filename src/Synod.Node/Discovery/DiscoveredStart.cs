@@ -8,7 +8,6 @@ using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
 using Synod.Paxos;
-using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 
 namespace Synod.Node.Discovery;
@@ -40,19 +39,10 @@ internal sealed class DiscoveredStart(NodeSetup setup, DiscoveryOptions discover
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="NodeStartException">A setting is invalid, or the port is in use.</exception>
     /// <exception cref="DirectoryRefusedException">The directory is in use.</exception>
-    public static async Task<NodeSettings> RunAsync(NodeSetup setup, bool isDamaged, CancellationToken cancellation)
-    {
-        try
-        {
-            return setup.Settings.Discovery is { } discovery
-                ? await new DiscoveredStart(setup, discovery).RunAsync(isDamaged, cancellation)
-                : setup.Settings;
-        }
-        catch (Exception e) when (DiskErrors.IsFailure(e))
-        {
-            throw new NodeStartException(e.Message, e);
-        }
-    }
+    public static Task<NodeSettings> RunAsync(NodeSetup setup, bool isDamaged, CancellationToken cancellation) =>
+        setup.Settings.Discovery is { } discovery
+            ? new DiscoveredStart(setup, discovery).RunAsync(isDamaged, cancellation)
+            : Task.FromResult(setup.Settings);
 
     private async Task<NodeSettings> RunAsync(bool isDamaged, CancellationToken cancellation)
     {

@@ -28,23 +28,15 @@ internal sealed class GroupOrder(GroupOptions group, ILogger log)
     /// <exception cref="NodeStartException">The group has run with another number.</exception>
     public void CheckAndRecord(Machine machine, NodeDirectory directory)
     {
-        try
+        var stored = NumberIn(directory.Files.OpenDisk());
+        if (stored != 0 && stored != group.Number && (directory.Record.Active || directory.IsRestored))
         {
-            var stored = NumberIn(directory.Files.OpenDisk());
-            if (stored != 0 && stored != group.Number && (directory.Record.Active || directory.IsRestored))
-            {
-                throw new NodeStartException(
-                    $"{group.Name} is number {group.Number} now, but number {stored} in {directory.Files.Path}. "
-                    + Remedy);
-            }
-            if (stored != group.Number)
-            {
-                new OfflineFiles(machine).Write(directory.Files, FileName, [(byte)group.Number]);
-            }
+            throw new NodeStartException(
+                $"{group.Name} is number {group.Number} now, but number {stored} in {directory.Files.Path}. {Remedy}");
         }
-        catch (IOException e)
+        if (stored != group.Number)
         {
-            throw new NodeStartException($"cannot use {Path.Combine(directory.Files.Path, FileName)}: {e.Message}");
+            new OfflineFiles(machine).Write(directory.Files, FileName, [(byte)group.Number]);
         }
     }
 

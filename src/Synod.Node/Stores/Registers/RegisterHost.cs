@@ -159,21 +159,9 @@ internal sealed class RegisterHost : IHostedStore
         var opening = Node.OpenJournal(disk, _files.OpenDisk());
         await LogFiles.CompleteAsync(_machine, opening, cancellationToken);
         Node.Start(opening, disk);
-        MarkAsBegun(directory.Files);
-    }
-
-    private void MarkAsBegun(IDataFiles node)
-    {
-        try
+        if (!directory.Files.OpenDisk().List().Contains(_place.Marker))
         {
-            if (!node.OpenDisk().List().Contains(_place.Marker))
-            {
-                new OfflineFiles(_machine).Write(node, _place.Marker, []);
-            }
-        }
-        catch (IOException e)
-        {
-            throw new NodeStartException($"the file {_place.Marker} in {node.Path} cannot be written: {e.Message}");
+            new OfflineFiles(_machine).Write(directory.Files, _place.Marker, []);
         }
     }
 
