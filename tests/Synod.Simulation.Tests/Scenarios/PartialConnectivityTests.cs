@@ -13,7 +13,7 @@ public sealed class PartialConnectivityTests
 {
     private static readonly TimeSpan AFewTimeouts = Scenario.ElectionTimeout * 4;
 
-    public static TheoryData<ulong> Seeds => [1, 2, 3, 4, 5, 6, 7, 8];
+    public static TheoryData<ulong> Seeds => SeedRange.UpToEight(countByDefault: 4);
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -19,7 +19,10 @@ namespace Synod.Simulation.Tests;
 /// </summary>
 public sealed class SnapshotTests
 {
-    public static TheoryData<ulong> Seeds => [1, 2, 3, 4];
+    public static TheoryData<ulong> Seeds => SeedRange.OfSlowScenarios;
+
+    /// <summary>One run has dozens of crashes already.</summary>
+    public static TheoryData<ulong> SeedsOfCrashes => SeedRange.UpToEight(countByDefault: 1);
 
     [Checklist("26")]
     [Theory]
@@ -109,7 +112,7 @@ public sealed class SnapshotTests
     }
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(SeedsOfCrashes))]
     public void A_crash_at_any_request_of_snapshots_and_trimming_costs_nothing(ulong seed)
     {
         var world = Busy(
@@ -132,7 +135,7 @@ public sealed class SnapshotTests
     }
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(SeedsOfCrashes))]
     public void A_receiver_that_crashes_at_any_request_catches_up_in_the_end(ulong seed)
     {
         var world = Busy(

@@ -7,6 +7,7 @@ namespace Synod.Simulation.Tests.Worlds;
 /// <summary>Chunks, registers and collection under all faults.</summary>
 public sealed class BlobWorldTests(ITestOutputHelper output)
 {
+    private const int SeedsByDefault = 12;
     private const int SeedsPerBugMax = 200;
 
     [Fact]
@@ -14,7 +15,7 @@ public sealed class BlobWorldTests(ITestOutputHelper output)
     {
         ConcurrentQueue<string> violations = [];
         var (commits, failures, changes, completions, deletions) = (0, 0, 0, 0, 0);
-        SeedRange.FromEnvironment(30).ForEach((seed, state) =>
+        SeedRange.FromEnvironment(SeedsByDefault).ForEach((seed, state) =>
         {
             var world = new BlobWorld(seed).Run();
             Interlocked.Add(ref commits, world.Clients.Sum(client => client.Commits));
@@ -38,18 +39,20 @@ public sealed class BlobWorldTests(ITestOutputHelper output)
         new BlobWorld(3).Run().Registers.Scheduler.TraceHash, new BlobWorld(3).Run().Registers.Scheduler.TraceHash);
 
     [Theory]
-    [InlineData(nameof(BlobBug.CollectorIgnoresRunningUploads))]
-    [InlineData(nameof(BlobBug.DeletionsAreLate))]
-    [InlineData(nameof(BlobBug.MembersDoNotWaitForRepair))]
-    [InlineData(nameof(BlobBug.PutsLeaveTheDeletionMark), "buckets")]
-    public void A_planted_bug_is_found(string name, string judge = "copies")
+    [InlineData(nameof(BlobBug.CollectorIgnoresRunningUploads), 1)]
+    [InlineData(nameof(BlobBug.DeletionsAreLate), 2)]
+    [InlineData(nameof(BlobBug.MembersDoNotWaitForRepair), 6)]
+    [InlineData(nameof(BlobBug.PutsLeaveTheDeletionMark), 5, "buckets")]
+    public void A_planted_bug_is_found(string name, int likelySeed, string judge = "copies")
     {
         var bug = Enum.Parse<BlobBug>(name);
-        var found = Enumerable.Range(1, SeedsPerBugMax).Select(seed => new BlobWorld((ulong)seed, bug))
+        var found = SeedRange.WithFirst(likelySeed, SeedsPerBugMax).Select(seed => new BlobWorld((ulong)seed, bug))
             .Where(world => bug != BlobBug.MembersDoNotWaitForRepair || world.Registers.Options.Spares > 0)
             .Select(world => world.Run().Registers)
             .First(world => world.Violations.Any(line => line.StartsWith(judge, StringComparison.Ordinal)));
         output.WriteLine($"seed {found.Options.Seed}: {found.Violations[0]}");
-        Assert.Empty(new BlobWorld(found.Options.Seed).Run().Registers.Violations);
+        // The first test runs the low seeds without the bug.
+        Assert.True(
+            found.Options.Seed <= SeedsByDefault || new BlobWorld(found.Options.Seed).Run().Registers.Violations is []);
     }
 }

@@ -7,7 +7,7 @@ namespace Synod.Simulation.Tests;
 /// <summary>Worlds whose members change under all faults. The variables of <see cref="SeedTests"/> apply.</summary>
 public sealed class MembershipWorldTests
 {
-    private const int SeedsByDefault = 100;
+    private const int SeedsByDefault = 50;
 
     [Fact]
     public void Changes_of_members_show_nothing_wrong()

@@ -46,14 +46,14 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(nameof(NodeBug.StrangersVote), "one cluster")]
-    [InlineData(nameof(NodeBug.OnlyKeysStop), "stopped")]
+    [InlineData(nameof(NodeBug.StrangersVote), "one cluster", 3)]
+    [InlineData(nameof(NodeBug.OnlyKeysStop), "stopped", 2)]
     [InlineData(nameof(NodeBug.ReadyWithoutVote), "")]
-    [InlineData(nameof(NodeBug.NoVerification), "soundness")]
+    [InlineData(nameof(NodeBug.NoVerification), "soundness", 6)]
     [InlineData(nameof(NodeBug.NoProgressReports), "")]
-    public void A_planted_bug_between_the_stores_is_found(string name, string rule)
+    public void A_planted_bug_between_the_stores_is_found(string name, string rule, int likelySeed = 1)
     {
-        var (seed, world) = Enumerable.Range(1, SeedsByDefault)
+        var (seed, world) = SeedRange.WithFirst(likelySeed, SeedsByDefault)
             .Select(seed => (seed, world: new NodeWorld((ulong)seed, Enum.Parse<NodeBug>(name)).Run()))
             .FirstOrDefault(run => run.world.Violations.Any(found => found.StartsWith(rule, StringComparison.Ordinal)));
 

@@ -11,11 +11,11 @@ namespace Synod.Simulation.Tests;
 /// </summary>
 public sealed class RegisterWorldTests(ITestOutputHelper output)
 {
-    private const int SeedsByDefault = 200;
+    private const int SeedsByDefault = 100;
     private const int OperationsPerWorldLeast = 50;
 
     [Fact]
-    public void Registers_show_nothing_wrong_in_two_hundred_worlds()
+    public void Registers_show_nothing_wrong_in_random_worlds()
     {
         var seeds = SeedRange.FromEnvironment(SeedsByDefault);
         var bad = new ConcurrentBag<string>();

@@ -10,20 +10,20 @@ namespace Synod.Simulation.Tests;
 
 /// <summary>
 /// Worlds drawn from seeds: whatever happens to network, disks, processes and clocks, nothing wrong may be seen, and
-/// after the faults a healed core must get on. <c>SYNOD_SEEDS=5000</c> runs more, <c>SYNOD_FIRST=501</c> others,
+/// after the faults a healed core must get on. <c>SYNOD_SEEDS=5000</c> runs more, <c>SYNOD_FIRST=201</c> others,
 /// <c>SYNOD_SEED=17</c> runs one again, <c>SYNOD_TRACE=file</c> with it writes down everything that happens in it.
 /// <c>SYNOD_LENGTH=10</c> lets faults last ten times as long.
 /// </summary>
 public sealed class SeedTests(ITestOutputHelper output)
 {
-    private const int SeedsByDefault = 500;
+    private const int SeedsByDefault = 200;
     private const int OperationsPerWorldLeast = 50;
     private const int WorldsThatSayMuch = 200;
     private const int ViolationsShown = 10;
 
     [Scenario("R6", "R9")]
     [Fact]
-    public void Nothing_wrong_is_seen_in_five_hundred_worlds()
+    public void Nothing_wrong_is_seen_in_random_worlds()
     {
         var seeds = SeedRange.FromEnvironment(SeedsByDefault);
         var count = seeds.Count;

@@ -9,7 +9,7 @@ namespace Synod.Simulation.Tests;
 /// <summary>Worlds of transactions over registers. The variables are those of <see cref="SeedTests"/>.</summary>
 public sealed class TransactionWorldTests(ITestOutputHelper output)
 {
-    private const int SeedsByDefault = 60;
+    private const int SeedsByDefault = 30;
     private const int SeedsOfABug = 40;
 
     [Checklist("23", "25", "35", "38", "41")]

@@ -16,6 +16,9 @@ internal sealed class BlobWorld
 {
     private const int ClientsPerMachine = 2;
 
+    /// <summary>A world ends with the part of its time that has the first violation.</summary>
+    private const int Parts = 10;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan RotEvery = TimeSpan.FromMilliseconds(300);
 
@@ -71,7 +74,10 @@ internal sealed class BlobWorld
         Registers.Start();
         Registers.Faults.Start();
         Rot();
-        Registers.Run(Registers.Options.Chaos);
+        for (var part = 0; part < Parts && Registers.Violations.Count == 0; part++)
+        {
+            Registers.Run(Registers.Options.Chaos / Parts);
+        }
         Registers.Heal();
         Registers.ClientsRest = true;
         if (Registers.Violations.Count == 0 && !Registers.Until(Patience, IsTidy))

@@ -101,6 +101,10 @@ internal sealed class LeaseJudge(Verdicts verdicts)
 
     private void LookAtLeases(CommandKind kind, OrderedStore store, Instant now)
     {
+        if (_all.Count == 0)
+        {
+            return; // Scenarios have thousands of leases of their own, and each look sorts them.
+        }
         var there = store.Leases().Select(lease => lease.Id).Where(id => id >= FirstId).ToHashSet();
         foreach (var id in _alive.Where(id => !there.Contains(id)))
         {

@@ -14,12 +14,16 @@ namespace Synod.Simulation.Planted;
 internal sealed record PlantedBug(
     string Name, string What, int WithinSeeds, Func<WorldOptions, WorldOptions> Change, Action<World> Prepare)
 {
+    /// <summary>A seed that has found a rare bug. The search begins there, and wraps around.</summary>
+    public int FirstSeed { get; init; } = 1;
+
     /// <summary>Runs worlds until one shows the bug.</summary>
     /// <returns>The seed and what was seen; seed 0 if the bug was not found.</returns>
     public (ulong Seed, string Verdict) Hunt()
     {
-        for (var seed = 1UL; seed <= (ulong)WithinSeeds; seed++)
+        for (var tried = 0; tried < WithinSeeds; tried++)
         {
+            var seed = (ulong)((FirstSeed - 1 + tried) % WithinSeeds) + 1;
             var world = RandomWorld.Run(Change(RandomWorld.OptionsOf(seed)) with { IsPlanted = true }, Prepare);
             if (world.Violations.Count > 0)
             {
