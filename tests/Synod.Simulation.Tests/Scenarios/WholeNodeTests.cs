@@ -91,9 +91,9 @@ public sealed class WholeNodeTests
 
     internal static void Run(
         ulong seed, StoreName[] stores, Func<NodeWorld, OperatorTools, Task> script, int founders = 3,
-        bool discovers = false)
+        bool discovers = false, NodeWorldOptions? options = null)
     {
-        var world = new NodeWorld(seed);
+        var world = new NodeWorld(seed, options: options);
         var tools = new OperatorTools(world, new Chance(seed));
         world.Options.Founders = founders;
         world.Stores.AddRange(stores);

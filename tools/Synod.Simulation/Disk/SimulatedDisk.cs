@@ -32,6 +32,9 @@ public enum DiskFault
 /// </summary>
 public sealed class SimulatedDisk : IDisk
 {
+    /// <summary>The text in every error that the simulator causes on purpose.</summary>
+    internal const string FaultText = "simulated fault";
+
     private readonly SimulatedMedium _medium;
     private readonly record struct Pending(DiskRequest Request, DiskFault Fault);
 
@@ -60,10 +63,10 @@ public sealed class SimulatedDisk : IDisk
     public IReadOnlyList<string> List() => _medium.Names;
 
     /// <inheritdoc/>
-    public long LengthOf(string name) => _medium.Cache(name).Length;
+    public long LengthOf(string name) => Open(name).Length;
 
     /// <inheritdoc/>
-    public int Read(string name, long offset, Span<byte> into) => _medium.Cache(name).Read(offset, into);
+    public int Read(string name, long offset, Span<byte> into) => Open(name).Read(offset, into);
 
     /// <inheritdoc/>
     public bool? IsOnMedium(string name, long offset, ReadOnlySpan<byte> bytes) =>
@@ -78,6 +81,7 @@ public sealed class SimulatedDisk : IDisk
             return;
         }
         var fault = FaultOf(request);
+        fault = fault == DiskFault.None ? _medium.WriteFaultOf?.Invoke(request) ?? fault : fault;
         if (request.Operation == DiskOperation.WriteAndSync)
         {
             WriteToCache(request, fault);
@@ -130,7 +134,7 @@ public sealed class SimulatedDisk : IDisk
         }
         var error = outOfSpace ? "no space left on the simulated medium"
             : fault == DiskFault.None ? null
-            : $"simulated fault: {fault}";
+            : $"{FaultText}: {fault}";
         _done.Enqueue(new DiskCompletion(request.Id, error, outOfSpace, Took));
         return true;
     }
@@ -147,6 +151,8 @@ public sealed class SimulatedDisk : IDisk
         _underWay.Clear();
         _done.Clear();
     }
+
+    private FileImage Open(string name) => _medium.ReadErrorOf?.Invoke(name) is { } e ? throw e : _medium.Cache(name);
 
     private bool CarryOut(in DiskRequest request)
     {

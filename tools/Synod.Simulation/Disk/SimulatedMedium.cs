@@ -1,3 +1,5 @@
+using Synod.Contracts;
+
 namespace Synod.Simulation.Disk;
 
 /// <summary>What a crash does to the sectors of a write that was under way.</summary>
@@ -65,6 +67,12 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
     public long UsedBytes =>
         _files.Values.Sum(static image => image.Cache.Length)
         + _unfinished.Values.Sum(static file => file.Length);
+
+    /// <summary>Decides whether a request of any handle fails; null while the medium works.</summary>
+    internal Func<DiskRequest, DiskFault>? WriteFaultOf { get; set; }
+
+    /// <summary>Gives the error of a read of a file, or null.</summary>
+    internal Func<string, IOException?>? ReadErrorOf { get; set; }
 
     /// <summary>A handle for one actor. Handles opened before a crash are dead after it.</summary>
     public SimulatedDisk Open()

@@ -12,7 +12,6 @@ namespace Synod.Simulation.Network;
 /// </summary>
 internal sealed partial class SimulatedNetwork
 {
-    private const int KeptMax = 100_000;
 
     private readonly Scheduler _scheduler;
     private readonly Chance _chance;
@@ -56,6 +55,9 @@ internal sealed partial class SimulatedNetwork
 
     /// <summary>How frames travel from one machine to another.</summary>
     public LinkConditions this[int from, int to] => _conditions[from, to];
+
+    /// <summary>The most frames that wait for the end of a cut. Unlike with TCP, they arrive in any order.</summary>
+    public int KeptMax { get; set; } = 100_000;
 
     /// <summary>The process that is on the network from a machine, or null.</summary>
     public SimulatedPeers? At(int machine) => _up[machine];

@@ -45,6 +45,15 @@ internal sealed class NodeMachine
     /// <summary>Whether the state machine of the group finds no space for its own files.</summary>
     public bool StateLacksSpace { get; set; }
 
+    /// <summary>Whether each change of a file of chunks fails.</summary>
+    public bool FailsChunkWrites { get; set; }
+
+    /// <summary>The actor that gets an exception when it next sends a frame or changes a file, or null.</summary>
+    public string? FailingActor { get; set; }
+
+    /// <summary>Why the node has last stopped, or refused to start.</summary>
+    public string? LastStop { get; set; }
+
     public NodeProcess? Process { get; private set; }
 
     /// <summary>The process that takes requests, or null. One that has stopped may be asked in any case.</summary>

@@ -12,6 +12,7 @@ using Synod.Node.Stores.Keys;
 using Synod.Node.Stores.Objects;
 using Synod.Node.Stores.Registers;
 using Synod.Registers;
+using Synod.Simulation.Disk;
 using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Machines;
 using Synod.Storage.Identity;
@@ -112,8 +113,12 @@ internal sealed class NodeProcess : ILoggerFactory
     {
     }
 
+    /// <summary>Whether the simulator has caused an error itself.</summary>
+    private static bool IsInjected(string why) => why.Contains(SimulatedDisk.FaultText, StringComparison.Ordinal);
+
     private void Read(string category, string message, Func<string> text)
     {
+        World.ReportLogged(this, text);
         _logged[message] = CountOf(message) + 1;
         if (World.Scheduler.IsRead)
         {
@@ -124,10 +129,10 @@ internal sealed class NodeProcess : ILoggerFactory
             case nameof(NodeLog.LeadershipTaken):
                 World.CountLeader(category);
                 break;
-            case nameof(NodeLog.PumpFaulted) or nameof(RegisterLog.RegistersStopped):
+            case nameof(NodeLog.PumpFaulted) or nameof(RegisterLog.RegistersStopped) when !IsInjected(text()):
                 World.Verdicts.Add("soundness", $"{Machine}: {text()}");
                 break;
-            case nameof(NodeLog.GroupStopped):
+            case nameof(NodeLog.GroupStopped) or nameof(RegisterLog.RegistersStopped):
                 ExitSoon(text());
                 break;
             case nameof(NodeLog.DamageFound):
@@ -155,6 +160,8 @@ internal sealed class NodeProcess : ILoggerFactory
             return;
         }
         World.Bug.PlantIn(Life);
+        World.ReportOpened(this);
+        Life.Context.Limits.LogLimits(setup.Log, Keys.Options);
         Life.Start();
         IsServing = true;
         ExitSoon(await Life.Faulted);
@@ -168,7 +175,7 @@ internal sealed class NodeProcess : ILoggerFactory
             return;
         }
         _isExiting = true;
-        if (Life.Stores.All.Select(store => new StoreAt(this, store).Log?.FaultCause)
+        if (!IsInjected(why) && Life.Stores.All.Select(store => new StoreAt(this, store).Log?.FaultCause)
             .Any(cause => cause is not null && !(cause is StateStorageException && Machine.Disk.IsSuspect)))
         {
             World.Verdicts.Add("soundness", $"{Machine}: {why}");
@@ -186,7 +193,8 @@ internal sealed class NodeProcess : ILoggerFactory
         if (_process.IsRunning)
         {
             Machine.Say($"stops: {why}");
-            if (!Machine.Disk.IsSuspect && Life?.MayStartAgain != true)
+            Machine.LastStop = why;
+            if (!Machine.Disk.IsSuspect && Life?.MayStartAgain != true && !IsInjected(why))
             {
                 World.Verdicts.Add("soundness", $"{Machine} stops without a reason: {why}");
             }

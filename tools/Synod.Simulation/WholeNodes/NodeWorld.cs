@@ -39,6 +39,18 @@ internal sealed class NodeWorld : IActorProcess
         Platform = hasPlatform ? new Platform(this, chance.Fork()) : null;
     }
 
+    /// <summary>A process has opened its stores, and starts them next.</summary>
+    public event Action<NodeProcess>? Opened;
+
+    /// <summary>A process has logged a line.</summary>
+    public event Action<NodeProcess, string>? Logged;
+
+    /// <summary>
+    /// A restore or a recovery follows, which keeps what clients had seen before the instant. The flag says whether it
+    /// is a recovery.
+    /// </summary>
+    public event Action<Instant, bool>? ClusterLost;
+
     public static StoreName Group { get; } = new(1, "group", HasLog: true);
 
     public static StoreName Tree { get; } = new(60, TreeState.Name, HasLog: true);
@@ -109,6 +121,12 @@ internal sealed class NodeWorld : IActorProcess
         }
         return this;
     }
+
+    public void ReportOpened(NodeProcess process) => Opened?.Invoke(process);
+
+    public void ReportLogged(NodeProcess process, Func<string> line) => Logged?.Invoke(process, line());
+
+    public void ReportLoss(Instant keptBefore, bool isRecovery) => ClusterLost?.Invoke(keptBefore, isRecovery);
 
     /// <summary>A member has logged under this category that it leads.</summary>
     public void CountLeader(string category) => _leaders[category] = _leaders.GetValueOrDefault(category) + 1;

@@ -67,8 +67,11 @@ internal sealed class Connections(NodeNetwork port, DirectoryRecord record, Acti
 
     public bool IsUp(NodeId peer, PeerLane lane) => _routes.ContainsKey((peer, lane));
 
-    public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) =>
-        _routes.TryGetValue((to, lane), out var at) && _peers!.TrySend(AddressOf(at), lane, frame);
+    public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame)
+    {
+        port.Process.MayFailActor();
+        return _routes.TryGetValue((to, lane), out var at) && _peers!.TrySend(AddressOf(at), lane, frame);
+    }
 
     public void Refuse(NodeId peer, string reason)
     {

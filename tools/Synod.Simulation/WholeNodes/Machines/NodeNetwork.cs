@@ -18,6 +18,8 @@ internal sealed class NodeNetwork(TimedProcess process) : INetwork
 
     public NodeMachine Host => process.Host;
 
+    public TimedProcess Process => process;
+
     public void CheckPorts() => Check.That(Listening is null);
 
     public IMemberLinks OpenLinks(LinkSettings settings) =>

@@ -1,34 +1,49 @@
 using Synod.Node.Machines;
 using Synod.Paxos;
+using Synod.Simulation.Disk;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 
 namespace Synod.Simulation.WholeNodes.Machines;
 
-/// <summary>An actor of a <see cref="TimedProcess"/>. The exception of a turn ends the world.</summary>
+/// <summary>
+/// An actor of a <see cref="TimedProcess"/>. An <see cref="ActorFailedException"/> in a turn ends the actor, and any
+/// other exception ends the world.
+/// </summary>
 internal sealed class TimedActor : IActor, IActorProcess
 {
     private readonly TimedProcess _process;
     private readonly Func<Instant, Instant> _turn;
     private readonly Actor _actor;
     private readonly Action _run;
-
-    /// <summary>Files of chunks take no time themselves, so their actors wait for the disk before a turn.</summary>
-    private readonly bool _waitsForDisk;
     private Func<Instant, Instant> _present;
     private Instant _next;
     private bool _isStarted;
     private bool _isTurning;
 
-    public TimedActor(TimedProcess process, string name, Func<Instant, Instant> turn)
+    public TimedActor(TimedProcess process, string name, Func<Instant, Instant> turn, Action<IActor, Exception> failed)
     {
         (_process, Name, _turn, _present) = (process, name, turn, turn);
-        _waitsForDisk = name.StartsWith("chunk-", StringComparison.Ordinal);
+        WritesChunks = name.StartsWith("chunk-", StringComparison.Ordinal);
         _actor = new Actor(this, name, _ => Turn(turn));
-        _run = () => _next = _present(LastTurn = process.Now);
+        _run = () =>
+        {
+            try
+            {
+                _next = _present(LastTurn = process.Now);
+            }
+            catch (ActorFailedException failure)
+            {
+                _isStarted = false;
+                failed(this, failure);
+            }
+        };
     }
 
     public string Name { get; }
+
+    /// <summary>Files of chunks take no time themselves, so their actors wait for the disk before a turn.</summary>
+    public bool WritesChunks { get; }
 
     public Instant LastTurn { get; private set; }
 
@@ -73,7 +88,7 @@ internal sealed class TimedActor : IActor, IActorProcess
 
     public void Dispose() => Check.That(!IsRunning);
 
-    public TimeSpan TurnLatency() => _waitsForDisk
+    public TimeSpan TurnLatency() => WritesChunks
         ? _process.Host.Conditions.DoneAt(Scheduler.Now, _process.Host.Chance) - Scheduler.Now
         : _process.TurnLatency();
 
@@ -90,3 +105,8 @@ internal sealed class TimedActor : IActor, IActorProcess
         return _next;
     }
 }
+
+/// <summary>Stands for an exception that the product does not expect, as from a bug or a lack of memory.</summary>
+#pragma warning disable CA1064 // It never leaves the simulator.
+internal sealed class ActorFailedException() : Exception($"{SimulatedDisk.FaultText} of an actor");
+#pragma warning restore CA1064

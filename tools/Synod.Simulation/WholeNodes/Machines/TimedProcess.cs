@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Node.Machines;
 using Synod.Paxos;
+using Synod.Simulation.Disk;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 
@@ -37,7 +38,7 @@ internal sealed class TimedProcess : SimulatedProcess, IActorProcess
 
     public override IActor CreateActor(
         string name, Func<Instant, Instant> turn, Action<IActor, Exception> failed, ActorRole role = ActorRole.Plain) =>
-        new TimedActor(this, name, turn);
+        new TimedActor(this, name, turn, failed);
 
     public override void Pause() => throw new InvalidOperationException("A running node must not block.");
 
@@ -54,6 +55,21 @@ internal sealed class TimedProcess : SimulatedProcess, IActorProcess
         if (!IsRunning)
         {
             throw new ProcessEndedException();
+        }
+        MayFailActor();
+        if (Host.FailsChunkWrites && CurrentActor is TimedActor { WritesChunks: true })
+        {
+            throw new IOException($"{SimulatedDisk.FaultText}: input/output error");
+        }
+    }
+
+    /// <exception cref="ActorFailedException">The present actor is <see cref="NodeMachine.FailingActor"/>.</exception>
+    public void MayFailActor()
+    {
+        if (Host.FailingActor is { } name && name == CurrentActor?.Name)
+        {
+            Host.FailingActor = null;
+            throw new ActorFailedException();
         }
     }
 

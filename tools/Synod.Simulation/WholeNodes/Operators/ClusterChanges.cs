@@ -79,7 +79,7 @@ internal sealed class ClusterChanges(NodeWorld world, OperatorTools tools, LostD
             && (backup = await source.CallAsync(BackUpAsync)) is not null);
         await tools.ProgressAsync();
         var (old, disk, settings) = (tools.Members[^1], tools.Members[^1].Disk, tools.Members[^1].Settings);
-        await LoseClusterAsync(began);
+        await LoseClusterAsync(began, isRecovery: false);
         await tools.FoundAsync(founder => new OfflineTool(founder).Restore(backup!));
         await tools.AuditAsync(tools.Members[0]);
         await ContinueAsync(old, disk, settings);
@@ -94,7 +94,7 @@ internal sealed class ClusterChanges(NodeWorld world, OperatorTools tools, LostD
         var (began, disk, settings) = (world.Scheduler.Now, old.Disk, old.Settings);
         tools.Start(survivor);
         await tools.ReadyAsync(survivor);
-        await LoseClusterAsync(began);
+        await LoseClusterAsync(began, isRecovery: true);
         tools.Members.RemoveAll(member => member != survivor);
         new OfflineTool(survivor).Recover();
         tools.Start(survivor);
@@ -117,12 +117,13 @@ internal sealed class ClusterChanges(NodeWorld world, OperatorTools tools, LostD
         }
     }
 
-    private async Task LoseClusterAsync(Instant keptBefore)
+    private async Task LoseClusterAsync(Instant keptBefore, bool isRecovery)
     {
         tools.Members.ForEach(static member => member.Stop());
         await tools.Accidents.PauseAsync();
         await tools.RestClientsAsync();
         world.Clients.Origin = null;
+        world.ReportLoss(keptBefore, isRecovery);
         foreach (var key in world.Clients.AllKeys)
         {
             key.AcceptLossSince(keptBefore);

@@ -1,0 +1,95 @@
+using Synod.Engine.Lifecycle;
+using Synod.Node.Discovery;
+using Synod.Node.Logging;
+using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Operators;
+using static Synod.Simulation.Tests.WholeNodeTests;
+
+namespace Synod.Simulation.Tests;
+
+#pragma warning disable CA2007 // The scripts run in simulated time.
+
+/// <summary>Whole nodes with discovery, when their disks or their source of addresses fail.</summary>
+public sealed class InstanceTests
+{
+    [Fact]
+    public void An_instance_with_a_copy_of_a_running_disk_stops() =>
+        Run(1, [], discovers: true, script: static async (_, tools) =>
+        {
+            var (original, copy) = (tools.Members[2], tools.FreeMachine);
+            (copy.Disk, copy.Settings, copy.IsHidden) = (original.Disk.Copy(), original.Settings, true);
+
+            copy.Start();
+
+            await tools.UntilAsync(() => $"the copy runs: {copy.LastStop}", () => copy.LastStop is not null);
+            copy.Stop();
+            await HasFullStrengthAsync(tools);
+            await tools.AuditAsync(original);
+        });
+
+    [Fact]
+    public void An_instance_without_its_identity_moves_its_files_aside_and_joins_again() =>
+        Run(1, [], discovers: true, script: static async (_, tools) =>
+        {
+            var member = tools.Members[0];
+            var former = member.Process!.Record.Identity;
+            member.Stop();
+            Array.ForEach(["identity", "identity-copy"], name => member.Disk[StoreName.Keys].Rot(name, 20, bits: 1));
+            member.Disk.IsSuspect = true;
+
+            tools.Start(member);
+
+            await tools.ReadyAsync(member);
+            Assert.Equal(1, member.Process.CountOf(nameof(NodeLog.FilesMovedAside)));
+            Assert.NotEqual(former, member.Process.Record.Identity);
+            await HasFullStrengthAsync(tools);
+            await tools.AuditAsync(member);
+        });
+
+    /// <summary>An incomplete list could lack the instances that have the data.</summary>
+    [Fact]
+    public void Empty_instances_found_no_cluster_while_their_source_fails() =>
+        Run(1, [], discovers: true, script: static async (world, tools) =>
+        {
+            var (spares, isBroken) = (world.Machines.Skip(3).Take(3).ToList(), true);
+            var source = tools.Members[0].Settings.Discovery!;
+            var failing = source with
+            {
+                Find = stop => isBroken
+                    ? throw new IncompleteListException("a name server fails", spares.ConvertAll(static m => m.Url))
+                    : source.Find(stop),
+            };
+            foreach (var spare in spares)
+            {
+                spare.Settings = new CommandLine($"spare{spare.Index}", []) { Discovery = failing };
+                spare.Start();
+            }
+            await world.Routines.DelayAsync(10_000);
+            Assert.All(spares, static spare => Assert.False(spare.Process!.IsServing));
+
+            isBroken = false;
+
+            await tools.ReadyAsync(spares);
+            Assert.Equal(6, tools.List!.Members.Count);
+        });
+
+    [Fact]
+    public void An_instance_that_is_cut_off_stops_without_a_successor() =>
+        Run(1, [], discovers: true, script: static async (world, tools) =>
+        {
+            var (member, process) = (tools.Members[0], tools.Members[0].Process!);
+            tools.Accidents.Isolate([member]);
+
+            var ended = member.TerminateAsync();
+
+            await tools.UntilAsync(static () => "it does not stop", () => ended.IsCompleted);
+            Assert.Equal(1, process.CountOf(nameof(DiscoveryLog.VoteNotTransferred)));
+            world.Network.HealAll();
+            tools.Start(member);
+            await HasFullStrengthAsync(tools);
+        });
+
+    private static Task HasFullStrengthAsync(OperatorTools tools) => tools.UntilAsync(
+        static () => "no full strength",
+        () => tools.Members.TrueForAll(static each => each.IsReady && each.Process!.State.FailuresTolerated == 1));
+}
