@@ -66,6 +66,12 @@ run_long_tests() {
       random_worlds Whole_nodes_show_nothing_wrong SYNOD_FIRST="$first" SYNOD_SEEDS="$((slice / 10))"
     run_long "Random worlds of instances that come and go, $((slice / 50)) from $first" \
       random_worlds Instances_that_come_and_go SYNOD_FIRST="$first" SYNOD_SEEDS="$((slice / 50))"
+    run_long "Random worlds of failing disks and actors, $((slice / 20)) from $first" \
+      random_worlds Failing_disks_and_actors SYNOD_FIRST="$first" SYNOD_SEEDS="$((slice / 20))"
+    run_long "Random worlds of whole nodes with transactions and messages, $((slice / 50)) from $first" \
+      random_worlds Transactions_and_messages_survive SYNOD_FIRST="$first" SYNOD_SEEDS="$((slice / 50))"
+    run_long "Random worlds of transactions, $((slice / 4)) from $first" \
+      random_worlds Transactions_are_strictly SYNOD_FIRST="$first" SYNOD_SEEDS="$((slice / 4))"
   done
   for ((first = 1; first <= seeds / 20; first += 100)); do
     run_long "Worlds of ten times the length $first to $((first + 99)) of $((seeds / 20))" \
@@ -78,7 +84,9 @@ run_long_tests() {
   run_long "$((seeds / 20)) worlds with freezing peers" \
     random_worlds CatchUpWorldTests SYNOD_SEEDS="$((seeds / 20))"
   run_long "32 lives of a cluster" random_worlds A_cluster_stays_quick SYNOD_SEEDS=32
-  run_long "The slow scenarios with all their seeds" random_worlds 'DiskTests|RecoveryTests|LeaderTests' SYNOD_SEEDS=8
+  run_long "$((seeds / 20)) worlds of one decree" random_worlds One_value_is_chosen SYNOD_SEEDS="$((seeds / 20))"
+  run_long "The slow scenarios with all their seeds" \
+    random_worlds 'DiskTests|RecoveryTests|LeaderTests|SnapshotTests|PartialConnectivityTests|GroupTests' SYNOD_SEEDS=16
   run_long "$((seeds / 10)) worlds of ZooKeeper's tree" env SYNOD_SEEDS="$((seeds / 10))" \
     dotnet test tests/Synod.ZooKeeper.Tests -c Release --no-build --nologo --filter Trees_show_nothing_wrong
   run_long "40,000 random requests, compared with ZooKeeper" env SYNOD_LENGTH=20 \

@@ -186,7 +186,7 @@ internal sealed class RegisterActor
             next = Instant.Min(next, ages.Next);
         }
         _context.Outbox.Flush();
-        _context.Counters.PacketsDropped = _context.Outbox.Dropped;
+        _context.Counters.PacketsDropped += _context.Outbox.TakeDropped();
         next = Instant.Min(next, Instant.Min(_rounds.Next, _reads.Next));
         next = Instant.Min(next, Instant.Min(_scans.Next, _removal.Next));
         return Instant.Min(

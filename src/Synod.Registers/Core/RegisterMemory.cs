@@ -41,8 +41,8 @@ internal sealed class RegisterMemory(RegisterContext context)
     public Instant Next { get; private set; } = Instant.Never;
 
     /// <summary>
-    /// Whether a transaction must not lock an absent register. That leaves a tombstone, which stays while a member is
-    /// down. The reserve lets a deletion of several keys name absent ones, also in a store far above its limit.
+    /// Whether a transaction must not lock an absent register. That leaves a tombstone, which stays for a while.
+    /// The reserve lets a deletion of several keys name absent ones, also in a store far above its limit.
     /// </summary>
     public bool RefusesTombstones => context.Acceptor.Bytes - IntentReserveBytes >= BytesMax
         && context.Acceptor.Tombstones.Bytes >= IntentReserveBytes;

@@ -13,6 +13,7 @@ internal sealed class MissingVoters(RegisterContext context)
     private const int PassesPerRemoval = 4;
 
     private readonly Instant?[] _askedSince = new Instant?[context.Configuration.Voters.Count];
+    private Instant _askedLast;
     private Instant _due;
     private ulong _nextHorizon;
 
@@ -32,6 +33,7 @@ internal sealed class MissingVoters(RegisterContext context)
     /// <summary>A removal has asked all voters for their report.</summary>
     public void Asked()
     {
+        _askedLast = context.Now;
         foreach (ref var since in _askedSince.AsSpan())
         {
             since ??= context.Now;
@@ -86,7 +88,7 @@ internal sealed class MissingVoters(RegisterContext context)
         return false;
     }
 
-    /// <summary>A voter whose disk is full or stalls is connected, and does not answer.</summary>
+    /// <summary>A voter whose disk is full or stalls is connected, and answers none of several questions.</summary>
     private bool IsMissing(int place) =>
-        !context.Peers.Reachable.Contains(place) || context.Now - _askedSince[place] >= context.Options.RequestTimeout;
+        !context.Peers.Reachable.Contains(place) || _askedLast - _askedSince[place] >= context.Options.RequestTimeout;
 }

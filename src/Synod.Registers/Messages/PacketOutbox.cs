@@ -38,12 +38,17 @@ internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration conf
     private readonly ByteWriter _message = new();
     private ulong _persistedUpTo;
     private long _heldBytes;
+    private long _dropped;
 
     /// <summary>
-    /// The number of dropped packets. A packet is dropped if its link does not accept it, or if too many packets wait
-    /// for the disk.
+    /// The number of dropped packets since the last call. A packet is dropped if its link does not accept it, or if too
+    /// many packets wait for the disk.
     /// </summary>
-    public long Dropped { get; private set; }
+    public long TakeDropped()
+    {
+        (var dropped, _dropped) = (_dropped, 0);
+        return dropped;
+    }
 
     /// <summary>Starts a message. The caller writes it and then calls one of the methods that send it.</summary>
     public ByteWriter Begin()
@@ -147,7 +152,7 @@ internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration conf
         {
             // While the disk stalls, peers repeat their messages. An answer above the limit is dropped, as if it were
             // lost.
-            Dropped++;
+            _dropped++;
             GiveBack(packet);
         }
         else
@@ -162,7 +167,7 @@ internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration conf
     {
         if (!peers.TrySend(to, PeerLane.Data, packet.Span))
         {
-            Dropped++;
+            _dropped++;
         }
         GiveBack(packet);
     }

@@ -20,8 +20,8 @@ namespace Synod.Registers.Repair;
 /// peer of a quorum has listed it, or has shown the digest that this acceptor has. After a pass, this acceptor
 /// therefore has all that was acknowledged before the pass began.
 /// <para>
-/// If that quorum has first promised a round in all registers, the pass is phase 1 for every register that this
-/// acceptor still lacks. The round becomes its horizon (decision 0065).
+/// If the peers have first promised a round in all registers, the pass also fetches tombstones. It is then phase 1 for
+/// every register that this acceptor still lacks, and the round becomes its horizon (decision 0065).
 /// </para>
 /// </remarks>
 internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds rounds)
@@ -202,6 +202,8 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
             var removed = RemovalOf(key, position);
             var newest = ScanExchange.TakeNewest(_pages, position, last = key, out _);
             newest = removed > newest.Accepted ? new ScanEntry(key, removed, HasPayload: false) : newest;
+            // A horizon must not stand in for a tombstone that still exists, because that has the record of its change.
+            newest = newest with { HasPayload = newest.HasPayload || _horizon != 0 };
             if (Lacks(newest))
             {
                 _missed.Enqueue(newest);
@@ -244,7 +246,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
             && page.Entries[position[place]].Key.Span.SequenceEqual(key.Span);
     }
 
-    /// <summary>A deleted register equals one that the acceptor does not hold.</summary>
+    /// <summary>An entry without a payload equals a register that the acceptor does not hold.</summary>
     private bool Lacks(in ScanEntry entry) => context.Acceptor.AcceptedOf(entry.Key.Span) is var own
         && own < entry.Accepted && (entry.HasPayload || entry.IsUnfinished || !own.IsNone);
 

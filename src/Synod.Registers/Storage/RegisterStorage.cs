@@ -77,9 +77,6 @@ internal sealed class RegisterStorage
     /// <summary>The checkpoints taken since the start. Any thread may read it.</summary>
     public long CheckpointsTaken => _files?.Taken ?? 0;
 
-    /// <summary>The newest complete checkpoint. Any thread may read it.</summary>
-    public SnapshotFile NewestCheckpoint => _files?.Newest ?? default;
-
     /// <summary>Restores the newest undamaged checkpoint, and begins the recovery of the journal.</summary>
     /// <param name="disk">The journal's handle on the directory of the registers.</param>
     /// <param name="checkpoints">Another handle on that directory.</param>

@@ -23,6 +23,12 @@ internal sealed class ObjectKind : StoreKind
 
     public override void Restore(StoreName store, ArchiveReader archive, NewDirectory directory) =>
         ObjectPart.Restore(archive, directory);
+
+    public override Task RecoverAsync(Recovery recovery, IReadOnlyList<(StorePlan Plan, IDataFiles Files)> code)
+    {
+        Metadata.Recover(recovery, function: null);
+        return Task.CompletedTask;
+    }
 }
 
 internal sealed class ObjectPlan(BlobOptions options) : StorePlan(ObjectKind.Metadata.Store)

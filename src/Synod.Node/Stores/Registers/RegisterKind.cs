@@ -37,14 +37,7 @@ internal sealed class RegisterKind : StoreKind
     /// <summary>Without the change function, the versions inside of payloads stay.</summary>
     public override Task RecoverAsync(Recovery recovery, IReadOnlyList<(StorePlan Plan, IDataFiles Files)> code)
     {
-        if (Place.IsIn(recovery.Offline.Machine.Files, recovery.Directory.Files.Path))
-        {
-            using var below = recovery.Directory.OpenBelow(Place.Name);
-            var files =
-                RegisterPlace.Open(recovery.Offline, below, recovery.Directory.Record.Identity, mustExist: true);
-            var function = code is [(RegisterPlan plan, _)] ? plan.Options.Function : null;
-            files.Finish(files.MoveVersions(SkippedRounds.For(recovery.SkippedRevisions), function));
-        }
+        Place.Recover(recovery, code is [(RegisterPlan plan, _)] ? plan.Options.Function : null);
         return Task.CompletedTask;
     }
 }

@@ -43,7 +43,7 @@ internal static class RegisterMetrics
             "synod_register_forwarded_total", "Changes that were forwarded to the preferred node of their key.",
             () => counters.Forwarded);
         Counter(
-            "synod_register_removed_total", "Deleted registers that this node has removed from all members.",
+            "synod_register_removed_total", "Deleted registers that this node has removed from the cluster.",
             () => counters.Removed);
         Counter(
             "synod_register_unknown_total", "Changes whose outcome is unknown to their clients.",

@@ -2,6 +2,7 @@ using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Node.Backup;
 using Synod.Node.Directories;
+using Synod.Registers;
 using Synod.Registers.Storage;
 using Synod.Storage.Disks;
 
@@ -33,6 +34,17 @@ internal sealed record RegisterPlace(StoreName Store, string Name)
     /// <summary>Opens the journal of a node that does not run.</summary>
     public static RegisterFiles Open(OfflineFiles offline, IDataFiles files, DataIdentity identity, bool mustExist) =>
         new(offline.JournalOf(identity, mustExist), files.OpenDisk, offline.Wait);
+
+    /// <summary>Prepares these registers for a cluster of one; see <see cref="RegisterFiles.MoveVersions"/>.</summary>
+    public void Recover(Recovery recovery, IChangeFunction? function)
+    {
+        if (IsIn(recovery.Offline.Machine.Files, recovery.Directory.Files.Path))
+        {
+            using var below = recovery.Directory.OpenBelow(Name);
+            var files = Open(recovery.Offline, below, recovery.Directory.Record.Identity, mustExist: true);
+            files.Finish(files.MoveVersions(SkippedRounds.For(recovery.SkippedRevisions), function));
+        }
+    }
 
     /// <summary>Gives a new directory these registers.</summary>
     public void AddTo(NewDirectory directory, Action<RegisterFiles> fill)

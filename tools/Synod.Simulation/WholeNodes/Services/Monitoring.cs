@@ -79,7 +79,6 @@ internal sealed class Monitoring(NodeWorld world, Transfers transfers) : IDispos
                 "synod_node_ready" => (0, hasStopped ? 0 : 1),
                 "synod_node_failures_tolerated" => (0, Math.Max(0, voters - 1) / 2),
                 "synod_damaged_files_total" => (process.CountOf(nameof(JournalLog.JournalDamaged)), long.MaxValue),
-                "synod_register_packets_dropped_total" => (0, long.MaxValue), // It restarts with each list of voters.
                 _ => (_counters.GetValueOrDefault((process, name)), long.MaxValue),
             };
             if (value < least || value > most)
