@@ -45,10 +45,15 @@ public sealed class BlobNode
     public string? Fault => Environment.Registers.Fault;
 
     /// <summary>
-    /// The newest configuration in which every chunk is known to be on a quorum. The voters must not change again
-    /// before this is their number. Read it between turns.
+    /// The newest configuration in which every chunk is known to be on a quorum. Read it between turns.
     /// </summary>
     public ulong CompleteAt => _maintenance.CompleteAt;
+
+    /// <summary>
+    /// The voters that have all chunks, on the way to that quorum. The registers have completed the change to their
+    /// configuration. Read it between turns.
+    /// </summary>
+    public (ulong Under, IReadOnlyList<NodeId> Members) Holders => _maintenance.Holders;
 
     /// <summary>The used part of the memory for metadata; 1 means full.</summary>
     public double MetadataFill => Environment.MetadataFill();
@@ -77,6 +82,9 @@ public sealed class BlobNode
     /// <summary>The uploads that run in this process, by blob.</summary>
     internal ConcurrentDictionary<ulong, BlobUpload> Uploads { get; } = new();
 
+    /// <summary>The objects that clients have read since the start; null after the first pass.</summary>
+    internal ConcurrentDictionary<ObjectKey, bool>? FirstDownloads { get; set; } = new();
+
     internal BlobMembers Members => Environment.Members()
         ?? throw new BlobException(BlobFailure.Unavailable, "This node does not belong to a cluster yet.");
 
@@ -100,10 +108,13 @@ public sealed class BlobNode
     public BlobUpload NewUpload(ObjectKey key) => new(this, key);
 
     /// <summary>Reads the list of chunks of a blob.</summary>
-    public async Task<IReadOnlyList<ChunkId>> ChunksOfAsync(ObjectKey key, ulong blob) =>
-        (await Registers.ReadAsync(RegisterKeys.OfList(key, blob))).Payload is { } list
+    public async Task<IReadOnlyList<ChunkId>> ChunksOfAsync(ObjectKey key, ulong blob)
+    {
+        FirstDownloads?.TryAdd(key, true);
+        return (await Registers.ReadAsync(RegisterKeys.OfList(key, blob))).Payload is { } list
             ? RecordCodec.ReadList(list)
             : throw new BlobException(BlobFailure.Missing, "The object was replaced or deleted while it was read.");
+    }
 
     /// <summary>Reads a chunk from this node's disk, or else from another node.</summary>
     public Task<ReadOnlyMemory<byte>> ReadAsync(ChunkId id) => ReadAsync(id, default);

@@ -82,6 +82,44 @@ public sealed class MaintenancePassTests
         Assert.Equal(3 * Node.Options.ScrubChunksPerPass, _cluster.Reads);
     });
 
+    [Fact]
+    public void The_upload_of_a_voter_is_cancelled_only_after_an_interval_without_a_link() => _cluster.Run(async () =>
+    {
+        var key = (await Node.Catalog.ReadBucketAsync("b"))!.KeyOf("k");
+        await Node.Catalog.UpdateAsync(key, record => record.Begin(7, ScriptedCluster.Third, _ => true));
+        Assert.True(await RunsAfterAsync(Node.Options.CollectInterval * 2));
+        _cluster.Disconnect();
+        Assert.True(await RunsAfterAsync(Node.Options.CollectInterval * 0.6));
+        Assert.False(await RunsAfterAsync(Node.Options.CollectInterval * 0.6));
+
+        async Task<bool> RunsAfterAsync(TimeSpan time)
+        {
+            await Node.Actor.DelayAsync(time);
+            await _cluster.PassAsync();
+            return (await Node.Catalog.ReadAsync(key)).IsRunning(7);
+        }
+    });
+
+    [Theory]
+    [InlineData(false, false, 0)]
+    [InlineData(false, true, 3)]
+    [InlineData(true, false, 3)]
+    public void Deleted_content_stays_for_an_interval_unless_the_first_pass_finds_it_unread(
+        bool hasPassed, bool isRead, int left) => _cluster.Run(async () =>
+    {
+        await _cluster.PutAsync(chunks: 3);
+        var key = (await Node.Catalog.ReadBucketAsync("b"))!.KeyOf("k");
+        var blob = (await Node.Catalog.ReadAsync(key)).Versions[0].Extents[0].Blob;
+        await (hasPassed ? _cluster.PassAsync() : Task.CompletedTask);
+        await (isRead ? Node.ChunksOfAsync(key, blob) : Task.CompletedTask);
+        await Node.Catalog.UpdateAsync(key, record => record.WithoutVersion("v"));
+
+        await _cluster.PassAsync();
+
+        Assert.Equal(left, _cluster.Disk.Count);
+        Assert.Equal(3, (await Node.ChunksOfAsync(key, blob)).Count); // Downloads on other nodes need the list.
+    });
+
     private async Task<bool> WritesBucketAsync()
     {
         var before = await Node.Registers.ReadAsync(RegisterKeys.OfBucket("b"));

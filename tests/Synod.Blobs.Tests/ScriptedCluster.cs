@@ -61,6 +61,9 @@ internal sealed class ScriptedCluster : IPeers, IChunkDisk
     public void Reconnect() =>
         _events.Enqueue(new PeerEvent(PeerEventKind.LinkUp, Third, PeerLane.Bulk, default, default, null));
 
+    public void Disconnect() =>
+        _events.Enqueue(new PeerEvent(PeerEventKind.LinkDown, Third, PeerLane.Bulk, default, default, null));
+
     public Task<bool> PassAsync() => _pass.RunAsync(Voters);
 
     public async Task PutAsync(int chunks)

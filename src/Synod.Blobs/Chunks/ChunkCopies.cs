@@ -85,14 +85,14 @@ internal sealed class ChunkCopies(BlobNode node)
         bool HasEnded() => result.Task.IsCompleted || isAbandoned();
     }
 
-    /// <summary>Asks the old and the new voters in turn. A silent one delays the next only briefly.</summary>
+    /// <summary>Asks the voters in turn, then the other members. A silent one delays the next only briefly.</summary>
     private async Task<(ReadOnlyMemory<byte>? Content, bool IsLost)> FetchAsync(ChunkId id)
     {
         var members = node.Members;
         var found = new TaskCompletionSource<ReadOnlyMemory<byte>>();
         List<Task> asked = [];
         var isLost = true;
-        foreach (var peer in members.Voters.Voters.Union(members.Previous?.Voters ?? []))
+        foreach (var peer in members.Voters.Voters.Union(node.Calls.Connected).ToList())
         {
             if (peer != node.Environment.Self && !found.Task.IsCompleted)
             {

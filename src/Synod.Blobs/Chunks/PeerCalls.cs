@@ -30,12 +30,21 @@ internal sealed class PeerCalls(BlobNode node)
 
     private readonly SortedDictionary<NodeId, List<Call>> _connected = [];
     private readonly HashSet<(NodeId, ulong)> _served = [];
+    private readonly Dictionary<NodeId, Instant> _lostAt = [];
     private readonly ByteWriter _packet = new();
+    private Instant _startedAt = Instant.Never;
     private int _servedWeight;
     private bool _areUpgraded;
 
     /// <summary>How often a link came up. This node may have missed chunks before that.</summary>
     public long LinksOpened { get; private set; }
+
+    /// <summary>The peers with a link. It may include this node.</summary>
+    public IEnumerable<NodeId> Connected => _connected.Keys;
+
+    /// <summary>Whether a peer has had no link for at least this time.</summary>
+    public bool IsAway(NodeId peer, TimeSpan time) =>
+        !_connected.ContainsKey(peer) && node.Actor.Now - _lostAt.GetValueOrDefault(peer, _startedAt) >= time;
 
     /// <summary>Sends a request to any node, including this one. Without an answer the status is Failed.</summary>
     /// <param name="to">The node.</param>
@@ -55,6 +64,7 @@ internal sealed class PeerCalls(BlobNode node)
 
     public Instant Turn()
     {
+        _startedAt = Instant.Min(_startedAt, node.Actor.Now);
         var taken = 0;
         for (; taken < EventsPerTurn && node.Environment.Peers.TryTakeEvent(out var e); taken++)
         {
@@ -142,6 +152,7 @@ internal sealed class PeerCalls(BlobNode node)
                 LinksOpened++;
                 break;
             case PeerEventKind.LinkDown when e.Lane == PeerLane.Bulk && _connected.Remove(e.From, out var calls):
+                _lostAt[e.From] = node.Actor.Now;
                 End(calls, calls);
                 break;
         }

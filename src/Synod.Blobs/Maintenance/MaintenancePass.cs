@@ -18,8 +18,7 @@ internal sealed class MaintenancePass(BlobNode node)
     /// <summary>Damaged chunks not yet repaired. A pass reads few chunks, so it would not find them again.</summary>
     private readonly HashSet<ChunkId> _damaged = [];
 
-    /// <summary>When this node first saw that an object no longer refers to a list.</summary>
-    private Dictionary<string, Instant> _unusedSince = [];
+    private Dictionary<string, UnusedList> _unused = [];
     private HashSet<ChunkId> _intact = [];
     private UInt128 _scrubbedUpTo = new(node.NewId(), 0);
     private Instant _scrubAt = new(long.MinValue);
@@ -29,6 +28,11 @@ internal sealed class MaintenancePass(BlobNode node)
     private bool _hasFailedRepair;
     private bool _isJournalFull;
     private (long LinksOpened, Instant Until)? _bucketsRewritten;
+
+    /// <summary>A list that no object refers to any more.</summary>
+    /// <param name="Since">When this node first saw that.</param>
+    /// <param name="MayBeRead">Whether a download on this node may still need its chunks.</param>
+    private readonly record struct UnusedList(Instant Since, bool MayBeRead);
 
     /// <summary>Returns whether this node has all committed chunks.</summary>
     public async Task<bool> RunAsync(Configuration voters)
@@ -45,9 +49,9 @@ internal sealed class MaintenancePass(BlobNode node)
         {
             await ScrubAsync(chunks);
             _intact.ExceptWith(_damaged);
-            Dictionary<string, Instant> unused = [];
+            Dictionary<string, UnusedList> unused = [];
             await node.Registers.ForEachPageAsync(RegisterKeys.Lists, keys => VisitListsAsync(keys, unused));
-            _unusedSince = unused;
+            (_unused, node.FirstDownloads) = (unused, null);
             foreach (var id in chunks)
             {
                 if (await node.Local.DeleteIfUnmarkedAsync(id))
@@ -119,13 +123,18 @@ internal sealed class MaintenancePass(BlobNode node)
     private async Task ReviewObjectAsync(Bucket? bucket, ObjectKey key, Expiry expiry)
     {
         var reviewed = await node.Catalog.UpdateAsync(key, record => key.BucketId == bucket?.Id
-            ? record.Review(node.Environment.Self, node.Uploads.ContainsKey, node.Members.Voters)
+            ? record.Review(MayRun, node.Members.Voters)
             : ObjectRecord.Empty);
         if (key.BucketId == bucket?.Id)
         {
             await expiry.RunAsync(bucket, key, reviewed);
         }
     }
+
+    /// <summary>A wrong guess about a peer loses no data, because a cancelled upload cannot be committed.</summary>
+    private bool MayRun(RunningUpload upload) => upload.Node == node.Environment.Self
+        ? node.Uploads.ContainsKey(upload.Blob)
+        : !node.Calls.IsAway(upload.Node, node.Options.CollectInterval);
 
     private async Task ScrubAsync(IReadOnlyList<ChunkId> chunks)
     {
@@ -146,7 +155,7 @@ internal sealed class MaintenancePass(BlobNode node)
         }
     }
 
-    private async Task VisitListsAsync(string[] keys, Dictionary<string, Instant> unused)
+    private async Task VisitListsAsync(string[] keys, Dictionary<string, UnusedList> unused)
     {
         // An owner is read after its list was seen, so it has named the blob before. The content of a list is read
         // after its owner, so the list of a committed blob is complete.
@@ -163,12 +172,15 @@ internal sealed class MaintenancePass(BlobNode node)
             }
             else if (!records[owner].IsRunning(blob))
             {
-                unused[key] = _unusedSince.GetValueOrDefault(key, node.Actor.Now);
-                if (node.Actor.Now - unused[key] >= node.Options.CollectInterval)
+                // The first pass does not wait. Otherwise a node that restarts often would never free its disk.
+                var (since, mayBeRead) = unused[key] = _unused.GetValueOrDefault(
+                    key, new(node.Actor.Now, node.FirstDownloads?.ContainsKey(owner) ?? true));
+                if (node.Actor.Now - since >= node.Options.CollectInterval)
                 {
                     expired.Add(key);
                     continue;
                 }
+                chunks = mayBeRead ? chunks : [];
             }
             foreach (var id in chunks)
             {

@@ -10,6 +10,8 @@ internal sealed class MaintenanceSchedule(BlobNode node)
 
     public ulong CompleteAt { get; private set; }
 
+    public (ulong Under, IReadOnlyList<NodeId> Members) Holders { get; private set; } = (0, []);
+
     /// <summary>
     /// The members, if this node may work for them. After the registers are complete, no upload can begin on a node
     /// that still uses the old voters.
@@ -71,6 +73,7 @@ internal sealed class MaintenanceSchedule(BlobNode node)
                 repaired = repaired.With(voters.PlaceOf(voter));
             }
         }
+        Holders = (voters.Number, [.. voters.Voters.Where(voter => repaired.Contains(voters.PlaceOf(voter)))]);
         return voters.Quorums.IsPhase2Quorum(repaired);
     }
 

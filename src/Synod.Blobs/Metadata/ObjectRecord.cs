@@ -62,7 +62,8 @@ public sealed record ObjectRecord
         if (!IsRunning(blob))
         {
             // Its chunks may be collected already.
-            throw new BlobException(BlobFailure.Unavailable, "The node or the bucket of the upload was removed.");
+            throw new BlobException(
+                BlobFailure.Unavailable, "The bucket of the upload was removed, or its node was removed or cut off.");
         }
         return Running.Any(upload => upload.Blob == blob && upload.ConfigurationMin > configuration)
             ? this
@@ -70,14 +71,14 @@ public sealed record ObjectRecord
     }
 
     /// <summary>
-    /// Cancels the uploads that have ended on this node or whose node no longer votes. The others must use these voters
-    /// from now on, because repair copies only committed blobs.
+    /// Cancels the uploads that have ended, or whose node no longer votes. The others must use these voters from now
+    /// on, because repair copies only committed blobs.
     /// </summary>
-    internal ObjectRecord Review(NodeId self, Func<ulong, bool> runsHere, Configuration voters) => this with
+    internal ObjectRecord Review(Func<RunningUpload, bool> mayRun, Configuration voters) => this with
     {
         Running =
         [
-            .. Running.Where(u => u.Node == self ? runsHere(u.Blob) : voters.IsVoter(u.Node))
+            .. Running.Where(u => mayRun(u) && voters.IsVoter(u.Node))
                 .Select(u => u with { ConfigurationMin = Math.Max(u.ConfigurationMin, voters.Number) }),
         ],
     };
