@@ -416,7 +416,6 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
             await UntilAsync(HealthStatus.Healthy);
             await hosts[2].StopAsync();
             await UntilAsync(HealthStatus.Degraded);
-            Assert.Equal(2, (await VotersAsync(hosts[0].Services.GetRequiredService<SynodNode>())).Count);
         }
         finally
         {

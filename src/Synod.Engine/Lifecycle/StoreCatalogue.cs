@@ -74,7 +74,9 @@ public sealed class StoreCatalogue
     /// Whether a store may still need the previous voters. Each store counts by itself, because the voters can run
     /// different ones.
     /// </summary>
-    internal bool NeedsPreviousVoters(MemberList list)
+    /// <param name="list">The list of group 0.</param>
+    /// <param name="except">A store that does not count, or null.</param>
+    internal bool NeedsPreviousVoters(MemberList list, StoreName? except = null)
     {
         if (list.PreviousVoters is null)
         {
@@ -86,7 +88,8 @@ public sealed class StoreCatalogue
             .Where(static under => under != MemberBoard.NoRegisters).ToList();
         return known.Count <= voters.Voters.Count / 2
             || (folded.Count > 0 && folded.Max() < number)
-            || Stores.Any(store => !store.HasLog && !known.Any(report => report.Find(store)?.WrittenUnder >= number));
+            || Stores.Any(store => !store.HasLog && store != except
+                && !known.Any(report => report.Find(store)?.WrittenUnder >= number));
     }
 
     /// <summary>Whether it names every store. Under the first list, a member without stores is silent.</summary>

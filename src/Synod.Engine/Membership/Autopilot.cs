@@ -4,7 +4,7 @@ namespace Synod.Engine.Membership;
 
 /// <summary>
 /// Decides who votes in a cluster whose instances come and go. It gives a vote before it takes one. See
-/// docs/decisions/0042.
+/// docs/decisions/0042 and 0066.
 /// </summary>
 internal static class Autopilot
 {
@@ -35,9 +35,8 @@ internal static class Autopilot
     {
         var (seen, voters) = (view.Presence!, view.List.Voters);
         var absent = VotersOf(view).Where(m => !view.KeepingUp.Contains(m.Id)).ToList();
-        var groups = view.Groups.Count(group => group?.List.Voters.Voters.SequenceEqual(voters.Voters) == true);
-        return view.Stores.IsComplete(view.List) && !view.AreRegistersChanging
-            && groups >= view.Stores.Stores.Count(static store => store.HasLog)
+        return view.Stores.IsComplete(view.List) && !view.AreRegistersChanging && view.ChunkHolders is null
+            && InAllGroups(view, group => group.List.Voters.Voters.SequenceEqual(voters.Voters))
             && (absent.Count == 0
                 ? voters.IsVoter(seen.Self) || voters.Voters.Count >= seen.Options.Voters
                 : voters.IsVoter(seen.Self) && !CanDropAbsent(view, seen)
@@ -52,9 +51,26 @@ internal static class Autopilot
     {
         var self = view.Presence!.Self;
         return !view.List.Voters.IsVoter(self)
-            && !(view.AreRegistersChanging && view.List.PreviousVoters!.IsVoter(self))
-            && view.Groups.Count(group => group?.List.Voters.IsVoter(self) == false)
-                >= view.Stores.Stores.Count(static store => store.HasLog);
+            && !(view.NeedsDiskOf(self)
+                && (view.List.PreviousVoters!.IsVoter(self) || view.List.Find(self)?.Role == MemberRole.Leaving))
+            && InAllGroups(view, group => !group.List.Voters.IsVoter(self));
+    }
+
+    /// <summary>
+    /// Whether a voter may stop with its vote. No learner could take it, and one absent voter of an odd number costs
+    /// no more than its removal would.
+    /// </summary>
+    public static bool CanKeepVote(MembershipView view, NodeId member)
+    {
+        var (seen, voters) = (view.Presence!, view.List.Voters.Voters);
+        var others = VotersOf(view).Where(m => m.Id != member).ToList();
+        return voters.Contains(member) && voters.Count >= VotersForOneFailure && voters.Count % 2 == 1
+            && !Successors(view, seen).Any() && !view.NeedsDiskOf(member)
+            && others.TrueForAll(m => seen[m].Note is { IsStopping: false, Excused: not null }) && CanGoOn(view)
+            && InAllGroups(view, CanGoOn);
+
+        bool CanGoOn(MembershipView log) =>
+            log.List.Voters.Voters.SequenceEqual(voters) && others.TrueForAll(m => log.KeepingUp.Contains(m.Id));
     }
 
     /// <summary>Whether the whole cluster stops. A silent member may be the one that the platform keeps.</summary>
@@ -66,8 +82,7 @@ internal static class Autopilot
         var staying = VotersOf(view).Where(m => !seen[m].IsStopping && !IsGone(view, seen, m)).ToList();
         var zones = staying.ToLookup(m => seen[m].Zone);
         // A deployment stops the oldest instances first.
-        var best = view.List.Members
-            .Where(m => m.Role == MemberRole.Learner && seen[m].Note is { IsStopping: false } && view.IsReady(m))
+        var best = Successors(view, seen).Where(view.IsReady)
             .OrderBy(m => zones[seen[m].Zone].Count()).ThenByDescending(static m => m.Incarnation).FirstOrDefault();
         return best is not null && view.List.Voters.Voters.Count < MemberSet.MembersMax
             && (staying.Count < seen.Options.Voters || (staying.Count == seen.Options.Voters && IsCalm(view, seen)
@@ -78,11 +93,16 @@ internal static class Autopilot
 
     private static MemberEntry? Demotion(MembershipView view, PresenceView seen)
     {
+        if (view.List.Members.All(m => seen[m].IsStopping || !view.KeepingUp.Contains(m.Id)))
+        {
+            return null; // An absent voter may be the one that the platform keeps.
+        }
         var voters = VotersOf(view).ToList();
         var present = voters.ToLookup(m => view.KeepingUp.Contains(m.Id));
         var loser = present[false].Any()
             ? present[false].FirstOrDefault(m => IsGone(view, seen, m)
                 && (CanDropAbsent(view, seen) || voters.Exists(other => seen[other].IsStopping)))
+            : voters.Count <= seen.Options.Voters && Successors(view, seen).Any() ? null
             : voters.Exists(m => !seen[m].IsStopping) && voters.Find(m => seen[m].IsStopping) is { } stopping ? stopping
             : voters.Count > seen.Options.Voters && IsCalm(view, seen)
                 ? voters.OrderByDescending(m => voters.Count(other => seen[other].Zone == seen[m].Zone))
@@ -90,7 +110,11 @@ internal static class Autopilot
                 : null;
         // A former voter of registers misses deletions, and would bring the keys back with its next vote.
         var role = view.Stores.Stores.All(static store => store.HasLog) ? MemberRole.Learner : MemberRole.Leaving;
-        return loser is null ? null : loser with { Role = role };
+        return loser is null || WouldEndTooEarly(loser) ? null : loser with { Role = role };
+
+        // A member of 0.2.0 waits for its chunks only until the voters change again.
+        bool WouldEndTooEarly(MemberEntry voter) =>
+            view.KeepingUp.Contains(voter.Id) && seen[voter].Note is { Excused: null } && view.NeedsDiskOf(voter.Id);
     }
 
     /// <summary>The member is connected, so its new address needs no further check.</summary>
@@ -106,10 +130,23 @@ internal static class Autopilot
             .Select(static m => m with { Role = MemberRole.Leaving }).FirstOrDefault();
     }
 
-    /// <summary>A stopping voter cannot wait for the whole delay.</summary>
+    /// <summary>
+    /// A voter that has stopped with its vote gets time to return, unless a successor has come. A voter that waits for
+    /// its own end cannot wait for the whole delay.
+    /// </summary>
     private static bool IsGone(MembershipView view, PresenceView seen, MemberEntry voter) =>
-        seen[voter].Behind >= seen.Options.ReplaceAfter
-        || (seen[voter].Behind >= seen.Grace && VotersOf(view).Any(m => seen[m].IsStopping));
+        (seen[voter].KeepsVote
+            ? seen[voter].Behind >= seen.Options.ForgetAfter || view.List.Voters.Voters.Count % 2 == 0
+            : seen[voter].Behind >= seen.Options.ReplaceAfter)
+        || (seen[voter].Behind >= seen.Grace && VotersOf(view).Any(m => seen[m].IsStopping && !seen[m].KeepsVote));
+
+    /// <summary>The learners that stay, and are ready or were a moment ago, as after each change of members.</summary>
+    private static IEnumerable<MemberEntry> Successors(MembershipView view, PresenceView seen) =>
+        view.List.Members.Where(m => m.Role == MemberRole.Learner && seen[m].Note is { IsStopping: false }
+            && (view.IsReady(m) || seen[m].Behind < seen.Grace));
+
+    private static bool InAllGroups(MembershipView view, Func<MembershipView, bool> holds) =>
+        view.Groups.OfType<MembershipView>().Count(holds) >= view.Stores.Stores.Count(static store => store.HasLog);
 
     private static bool CanDropAbsent(MembershipView view, PresenceView seen) =>
         view.KeepingUp.Count(view.List.Voters.IsVoter) >= Math.Min(VotersForOneFailure, seen.Options.Voters);

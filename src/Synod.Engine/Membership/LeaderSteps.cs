@@ -38,7 +38,8 @@ internal static class LeaderSteps
         .Select(member => member.Role switch
         {
             MemberRole.Joining when view.IsReady(member) => view.List.With(member with { Role = MemberRole.Voter }),
-            MemberRole.Leaving when view.GroupLists.All(list => list is not null && list.Find(member.Id) is null) =>
+            MemberRole.Leaving when !view.NeedsDiskOf(member.Id)
+                && view.GroupLists.All(list => list is not null && list.Find(member.Id) is null) =>
                 view.List.Without(member),
             _ => null,
         })

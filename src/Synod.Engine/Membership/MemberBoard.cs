@@ -80,11 +80,18 @@ public sealed class MemberBoard
         set => SetWrittenUnder(StoreName.Registers, value);
     }
 
-    /// <summary>The same for the registers and chunks of the object store.</summary>
+    /// <summary>The same for the object store with its chunks. <see cref="ChunkHolders"/> can end that wait.</summary>
     public ulong ChunksCompleteAt
     {
         get => WrittenUnder(StoreName.Objects);
         set => SetWrittenUnder(StoreName.Objects, value);
+    }
+
+    /// <summary>In group 0: the object store sets it; null if this node does not run that store.</summary>
+    public ChunkHolders? ChunkHolders
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>The voters that are connected and not far behind; empty while the node knows no leader.</summary>
@@ -100,7 +107,7 @@ public sealed class MemberBoard
         internal set => Volatile.Write(ref field, value);
     } = true;
 
-    /// <summary>After <see cref="BeginStop"/>: whether this node has transferred its votes, or cannot do so.</summary>
+    /// <summary>After <see cref="BeginStop"/>: whether this node has transferred its votes, or may keep them.</summary>
     public bool MayStop
     {
         get => Volatile.Read(ref field);
@@ -108,6 +115,13 @@ public sealed class MemberBoard
     }
 
     internal bool IsStopping => _isStopping;
+
+    /// <summary>In group 0: the voters that stop with their votes. No log counts on them.</summary>
+    internal IReadOnlyList<Paxos.NodeId> Pausing
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = [];
 
     internal Mailbox<(MemberList List, bool HasQuorum)> Offers { get; }
 
@@ -154,7 +168,7 @@ public sealed class MemberBoard
     /// <param name="hasQuorum">Whether its cluster has a leader, and a quorum without this node.</param>
     public void Offer(MemberList list, bool hasQuorum) => Offers.TryPost((list, hasQuorum));
 
-    /// <summary>In group 0: asks the autopilot to give this node's votes to other members.</summary>
+    /// <summary>In group 0: asks the autopilot to prepare the other members for this node's end.</summary>
     public void BeginStop()
     {
         _isStopping = true;

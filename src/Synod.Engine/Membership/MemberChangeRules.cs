@@ -67,10 +67,11 @@ internal static class MemberChangeRules
         : view.AreRegistersChanging ? MemberRefusal.ChangeInProgress
         : view.List.With(member with { Role = MemberRole.Voter });
 
+    /// <summary>It waits for the chunks, because an operator may switch the machine off right afterwards.</summary>
     private static ChangeVerdict Remove(MembershipView view, MemberEntry member) =>
         !view.IsUpgradedExcept(member.Id) ? MemberRefusal.UpgradeIncomplete
         : !view.CanSpare(member) ? MemberRefusal.QuorumNeedsMember
-        : member.IsVoter && view.AreRegistersChanging ? MemberRefusal.ChangeInProgress
+        : member.IsVoter && view.NeedsDiskOf(member.Id) ? MemberRefusal.ChangeInProgress
         : view.List.With(member with { Role = MemberRole.Leaving });
 
     private static ChangeVerdict Move(MembershipView view, MemberEntry member, string peerUrl)

@@ -197,18 +197,26 @@ internal sealed class MembershipExchange
         }
     }
 
-    private MembershipView ViewOf(Instant now, MemberList list) =>
-        new(list, [.. _host.Configuration.Members.Where(_host.KeepsUp)])
+    private MembershipView ViewOf(Instant now, MemberList list)
+    {
+        var (stores, pausing) = (_board.Catalogue, (_board.Followed ?? _board).Pausing);
+        // The report of the object store includes its chunks. Votes wait only for its metadata.
+        var holders = _board.ChunkHolders is { } own && own.Under == list.Voters.Number ? own.Members : null;
+        var isChanging = _stores is not null && stores.NeedsPreviousVoters(list);
+        return new(list, [.. _host.Configuration.Members.Where(m => _host.KeepsUp(m) && !pausing.Contains(m))])
         {
             Applicants = _peers.Applicants(now, list),
             Outdated = list.Number > 1 ? [] : _node.Sessions.Below(FeatureLevel.Membership),
             Groups = [.. _board.Groups.Select(static group => group.RecentView)],
             GroupLists = _progress.GroupLists,
-            Stores = _board.Catalogue,
-            AreRegistersChanging = _stores is not null && _board.Catalogue.NeedsPreviousVoters(list),
+            Stores = stores,
+            AreRegistersChanging =
+                isChanging && (holders is null || stores.NeedsPreviousVoters(list, StoreName.Objects)),
+            ChunkHolders = isChanging ? holders ?? [] : null,
             Target = _board.Followed?.List,
             Presence = _presence?.Presence,
         };
+    }
 
     private void Propose(Instant now, MemberList next, NodeId via)
     {

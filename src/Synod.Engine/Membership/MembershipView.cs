@@ -29,6 +29,9 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
     /// <summary>In group 0: the registers still need the previous voters, so the voters must not change.</summary>
     public bool AreRegistersChanging { get; init; }
 
+    /// <summary>In group 0: the voters that are known to have all chunks; null if that is a majority.</summary>
+    public IReadOnlyList<NodeId>? ChunkHolders { get; init; }
+
     /// <summary>In other groups: the list of group 0, which they follow.</summary>
     public MemberList? Target { get; init; }
 
@@ -47,6 +50,13 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
     /// <summary>Whether the log could continue if this member lost its vote.</summary>
     public bool CanSpare(MemberEntry member) =>
         !member.IsVoter || HasQuorumWithout(member, List.Voters.Voters.Count - 1);
+
+    /// <summary>
+    /// Whether the stores without a log may still need the disk of a member. Half of the other voters must have all
+    /// chunks, because one copy then outlasts all failures that these voters can take.
+    /// </summary>
+    public bool NeedsDiskOf(NodeId member) => AreRegistersChanging || (ChunkHolders is { } holders
+        && 2 * holders.Count(holder => holder != member) < List.Voters.Voters.Count(voter => voter != member));
 
     /// <summary>
     /// Whether the leader may propose a list. Another node may have made it seconds ago, before a voter failed.

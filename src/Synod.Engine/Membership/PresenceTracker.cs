@@ -12,19 +12,29 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
     /// <summary>A stopping learner waits so many heartbeats, because the leader may just be giving it a vote.</summary>
     private const int StoppingHeartbeatsMin = 3;
 
+    /// <summary>A voter that is not excused within so many election timeouts gives up its vote.</summary>
+    private const int ExcuseTimeoutsMax = 2;
+
     private readonly SortedList<NodeId, MemberPresence> _members = [];
     private readonly SortedSet<NodeId> _listeners = [];
     private Instant _sendAt;
     private Instant _countedAt = Instant.Never;
     private Instant _stoppingSince = Instant.Never;
+    private bool _keepsVote;
+    private bool _isExcused;
+    private NodeId _excused;
 
     public PresenceView Presence =>
         new(options.Self, autopilot, options.Replica.ElectionTimeout, new Dictionary<NodeId, MemberPresence>(_members));
 
-    /// <summary>The peer may be a new process, so its last note no longer counts.</summary>
+    /// <summary>
+    /// The peer may be a new process, so its last note no longer counts. After an excused absence it gets the whole
+    /// delay to catch up.
+    /// </summary>
     public void LinkUp(NodeId peer, uint level)
     {
-        _members[peer] = _members.GetValueOrDefault(peer) with { Note = null };
+        var seen = _members.GetValueOrDefault(peer);
+        _members[peer] = seen with { Note = null, Behind = seen.KeepsVote ? TimeSpan.Zero : seen.Behind };
         _ = level >= LinkLevel.Progress ? _listeners.Add(peer) : _listeners.Remove(peer);
         _sendAt = default;
     }
@@ -45,6 +55,7 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
                 _members[member] = seen with { Silent = time };
             }
         }
+        board.Pausing = [.. _members.Where(static each => each.Value.KeepsVote).Select(static each => each.Key)];
     }
 
     public void Turn(Instant now)
@@ -52,6 +63,7 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
         if (board.IsStopping && _stoppingSince == Instant.Never)
         {
             (_stoppingSince, _sendAt) = (now, now);
+            _keepsVote = board.RecentView is { } view && Autopilot.CanKeepVote(view, options.Self);
         }
         if (now < _sendAt)
         {
@@ -59,6 +71,8 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
         }
         var note = new MemberNote(autopilot.Zone, autopilot.PeerUrl, _stoppingSince != Instant.Never)
         {
+            KeepsVote = _keepsVote,
+            Excused = _excused,
             Silences = [.. _members.Where(each => each.Value.Silent >= options.Replica.ElectionTimeout)
                 .Select(static each => (each.Key, each.Value.Silent))],
         };
@@ -88,12 +102,29 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
             Count(view, elapsed);
             board.HasSettled |= Autopilot.HasSettled(view);
         }
-        board.MayStop = _stoppingSince != Instant.Never
+        Excuse(now, view);
+        board.MayStop = _isExcused || (_stoppingSince != Instant.Never
             && now - _stoppingSince >= options.Replica.HeartbeatInterval * StoppingHeartbeatsMin
             && (board.List is not { } list || Autopilot.AreAllStopping(list, Presence) || (view is null
                 ? board.RecentView is null && !list.Voters.IsVoter(options.Self)
                     && list.PreviousVoters?.IsVoter(options.Self) != true
-                : Autopilot.HasTransferredVotes(view)));
+                : Autopilot.HasTransferredVotes(view))));
+    }
+
+    /// <summary>
+    /// A voter stops with its vote only if all others have agreed while none of them was stopping. Otherwise two could
+    /// do so at once, or the leader could take another vote and count on this one.
+    /// </summary>
+    private void Excuse(Instant now, MembershipView? view)
+    {
+        var before = (_keepsVote, _excused);
+        var voters = view?.List.Voters.Voters ?? [];
+        _excused = board.Pausing.FirstOrDefault(member => view is not null && Autopilot.CanKeepVote(view, member));
+        _isExcused |= _keepsVote && _excused == options.Self
+            && voters.All(voter => voter == options.Self || _members[voter].Note?.Excused == options.Self);
+        _keepsVote = _isExcused || (_keepsVote && (view is null || _excused == options.Self)
+            && now - _stoppingSince < options.Replica.ElectionTimeout * ExcuseTimeoutsMax);
+        _sendAt = before == (_keepsVote, _excused) ? _sendAt : now;
     }
 
     private void Count(MembershipView view, TimeSpan elapsed)
@@ -105,9 +136,10 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
         foreach (var member in view.List.Members)
         {
             var (note, behind, silent) = _members.GetValueOrDefault(member.Id);
-            _members[member.Id] = view.KeepingUp.Contains(member.Id)
-                ? new MemberPresence(note, TimeSpan.Zero, TimeSpan.Zero)
-                : new MemberPresence(note, behind + elapsed, silent + elapsed);
+            var keepsUp = view.KeepingUp.Contains(member.Id);
+            _members[member.Id] = new MemberPresence(
+                note, (member.IsVoter ? keepsUp : view.IsReady(member)) ? TimeSpan.Zero : behind + elapsed,
+                keepsUp ? TimeSpan.Zero : silent + elapsed);
         }
     }
 }

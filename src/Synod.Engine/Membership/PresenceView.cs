@@ -10,6 +10,8 @@ internal readonly record struct MemberPresence(MemberNote? Note, TimeSpan Behind
 {
     public bool IsStopping => Note is { IsStopping: true };
 
+    public bool KeepsVote => Note is { KeepsVote: true };
+
     public string Zone => Note?.Zone ?? "";
 }
 

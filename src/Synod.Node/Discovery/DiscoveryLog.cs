@@ -13,8 +13,8 @@ internal static partial class DiscoveryLog
 
     [LoggerMessage(
         LogLevel.Warning,
-        "this node stops although the cluster may still need its vote. Start it again with its data directory if the "
-        + "others have no leader")]
+        "this node stops although the cluster may still need its vote or its chunks. Start it again with its data "
+        + "directory if the others have no leader, or lack chunks")]
     public static partial void VoteNotTransferred(this ILogger log);
 
     [LoggerMessage(LogLevel.Warning, "{Instance} cannot join, because a cluster has at most {Most} members")]

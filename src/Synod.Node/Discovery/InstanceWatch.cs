@@ -98,7 +98,7 @@ internal sealed class InstanceWatch(NodeSetup setup, DataIdentity identity, Node
         bool IsConnected(NodeId member) => links.IsUp(member, PeerLane.Control);
     }
 
-    /// <summary>Waits until other members have this node's votes. The node continues to serve as a learner.</summary>
+    /// <summary>Waits until others have this node's votes, or can do without them. It serves meanwhile.</summary>
     public async Task TransferVotesAsync(CancellationToken cancellation)
     {
         if (_running?.Node is not { Status.Serving: true } node)

@@ -8,7 +8,7 @@ namespace Synod.Engine.Tests.Membership;
 
 /// <summary>
 /// A cluster is written as one word for each member: V votes and L learns; then x is dead, ? has just gone silent,
-/// ! stops, and a digit is its zone. Member 1 leads.
+/// ! stops, and a digit is its zone. A k before the last sign keeps its vote, and an o runs 0.2.0. Member 1 leads.
 /// </summary>
 public sealed class AutopilotTests
 {
@@ -31,6 +31,13 @@ public sealed class AutopilotTests
     [InlineData("V2 V1 V1 V3", "V L V V")]
     [InlineData("V V V Lx", "V V V -")]
     [InlineData("V V V L?", null)]
+    [InlineData("V! V! Vx", null)] // The third one may be restarting, and the only one that stays.
+    [InlineData("V V Vk?", null)]
+    [InlineData("V V V V Vk?", null)]
+    [InlineData("V V Vkx", "V V L")]
+    [InlineData("V V Vk? L", "V V V V")]
+    [InlineData("V V Vk? V", "V V L V")]
+    [InlineData("V V! Vk?", "V V L")]
     public void The_leader_takes_one_safe_step(string cluster, string? next) =>
         Assert.Equal(next, RolesOf(Autopilot.Next(ViewOf(cluster))));
 
@@ -43,6 +50,46 @@ public sealed class AutopilotTests
     [InlineData("V V Vx", true)]
     public void A_member_is_ready_only_when_no_vote_is_to_be_replaced(string cluster, bool hasSettled) =>
         Assert.Equal(hasSettled, Autopilot.HasSettled(ViewOf(cluster)));
+
+    [Theory]
+    [InlineData("V! V V", true)]
+    [InlineData("V! V V V V", true)]
+    [InlineData("V! V V L!", true)]
+    [InlineData("V! V V L", false)]
+    [InlineData("V! V V!", false)]
+    [InlineData("V! V V?", false)]
+    [InlineData("V! V Vo", false)]
+    [InlineData("V! V V V", false)]
+    [InlineData("V!", false)]
+    public void A_voter_stops_with_its_vote_only_if_that_weakens_nothing(string cluster, bool keeps) =>
+        Assert.Equal(keeps, Autopilot.CanKeepVote(ViewOf(cluster), new NodeId(1)));
+
+    [Theory]
+    [InlineData("V V V! V", "V V L V")]
+    [InlineData("V V Vo! V", null)] // It would end before its chunks are copied.
+    [InlineData("V V Vox V", "V V L V")]
+    [InlineData("V V Vx L", "V V V V")]
+    public void Votes_move_although_no_voter_has_all_chunks(string cluster, string? next) =>
+        Assert.Equal(next, RolesOf(Autopilot.Next(ViewOf(cluster) with { ChunkHolders = [] })));
+
+    [Fact]
+    public void A_removed_voter_waits_for_its_chunks_also_after_a_further_change()
+    {
+        var view = ViewOf("V V V V");
+        var list = view.List.With(view.List.Members[0] with { Role = MemberRole.Leaving });
+        view = view with { List = list.With(list.Members[1] with { Role = MemberRole.Leaving }), ChunkHolders = [] };
+        Assert.False(Autopilot.HasTransferredVotes(view));
+        Assert.True(Autopilot.HasTransferredVotes(view with { ChunkHolders = [new NodeId(3)] }));
+    }
+
+    [Fact]
+    public void A_note_of_the_last_release_excuses_no_voter()
+    {
+        var bytes = new MemberNote("a", "b", IsStopping: true) { KeepsVote = true, Excused = new NodeId(2) }.ToBytes();
+        Assert.True(MemberNote.Read(bytes) is { KeepsVote: true, Excused.Number: 2 });
+        Assert.True(MemberNote.Read(bytes[..^5]) is { IsStopping: true, KeepsVote: false, Excused: null });
+        Assert.Null(MemberNote.Read(bytes[..^1]));
+    }
 
     [Fact]
     public void A_new_member_is_not_ready_before_it_knows_the_stores() =>
@@ -122,7 +169,12 @@ public sealed class AutopilotTests
     private static MemberPresence PresenceOf(string word)
     {
         var absence = TimeSpan.FromSeconds(word[^1] switch { 'x' => 60, '?' => 1, _ => 0 });
-        return new MemberPresence(
-            new MemberNote(string.Concat(word.Where(char.IsDigit)), "", word[^1] == '!'), absence, absence);
+        var keepsVote = word.Contains('k');
+        var note = new MemberNote(string.Concat(word.Where(char.IsDigit)), "", keepsVote || word[^1] == '!')
+        {
+            KeepsVote = keepsVote,
+            Excused = word.Contains('o') ? null : NodeId.None,
+        };
+        return new MemberPresence(note, absence, absence);
     }
 }

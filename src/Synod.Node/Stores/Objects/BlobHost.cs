@@ -148,6 +148,10 @@ internal sealed class BlobHost : IHostedStore
     {
         var next = Node.Turn(now);
         _copy.WrittenUnder = Node.CompleteAt;
+        if (Node.Holders is var (under, holders) && !ReferenceEquals(holders, _context.Board.ChunkHolders?.Members))
+        {
+            _context.Board.ChunkHolders = new ChunkHolders(under, holders);
+        }
         LogCompletePass(Node.Counters);
         return next;
     }
