@@ -86,16 +86,20 @@ internal sealed class ClusterLife
 
     public bool WasCalmSince(Instant began) => CalmSince != Instant.Never && CalmSince + SettlesWithin <= began;
 
-    /// <summary>Every member with space on its disk must become complete, and vote.</summary>
+    /// <summary>Every member must vote and become complete. One with a full disk may lack chunks.</summary>
     public async Task RegainStrengthAsync()
     {
         var rate = World.Network[0, 1].Line.BytesPerSecond;
         var patience = TimeSpan.FromSeconds(60 + (rate == 0 ? 0 : 2 * _values.LiveBytes / rate));
-        if (!await World.Routines.UntilAsync(patience, () => Members.TrueForAll(static m => m.Disk.IsCrowded
-            || (m.IsReady && m.Process!.Keys.Node.Membership.List!.Voters.IsVoter(m.Process.Record.Node)))))
+        if (!await World.Routines.UntilAsync(patience, () => Members.TrueForAll(IsStrong)))
         {
             World.Verdicts.Add("strength", $"not all members are ready after {patience}: {World.Describe()}");
         }
+
+        static bool IsStrong(NodeMachine member) => member.Process is { IsServing: true } process
+            && process.Keys.Node.Membership.List?.Voters.IsVoter(process.Record.Node) == true
+            && (member.IsReady || (member.Disk.IsCrowded && process.State.Stores.All(
+                static store => store.Condition == StoreCondition.Ready || store.Store == StoreName.Objects)));
     }
 
     private async Task RunAsync()

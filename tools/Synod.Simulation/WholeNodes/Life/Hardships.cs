@@ -42,7 +42,7 @@ internal enum Hardships
     /// <summary>A backup is read at 64 kB/s.</summary>
     SlowBackups = 1 << 11,
 
-    /// <summary>The instances find each other, and give up their votes when they stop.</summary>
+    /// <summary>The instances find each other, and the leader chooses the voters.</summary>
     Discovery = 1 << 12,
 
     All = (1 << 13) - 1,

@@ -42,7 +42,8 @@ internal sealed class Platform(NodeWorld world, Chance chance)
         world.Stores.Prepend(StoreName.Keys).ToList().ForEach(world.Clients.Start);
         world.Routines.Start(_accidents.RunAsync);
         await ScaleAsync(chance.Between(3, 6));
-        Func<Task>[] all = [AddThenStopAsync, StopThenAddAsync, KillThenAddAsync, ShrinkAndGrowAsync, MoveAllAsync];
+        Func<Task>[] all =
+            [AddThenStopAsync, StopThenAddAsync, KillThenAddAsync, ShrinkAndGrowAsync, MoveAllAsync, RestartEachAsync];
         for (var step = 0; step < Steps; step++)
         {
             var next = chance.Pick(all);
@@ -53,6 +54,8 @@ internal sealed class Platform(NodeWorld world, Chance chance)
             await _tools.ProgressAsync();
         }
         await _accidents.PauseAsync();
+        // A stopped learner stays in the list for so long, which can be the whole patience.
+        await world.Routines.UntilAsync(_replaceAfter * 6, () => _tools.List?.Members.Count == Running.Count);
         await _tools.UntilAsync(static () => "the members do not become the instances", () =>
             _tools.List is { Voters.Voters.Count: 3 } list && list.Members.Count == Running.Count
             && Running.TrueForAll(static machine => machine.IsReady));
@@ -89,10 +92,26 @@ internal sealed class Platform(NodeWorld world, Chance chance)
         }
     }
 
+    private async Task RestartEachAsync()
+    {
+        foreach (var old in Running.Take(3).ToList())
+        {
+            var (disk, settings) = (old.Disk, old.Settings);
+            await StopAsync(old);
+            await _tools.ReadyAsync(Start(disk, settings));
+        }
+    }
+
+    /// <summary>The instances stop at once, or one shortly after the other.</summary>
     private async Task ShrinkAndGrowAsync()
     {
-        await Task.WhenAll(
-            Running.OrderBy(_ => chance.Next()).Skip(chance.Between(1, 2)).ToList().ConvertAll(StopAsync));
+        var (spread, order) = (chance.Pick([0, 300, 3000]), Running.OrderBy(_ => chance.Next()).ToList());
+        await Task.WhenAll(order.Skip(chance.Between(1, 2)).Select(async old =>
+        {
+            await world.Routines.DelayAsync(chance.Between(0, spread));
+            await _tools.ReadyAsync(order[0]);
+            await StopAsync(old);
+        }));
         await _tools.ProgressAsync();
         await ScaleAsync(chance.Between(3, 6));
     }
