@@ -125,6 +125,7 @@ internal sealed class ClusterLife
         if (Has(Hardships.Expiry) && (day == 1 || _chance.OneIn(5)))
         {
             Time.StartLongOnes();
+            await World.Routines.DelayAsync(1000); // Otherwise the deployment could stop the node that creates them.
         }
         await RunEpisodeAsync(_episodes.DeployAsync);
         if (_chance.OneIn(7))
