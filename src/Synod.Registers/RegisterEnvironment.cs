@@ -49,8 +49,8 @@ public sealed record RegisterEnvironment(
     public Func<bool> AllowsTransactions { get; init; } = static () => false;
 
     /// <summary>
-    /// Whether all members understand the horizons of decision 0065. Until then, deleted registers stay while a voter is
-    /// away.
+    /// Whether all members understand the horizons of decision 0065. Until then, deleted registers stay while a voter
+    /// is away.
     /// </summary>
     public Func<bool> AllowsHorizons { get; init; } = static () => false;
 

@@ -147,8 +147,8 @@ internal sealed class OwnMembership
         }
         if (NeedsLaterFormat && _directory.Fault is null)
         {
-            _directory.BeginSave(
-                Record with { HasValueFiles = true, HasHorizons = Record.HasHorizons || _node.Members.WantsHorizonFormat });
+            var hasHorizons = Record.HasHorizons || _node.Members.WantsHorizonFormat;
+            _directory.BeginSave(Record with { HasValueFiles = true, HasHorizons = hasHorizons });
             _directory.Turn();
         }
 

@@ -216,8 +216,8 @@ internal sealed class ChangeApplication(
     }
 
     /// <summary>
-    /// Replaces a tombstone that a majority can have removed without this node or another voter. It hides the dead value
-    /// of that voter, and its version shows a watch that the register can have changed.
+    /// Replaces a tombstone that a majority can have removed without this node or another voter. It hides the dead
+    /// value of that voter, and its version shows a watch that the register can have changed.
     /// </summary>
     private bool RenewTombstone(KeyProposer key, ulong round)
     {

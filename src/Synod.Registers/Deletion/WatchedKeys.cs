@@ -35,7 +35,7 @@ internal sealed class WatchedKeys
 
     public bool Contains(ulong hash) => HasOlder(hash, long.MaxValue);
 
-    /// <summary>Whether a horizon has risen during a watch. The register can then have been removed unnoticed.</summary>
+    /// <summary>Whether a horizon has risen during a watch. Its register can then be removed unnoticed.</summary>
     public bool HasOlder(ulong hash, long rises)
     {
         if (rises > 0 && _watches.TryGetValue(hash, out var watches))

@@ -92,7 +92,8 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 {
                     rounds.TakeHorizon(ticket, promise, _horizon);
                 }
-                return rounds.TryTake(ticket, new Reply(ReplyKind.Promise, from, promise, Ballot.None, accepted, value));
+                return rounds.TryTake(
+                    ticket, new Reply(ReplyKind.Promise, from, promise, Ballot.None, accepted, value));
             case MessageKind.Accepted:
                 var chosen = OwnBallot(reader.U64());
                 return !reader.IsBad
@@ -286,7 +287,8 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
 
     private bool TryCompare(NodeId from, ulong ticket, ulong round, ref ByteReader reader)
     {
-        if (RangeAnswer.TryReadQuestion(ref reader) is not { } ranges || !IsPossible(Ballot.None with { Round = round }))
+        if (RangeAnswer.TryReadQuestion(ref reader) is not { } ranges
+            || !IsPossible(Ballot.None with { Round = round }))
         {
             return false;
         }

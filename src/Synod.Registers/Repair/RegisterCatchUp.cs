@@ -214,7 +214,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
         (_stage, _due) = (Stage.Writing, context.Now);
     }
 
-    /// <summary>A peer with a horizon can have removed registers, so this acceptor's own ones are compared too.</summary>
+    /// <summary>A peer with a horizon can have removed registers, so those of this acceptor count too.</summary>
     private bool TryCompare()
     {
         List<ScanEntry>? held = Array.Exists(_pages, static page => page?.Horizon > 0) ? [] : null;
@@ -232,7 +232,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
         return true;
     }
 
-    /// <summary>For a key of this acceptor's page: the highest horizon of the peers that lack it, as a ballot.</summary>
+    /// <summary>For a key of the own page: the highest horizon of the peers that lack it, as a ballot.</summary>
     private Ballot RemovalOf(ReadOnlyMemory<byte> key, int[] position)
     {
         var horizon = 0UL;

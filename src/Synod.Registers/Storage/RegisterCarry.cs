@@ -23,7 +23,7 @@ internal readonly record struct RegisterCarry(
     /// </summary>
     private const byte Version = 4;
 
-    /// <summary>The version with horizons. The release 0.2.0 refuses it, and would otherwise revive deleted values.</summary>
+    /// <summary>The version with horizons. The release 0.2.0 must refuse it, or deleted values return.</summary>
     private const byte HorizonVersion = 5;
 
     /// <summary>Returns the higher value of each field.</summary>

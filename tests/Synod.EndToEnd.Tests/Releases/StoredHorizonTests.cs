@@ -8,8 +8,8 @@ public sealed class StoredHorizonTests(ITestOutputHelper output) : IDisposable
     // The addresses of the peers are part of the cluster's identity. The memory is hexadecimal: 256 MiB.
     private static readonly NodePlace[] s_places =
     [
-        .. Enumerable.Range(1, 3).Select(static i =>
-            new NodePlace("127.0.0.1", $"127.181.10.{i}", ["env", "DOTNET_GCHeapHardLimit=10000000"]) { PeerPort = 2380 }),
+        .. Enumerable.Range(1, 3).Select(static i => new NodePlace(
+            "127.0.0.1", $"127.181.10.{i}", ["env", "DOTNET_GCHeapHardLimit=10000000"]) { PeerPort = 2380 }),
     ];
 
     private readonly string _sockets = Directory.CreateTempSubdirectory("synod-redis-").FullName;
@@ -65,5 +65,5 @@ public sealed class StoredHorizonTests(ITestOutputHelper output) : IDisposable
     }
 
     private async Task<string> AskAsync(string node, params string[] command) =>
-        (await RunningCommand.RunAsync("redis-cli", ["-s", $"{_sockets}/{node}.sock", .. command])).Output.TrimEnd('\n');
+        (await RunningCommand.RunAsync("redis-cli", ["-s", $"{_sockets}/{node}.sock", .. command])).Output.Trim();
 }

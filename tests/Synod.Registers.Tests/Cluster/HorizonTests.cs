@@ -6,7 +6,7 @@ using Synod.Registers.Requests;
 
 namespace Synod.Registers.Tests.Cluster;
 
-/// <summary>A majority removes deleted registers while a voter is away. That voter brings no deleted value back.</summary>
+/// <summary>A majority removes deleted registers without an absent voter, which brings no value back.</summary>
 public sealed class HorizonTests
 {
     private static readonly RegisterOptions Options = new()
@@ -53,8 +53,8 @@ public sealed class HorizonTests
         _cluster.Run(() => _cluster[1].Count + _cluster[2].Count == 0);
         _cluster.Restart(3);
         _cluster.Run(() => _cluster[3].Counters.CatchUps > 0);
-        Assert.DoesNotContain(
-            keys, key => _cluster[3].Table.Find(Encoding.UTF8.GetBytes(key)).AcceptedValue?.Span.EndsWith("old"u8) == true);
+        var held = keys.Select(key => _cluster[3].Table.Find(Encoding.UTF8.GetBytes(key)).AcceptedValue);
+        Assert.DoesNotContain(held, static value => value?.Span.EndsWith("old"u8) == true);
     }
 
     [Fact]
@@ -100,7 +100,8 @@ public sealed class HorizonTests
     [InlineData(true, 10)]
     public void Tombstones_wait_beside_an_older_member_and_while_there_is_space(bool isUpgraded, int waitingMax)
     {
-        _cluster = new TestCluster(3, Options with { WaitingTombstonesMax = waitingMax }) { AllowsHorizons = isUpgraded };
+        _cluster = new TestCluster(3, Options with { WaitingTombstonesMax = waitingMax });
+        _cluster.AllowsHorizons = isUpgraded;
         _cluster.Kill(3);
         _cluster.Change(1, "key", "set a");
         _cluster.Change(1, "key", "delete");

@@ -42,8 +42,7 @@ public sealed class LoneHorizonTests
         LeaveATombstone(2); // Both nodes now draw the round of their first horizon.
         _cluster.Network.Passes = (_, to, packet) => to != First || !HasValueOfSecond(packet.Span);
         var delete = _cluster.Begin(2, Key, "delete");
-        _cluster.Run(() => _cluster[1].HasStoredHorizons);
-        _cluster.Pass(10);
+        _cluster.Pass(300); // The first node has begun a pass for a horizon, but cannot fetch the tombstone.
 
         _cluster.Network.Passes = static (from, to, _) => from != Second && to != Second;
         _cluster.Network.Rejoin(Third);
@@ -75,10 +74,12 @@ public sealed class LoneHorizonTests
             _cluster.StalledDisks.Clear();
             _cluster.Restart(3);
             between = _cluster.Read(3, Key);
+            _cluster.Network.Isolate(Second); // Otherwise the next change would wait for that node.
             _cluster.Change(3, Key, "set new");
             _cluster.Kill(1);
         });
         Assert.False(delete.HasEnded);
+        _cluster.Network.Rejoin(Second);
         _cluster.Run(() => delete.HasEnded);
 
         AssertOneDeletionAtMost(between, _cluster.Read(3, Key), delete);

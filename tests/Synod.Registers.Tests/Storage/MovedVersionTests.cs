@@ -44,7 +44,7 @@ public sealed class MovedVersionTests : IChangeFunction
         Assert.Equal(51_001UL, storage.Mark);
     }
 
-    /// <summary>The member has learnt that a change of members was complete, but has missed one of its writes.</summary>
+    /// <summary>The member knows that a change of members is complete, but has missed one of its writes.</summary>
     [Fact]
     public void A_value_below_the_common_horizon_moves_above_it()
     {

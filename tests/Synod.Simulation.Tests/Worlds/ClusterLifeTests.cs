@@ -14,8 +14,8 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
     private const int SearchedSeedsMax = 32;
 
     /// <summary>The hardships that the product bears for minutes, in any combination.</summary>
-    private const string Borne =
-        "Deployments, NewDisks, Accidents, Rot, LongValues, Expiry, Windows, NoSpace, Discovery, SlowBackups";
+    private const string Borne = "Deployments, NewDisks, Absence, Accidents, Rot, FullDisk, LongValues, Expiry, "
+        + "Windows, NoSpace, SlowBackups, Discovery";
 
     /// <summary><c>SYNOD_HARDSHIPS</c> replaces the hardships, for example with <c>All</c>.</summary>
     [Theory]
@@ -43,7 +43,7 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
         Assert.Contains(StoreName.Objects, life.Time.Ended.Keys);
     }
 
-    /// <summary>With discovery, each deployment refills all members. On Windows, each crash costs a segment.</summary>
+    /// <summary>Discovery would take too long. On Windows, each crash costs a segment.</summary>
     [Fact]
     [Trait("Category", "Long")]
     public void A_cluster_lives_for_a_year()
@@ -55,8 +55,6 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
     /// <summary>The product has these defects. With the fix of one, its hardships move to the test above.</summary>
     [Theory]
     [Trait("Category", "Long")]
-    [InlineData("Deployments, NewDisks, Absence, Accidents, LongValues", "size")] // Old chunks wait for all voters.
-    [InlineData("NewDisks, FullDisk", "strength")] // A chunk that one member lacks delays all votes of another.
     [InlineData("SlowLinks, LongValues", "traffic")] // Timers repeat what still waits in a queue.
     [InlineData("SlowLinks, LongValues, NewDisks", "strength")] // So a refill does not end.
     [InlineData("Deployments, Windows", "size", 90)] // After each crash, a segment keeps its unused space.

@@ -21,7 +21,8 @@ internal sealed class MemberLevels(StateMachineNode log, IMemberRelay? relay, Ma
     private volatile Tuple<Instant, FeatureLevel>? _lowest;
 
     /// <summary>The relay knows an older member from its link, also while the log is still being applied.</summary>
-    public bool AllowsTransactions() => Lowest() >= FeatureLevel.Transactions && relay is { View.HasOlderMember: false };
+    public bool AllowsTransactions() =>
+        Lowest() >= FeatureLevel.Transactions && relay is { View.HasOlderMember: false };
 
     public bool AllowsHorizons() => Lowest() >= FeatureLevel.Horizons;
 
