@@ -34,9 +34,15 @@ internal sealed class CopyCheck(Machine machine, BirthFile birth, ILogger log)
             }
             await machine.DelayAsync(AskEvery, cancellation);
         }
+        Change(birth.Renew);
+        Change(birth.DeleteIfOutdated); // From now on these files are the original, and a restart must not wait.
+    }
+
+    private void Change(Action change)
+    {
         try
         {
-            birth.Renew();
+            change();
         }
         catch (Exception e) when (DiskErrors.IsFailure(e))
         {

@@ -44,6 +44,16 @@ internal sealed class BirthFile(
         files.SyncDirectory(root);
     }
 
+    /// <summary>Deletes the file if it still shows a copy, because a full disk has kept the old one.</summary>
+    public void DeleteIfOutdated()
+    {
+        if (IsCopy())
+        {
+            files.Delete(FullName);
+            files.SyncDirectory(root);
+        }
+    }
+
     private IEnumerable<(string Key, string Birth)> Births(string own) =>
         from file in stores.Select(store => (Name: Path.GetRelativePath(root, store.Path), store.Path, store.Identity))
             .Prepend((Name, Path: own, Identity: identity))

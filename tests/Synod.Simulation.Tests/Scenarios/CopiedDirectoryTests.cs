@@ -103,6 +103,24 @@ public sealed class CopiedDirectoryTests
             Assert.False(moved.Process!.IsServing);
         });
 
+    [Fact]
+    public void A_copy_that_has_started_on_a_full_disk_restarts_beside_a_dead_member() =>
+        Run(1, [], static async (_, tools) =>
+        {
+            var moved = tools.Members[0];
+            await moved.TerminateAsync();
+            moved.Disk = moved.Disk.CopyFiles();
+            moved.Disk.LeaveFree(0);
+            tools.Start(moved);
+            await tools.UntilAsync(static () => "no start", () => moved.Process is { IsServing: true });
+            moved.Disk.LeaveFree(null);
+            await tools.ReadyAsync(moved);
+
+            tools.Members.ForEach(static member => member.Stop());
+            tools.Members[..2].ForEach(member => tools.Start(member));
+            await tools.ProgressAsync();
+        });
+
     private static async Task MoveAsync(OperatorTools tools, NodeMachine member)
     {
         await member.TerminateAsync();
