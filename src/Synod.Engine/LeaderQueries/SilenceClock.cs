@@ -35,6 +35,7 @@ internal sealed class SilenceClock(IServiceHost host)
     /// <returns>The time that counts, in whole microseconds.</returns>
     public TimeSpan Advance(Instant now, Ballot keeper)
     {
+        _now = _now == default ? now : _now; // The records in the journal can be less than a pause old.
         var elapsed = TimeSpan.FromMicroseconds(Math.Max(0, (now - _now).Ticks / TimeSpan.TicksPerMicrosecond));
         _now += elapsed;
         if (elapsed > PauseCountedMax)
