@@ -70,8 +70,8 @@ public class StateMachineService
     /// <summary>Whether there is room for commands that take space. Called by the core actor in every turn.</summary>
     public virtual CommandRoom Room => CommandRoom.Enough;
 
-    /// <summary>Whether commands wait for space that only the readers of old versions keep in use.</summary>
-    internal virtual bool IsPinnedByReaders => false;
+    /// <summary>Whether commands wait for the space of old versions that this cursor keeps.</summary>
+    internal virtual bool IsInTheWay(ISnapshotCursor cursor) => false;
 
     /// <summary>
     /// Whether a command takes space; the others are accepted even when the disk is full. Called by the core actor.

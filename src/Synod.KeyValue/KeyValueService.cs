@@ -8,6 +8,7 @@ using Synod.KeyValue.Commands;
 using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Requests;
+using Synod.KeyValue.Snapshots;
 using Synod.KeyValue.Values;
 using Synod.KeyValue.Watches;
 using Synod.Paxos;
@@ -57,7 +58,8 @@ internal sealed class KeyValueService : StateMachineService
     /// <inheritdoc/>
     public override CommandRoom Room => (CommandRoom)Volatile.Read(ref _room);
 
-    internal override bool IsPinnedByReaders => _quota.IsPinned;
+    internal override bool IsInTheWay(ISnapshotCursor cursor) =>
+        _quota.IsPinned && cursor is StoreCursor { KeepsCompacted: true };
 
     /// <inheritdoc/>
     public override bool TakesSpace(ReadOnlySpan<byte> command) => CommandGrowth.TakesSpace(command);
@@ -173,7 +175,7 @@ internal sealed class KeyValueService : StateMachineService
         _quota.Turn(now, isLeader, _store);
         if (_quota.IsPinned)
         {
-            Readers!.Stop(Failure.NoSpace); // Writes need the space of the versions that these readers pin.
+            Readers!.GiveWay();
             _store.Holds.RevokeCompacted();
         }
         if (Room != _quota.Room)

@@ -150,7 +150,7 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
         for (var i = _copies.Count - 1; i >= 0; i--)
         {
             var copy = _copies[i];
-            copy.GaveWay = copy.CommandBytesLeft < 0 || Service?.IsPinnedByReaders == true;
+            copy.GaveWay = copy.CommandBytesLeft < 0 || Service?.IsInTheWay(copy.Cursor) == true;
             if (all || copy.IsAbandoned || copy.GaveWay)
             {
                 _copies.RemoveAt(i);

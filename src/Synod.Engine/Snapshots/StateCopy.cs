@@ -35,6 +35,8 @@ public sealed class StateCopy
     /// <inheritdoc cref="ISnapshotCursor.Written"/>
     public long Written => _cursor.Written;
 
+    internal ISnapshotCursor Cursor => _cursor;
+
     internal bool IsAbandoned => _isAbandoned;
 
     /// <summary>The copy keeps all that later commands replace. So it is closed after so many bytes of them.</summary>

@@ -59,6 +59,9 @@ internal sealed class EtcdSnapshotCursor
     /// <summary>Whether all bytes were returned.</summary>
     public bool IsAtEnd => _step == Step.Done;
 
+    /// <inheritdoc cref="StoreCursor.KeepsCompacted"/>
+    public bool KeepsCompacted => _store.KeepsCompacted;
+
     /// <summary>Continues the file.</summary>
     /// <param name="bytesMax">The target length. The last record can exceed it.</param>
     /// <returns>The next bytes. The array is empty while the cursor prepares them.</returns>

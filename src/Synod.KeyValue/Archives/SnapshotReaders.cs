@@ -76,6 +76,19 @@ internal sealed class SnapshotReaders(NodeOptions options, IServiceHost host)
         return next;
     }
 
+    /// <summary>Cancels the readers that keep compacted versions, because writes need their space.</summary>
+    public void GiveWay()
+    {
+        for (var i = _readers.Count - 1; i >= 0; i--)
+        {
+            if (_readers[i] is { Cursor.KeepsCompacted: true } reader)
+            {
+                End(i);
+                reader.Stream.Fail(Failure.NoSpace);
+            }
+        }
+    }
+
     /// <summary>Cancels all readers.</summary>
     public void Stop(Failure failure)
     {

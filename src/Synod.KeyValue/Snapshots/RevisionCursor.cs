@@ -70,6 +70,9 @@ public sealed class RevisionCursor
     /// <summary>The index of <see cref="Current"/> among the versions of its revision, from 0.</summary>
     public long PlaceInRevision { get; private set; }
 
+    /// <inheritdoc cref="StoreCursor.KeepsCompacted"/>
+    internal bool KeepsCompacted => CompactedRevision < _space.CompactedRevision;
+
     /// <summary>
     /// Finds the versions below the compacted revision. It must return false before the first <see cref="MoveNext"/>.
     /// </summary>

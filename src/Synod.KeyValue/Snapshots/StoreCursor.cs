@@ -97,6 +97,9 @@ public sealed class StoreCursor : ISnapshotCursor
     /// <summary>The number of leases, keys, events and alarms written so far.</summary>
     public long Written { get; private set; }
 
+    /// <summary>Whether it keeps versions that the store could otherwise reclaim.</summary>
+    internal bool KeepsCompacted => _pinned < _space.CompactedRevision;
+
     private bool HasAccess => _access.Revision != AccessState.Initial.Revision;
 
     /// <summary>Writes the next slice.</summary>

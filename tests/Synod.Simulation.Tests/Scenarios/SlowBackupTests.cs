@@ -1,7 +1,10 @@
 using Synod.Engine.Lifecycle;
+using Synod.Engine.Requests;
 using Synod.Hosting.Backup;
+using Synod.KeyValue.Requests;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Life;
 using Synod.Simulation.WholeNodes.Operators;
 using Synod.Storage.Snapshots;
@@ -42,6 +45,32 @@ public sealed class SlowBackupTests
                 Assert.True(await PlainWrites.WriteAsync(keys, "key", new byte[ValueBytes]));
                 Assert.InRange(process.Keys.Service.Figures.BytesUsed, 0, QuotaBytes + (2 * ValueBytes));
             }
+        });
+
+    /// <summary>The open cursor is like that of the node's own snapshot on a slow disk.</summary>
+    [Theory]
+    [InlineData("backup")]
+    [InlineData("snapshot")]
+    public void A_reader_does_not_give_way_for_versions_that_only_another_one_keeps(string reader) =>
+        Run(async (world, process) =>
+        {
+            var keys = process.Find(StoreName.Keys)!;
+            Assert.NotNull(await NodeClients.AwaitAsync(
+                process, StoreCalls.QueryAsync(keys.Log!, static state => state.OpenSnapshot())));
+            for (var bytes = 0; await PlainWrites.WriteAsync(keys, "key", new byte[ValueBytes]); bytes += ValueBytes)
+            {
+                Assert.InRange(bytes, 0, 2 * QuotaBytes);
+            }
+            await world.Routines.DelayAsync(3000);
+
+            if (reader == "backup")
+            {
+                Assert.Equal("complete", await BackUpAsync(process, Stream.Null));
+                return;
+            }
+            var snapshot = new FastSnapshot();
+            process.Keys.Service.Submit(snapshot);
+            Assert.Equal("complete", await NodeClients.AwaitAsync(process, snapshot.Ended.Task));
         });
 
     /// <summary>A state machine keeps what later commands replace, and the node cannot measure that.</summary>
@@ -89,6 +118,27 @@ public sealed class SlowBackupTests
             await script(world, tools.Members[0].Process!);
         });
         Assert.Empty(world.Violations);
+    }
+
+    private sealed class FastSnapshot : SnapshotStream
+    {
+        public TaskCompletionSource<string?> Ended { get; } = new();
+
+        public override bool HasRoom => true;
+
+        public override bool IsAbandoned => false;
+
+        public override void Begin(long revision) => Assert.True(revision > 1);
+
+        public override void Take(ReadOnlyMemory<byte> bytes, long remaining)
+        {
+            if (remaining == 0)
+            {
+                Ended.SetResult("complete");
+            }
+        }
+
+        public override void Fail(Failure failure) => Ended.SetResult($"{failure}");
     }
 
     /// <summary>Pauses at the label of the second store, whose copy is then open.</summary>
