@@ -75,7 +75,10 @@ internal sealed class TreeState : IStateMachine, INumberedState
 
     public Outcome? Apply(Slot slot, ReadOnlySpan<byte> command, bool wantOutcome)
     {
-        Zxids.Enter(slot);
+        if (Zxids.Enter(slot))
+        {
+            Silences.Restart(Sessions.All);
+        }
         _replies.Clear();
         var reader = new JuteReader(command);
         Session? attached = null;

@@ -45,10 +45,13 @@ internal sealed class Zxids
     public long Next() => ++Last;
 
     /// <summary>Called before the command of a slot.</summary>
-    public void Enter(Slot slot)
+    /// <returns>Whether it is the first one after a restore or a recovery.</returns>
+    public bool Enter(Slot slot)
     {
-        Skip((long)(slot.Number - _slot - 1));
+        var skipped = (long)(slot.Number - _slot - 1);
+        Skip(skipped);
         _slot = slot.Number;
+        return skipped >= GapMin;
     }
 
     public void Skip(long count) => Skip(count, after: Last);

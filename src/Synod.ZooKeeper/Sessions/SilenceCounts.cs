@@ -31,7 +31,16 @@ internal sealed class SilenceCounts
         }
         foreach (var session in counted ?? [])
         {
-            Raise(session.Id, session.IsSilent ? session.Life / 2 : TimeSpan.Zero);
+            _heardAt.TryAdd(session.Id, Now - (session.IsSilent ? session.Life / 2 : TimeSpan.Zero));
+        }
+    }
+
+    /// <summary>The log has lost commands, and one of them can have ended the silence of a session.</summary>
+    public void Restart(IEnumerable<Session> sessions)
+    {
+        foreach (var session in sessions.Where(static session => session.IsSilent))
+        {
+            _heardAt[session.Id] = Now;
         }
     }
 

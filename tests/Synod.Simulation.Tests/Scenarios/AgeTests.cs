@@ -4,6 +4,7 @@ using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Life;
+using Synod.Simulation.WholeNodes.Machines;
 using Synod.Simulation.WholeNodes.Operators;
 using Xunit.Abstractions;
 
@@ -56,6 +57,48 @@ public sealed class AgeTests(ITestOutputHelper output)
             Assert.True(changes >= 3, $"{thing} has seen {changes} changes of leader");
         }
     });
+
+    /// <summary>The files have a record of its silence, but not the renewal that followed.</summary>
+    [Theory]
+    [InlineData("recover", "lease")]
+    [InlineData("recover", "session")]
+    [InlineData("restore", "lease")]
+    [InlineData("restore", "session")]
+    public void A_renewal_that_was_lost_with_the_cluster_still_holds(string rescue, string kind)
+    {
+        var world = new NodeWorld(1, options: new NodeWorldOptions { HasTree = true });
+        var tools = new OperatorTools(world, new Chance(1));
+        TimedThing thing =
+            kind == "lease" ? new TimedThing.Lease(1, TimeToLive) : new TimedThing.Session(1, TimeToLive);
+        StoreAt? Store() => tools.Members.Find(static member => member.IsReady)?.Process!.Find(thing.Store);
+        world.Run(async () =>
+        {
+            await tools.FoundAsync();
+            await tools.RetryAsync("no creation", async () => Store() is { } at && await thing.CreateAsync(at));
+            await world.Routines.DelayAsync(TimeToLive * 0.7);
+            var survivor = tools.Members[0];
+            var backup = await survivor.Process!.CallAsync(ClusterChanges.BackUpAsync);
+            await survivor.TerminateAsync();
+            var asked = world.Scheduler.Now;
+            await tools.RetryAsync("no renewal", async () => Store() is { } at && await thing.RenewAsync(at));
+
+            tools.Members.ForEach(static member => member.Stop());
+            if (rescue == "restore")
+            {
+                await tools.FoundAsync(founder => new OfflineTool(founder).Restore(backup!));
+            }
+            else
+            {
+                new OfflineTool(survivor).Recover();
+                tools.Start(survivor);
+            }
+
+            await tools.RetryAsync($"{thing} does not end", async () =>
+                Store() is { } at && await NodeClients.AwaitAsync(at.Process, thing.CountAsync(at)) is { Value: 0 });
+            Assert.InRange(world.Scheduler.Now - asked, TimeToLive, TimeToLive * 1.5);
+        });
+        Assert.Empty(world.Violations);
+    }
 
     /// <summary>Restarts hit all members in turn, so none has counted all the time.</summary>
     private static async Task ChangeLeadersAsync(NodeWorld world, OperatorTools tools, string change)

@@ -73,6 +73,7 @@ internal static class LoneLog
         {
             skip?.Invoke(node.State.Machine, recovery.SkippedRevisions);
         }
+        (node.State.Machine as OrderedStore)?.ForgetLeaseLeader(); // The lost members can have renewed leases.
         var slot = new Slot(node.Status.ChosenUpTo.Number + SlotsSkipped);
         QuorumRecovery.WriteSnapshot(node, slot, offline.OpenSnapshot(directory.Files, slot));
         return node;

@@ -40,7 +40,7 @@ internal sealed class OfflineTool(NodeMachine host) : SimulatedProcess(host)
         }
         var recovery = survivor.RecoverAsync(
             Host.Url.ToString(), SkippedRevisions,
-            NodeWorld.OtherStores.Select(store => Host.World.Options.PlanOf(store, this)));
+            NodeWorld.OtherStores.Append(NodeWorld.Tree).Select(store => Host.World.Options.PlanOf(store, this)));
         Check.That(recovery.IsCompleted);
         recovery.GetAwaiter().GetResult();
     }
