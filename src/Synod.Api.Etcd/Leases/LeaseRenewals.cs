@@ -32,9 +32,6 @@ internal sealed class LeaseRenewals(INode node, TimeProvider time)
 
     private static readonly TimeSpan RenewalTimeout = TimeSpan.FromSeconds(7);
 
-    /// <summary>The delay before a renewal is repeated because its answer depends on an unfinished command.</summary>
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
-
     private readonly Lock _lock = new();
     private readonly Queue<Waiting> _waiting = new();
     private bool _isRequestPending;
@@ -127,11 +124,11 @@ internal sealed class LeaseRenewals(INode node, TimeProvider time)
 
     private async Task RetryAsync(Waiting waiting)
     {
-        await Task.Delay(RetryDelay, time).ConfigureAwait(false);
-        Add(waiting);
+        await Task.Delay(LeaseRequest.RetryDelay(waiting.Retries), time).ConfigureAwait(false);
+        Add(waiting with { Retries = waiting.Retries + 1 });
     }
 
-    private readonly record struct Waiting(long Id, long Since, TaskCompletionSource<Renewal> End);
+    private readonly record struct Waiting(long Id, long Since, TaskCompletionSource<Renewal> End, int Retries = 0);
 
     private sealed class Batch(LeaseRenewals renewals, Waiting[] batch)
         : LeaseRequest(Array.ConvertAll(batch, waiting => waiting.Id), renews: true)

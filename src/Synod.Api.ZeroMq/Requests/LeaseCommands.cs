@@ -10,10 +10,7 @@ namespace Synod.Api.ZeroMq.Requests;
 /// <summary>Leases: keys that are deleted when their client is gone.</summary>
 internal sealed class LeaseCommands(StoreCalls calls, TimeProvider time)
 {
-    /// <summary>The delay before a renewal is repeated because its answer depends on an unfinished command.</summary>
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
-
-    private const int RetriesMax = 20;
+    private const int RetriesMax = 24;
 
     public IEnumerable<Command> All =>
     [
@@ -102,7 +99,7 @@ internal sealed class LeaseCommands(StoreCalls calls, TimeProvider time)
 
         private async Task RetryAsync()
         {
-            await Task.Delay(RetryDelay, commands.Time).ConfigureAwait(false);
+            await Task.Delay(RetryDelay(retries), commands.Time).ConfigureAwait(false);
             commands.Submit(new Renewal(commands, request, lease, retries + 1));
         }
     }

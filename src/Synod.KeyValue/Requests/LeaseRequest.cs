@@ -16,11 +16,21 @@ public abstract class LeaseRequest(IReadOnlyList<long> ids, bool renews)
     /// <summary>The most leases in one request.</summary>
     public const int IdsMax = 1024;
 
+    private const int RetryMillisecondsMax = 20;
+
     /// <summary>The ids of the leases.</summary>
     public IReadOnlyList<long> Ids { get; } = ids;
 
     /// <summary>Whether the leases are renewed.</summary>
     public bool Renews { get; } = renews;
+
+    /// <summary>
+    /// The delay before a pending renewal is repeated. It begins short, because after a change of leader each lease
+    /// waits for one write, and a client may renew many leases one after another.
+    /// </summary>
+    /// <param name="retries">How often it was repeated already.</param>
+    public static TimeSpan RetryDelay(int retries) =>
+        TimeSpan.FromMilliseconds(Math.Min(Math.Pow(2, retries), RetryMillisecondsMax));
 
     /// <inheritdoc/>
     public sealed override bool TryAnswer(ReadOnlyMemory<byte> answer, TimeSpan age)

@@ -139,6 +139,18 @@ public sealed class LeaseCallTests : IAsyncLifetime
         Assert.Equal(1 + shared, _api.Node.LeaseRequests - before);
     }
 
+    /// <summary>After a change of leader each renewal is pending once, and a client may send them in turn.</summary>
+    [Fact]
+    public async Task A_pending_renewal_is_repeated_at_once_and_then_more_slowly()
+    {
+        await GrantAsync(10, 7);
+        _api.Node.PendingLease = 7;
+        var time = new WatchedDelays(delays => _api.Node.PendingLease = delays < 7 ? 7 : 0);
+        var renewal = await new LeaseRenewals(_api.Node, time).RenewAsync(7).WaitAsync(Deadlines.Call);
+        Assert.Equal(10, renewal.TtlSeconds);
+        Assert.Equal([1, 2, 4, 8, 16, 20, 20], time.Milliseconds);
+    }
+
     [Theory]
     [InlineData(10, 4.5, 6)]
     [InlineData(2, 4.5, 2)] // The lease may have expired by then, so it is renewed again.
@@ -212,4 +224,18 @@ public sealed class LeaseCallTests : IAsyncLifetime
 
     private Task<RangeResponse> GetAsync(string key) => _api.Client.CallAsync(
         "/etcdserverpb.KV/Range", new RangeRequest { Key = ByteString.CopyFromUtf8(key) }, RangeResponse.Parser);
+
+    private sealed class WatchedDelays(Action<int> counted) : TimeProvider
+    {
+        public List<double> Milliseconds { get; } = [];
+
+        public override long GetTimestamp() => 0;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Milliseconds.Add(dueTime.TotalMilliseconds);
+            counted(Milliseconds.Count);
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
+    }
 }
