@@ -91,7 +91,17 @@ internal sealed class ClusterLife
     {
         var rate = World.Network[0, 1].Line.BytesPerSecond;
         var patience = TimeSpan.FromSeconds(60 + (rate == 0 ? 0 : 2 * _values.LiveBytes / rate));
-        if (!await World.Routines.UntilAsync(patience, () => Members.TrueForAll(IsStrong)))
+        if (await World.Routines.UntilAsync(patience, () => Members.TrueForAll(IsStrong)))
+        {
+            return;
+        }
+        if (_tools.Accidents.AreOn)
+        {
+            // Accidents can follow each other so closely that no leader counts an absence to its end.
+            await _tools.Accidents.PauseAsync();
+            await RegainStrengthAsync();
+        }
+        else
         {
             World.Verdicts.Add("strength", $"not all members are ready after {patience}: {World.Describe()}");
         }
