@@ -16,6 +16,9 @@ public sealed class BlobCounters
     /// <summary>Chunks that the last pass could not repair.</summary>
     public long Missing { get; internal set; }
 
+    /// <summary>Whether the disk has been full since the last pass began, so that it can have refused chunks.</summary>
+    public bool WasDiskFull { get; internal set; }
+
     /// <summary>Whether a pass has ended with all chunks on this node, except those that no voter has.</summary>
     public bool HasCaughtUp { get; internal set; }
 }

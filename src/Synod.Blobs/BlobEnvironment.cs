@@ -28,6 +28,9 @@ public sealed record BlobEnvironment(
     /// <summary>Returns the used part of the memory for metadata; 1 means full.</summary>
     public Func<double> MetadataFill { get; init; } = static () => 0;
 
+    /// <summary>Whether the disk refuses chunks for lack of space.</summary>
+    public Func<bool> IsDiskFull { get; init; } = static () => false;
+
     /// <summary>Reads the clock of this node. Without one, nothing expires.</summary>
     public Func<DateTimeOffset>? Clock { get; init; }
 

@@ -37,11 +37,14 @@ internal sealed class MaintenanceSchedule(BlobNode node)
         while (true)
         {
             await node.Actor.DelayAsync(node.Options.RetryAfter);
+            var isFull = node.Environment.IsDiskFull();
+            var hasSpaceAgain = (node.Counters.WasDiskFull |= isFull) && !isFull;
             if (Ready is { Voters: var voters }
-                && (node.Actor.Now >= due || seen != (voters.Number, node.Calls.LinksOpened)))
+                && (node.Actor.Now >= due || hasSpaceAgain || seen != (voters.Number, node.Calls.LinksOpened)))
             {
                 seen = (voters.Number, node.Calls.LinksOpened);
                 var isComplete = await TryAsync(() => _pass.RunAsync(voters));
+                node.Counters.WasDiskFull = isFull;
                 var interval = node.Options.CollectInterval;
                 retry = isComplete ? node.Options.RetryAfter : retry * 2 < interval ? retry * 2 : interval;
                 due = node.Actor.Now + (isComplete ? interval : retry);

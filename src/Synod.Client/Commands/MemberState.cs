@@ -17,6 +17,10 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
     /// <summary>One line for each of the <see cref="Weaknesses"/>.</summary>
     public IReadOnlyList<string?> WeaknessTexts { get; private init; } = [];
 
+    /// <summary>Whether a member has a full disk. It then votes, but stores nothing new.</summary>
+    public bool HasFullDisk => Weaknesses is { ValueKind: JsonValueKind.Array } all
+        && all.EnumerateArray().Any(static each => each.GetProperty("cause").ValueEquals("disk_full"));
+
     public static MemberState Read(JsonElement page) => new(
         page.GetProperty("state").GetString() ?? "", page.GetProperty("problem").GetString() ?? "",
         page.GetProperty("failuresTolerated").GetInt32())

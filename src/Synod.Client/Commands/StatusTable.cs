@@ -166,7 +166,8 @@ internal sealed class StatusTable(
         {
             yield return failures == 0
                 ? "The cluster cannot take the failure of a ready member now."
-                : $"The cluster can take {failures} {(failures == 1 ? "failure" : "failures")} now.";
+                : $"The cluster can take {failures} {(failures == 1 ? "failure" : "failures")} now."
+                    + (best.HasFullDisk ? " Writes can take one less for each full disk." : "");
         }
     }
 

@@ -264,7 +264,7 @@ internal sealed class OwnMembership
         {
             // Only group 0 stops the node. Other groups drop a member earlier, and add one later.
             return _node.Options.Group != 0 || self > list.HighestId ? null
-                : _node.Options.Autopilot is null ? MemberList.RemovedText : "the cluster has removed this member";
+                : _node.Options.Autopilot is null ? MemberList.RemovedText : MemberList.RetiredText;
         }
         return IsActive && OwnEntryIn(list)?.Incarnation != Incarnation
             ? "the cluster has replaced this data directory by a newer one. Start the node again: it moves the old "

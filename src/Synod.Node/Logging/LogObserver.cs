@@ -244,7 +244,7 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
     /// <inheritdoc/>
     public void Fault(string why)
     {
-        if (why == MemberList.RemovedText)
+        if (why is MemberList.RemovedText or MemberList.RetiredText)
         {
             log.NodeRemoved(why);
         }

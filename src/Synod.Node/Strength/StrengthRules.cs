@@ -18,7 +18,8 @@ internal static class StrengthRules
         Func<MemberEntry, IReadOnlyList<CopyReport>?> reportsOf)
     {
         var counted = members.Where(static member => member.Role is MemberRole.Voter or MemberRole.Joining).ToList();
-        var found = counted.SelectMany(member => OfMember(member, stores, reportsOf(member))).ToList();
+        var ifLost = votersWanted > 0 ? "start a new instance" : "run synod member replace";
+        var found = counted.SelectMany(member => OfMember(member, stores, reportsOf(member), ifLost)).ToList();
         if (counted.Count < votersWanted)
         {
             var problem = string.Create(CultureInfo.InvariantCulture, $"only {counted.Count} of {votersWanted} voters");
@@ -28,7 +29,7 @@ internal static class StrengthRules
     }
 
     private static IEnumerable<Weakness> OfMember(
-        MemberEntry member, IReadOnlyList<string> stores, IReadOnlyList<CopyReport>? reports)
+        MemberEntry member, IReadOnlyList<string> stores, IReadOnlyList<CopyReport>? reports, string ifLost)
     {
         if (reports is null)
         {
@@ -37,7 +38,7 @@ internal static class StrengthRules
                 new Weakness(
                     stores, member.ToString(), "down",
                     member.Incarnation == 0 ? "the new member has not started" : "the member does not answer",
-                    "Start it, and check its log and the network. If it is lost, run synod member replace."),
+                    $"Start it, and check its log and the network. If it is lost, {ifLost}."),
             ];
         }
         if (!member.IsVoter && reports.All(report => report.Store != stores[0] || report.IsSound))
@@ -67,7 +68,7 @@ internal static class StrengthRules
                 "Start this member with a program that has the store. Its log says why it does not run."),
             { MissingChunks: > 0 } => (
                 "chunks_missing", chunks,
-                "Start all members. If that does not help, replace or delete the objects that its log names."),
+                "Start all members. If its next pass still lacks them, replace or delete the objects in its log."),
             { Condition: StoreCondition.Unavailable } => (
                 "unavailable", ProblemOr("cannot serve"), "Start the other members, and check the network to them."),
             _ => (

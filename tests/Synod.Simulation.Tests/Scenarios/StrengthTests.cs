@@ -1,5 +1,6 @@
 using Synod.Engine.Lifecycle;
 using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Life;
 using Synod.Simulation.WholeNodes.Operators;
 using static Synod.Simulation.Tests.WholeNodeTests;
 
@@ -28,6 +29,22 @@ public sealed class StrengthTests
             tools.Members[1].StateLacksSpace = tools.Members[1].Disk.IsSuspect = true;
             await AllSayAsync(tools, "group on n2: stopped");
             Assert.Contains("the state has no space", tools.Members[0].Process!.Life.Health.Weaknesses[0].Text);
+        });
+
+    [Fact]
+    public void A_member_fetches_the_chunks_that_its_full_disk_has_refused_before_it_counts_as_strong() =>
+        Run(1, [StoreName.Objects], static async (world, tools) =>
+        {
+            var (member, value) = (tools.Members[0], new byte[100_000]);
+            member.Disk.LeaveFree(400 << 20);
+            var store = tools.Members[1].Process!.Find(StoreName.Objects)!;
+            Assert.True(await PlainWrites.WriteAsync(store, "key", value));
+            await world.Routines.DelayAsync(300);
+            member.Disk.LeaveFree(null);
+
+            await world.Routines.UntilAsync(
+                TimeSpan.FromMinutes(1), () => member.Process!.Life.Health.Weaknesses.Count == 0);
+            Assert.InRange(member.Disk.Chunks!.Bytes, value.Length, long.MaxValue);
         });
 
     [Fact]

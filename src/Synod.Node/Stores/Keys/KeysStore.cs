@@ -72,7 +72,7 @@ internal sealed class KeysStore : IHostedStore, IStoreShortage
     public Task TransferLeadershipAsync() =>
         LeadershipTransfer.RunAsync(_setup.Machine, Node, _setup.Settings.ElectionTimeout);
 
-    public long EstimateBytes() => LogPart.EstimateBytes(Node);
+    public long EstimateBytes() => Math.Max(LogPart.EstimateBytes(Node), Service.Figures.BytesUsed);
 
     public Task<string> SaveAsync(ArchiveWriter archive) => LogPart.SaveAsync(
         Node, archive,

@@ -53,7 +53,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
     public StoreStatus Status =>
         _copy.Check(_registers.Status, Node.Counters.HasCaughtUp, Node.Counters.Missing, Node.Counters.Repaired);
 
-    public bool IsDiskFull => _registers.IsDiskFull || !_chunks!.HasRoom;
+    public bool IsDiskFull => _registers.IsDiskFull || !_chunks!.HasRoom || Node.Counters.WasDiskFull;
 
     public long MissingChunks => Node.Counters.Missing;
 
@@ -139,6 +139,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         {
             Warn = _logger.RepairIncomplete,
             MetadataFill = () => registers.Bytes / (registers.BytesMaxOfCluster * UploadsPart),
+            IsDiskFull = () => !_chunks.HasRoom,
             Clock = _context.Machine.Time.GetUtcNow,
             AreMembersUpgraded = () => _context.Keys.Node.Members is [_, ..] members
                 && members.All(static member => member.Level >= FeatureLevel.Transactions),
