@@ -182,6 +182,7 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
         Assert.Equal("OK", await _stores.RedisAsync(old, "set", "register", "second"));
         await old.KillAsync();
         PutBack(copy, old);
+        File.Delete(Path.Combine(old.DataDirectory, "birth")); // As with a disk snapshot, the start sees no copy.
         await witness.TerminateAsync();
 
         old.Start(_stores.FlagsOf(old));
