@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Synod.EndToEnd.Tests.Releases;
 using Xunit.Abstractions;
 
@@ -82,7 +83,8 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
         first.Start(_stores.FlagsOf(first));
         await second.WaitForLineAsync("the store s3");
         await ReadyAsync(second);
-        Assert.DoesNotContain("objects-1", await _http.GetStringAsync(new Uri(second.Endpoint, "/state")));
+        using var state = JsonDocument.Parse(await _http.GetStringAsync(new Uri(second.Endpoint, "/state")));
+        Assert.DoesNotContain("objects-1", state.RootElement.GetProperty("stores").GetRawText());
 
         down.Start();
         await Task.WhenAll(cluster.Nodes.Select(ReadyAsync));

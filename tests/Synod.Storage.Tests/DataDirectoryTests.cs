@@ -77,9 +77,19 @@ public class DataDirectoryTests
         Assert.True(read is { HasValueFiles: true, MemberList.IsEmpty: true });
     }
 
+    [Fact]
+    public void A_directory_with_horizons_has_format_6_which_includes_format_5()
+    {
+        var medium = WithFormat(3);
+        new DataDirectory(medium.Open()).Save(s_record with { HasHorizons = true }, () => { });
+
+        Assert.Contains("format 6", Encoding.UTF8.GetString(medium.Snapshot("identity")), StringComparison.Ordinal);
+        Assert.True(new DataDirectory(medium.Open()).Record is { HasHorizons: true, HasValueFiles: true });
+    }
+
     [Theory]
     [InlineData(2)]
-    [InlineData(6)]
+    [InlineData(7)]
     public void Another_format_is_refused_as_such(int format) => Assert.Contains(
         "does not know", Refusal(() => _ = new DataDirectory(WithFormat(format).Open())), StringComparison.Ordinal);
 

@@ -20,10 +20,7 @@ internal sealed class MetricsPage(MetricsCollector collector, ApiRequests reques
     public override Task ServeAsync(HttpContext http)
     {
         var text = new StringBuilder();
-        foreach (var family in collector.Collect())
-        {
-            family.WriteTo(text);
-        }
+        collector.WriteTo(text);
         requests.Durations.WriteTo(text);
         foreach (var api in apis)
         {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Text;
 
 namespace Synod.Hosting.Metrics;
 
@@ -53,6 +54,18 @@ internal sealed class MetricsCollector : IDisposable
             }
             _listener.RecordObservableInstruments();
             return [.. _families.Values.OrderBy(family => family.Name, StringComparer.Ordinal)];
+        }
+    }
+
+    /// <summary>Collects and writes all families. Another reader must not clear them in between.</summary>
+    public void WriteTo(StringBuilder text)
+    {
+        lock (_collecting)
+        {
+            foreach (var family in Collect())
+            {
+                family.WriteTo(text);
+            }
         }
     }
 

@@ -73,6 +73,14 @@ public sealed class RequestMetricsTests : IDisposable
     }
 
     [Fact]
+    public async Task Scrapes_at_the_same_time_lack_no_series()
+    {
+        await using var node = await StartAsync("n1", []);
+        await Parallel.ForAsync(0, 100, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (_, _) =>
+            Assert.Equal((0, 0, 0), await ResultsAsync(node, "etcd", atLeast: 0)));
+    }
+
+    [Fact]
     public async Task Each_command_of_a_Redis_pipeline_counts()
     {
         await using var node = await StartAsync("n1", FlagsOf(["redis"]));

@@ -42,7 +42,7 @@ internal sealed class Monitoring(NodeWorld world, Transfers transfers) : IDispos
         });
     }
 
-    /// <summary>The present value of each metric of a process.</summary>
+    /// <summary>The present value of each metric of a process, summed over its labels.</summary>
     public static Dictionary<string, long> Scrape(NodeProcess process)
     {
         Dictionary<string, long> values = [];
@@ -54,7 +54,8 @@ internal sealed class Monitoring(NodeWorld world, Transfers transfers) : IDispos
                 listener.EnableMeasurementEvents(instrument);
             }
         };
-        listener.SetMeasurementEventCallback<long>((instrument, value, _, _) => values.Add(instrument.Name, value));
+        listener.SetMeasurementEventCallback<long>(
+            (instrument, value, _, _) => values[instrument.Name] = values.GetValueOrDefault(instrument.Name) + value);
         listener.Start();
         listener.RecordObservableInstruments();
         return values;
