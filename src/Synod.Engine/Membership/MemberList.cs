@@ -17,7 +17,7 @@ public sealed record MemberList
     public const string RemovedText = "this member was removed from the cluster. To use the machine again, delete its "
         + "data directory, run synod member add, and start it with the settings that this command prints";
 
-    /// <summary>The same with discovery, where the instance joins anew at its next start.</summary>
+    /// <summary>Why a removed instance with discovery stops. Its next start joins as a new member.</summary>
     internal const string RetiredText = "the cluster has removed this member";
 
     private readonly MemberEntry[] _members = [];

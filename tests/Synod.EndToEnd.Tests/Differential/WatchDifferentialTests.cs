@@ -179,7 +179,7 @@ public sealed class WatchDifferentialTests(ITestOutputHelper output)
                 $"cancel of {request}", Normal.Of((await etcd.EndingAsync(id)).Clone()), Normal.Of(
                     (await synod.EndingAsync(id)).Clone()));
             var (theirs, ours) = (etcd.EventsOf(id), synod.EventsOf(id));
-            // etcd starts a watcher before it notes the wish for previous values, so its first batch can lack them all.
+            // etcd starts a watcher before it stores the PrevKv flag, so the first batch can lack previous values.
             if (request.PrevKv && theirs.Where(IsPast).All(static e => e.PrevKv is null))
             {
                 ours = [.. ours.Select(e => IsPast(e) ? new Event(e) { PrevKv = null } : e)];

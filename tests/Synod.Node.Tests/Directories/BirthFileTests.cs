@@ -77,8 +77,9 @@ public sealed class BirthFileTests : IDisposable
     {
         var last = _files.BirthOf(PathOf("data/birth"));
         Assert.True(last is not null, "The file system of the temporary directory keeps no times of creation.");
-        for (var probe = 0; !(_files.BirthOf(PathOf($"probe-{probe}")) > last); Thread.Sleep(1))
+        for (var probe = 0; !(_files.BirthOf(PathOf($"probe-{probe}")) > last);)
         {
+            Thread.Sleep(1); // No event shows when the clock of the file system advances.
             File.WriteAllText(PathOf($"probe-{++probe}"), "");
         }
     }
