@@ -85,6 +85,9 @@ public interface IPeers
     /// <param name="upTo">The least urgent lane whose events are taken.</param>
     bool TryTakeEvent(out PeerEvent e, PeerLane upTo = PeerLane.Bulk);
 
+    /// <summary>How long a lane holds messages and their answers back at present. Any thread may ask.</summary>
+    LinkDelay DelayOf(NodeId peer, PeerLane lane) => default;
+
     /// <summary>Sends the reason to the peer and closes its three lanes. The peer can connect again later.</summary>
     void Refuse(NodeId peer, string reason);
 }

@@ -31,6 +31,9 @@ public static class LinkLevel
     /// <summary>The members send each other the values that are damaged on their disks.</summary>
     public const uint Values = LockExpiry;
 
+    /// <summary>The members confirm what they receive, and an Accept can name a known value by its ballot.</summary>
+    public const uint Flow = LockExpiry;
+
     /// <summary>The level of this version of Synod.</summary>
     public const uint Own = LockExpiry;
 }

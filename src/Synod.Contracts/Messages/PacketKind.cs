@@ -33,4 +33,7 @@ public enum PacketKind : byte
 
     /// <summary>A request for a value that is damaged on the sender's disk, or a piece of that value.</summary>
     Value = 10,
+
+    /// <summary>A piece of a long frame, or a report on the bytes that have arrived.</summary>
+    Flow = 11,
 }

@@ -347,7 +347,7 @@ internal sealed class ApplyActor
     {
         for (var i = _waitingReads.Count - 1; i >= 0; i--)
         {
-            if (now - _waitingReads[i].Since >= _node.Options.RequestTimeout)
+            if (now - _waitingReads[i].Since >= _node.Options.RequestTimeout + _sessions.LinkProgress)
             {
                 FailAll(_waitingReads[i].Reads, Failure.NoLeader);
                 _sessions.ReadsEnded += _waitingReads[i].Reads.Count;

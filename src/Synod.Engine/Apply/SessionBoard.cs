@@ -19,6 +19,14 @@ internal sealed class SessionBoard(NodeOptions options)
     private bool _hasDamagedValues;
     private long _appliedBytes;
     private long _readsEnded;
+    private long _linkProgressTicks;
+
+    /// <summary>See <see cref="LogHost.LinkProgress"/>; written by the core.</summary>
+    public TimeSpan LinkProgress
+    {
+        get => TimeSpan.FromTicks(Volatile.Read(ref _linkProgressTicks));
+        set => Volatile.Write(ref _linkProgressTicks, value.Ticks);
+    }
 
     /// <summary>The id of this node's open session, or 0.</summary>
     public ulong Session

@@ -96,10 +96,10 @@ internal sealed class CommandSender(
     public void LeaderChanged(Instant now)
     {
         _openAgainAt = default;
-        var (leader, leads) = (host.LeaderBallot, host.IsLeading);
+        var (leader, leads, undelayed) = (host.LeaderBallot, host.IsLeading, BeforeDelay(now));
         for (var sequence = _outstanding.First; sequence < _outstanding.Next; sequence++)
         {
-            if (_outstanding.NeedsSending(sequence, now, leader, leads))
+            if (_outstanding.NeedsSending(sequence, undelayed, leader, leads))
             {
                 Send(sequence, now);
             }
@@ -202,13 +202,16 @@ internal sealed class CommandSender(
         return host.ForwardToLeader(now, command) != NodeId.None;
     }
 
+    /// <summary>The time of the turn without the delay of the link, in which a command cannot be answered.</summary>
+    private Instant BeforeDelay(Instant now) => now + -host.DelayToLeader.BeforeRepeat;
+
     private void SendSilent(Instant now)
     {
         var sent = 0;
-        var (leader, leads) = (host.LeaderBallot, host.IsLeading);
+        var (leader, leads, undelayed) = (host.LeaderBallot, host.IsLeading, BeforeDelay(now));
         for (var s = _outstanding.First; s < _outstanding.Next && sent < ResendMax; s++)
         {
-            if (_outstanding.NeedsSending(s, now, leader, leads))
+            if (_outstanding.NeedsSending(s, undelayed, leader, leads))
             {
                 Send(s, now);
                 sent++;
@@ -220,7 +223,7 @@ internal sealed class CommandSender(
     {
         for (var s = _outstanding.First; s < _outstanding.Next; s++)
         {
-            if (!_outstanding.IsExpired(s, now, options.RequestTimeout, out var failure))
+            if (!_outstanding.IsExpired(s, now, options.RequestTimeout + host.LinkProgress, out var failure))
             {
                 if (_outstanding.CommandOf(s).Length > 0)
                 {

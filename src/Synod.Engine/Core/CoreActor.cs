@@ -228,6 +228,8 @@ internal sealed class CoreActor
 
     private Instant TurnReplica(Instant now)
     {
+        _host.MeasureLinks(now);
+        _sessions.LinkProgress = _host.LinkProgress;
         _host.IsElectable = !_values.IsStalledLong
             && (now - _host.OldestUnsynced < _options.StalledSync || _host.OldestUnsynced > now);
         _values.TransferLeadership(now);
@@ -307,6 +309,7 @@ internal sealed class CoreActor
                 }
                 if (e.Lane == PeerLane.Control)
                 {
+                    _host.Measure(e.From);
                     _disks.LinkUp(e.From);
                     _values.LinkChanged(e);
                     _node.Observer.Link(e.From, true, null);

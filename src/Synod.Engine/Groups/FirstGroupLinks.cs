@@ -35,6 +35,9 @@ public sealed class FirstGroupLinks(SharedLinks shared, DataIdentity identity, A
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) => _direct.TrySend(to, lane, frame);
 
     /// <inheritdoc/>
+    public LinkDelay DelayOf(NodeId peer, PeerLane lane) => _direct.DelayOf(peer, lane);
+
+    /// <inheritdoc/>
     public void Refuse(NodeId peer, string reason) => _direct.Refuse(peer, reason);
 
     /// <inheritdoc/>

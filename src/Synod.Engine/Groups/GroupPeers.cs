@@ -87,6 +87,9 @@ internal sealed class GroupPeers(SharedLinks shared, uint group, DataIdentity id
     }
 
     /// <inheritdoc/>
+    public LinkDelay DelayOf(NodeId peer, PeerLane lane) => shared.Links.DelayOf(peer, lane);
+
+    /// <inheritdoc/>
     public void Refuse(NodeId peer, string reason) => shared.Refuse(group, peer, reason);
 
     /// <summary>Whether another link of this lane may be opened.</summary>

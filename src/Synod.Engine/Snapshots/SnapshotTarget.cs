@@ -16,6 +16,9 @@ internal sealed class SnapshotTarget(
 {
     private const int SilencesMax = 8;
 
+    /// <summary>The most pieces that are requested and have not arrived. With one, a long link would be idle.</summary>
+    private const int PiecesAheadMax = SnapshotMailboxes.PiecesMax - 2;
+
     /// <summary>
     /// The longest snapshot that is accepted. A larger offer is an error of the peer, and would fill the disk.
     /// </summary>
@@ -36,6 +39,10 @@ internal sealed class SnapshotTarget(
     private Slot _slot;
     private long _length;
     private long _offset;
+    private long _askedUpTo;
+
+    /// <summary>The length of the peer's pieces; 0 until the first one arrives.</summary>
+    private int _pieceBytes;
     private Instant _begunAt;
     private Instant _askedAt;
     private Instant _wholeAt;
@@ -68,14 +75,14 @@ internal sealed class SnapshotTarget(
         _from = from;
         _slot = offer.Slot;
         _length = offer.Length;
-        _offset = 0;
+        (_offset, _pieceBytes) = (0, 0);
         _silent = 0;
         _isDurable = false;
         _isBuilt = false;
         _isFinishing = false;
         _begunAt = now;
         observer.Snapshot(new SnapshotNotice(SnapshotNoticeKind.Fetching, _slot, _length, Peer: from));
-        Ask(now);
+        AskAgain(now);
     }
 
     /// <summary>Takes a piece. Without room for it, the piece is requested again.</summary>
@@ -95,14 +102,9 @@ internal sealed class SnapshotTarget(
         }
         var posted = building.TryPost(part with { Step = end == _length ? SnapshotStep.Last : SnapshotStep.Piece });
         Check.That(posted); // Only this object posts there, and there was room.
-        _offset = end;
-        _silent = 0;
-        _wholeAt = now;
-        _awaitsRoom = _offset < _length && !HasRoom; // The next piece would be dropped, and requested again late.
-        if (_offset < _length && !_awaitsRoom)
-        {
-            Ask(now);
-        }
+        (_offset, _askedUpTo, _pieceBytes) = (end, Math.Max(_askedUpTo, end), piece.Bytes.Length);
+        (_silent, _askedAt, _wholeAt) = (0, now, now);
+        AskAhead(now);
     }
 
     /// <summary>The peer no longer has the snapshot, or cannot be reached.</summary>
@@ -169,7 +171,7 @@ internal sealed class SnapshotTarget(
         {
             Abandon(now, "the log has come as far");
         }
-        else if (_offset < _length && now - _askedAt >= AskAgainAfter)
+        else if (_offset < _length && now - _askedAt >= AskAgainAfter + Delay)
         {
             _silent += HasRoom && isHeard ? 1 : 0; // Otherwise this node is slow, and not the peer.
             if (_silent >= SilencesMax)
@@ -178,12 +180,12 @@ internal sealed class SnapshotTarget(
             }
             else
             {
-                Ask(now);
+                AskAgain(now);
             }
         }
-        else if (_awaitsRoom && HasRoom)
+        else if (_awaitsRoom)
         {
-            Ask(now);
+            AskAhead(now);
         }
         else if (_offset == _length && now - _wholeAt >= EndPatience)
         {
@@ -205,7 +207,11 @@ internal sealed class SnapshotTarget(
     public Instant Next(Instant now) =>
         IsActive && _awaitsRoom ? now + RoomTick : IsActive || !DropsAreDone ? now + AskAgainAfter : Instant.Never;
 
-    private bool HasRoom => files.Count < files.Limit && building.Count < building.Limit;
+    private int Room => Math.Min(files.Limit - files.Count, building.Limit - building.Count);
+
+    private bool HasRoom => Room > 0;
+
+    private TimeSpan Delay => peers.DelayOf(_from, PeerLane.Bulk).BeforeRepeat;
 
     // The apply actor must have confirmed that it discarded the state. Otherwise a late report of the last fetch could
     // count for the next one, which may be of the same slot.
@@ -230,11 +236,30 @@ internal sealed class SnapshotTarget(
         _slot = Slot.Zero;
     }
 
+    /// <summary>Asks only for the next piece, because the requests for later ones are probably lost too.</summary>
+    private void AskAgain(Instant now)
+    {
+        (_askedUpTo, _awaitsRoom) = (_offset, false);
+        Ask(now);
+    }
+
+    /// <summary>A piece for which there is no room would be dropped, and requested again late.</summary>
+    private void AskAhead(Instant now)
+    {
+        // A member of 0.2.0 takes one request at a time. Its links report no round trip.
+        var ahead = peers.DelayOf(_from, PeerLane.Bulk).RoundTrip > TimeSpan.Zero ? PiecesAheadMax : 1;
+        while (_askedUpTo < Math.Min(_length, _offset + ((long)Math.Min(Room, ahead) * _pieceBytes)))
+        {
+            Ask(now);
+        }
+        _awaitsRoom = _askedUpTo == _offset && _offset < _length;
+    }
+
     private void Ask(Instant now)
     {
-        (_askedAt, _awaitsRoom) = (now, !HasRoom);
         _packet.Clear();
-        new SnapshotPacket(SnapshotMessageKind.Fetch, options.ClusterId, _slot, _offset, 0, default).Write(_packet);
+        new SnapshotPacket(SnapshotMessageKind.Fetch, options.ClusterId, _slot, _askedUpTo, 0, default).Write(_packet);
         peers.TrySend(_from, PeerLane.Bulk, _packet.Span);
+        (_askedAt, _askedUpTo) = (now, _askedUpTo + _pieceBytes);
     }
 }

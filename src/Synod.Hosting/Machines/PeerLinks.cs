@@ -33,7 +33,7 @@ internal sealed class PeerLinks(NodeSettings host, LinkSettings links, ILoggerFa
 
     public required MemoryNetwork? InMemory { get; init; }
 
-    public long ReceiveBytesMax { get; private set; }
+    public PeerLinkOptions Limits { get; private set; } = null!;
 
     /// <summary>
     /// How a node calls a member. With discovery it always uses TLS. The list can still have a plain address from the
@@ -191,13 +191,12 @@ internal sealed class PeerLinks(NodeSettings host, LinkSettings links, ILoggerFa
     private T Limited<T>(T options)
         where T : PeerLinkOptions
     {
-        var limited = links.Memory.Limit(options, host.RequestBytesMax) with
+        Limits = links.Memory.Limit(options, host.RequestBytesMax) with
         {
             AnswerInquiry = links.AnswerInquiry,
             NameOf = id => _members.FirstOrDefault(m => m.Id == id && m.Name.Length > 0)?.Name ?? $"member {id.Number}",
         };
-        ReceiveBytesMax = limited.ReceiveBytesMax;
-        return (T)limited;
+        return (T)Limits;
     }
 
     private T Add<T>(T transport)

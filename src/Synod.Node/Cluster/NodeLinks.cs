@@ -3,6 +3,7 @@ using Synod.Contracts;
 using Synod.Engine.Groups;
 using Synod.Engine.Membership;
 using Synod.Hosting.Limits;
+using Synod.Node.Flow;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Stores.Logs;
@@ -28,9 +29,10 @@ internal sealed class NodeLinks : IAsyncDisposable
         NodeFault fault)
     {
         (_thread, _log) = (setup.Machine.CreateActor("links", now => _shared!.Turn(now), fault.ActorFailed), setup.Log);
-        Peers = setup.Network.OpenLinks(new LinkSettings(
+        var connections = setup.Network.OpenLinks(new LinkSettings(
             setup.Settings.Name, record, memory, ToOwner(keys.WakeCore, _thread.Wake),
             ToOwner(keys.TakeInput, _thread.TurnOrWake), inquiry => Progress!.Answer(inquiry) ?? answer(inquiry)));
+        Peers = new PacedLinks(setup.Machine, connections, fault, _log);
         Progress = new ProgressLinks(setup.Machine, Peers, record.Node, () => _board?.List, fault, _log);
         Reports = new ReportLinks(setup.Machine, Progress, fault);
     }
@@ -47,7 +49,7 @@ internal sealed class NodeLinks : IAsyncDisposable
     /// <summary>Creates the links of group 0. Call it once, after the members are set.</summary>
     public FirstGroupLinks OpenFirst(DataIdentity identity, Action wakeCore)
     {
-        _shared = new SharedLinks(Reports, Peers.ReceiveBytesMax, _thread.Wake)
+        _shared = new SharedLinks(Reports, Peers.Limits.ReceiveBytesMax, _thread.Wake)
         {
             PeerLacksGroup = ReportLackingPeer,
             Members = () => _board!.List,

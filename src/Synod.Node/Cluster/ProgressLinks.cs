@@ -164,6 +164,8 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
 
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) => _links.TrySend(to, lane, frame);
 
+    public LinkDelay DelayOf(NodeId peer, PeerLane lane) => _links.DelayOf(peer, lane);
+
     public void Hold() => _links.Hold();
 
     public void Flush() => _links.Flush();

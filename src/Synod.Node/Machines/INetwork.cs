@@ -39,8 +39,8 @@ internal interface INetwork
 /// <summary>The connections to the present members.</summary>
 internal interface IMemberLinks : IPeerLinks
 {
-    /// <summary>The most bytes that wait for the node. It is known after the members are set.</summary>
-    long ReceiveBytesMax { get; }
+    /// <summary>The limits of frames and queues. They are known after the members are set.</summary>
+    PeerLinkOptions Limits { get; }
 
     /// <summary>Replaces the members, which include this node.</summary>
     /// <exception cref="NodeStartException">Keys or a transport are missing.</exception>

@@ -50,6 +50,8 @@ internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault
 
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) => links.TrySend(to, lane, frame);
 
+    public LinkDelay DelayOf(NodeId peer, PeerLane lane) => links.DelayOf(peer, lane);
+
     public void Hold() => links.Hold();
 
     public void Flush() => links.Flush();

@@ -51,7 +51,7 @@ internal sealed class CatchUpRequests(
         if (_isOpen && learner.ChosenUpTo < _last)
         {
             var isReplaced = CanReplaceSilentPeer();
-            if (context.Now < _retryAt && !isReplaced)
+            if (context.Now < _retryAt + context.Delays.OfCatchUp(_peer).BeforeRepeat && !isReplaced)
             {
                 return;
             }
@@ -63,7 +63,7 @@ internal sealed class CatchUpRequests(
             _failed = _peer;
             _attempts++;
         }
-        else if (!_isAnswered && context.Now - learner.StalledSince < StallPatience)
+        else if (context.Now - learner.StalledSince < PatienceForAccept())
         {
             return;
         }
@@ -157,6 +157,17 @@ internal sealed class CatchUpRequests(
             _heardAt = reader.ReadSince(context.Now);
             _retryAt = reader.ReadUntil(context.Now);
         }
+    }
+
+    /// <summary>
+    /// How long the next decree may still come from the leader. A link keeps the order, so an Accept of a later slot
+    /// shows that the next one is not in its queue.
+    /// </summary>
+    private TimeSpan PatienceForAccept()
+    {
+        var hasGap = context.Log.Top > learner.ChosenUpTo && !context.Log.IsFilled(learner.ChosenUpTo.Next);
+        var delay = hasGap ? default : context.Delays.OfVotes(connectivity.Leader.Node);
+        return _isAnswered ? delay.Progress : StallPatience + delay.BeforeRepeat;
     }
 
     private NodeId NextPeer(NodeId last) =>

@@ -144,7 +144,10 @@ internal sealed partial class Connectivity(ReplicaContext context)
 
     public void ForgetLeader() => Leader = Ballot.None;
 
-    /// <summary>Whether messages passed both ways within the election timeout.</summary>
+    /// <summary>
+    /// Whether messages passed both ways within the election timeout. While late bytes arrive, the heartbeats may be as
+    /// late as they are.
+    /// </summary>
     public bool IsConnected(int place)
     {
         if (place == context.Place)
@@ -152,9 +155,9 @@ internal sealed partial class Connectivity(ReplicaContext context)
             return true;
         }
         ref var peer = ref _peers[place];
+        var excess = context.Now - Instant.Min(peer.Heard, peer.Echoed) - context.Options.ElectionTimeout;
         return peer.IsKnown && peer.HasEchoed &&
-            context.Now - peer.Heard <= context.Options.ElectionTimeout &&
-            context.Now - peer.Echoed <= context.Options.ElectionTimeout;
+            (excess <= TimeSpan.Zero || excess <= context.Delays.OfVotes(context.Members[place]).Progress);
     }
 
     /// <summary>Whether this replica is connected to quorums of both phases.</summary>

@@ -193,7 +193,8 @@ internal sealed class Election(
     public void Run(ulong draw)
     {
         if (proposer.Phase == ProposerPhase.Preparing &&
-            context.Now - proposer.LastPageAt >= context.Options.ElectionTimeout + learner.ExtraTime)
+            context.Now - proposer.LastPageAt
+                >= context.Options.ElectionTimeout + learner.ExtraTime + context.Delays.Progress)
         {
             proposer.StepDown();
             _failedAttempts++;
@@ -310,8 +311,8 @@ internal sealed class Election(
     private bool IsCampaignNeeded() =>
         connectivity.Electable &&
         context.Now >= _mayCampaignFrom &&
-        context.Now >= _rivalHasUntil &&
         !connectivity.HearsLeader() &&
+        context.Now >= _rivalHasUntil + context.Delays.Progress &&
         connectivity.IsQuorumConnected() &&
         !connectivity.PeerHearsLeader(acceptor.Promised) &&
         !connectivity.IsFarBehind(learner.ChosenUpTo);

@@ -131,7 +131,7 @@ internal sealed class Leadership(
     /// </summary>
     public bool IsStuck() =>
         proposer.StuckSince is var stuck && stuck != Instant.Never && context.Voters.Count > 1 &&
-        context.Now - stuck >= context.Options.ElectionTimeout * 3 + learner.ExtraTime;
+        context.Now - stuck >= context.Options.ElectionTimeout * 3 + learner.ExtraTime + context.Delays.Progress;
 
     public void Write(StateWriter writer)
     {

@@ -24,6 +24,7 @@ internal sealed partial class LogProposer(ReplicaContext context, LogAcceptor ac
 
     private readonly PromiseCollector _promises = new(context, learner);
     private readonly Queue<OwnVote> _ownVotes = new();
+    private readonly Repetitions _resends = new(context);
     private Slot _announced;
     private Instant _progressAt;
     private Instant _waitingSince;
@@ -294,7 +295,10 @@ internal sealed partial class LogProposer(ReplicaContext context, LogAcceptor ac
             _progressAt = context.Now;
             for (var place = 0; place < context.Members.Count; place++)
             {
-                ResendTo(place);
+                if (_resends.TryRepeat(place, _waitingSince))
+                {
+                    ResendTo(place);
+                }
             }
         }
     }

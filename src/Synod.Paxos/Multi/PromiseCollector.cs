@@ -8,6 +8,7 @@ internal sealed class PromiseCollector(ReplicaContext context, LogLearner learne
 {
     private readonly List<AcceptedEntry> _reported = [];
     private readonly Slot[] _nextPage = new Slot[context.Voters.Count];
+    private readonly Repetitions _resends = new(context);
     private Ballot _ballot;
     private MemberSet _promised;
     private Instant _sentAt;
@@ -32,7 +33,7 @@ internal sealed class PromiseCollector(ReplicaContext context, LogLearner learne
         _reported.Clear();
         ChosenUpTo = learner.ChosenUpTo;
         Array.Fill(_nextPage, learner.ChosenUpTo.Next);
-        SendAll();
+        SendAll(isRepeated: false);
     }
 
     /// <summary>Adds one page of a promise, which is durable at its sender.</summary>
@@ -74,7 +75,7 @@ internal sealed class PromiseCollector(ReplicaContext context, LogLearner learne
     {
         if (context.Now - _sentAt >= context.Options.RetransmitInterval + learner.ExtraTime)
         {
-            SendAll();
+            SendAll(isRepeated: true);
         }
     }
 
@@ -161,12 +162,15 @@ internal sealed class PromiseCollector(ReplicaContext context, LogLearner learne
         }
     }
 
-    private void SendAll()
+    private void SendAll(bool isRepeated)
     {
         _sentAt = context.Now;
         for (var place = 0; place < context.Voters.Count; place++)
         {
-            Send(place);
+            if (!isRepeated || _resends.TryRepeat(place, LastPageAt))
+            {
+                Send(place);
+            }
         }
     }
 }

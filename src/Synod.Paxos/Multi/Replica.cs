@@ -258,6 +258,7 @@ public sealed partial class Replica
     public void LinkDown(Instant now, NodeId peer, ReplicaOutput output)
     {
         _context.Begin(now, output);
+        _context.Delays.Remove(peer);
         if (_context.Configuration.MemberPlaceOf(peer) is var place and >= 0)
         {
             _connectivity.LinkDown(place);
@@ -265,6 +266,15 @@ public sealed partial class Replica
             _election.LinkDown(peer);
         }
     }
+
+    /// <summary>
+    /// Takes what the host has measured on its links to a peer. The replica then repeats no message that may still be
+    /// on its way, and gives up no leader while late bytes arrive. A host with quick links need not call it.
+    /// </summary>
+    /// <param name="peer">The peer. Its delays hold until the next call, or until <see cref="LinkDown"/>.</param>
+    /// <param name="votes">The delay of Accept, Accepted, Promise and Forward.</param>
+    /// <param name="catchUp">The delay of Learn.</param>
+    public void SetDelay(NodeId peer, LinkDelay votes, LinkDelay catchUp) => _context.Delays.Set(peer, votes, catchUp);
 
     /// <summary>Proposes a command in the next free slot (Lamport 2001, §3).</summary>
     /// <param name="now">The time of the turn.</param>

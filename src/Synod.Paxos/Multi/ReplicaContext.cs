@@ -28,6 +28,8 @@ internal sealed class ReplicaContext(ReplicaOptions options, NodeId self, Config
 
     public SlotLog Log { get; } = new();
 
+    public PeerDelays Delays { get; } = new();
+
     /// <summary>All records up to this number are durable.</summary>
     public ulong PersistedUpTo { get; set; }
 

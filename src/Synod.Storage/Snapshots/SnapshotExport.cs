@@ -2,13 +2,14 @@ namespace Synod.Storage.Snapshots;
 
 /// <summary>
 /// Serves one peer with a snapshot whose file omits values. The complete bytes are computed in order, and stored
-/// nowhere. Only the last piece can be requested again.
+/// nowhere. Only the last pieces can be requested again.
 /// </summary>
 /// <param name="peer">The reader.</param>
 /// <param name="file">The snapshot.</param>
 /// <param name="next">Returns the next complete chunk. It throws an <see cref="IOException"/> for damage.</param>
 internal sealed class SnapshotExport(Paxos.NodeId peer, SnapshotFile file, Func<byte[]> next)
 {
+    private readonly List<Piece> _pieces = [];
     private ReadOnlyMemory<byte> _rest;
     private long _position;
 
@@ -16,37 +17,50 @@ internal sealed class SnapshotExport(Paxos.NodeId peer, SnapshotFile file, Func<
 
     public SnapshotFile File => file;
 
-    /// <summary>The position of <see cref="Piece"/>.</summary>
-    public long Offset { get; private set; } = -1;
+    /// <summary>The position of the last piece.</summary>
+    public long Offset => _pieces is [.., var last] ? last.Offset : -1;
 
-    public byte[] Piece { get; private set; } = [];
+    /// <summary>Whether the peer waits for a piece.</summary>
+    public bool IsAsked => _pieces.Exists(static piece => piece.IsAsked);
 
-    /// <summary>Whether the peer waits for <see cref="Piece"/>.</summary>
-    public bool IsAsked { get; private set; }
-
-    /// <summary>Takes a request. A late one for earlier bytes is ignored.</summary>
+    /// <summary>Takes a request. One for earlier bytes is ignored, and so is one that follows a lost request.</summary>
     public void Ask(in SnapshotRead read)
     {
-        if (read.Offset != Offset && read.Offset >= _position)
+        var offset = read.Offset;
+        if (_pieces is [] || (offset == _pieces[^1].End && !(IsFull && _pieces[0].IsAsked)))
         {
-            (Offset, Piece) = (read.Offset, new byte[Math.Min(read.BytesMax, file.WholeBytes - read.Offset)]);
+            _pieces.RemoveRange(0, IsFull ? 1 : 0);
+            _pieces.Add(new Piece(offset, new byte[Math.Min(read.BytesMax, file.WholeBytes - offset)]));
         }
 
-        IsAsked |= read.Offset == Offset;
+        _pieces.Find(piece => piece.Offset == offset)?.IsAsked = true;
     }
 
     /// <summary>Computes at most one chunk, because the journal waits meanwhile.</summary>
-    /// <returns>Whether the piece is complete.</returns>
-    public bool Step()
+    /// <returns>The first requested piece, if it is complete.</returns>
+    public Piece? Step()
     {
-        var end = Offset + Piece.Length;
-        _rest = _rest.IsEmpty && _position < end ? next() : _rest;
-        var count = (int)Math.Min(_rest.Length, end - _position);
-        var skipped = (int)Math.Clamp(Offset - _position, 0, count);
-        _rest.Span[skipped..count].CopyTo(Piece.AsSpan((int)Math.Max(_position - Offset, 0)));
-        _rest = _rest[count..];
-        _position += count;
-        IsAsked = _position < end;
-        return !IsAsked;
+        var piece = _pieces.Find(static piece => piece.IsAsked)!;
+        if (_position < piece.End)
+        {
+            _rest = _rest.IsEmpty ? next() : _rest;
+            var count = (int)Math.Min(_rest.Length, piece.End - _position);
+            var skipped = (int)Math.Clamp(piece.Offset - _position, 0, count);
+            _rest.Span[skipped..count].CopyTo(piece.Bytes.AsSpan((int)Math.Max(_position - piece.Offset, 0)));
+            _rest = _rest[count..];
+            _position += count;
+        }
+
+        piece.IsAsked = _position < piece.End;
+        return piece.IsAsked ? null : piece;
+    }
+
+    private bool IsFull => _pieces.Count == SnapshotMailboxes.PiecesMax;
+
+    internal sealed record Piece(long Offset, byte[] Bytes)
+    {
+        public long End => Offset + Bytes.Length;
+
+        public bool IsAsked { get; set; }
     }
 }

@@ -293,10 +293,10 @@ public sealed class SnapshotFiles
         {
             try
             {
-                if (export.Step())
+                if (export.Step() is { } piece)
                 {
                     _unposted.Enqueue(new SnapshotEvent(
-                        SnapshotEventKind.Read, default, export.File, export.Peer, export.Offset, export.Piece));
+                        SnapshotEventKind.Read, default, export.File, export.Peer, piece.Offset, piece.Bytes));
                 }
             }
             catch (Exception e) when (e is IOException or StateStorageException)

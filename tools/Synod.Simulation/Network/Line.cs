@@ -9,8 +9,8 @@ namespace Synod.Simulation.Network;
 /// </summary>
 internal sealed class Line
 {
-    private static readonly DefaultLimits s_limits =
-        new() { Self = default, ClusterId = 0, Incarnation = 0, Identity = default };
+    public static readonly PeerLinkOptions Limits =
+        new DefaultLimits { Self = default, ClusterId = 0, Incarnation = 0, Identity = default };
 
     /// <summary>By lane: when its queue is empty.</summary>
     private readonly Instant[] _busyUntil = new Instant[(int)PeerLane.Bulk + 1];
@@ -30,7 +30,7 @@ internal sealed class Line
             return TimeSpan.Zero;
         }
         var start = _busyUntil[(int)lane] > now ? _busyUntil[(int)lane] : now;
-        if ((start - now).TotalSeconds * BytesPerSecond >= s_limits.SendBytesMax(lane))
+        if ((start - now).TotalSeconds * BytesPerSecond >= Limits.SendBytesMax(lane))
         {
             return null;
         }

@@ -60,5 +60,7 @@ internal sealed class RelayLinks(IPeers links, Action wakeRelay, MemoryShare? sh
         return isTaken;
     }
 
+    public LinkDelay DelayOf(NodeId peer, PeerLane lane) => links.DelayOf(peer, lane);
+
     public void Refuse(NodeId peer, string reason) => links.Refuse(peer, reason);
 }

@@ -1,0 +1,79 @@
+using Synod.Paxos;
+
+namespace Synod.Node.Flow;
+
+/// <summary>Computes the <see cref="LinkDelay"/> of one lane from its confirmations and the peer's reports.</summary>
+internal sealed class LaneDelay(SendWindow window)
+{
+    /// <summary>A shorter wait does not count. Otherwise a busy link would never repeat a lost message.</summary>
+    private static readonly TimeSpan LateAfter = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>
+    /// A delay holds for this time after the last late bytes of either direction. The peer needs time to answer, and a
+    /// request can cross the link more than once.
+    /// </summary>
+    private static readonly TimeSpan HoldsFor = TimeSpan.FromSeconds(2);
+
+    private TimeSpan _own;
+    private Instant _ownUntil;
+    private LaneReport _peer;
+    private Instant _peerUntil;
+
+    /// <summary>Takes the wait of bytes that the peer has confirmed.</summary>
+    public void Confirmed(Instant now, TimeSpan waited)
+    {
+        ForgetIfOver(now);
+        if (waited > LateAfter)
+        {
+            // A quick frame does not erase the delay of a slow one that has arrived just before it.
+            (_own, _ownUntil) = (Max(waited, _own - (now + HoldsFor - _ownUntil)), now + HoldsFor);
+        }
+    }
+
+    public void Take(Instant now, in LaneReport report)
+    {
+        ForgetIfOver(now);
+        if (report.Queued > TimeSpan.Zero)
+        {
+            (_peer, _peerUntil) = (report, now + HoldsFor);
+        }
+    }
+
+    /// <summary>
+    /// The delay of this direction, for the peer. It is zero unless frames are late now. Otherwise the reports of the
+    /// two ends would prolong each other.
+    /// </summary>
+    public (TimeSpan Queued, TimeSpan Progress) ToReport(Instant now)
+    {
+        var progress = now < _ownUntil ? _own : TimeSpan.Zero;
+        // The report itself is late by the queue of the network.
+        return Waiting(now) is var waiting && waiting > TimeSpan.Zero
+            ? (Max(waiting, progress) + window.NetworkQueue, progress)
+            : default;
+    }
+
+    public LinkDelay At(Instant now)
+    {
+        ForgetIfOver(now);
+        // The peer's frames wait on while its next report is late.
+        var sinceReport = _peer == default ? TimeSpan.Zero : Instant.Min(now, _peerUntil) + HoldsFor - _peerUntil;
+        return new LinkDelay(
+            IfLate(window.RoundTrip), Max(Waiting(now), _own) + _peer.Queued + sinceReport, _own + _peer.Progress);
+    }
+
+    public void Reset() => (_own, _ownUntil, _peer, _peerUntil) = (default, default, default, default);
+
+    private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    private static TimeSpan IfLate(TimeSpan time) => time > LateAfter ? time : TimeSpan.Zero;
+
+    private TimeSpan Waiting(Instant now) => IfLate(now - (window.WaitingSince ?? now) - window.RoundTrip);
+
+    private void ForgetIfOver(Instant now)
+    {
+        if (now >= _ownUntil && now >= _peerUntil)
+        {
+            Reset();
+        }
+    }
+}

@@ -1,0 +1,152 @@
+using Microsoft.Extensions.Logging;
+using Synod.Contracts;
+using Synod.Contracts.Messages;
+using Synod.Engine;
+using Synod.Node.Logging;
+using Synod.Node.Machines;
+using Synod.Paxos;
+
+namespace Synod.Node.Flow;
+
+/// <summary>
+/// The flow control of all stores and transports (decision 0069). It puts a <see cref="PacedLane"/> on the data lane
+/// and on the bulk lane of each peer. The control lane never waits.
+/// </summary>
+internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault fault, ILogger log) : IMemberLinks
+{
+    private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(25);
+
+    private readonly Loops _loops = new(machine, e => fault.ThreadFailed("flow control", e));
+    private readonly Signal _hasWork = new();
+
+    /// <summary>Two lanes for each number of a member. Only the thread that takes the events adds one.</summary>
+    private volatile PacedLane?[] _lanes = [];
+    private long _warnAt = long.MinValue;
+
+    public PeerLinkOptions Limits => links.Limits;
+
+    public void Start()
+    {
+        links.Start();
+        _loops.Start(TickAsync);
+    }
+
+    public void SetMembers(IReadOnlyList<InitialMember> members) => links.SetMembers(members);
+
+    public bool IsUp(NodeId peer, PeerLane lane) => links.IsUp(peer, lane);
+
+    public PeerTraffic TrafficOf(NodeId peer)
+    {
+        var traffic = links.TrafficOf(peer);
+        var dropped = (Find(peer, PeerLane.Data)?.Dropped ?? 0) + (Find(peer, PeerLane.Bulk)?.Dropped ?? 0);
+        return traffic with { FramesDropped = traffic.FramesDropped + dropped };
+    }
+
+    public LinkDelay DelayOf(NodeId peer, PeerLane lane) => Find(peer, lane)?.DelayAt(machine.Now) ?? default;
+
+    public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame)
+    {
+        if (Find(to, lane) is not { } paced || frame.Length > Limits.FrameBytesMax)
+        {
+            return links.TrySend(to, lane, frame);
+        }
+        var (now, dropped) = (machine.Now, paced.Dropped);
+        var isSent = paced.TrySend(now, frame);
+        if (paced.Dropped > dropped && now.Nanoseconds >= Volatile.Read(ref _warnAt))
+        {
+            Volatile.Write(ref _warnAt, (now + Limits.RepeatedLineInterval).Nanoseconds);
+            log.QueueFull(lane, Limits.NameOf(to));
+        }
+        return isSent;
+    }
+
+    public void Hold() => links.Hold();
+
+    public void Flush() => links.Flush();
+
+    public void Refuse(NodeId peer, string reason) => links.Refuse(peer, reason);
+
+    public bool TryTakeEvent(out PeerEvent e, PeerLane upTo = PeerLane.Bulk)
+    {
+        while (links.TryTakeEvent(out e, upTo))
+        {
+            if (e.Kind != PeerEventKind.Frame)
+            {
+                Follow(e);
+                return true;
+            }
+            if (PacketStart.KindOf(e.Frame.Span) != PacketKind.Flow)
+            {
+                return true;
+            }
+            if (Take(e) is { } whole)
+            {
+                e = e with { Frame = whole };
+                return true;
+            }
+        }
+        return false;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _loops.DisposeAsync();
+        await links.DisposeAsync();
+    }
+
+    private static long IndexOf(NodeId peer, PeerLane lane) => (2L * peer.Number) + (lane - PeerLane.Data);
+
+    private PacedLane? Find(NodeId peer, PeerLane lane) =>
+        _lanes is var lanes && lane != PeerLane.Control && IndexOf(peer, lane) < lanes.Length
+            ? lanes[IndexOf(peer, lane)]
+            : null;
+
+    private void Follow(in PeerEvent e)
+    {
+        var isPaced = e.Kind == PeerEventKind.LinkUp && e.FeatureLevel >= LinkLevel.Flow;
+        if (isPaced && e.Lane != PeerLane.Control && Find(e.From, e.Lane) is null)
+        {
+            var lanes = _lanes;
+            Array.Resize(ref lanes, (int)Math.Max(lanes.Length, IndexOf(e.From, e.Lane) + 1));
+            // The frames that the peer has no room for wait here instead.
+            lanes[IndexOf(e.From, e.Lane)] = new PacedLane(
+                links, e.From, e.Lane, Limits.SendBytesMax(e.Lane) + Limits.ReceiveBytesMax, _hasWork.Set);
+            _lanes = lanes;
+        }
+        Find(e.From, e.Lane)?.Reset(isPaced);
+    }
+
+    /// <returns>The frame that the packet completes, or null.</returns>
+    private byte[]? Take(in PeerEvent e)
+    {
+        if (e.Lane == PeerLane.Control && LaneReport.Read(e.Frame) is { } report)
+        {
+            Find(e.From, report.Lane)?.Take(machine.Now, report);
+        }
+        else if (e.Lane != PeerLane.Control && Piece.Read(e.Frame, Limits.FrameBytesMax) is { } piece)
+        {
+            return Find(e.From, e.Lane)?.Take(machine.Now, piece);
+        }
+        else
+        {
+            links.Refuse(e.From, "malformed packet (flow control): the peer speaks another format or has other limits");
+        }
+        return null;
+    }
+
+    private async Task TickAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            await _hasWork.WaitAsync(stop);
+            await machine.DelayAsync(TickEvery, stop);
+            foreach (var lane in _lanes)
+            {
+                if (lane?.Tick(machine.Now) == true)
+                {
+                    _hasWork.Set();
+                }
+            }
+        }
+    }
+}

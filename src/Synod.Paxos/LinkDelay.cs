@@ -1,0 +1,16 @@
+namespace Synod.Paxos;
+
+/// <summary>
+/// How long a slow link holds back a message to one peer and its answer. The host measures it. It affects only
+/// liveness, and the default value means a quick link.
+/// </summary>
+/// <param name="RoundTrip">The round trip while the queues are empty.</param>
+/// <param name="Queued">How long messages wait in the queues of both directions. It grows while a link stalls.</param>
+/// <param name="Progress">
+/// How long messages that have just arrived had waited. A deadline adds it, and thus counts time without progress.
+/// </param>
+public readonly record struct LinkDelay(TimeSpan RoundTrip, TimeSpan Queued, TimeSpan Progress)
+{
+    /// <summary>What the wait before a repetition adds. Until then, the first copy may still be on its way.</summary>
+    public TimeSpan BeforeRepeat => RoundTrip + Queued;
+}
