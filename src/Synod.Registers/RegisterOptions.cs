@@ -78,6 +78,9 @@ public sealed record RegisterOptions
     /// </summary>
     public TimeSpan? CatchUpEvery { get; init; }
 
+    /// <summary>A repair sends a value up to this length to all peers, because a later fetch would cost more.</summary>
+    internal int ShortValueBytesMax { get; init; } = 1024;
+
     /// <summary>How long a deleted register stays in the acceptors before they remove it.</summary>
     public TimeSpan RemoveAfter { get; init; } = TimeSpan.FromSeconds(10);
 

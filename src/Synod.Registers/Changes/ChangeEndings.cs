@@ -84,7 +84,7 @@ internal sealed class ChangeEndings(RegisterContext context, ChangeApplication a
         for (var place = key.Pending.Length - 1; place >= 0; place--)
         {
             var change = key.Pending[place];
-            if (change.Deadline <= context.Now)
+            if (context.IsOver(change.Deadline, change.Lane))
             {
                 isInRound |= place < key.InRound;
                 key.RemoveAt(place);

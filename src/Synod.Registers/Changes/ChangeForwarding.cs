@@ -61,9 +61,14 @@ internal sealed class ChangeForwarding(
     /// Whether to wait longer for outcomes. A node that processes this key sends messages, so a silent node has
     /// probably stopped. If this node took the changes back from a slow node, the two nodes would outbid each other.
     /// </summary>
-    public bool IsWorthWaiting(KeyProposer key) =>
-        context.Now - context.Peers.HeardAt(key.ForwardedTo) < context.Options.ForwardPatience
-        && context.Now - key.ForwardedAt < context.Options.ForwardPatienceMax;
+    public bool IsWorthWaiting(KeyProposer key)
+    {
+        // The change needs one round trip, and the round of the other node a second one.
+        var delay = context.Links.DelayOf(key.ForwardedTo, Contracts.PeerLane.Data);
+        var waited = context.Now - key.ForwardedAt - (delay.RoundTrip * 2) - delay.Progress;
+        return waited < context.Options.ForwardPatience || (waited < context.Options.ForwardPatienceMax
+            && context.Now - context.Peers.HeardAt(key.ForwardedTo) < context.Options.ForwardPatience);
+    }
 
     /// <summary>Takes the outcome of a forwarded change.</summary>
     /// <returns>Whether it was the last outcome that this node waits for.</returns>

@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Core;
@@ -20,6 +21,7 @@ internal sealed class ChangeRounds
     private readonly ChangeForwarding _forwarding;
     private readonly ChangeEndings _endings;
     private readonly PreparedBallots _prepared;
+    private readonly RoundSender _sender;
     private readonly AttemptTable<KeyProposer> _attempts;
     private readonly KeyTable<KeyProposer> _keys = new();
     private readonly List<KeyProposer> _ready = [];
@@ -38,11 +40,15 @@ internal sealed class ChangeRounds
             context.DrawTicket(), () => new KeyProposer(context.Configuration, context.Options, context.Expiries));
         _endings = new ChangeEndings(context, application);
         _forwarding = new ChangeForwarding(context, application, _endings);
+        _sender = new RoundSender(context, application);
         _continue = Continue;
     }
 
     /// <summary>The number of registers with a change in progress.</summary>
     public int Count => _attempts.Count;
+
+    /// <inheritdoc cref="RoundSender.RepairBytes"/>
+    public double RepairBytes => _sender.RepairBytes;
 
     /// <summary>When the next turn is due.</summary>
     public Instant Next => _attempts.NextDue;
@@ -294,8 +300,9 @@ internal sealed class ChangeRounds
             EndRound(key);
             return;
         }
+        var known = _sender.KnownBallotOf(key, next);
         key.BeginProposing(key.Proposer.Propose(next, _context.Ballots.Next()), basis: null);
-        SendAccept(key);
+        SendAccept(key, known);
         AcceptOwn(key);
     }
 
@@ -330,9 +337,17 @@ internal sealed class ChangeRounds
         {
             RemoveCondition(key); // The peer's promise may have been lost.
         }
+        else if (reply.Kind == ReplyKind.Promise && key.Lane == PeerLane.Bulk)
+        {
+            key.Note(reply);
+        }
         switch (proposer.Step(reply))
         {
             case Progress.Prepared:
+                if (key.Lane == PeerLane.Bulk)
+                {
+                    _context.Peers.Prefer(key.Promisers);
+                }
                 ProposeOrAwaitAges(key);
                 break;
             case Progress.Chosen:
@@ -428,13 +443,13 @@ internal sealed class ChangeRounds
                 BackOff(key);
                 break;
             case Stage.Preparing:
-                SendPrepare(key);
+                _sender.Prepare(key, isRepeated: true);
                 break;
             case Stage.AwaitingAges:
                 Propose(key);
                 break;
             case Stage.Proposing:
-                SendAccept(key);
+                _sender.Accept(key, isRepeated: true);
                 break;
             case Stage.Forwarding when !key.AwaitsOutcomes:
                 Queue(key); // The forwarded changes have timed out.
@@ -464,18 +479,12 @@ internal sealed class ChangeRounds
     private void SendPrepare(KeyProposer key)
     {
         _attempts.SetDue(key, _context.Now + _context.Options.ResendAfter);
-        if (_application.ReadsTimeToLive(key))
-        {
-            _context.AskForAges(key.Ticket, key.Key.Span);
-        }
-        MessageWriter.Prepare(_context.Outbox, key.Ticket, key.Proposer.Ballot, key.Known.AcceptedBallot, key.Key.Span);
-        _context.Outbox.SendToOthers(_context.Ballots.Record);
+        _sender.Prepare(key, isRepeated: false);
     }
 
-    private void SendAccept(KeyProposer key)
+    private void SendAccept(KeyProposer key, Ballot known = default)
     {
         _attempts.SetDue(key, _context.Now + _context.Options.ResendAfter);
-        MessageWriter.Accept(_context.Outbox, key.Ticket, key.Accept, key.Basis, key.Key.Span);
-        _context.Outbox.SendToOthers(_context.Ballots.Record);
+        _sender.Accept(key, isRepeated: false, known);
     }
 }

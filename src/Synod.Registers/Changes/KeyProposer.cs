@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Paxos.Functional;
 using Synod.Paxos.Registers;
@@ -56,6 +57,22 @@ internal sealed class KeyProposer(
     /// <summary>The ages of the register's time to live.</summary>
     public AgeReports Ages { get; } = new(expiries, configuration.Voters.Count);
 
+    /// <summary>When the last Prepare or Accept was sent to each voter.</summary>
+    public Repetitions Repetitions { get; } = new(configuration);
+
+    /// <summary>The bulk lane if only repairs wait; otherwise the data lane.</summary>
+    public PeerLane Lane =>
+        _pending.TrueForAll(static change => change.Lane == PeerLane.Bulk) ? PeerLane.Bulk : PeerLane.Data;
+
+    /// <summary>In a repair: the peers that have got the first Prepare.</summary>
+    public MemberSet Asked { get; set; }
+
+    /// <summary>In a repair: the voters that have promised.</summary>
+    public MemberSet Promisers { get; private set; }
+
+    /// <summary>Those of them that lack the highest value.</summary>
+    public MemberSet Lacking { get; private set; }
+
     /// <summary>What it waits for.</summary>
     public Stage Stage { get; set; }
 
@@ -105,6 +122,7 @@ internal sealed class KeyProposer(
     {
         (Key, Hash) = (key, hash);
         (Stage, IsQueued, WasRefused, InRound, ForwardedTo) = (Stage.Idle, false, false, 0, NodeId.None);
+        Lacking = MemberSet.Empty;
         Backoff.Reset();
         Ages.Clear();
     }
@@ -119,7 +137,18 @@ internal sealed class KeyProposer(
         {
             change.PrecedesPrepare = true;
         }
+        (Promisers, Lacking) = (MemberSet.Empty, MemberSet.Empty);
         return Proposer.Prepare(ballot);
+    }
+
+    /// <summary>Notes who has the highest value. Call it before <see cref="Proposer"/> takes the promise.</summary>
+    public void Note(in Reply promise)
+    {
+        var place = configuration.PlaceOf(promise.From);
+        Lacking = promise.AcceptedBallot > Proposer.ValueBallot ? Promisers
+            : promise.AcceptedBallot < Proposer.ValueBallot ? Lacking.With(place)
+            : Lacking;
+        Promisers = Promisers.With(place);
     }
 
     /// <summary>Begins phase 2. From now on, the changes of the round may have happened.</summary>

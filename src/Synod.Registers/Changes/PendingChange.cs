@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Contents;
 using Synod.Registers.Requests;
@@ -92,6 +93,9 @@ internal struct PendingChange
 
     /// <summary>The outcome in the current round.</summary>
     public ReadOnlyMemory<byte> Outcome;
+
+    /// <inheritdoc cref="RegisterRequest.Lane"/>
+    public readonly PeerLane Lane => Request?.Lane ?? PeerLane.Data;
 
     /// <summary>Whether this is a change, and not a read or an expiry.</summary>
     public readonly bool IsChange => Id.Sequence != 0;

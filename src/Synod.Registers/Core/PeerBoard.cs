@@ -47,6 +47,9 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     /// <summary>Whether a connected peer does not.</summary>
     public bool IsAnyWithoutDigests => _isUp.AsSpan().Count(true) > AnswerDigests.Count;
 
+    /// <summary>The connected peers that understand an Accept which names its value by a ballot.</summary>
+    public MemberSet TakeKnownValues { get; private set; }
+
     /// <summary>Takes a LinkUp or a LinkDown.</summary>
     public void SetLink(in PeerEvent link)
     {
@@ -55,12 +58,14 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
             (_isUp[place], _isSilent[place]) = (link.Kind == PeerEventKind.LinkUp, false);
             _levels[place] = link.FeatureLevel;
             _takesConditions[place] = _isUp[place] && link.FeatureLevel >= LinkLevel.ConditionalAccepts;
-            var peer = MemberSet.Empty.With(place);
-            Reachable = _isUp[place] ? Reachable.Union(peer) : peer.ComplementIn(Reachable);
-            AnswerAges = _isUp[place] && link.FeatureLevel >= LinkLevel.Ages
-                ? AnswerAges.Union(peer) : peer.ComplementIn(AnswerAges);
-            AnswerDigests = _isUp[place] && link.FeatureLevel >= LinkLevel.Digests
-                ? AnswerDigests.Union(peer) : peer.ComplementIn(AnswerDigests);
+            Reachable = Updated(Reachable, level: 0);
+            AnswerAges = Updated(AnswerAges, LinkLevel.Ages);
+            AnswerDigests = Updated(AnswerDigests, LinkLevel.Digests);
+            TakeKnownValues = Updated(TakeKnownValues, LinkLevel.Flow);
+
+            MemberSet Updated(MemberSet peers, uint level) => _isUp[place] && _levels[place] >= level
+                ? peers.With(place)
+                : MemberSet.Empty.With(place).ComplementIn(peers);
         }
     }
 
@@ -115,7 +120,7 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
         return own.ComplementIn(MemberSet.First(_isUp.Length));
     }
 
-    /// <summary>Records the voters whose answers have completed a read. Later reads ask them first.</summary>
+    /// <summary>Records the voters whose answers have completed a read or a repair. Later ones ask them first.</summary>
     public void Prefer(MemberSet answered) => _preferred = answered;
 
     /// <summary>

@@ -33,7 +33,6 @@ internal sealed class RegisterActor
     private static readonly TimeSpan ExpiryRetry = TimeSpan.FromSeconds(2);
 
     private readonly RegisterContext _context;
-    private readonly IPeers _links;
     private readonly ChangeRounds _rounds;
     private readonly ReadExchange _reads;
     private readonly ScanExchange _scans;
@@ -42,11 +41,9 @@ internal sealed class RegisterActor
     private readonly Action _removalEnded;
     private int _removals;
 
-    public RegisterActor(
-        RegisterContext context, IPeers links, IChangeFunction function, RescanProgress progress)
+    public RegisterActor(RegisterContext context, IChangeFunction function, RescanProgress progress)
     {
         _context = context;
-        _links = links;
         var application = new ChangeApplication(
             context.Options, context.Members, function, context.Expiries, context.Ballots, context.Memory,
             new WaitingNodes(context.Self, context.Peers), context.Horizons, context.Watches);
@@ -88,13 +85,13 @@ internal sealed class RegisterActor
     }
 
     /// <summary>Takes a packet of a peer.</summary>
-    public void TakePacket(NodeId from, ReadOnlyMemory<byte> packet)
+    public void TakePacket(NodeId from, PeerLane lane, ReadOnlyMemory<byte> packet)
     {
         _context.Peers.Heard(_context.Now, from);
-        if (PacketStart.KindOf(packet.Span) != PacketKind.Registers || !_packets.TryDeliver(from, packet))
+        if (PacketStart.KindOf(packet.Span) != PacketKind.Registers || !_packets.TryDeliver(from, lane, packet))
         {
             _context.Counters.PacketsRefused++;
-            _links.Refuse(
+            _context.Links.Refuse(
                 from, "malformed packet (registers): the peer speaks another format or the network damaged it");
         }
     }

@@ -18,6 +18,7 @@ namespace Synod.Registers.Core;
 /// <param name="Ballots">New ballots of this node.</param>
 /// <param name="Expiries">How long this node has known each time to live.</param>
 /// <param name="Inbox">Where requests come from, and where they end.</param>
+/// <param name="Links">Know the delay to each peer.</param>
 /// <param name="Outbox">The packets of the turn.</param>
 /// <param name="Draws">Random numbers.</param>
 /// <param name="Counters">Figures for metrics.</param>
@@ -25,7 +26,7 @@ namespace Synod.Registers.Core;
 /// <param name="Transactions">The transactions, and the requests that wait for them.</param>
 internal sealed record RegisterContext(
     NodeId Self, RegisterOptions Options, Configuration Configuration, Configuration Members, RegisterAcceptor Acceptor,
-    BallotSource Ballots, ExpiryClock Expiries, RequestInbox Inbox, PacketOutbox Outbox, SplitMix64 Draws,
+    BallotSource Ballots, ExpiryClock Expiries, RequestInbox Inbox, IPeers Links, PacketOutbox Outbox, SplitMix64 Draws,
     RegisterCounters Counters, WatchedKeys Watches, TransactionExchange Transactions)
 {
     /// <summary>The incarnation of this node's storage.</summary>
@@ -33,6 +34,10 @@ internal sealed record RegisterContext(
 
     /// <summary>Which voters can be reached.</summary>
     public PeerBoard Peers { get; } = new(Self, Configuration, Members);
+
+    /// <summary>The places of the other voters.</summary>
+    public MemberSet Others { get; } = MemberSet.Empty.With(Configuration.PlaceOf(Self))
+        .ComplementIn(MemberSet.First(Configuration.Voters.Count));
 
     /// <summary>The registers that other nodes have just changed.</summary>
     public RecentPeerChanges PeerChanges { get; } = new(Options.ForwardPatienceMax);
@@ -51,6 +56,14 @@ internal sealed record RegisterContext(
 
     /// <summary>The current time; the actor sets it in each turn.</summary>
     public Instant Now { get; set; }
+
+    /// <summary>Whether a deadline has passed. It does not count the time in which late bytes have arrived.</summary>
+    public bool IsOver(Instant deadline, PeerLane lane = PeerLane.Data) =>
+        deadline <= Now && deadline + ProgressOf(Others, lane) <= Now;
+
+    /// <summary>The longest <see cref="LinkDelay.Progress"/> of the links to some voters.</summary>
+    public TimeSpan ProgressOf(MemberSet voters, PeerLane lane) => Configuration.Voters
+        .Select((voter, place) => voters.Contains(place) ? Links.DelayOf(voter, lane).Progress : default).Max();
 
     /// <summary>A promise counts when this record is durable. It depends on the mark and on the value.</summary>
     public ulong RecordOfPromise(ulong hash) => Math.Max(Ballots.Record, Acceptor.RecordOf(hash));

@@ -138,14 +138,14 @@ internal sealed class RegisterMembership(
             environment.RoundMin());
         storage.Records.Configuration = configuration.Number;
         Context = new RegisterContext(
-            self, options, configuration, _members, acceptor, _ballots, storage.Expiries, inbox,
+            self, options, configuration, _members, acceptor, _ballots, storage.Expiries, inbox, environment.Peers,
             new PacketOutbox(environment.Peers, self, configuration, acceptor.Horizons), _draws, counters, _watches,
             Transactions)
         {
             Now = acceptor.Now,
         };
         Context.Outbox.Release(storage.Records.PersistedUpTo);
-        Actor = new RegisterActor(Context, environment.Peers, function, _progress);
+        Actor = new RegisterActor(Context, function, _progress);
         _linksUp.ForEach(Actor.SetLink);
         if (IsMember)
         {

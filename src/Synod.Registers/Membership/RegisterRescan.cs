@@ -1,9 +1,9 @@
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Changes;
-using Synod.Registers.Contents;
 using Synod.Registers.Core;
 using Synod.Registers.Messages;
+using Synod.Registers.Repair;
 using Synod.Registers.Requests;
 using Synod.Registers.Scans;
 
@@ -27,9 +27,11 @@ internal sealed class RegisterRescan(
     /// <summary>Distinguishes the tickets of its lists from those of clients' scans.</summary>
     public const ulong TicketFlag = 1UL << 62;
 
-    private const int PageKeys = 256;
+    private const int PageKeys = 1024;
 
     private readonly ScanPage?[] _pages = new ScanPage?[context.Configuration.Voters.Count];
+    private readonly Queue<ScanEntry> _unwritten = new();
+    private readonly Repetitions _repetitions = new(context.Configuration);
     private MemberSet _answered = MemberSet.Empty.With(context.Configuration.PlaceOf(context.Self));
     private MemberSet _complete = MemberSet.Empty.With(context.Configuration.PlaceOf(context.Self));
     private ulong _highestBefore = context.Acceptor.RefusedUpTo;
@@ -38,7 +40,6 @@ internal sealed class RegisterRescan(
     private Instant _pageDue;
     private bool _isRunning;
     private bool _hasFailed;
-    private int _writing;
     private ulong _ticket = context.DrawTicket();
     private ulong _ownPageAfter;
     private ScanPage? _ownPage;
@@ -47,7 +48,7 @@ internal sealed class RegisterRescan(
     private bool _isMerged;
     private bool _isLastPage;
     private Instant? _peerAdvancedAt;
-    private byte[] _peerFrom = [];
+    private (NodeId Node, byte[] Key) _peerPosition = (NodeId.None, []);
 
     /// <summary>How far the rescan has come.</summary>
     public RescanProgress Progress { get; private set; } = examined with
@@ -101,26 +102,20 @@ internal sealed class RegisterRescan(
         }
     }
 
-    /// <summary>Another node that runs the rescan has asked for the registers from this key on.</summary>
-    public void TakePeerPosition(ReadOnlySpan<byte> from)
+    /// <summary>Another node that runs the rescan lists the registers from this key on, or writes this one.</summary>
+    public void TakePeerPosition(NodeId peer, ReadOnlySpan<byte> key)
     {
-        if (!from.SequenceEqual(_peerFrom))
+        if (context.IsChanging && (peer != _peerPosition.Node || key.SequenceCompareTo(_peerPosition.Key) > 0))
         {
-            (_peerFrom, _peerAdvancedAt) = (from.ToArray(), context.Now);
+            (_peerPosition, _peerAdvancedAt) = ((peer, key.ToArray()), context.Now);
         }
-    }
-
-    /// <summary>One of the writes has ended.</summary>
-    public void Written(bool isDone)
-    {
-        _writing--;
-        _hasFailed |= !isDone;
     }
 
     /// <summary>When the next turn is due.</summary>
     public Instant Next => Progress.IsComplete || !context.IsMember ? Instant.Never
         : CompleteAt is not null ? context.Now
-        : _isRunning && _writing == 0 ? Instant.Min(_surveyDue, _pageDue)
+        : _unwritten.Count > 0 && Writes.HasRoom ? context.Now
+        : _isRunning && Writes.Count == 0 ? Instant.Min(_surveyDue, _pageDue)
         : _surveyDue;
 
     /// <summary>Does what is due.</summary>
@@ -154,6 +149,8 @@ internal sealed class RegisterRescan(
         }
     }
 
+    private Rewrites Writes => field ??= new Rewrites(context, rounds, written => _hasFailed |= written is null);
+
     private NodeId Preferred => context.Peers.PreferredFor(SplitMix64.Mix(context.Configuration.Number));
 
     /// <summary>
@@ -181,13 +178,20 @@ internal sealed class RegisterRescan(
             _ownPage = null;
             Take(context.Self, _ticket | TicketFlag, own);
         }
-        if (context.Now < _pageDue || _writing > 0)
+        while (Writes.HasRoom && _unwritten.TryDequeue(out var entry))
+        {
+            if (!_hasFailed) // Otherwise the page is listed again.
+            {
+                Writes.Begin(entry);
+            }
+        }
+        if (context.Now < _pageDue || Writes.Count > 0)
         {
             return;
         }
         if (!_isMerged)
         {
-            Ask(); // Not enough members have answered.
+            Ask(_repetitions.Repeat(context)); // Not enough members have answered.
         }
         else if (_hasFailed)
         {
@@ -213,14 +217,14 @@ internal sealed class RegisterRescan(
         _ticket++;
         _ownPage = scans.PageOf(default, _from, PageKeys);
         _ownPageAfter = context.Acceptor.NewestRecord;
-        Ask();
+        Ask(_repetitions.Begin(context));
     }
 
-    private void Ask()
+    private void Ask(MemberSet receivers)
     {
         _pageDue = context.Now + context.Options.ResendAfter;
         MessageWriter.Scan(context.Outbox, _ticket | TicketFlag, default, _from.Span, PageKeys);
-        context.Outbox.SendToOthers(after: 0);
+        context.Outbox.Send(receivers, after: 0);
     }
 
     /// <summary>
@@ -230,21 +234,15 @@ internal sealed class RegisterRescan(
     private void WriteRegisters()
     {
         var position = new int[_pages.Length];
-        var (count, writes) = (0, 0);
+        var count = 0;
         while (ScanExchange.TryLowest(_pages, position, out var key))
         {
-            var highest = ScanExchange.TakeNewest(_pages, position, key, out var holders).Accepted;
+            var newest = ScanExchange.TakeNewest(_pages, position, key, out var holders);
             count++;
             _lastKey = key;
-            if (highest.Round <= _highestBefore || !context.Configuration.Quorums.IsPhase2Quorum(holders))
+            if (newest.Accepted.Round <= _highestBefore || !context.Configuration.Quorums.IsPhase2Quorum(holders))
             {
-                writes++;
-                _writing++;
-                rounds.Add(key, KeyHash.Of(key.Span), new PendingChange
-                {
-                    Request = new RescanWrite(this, key),
-                    Deadline = context.Now + context.Options.RequestTimeout,
-                });
+                _unwritten.Enqueue(newest);
             }
         }
         _isMerged = true;
@@ -253,7 +251,7 @@ internal sealed class RegisterRescan(
         Progress = Progress with
         {
             Examined = Progress.Examined + count,
-            Rewritten = Progress.Rewritten + writes,
+            Rewritten = Progress.Rewritten + _unwritten.Count,
         };
     }
 }

@@ -92,4 +92,10 @@ internal enum MessageKind : byte
 
     /// <summary>A Compare that begins with a round. The receiver first promises that round in all registers.</summary>
     PrepareAll = 39,
+
+    /// <summary>
+    /// An Accept that names its value by the ballot under which the receiver has accepted it. A receiver with another
+    /// ballot ignores it.
+    /// </summary>
+    AcceptKnown = 40,
 }

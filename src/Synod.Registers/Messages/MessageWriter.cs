@@ -39,6 +39,17 @@ internal static class MessageWriter
         }
     }
 
+    // known: a ballot under which the same value was proposed.
+    public static void AcceptKnown(
+        PacketOutbox outbox, ulong ticket, in Accept accept, Ballot known, ReadOnlySpan<byte> key)
+    {
+        var writer = Begin(outbox, MessageKind.AcceptKnown, ticket);
+        writer.U64(accept.Ballot.Round);
+        writer.U64(accept.Next.Round);
+        writer.Bytes(key);
+        writer.Ballot(known);
+    }
+
     public static void ConditionHolds(PacketOutbox outbox, ulong ticket, Ballot ballot) =>
         Begin(outbox, MessageKind.ConditionHolds, ticket).U64(ballot.Round);
 

@@ -6,8 +6,8 @@ using Synod.Registers.Deletion;
 namespace Synod.Registers.Messages;
 
 /// <summary>
-/// Packs the messages of one turn: for each peer one packet that is sent at once, and one that is sent when the records
-/// of the turn are durable. Buffers are reused, so sending allocates nothing.
+/// Packs the messages of one turn: for each peer and lane one packet that is sent at once, and one that is sent when
+/// the records of the turn are durable. Buffers are reused, so sending allocates nothing.
 /// </summary>
 internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration configuration, Horizons horizons)
 {
@@ -21,18 +21,23 @@ internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration conf
     private const int PacketBytesMax = 256 << 10;
     private const int PoolMax = 64;
 
-    private readonly record struct Held(ulong After, NodeId To, ByteWriter Packet);
+    private readonly record struct Held(ulong After, Pending To, ByteWriter Packet);
 
-    private sealed class Pending(NodeId to)
+    private sealed class Pending(NodeId to, PeerLane lane)
     {
         public readonly NodeId To = to;
+        public readonly PeerLane Lane = lane;
         public ByteWriter? Now;
         public ByteWriter? Later;
         public ulong After;
     }
 
     private readonly RegisterPacketHeader _header = new(configuration.Number, configuration.IncarnationOf(self));
-    private readonly Pending[] _pending = [.. configuration.Voters.Select(static voter => new Pending(voter))];
+    private readonly Pending[] _pending =
+    [
+        .. configuration.Voters.Select(static voter => new Pending(voter, PeerLane.Data)),
+        .. configuration.Voters.Select(static voter => new Pending(voter, PeerLane.Bulk)),
+    ];
     private readonly Queue<Held> _held = new();
     private readonly Stack<ByteWriter> _pool = new();
     private readonly ByteWriter _message = new();
@@ -63,7 +68,7 @@ internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration conf
     {
         foreach (var pending in _pending)
         {
-            if (pending.To != self)
+            if (pending.To != self && pending.Lane == PeerLane.Data)
             {
                 Add(pending, after);
             }
@@ -73,13 +78,14 @@ internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration conf
     /// <summary>Sends the message to some of the other voters.</summary>
     /// <param name="receivers">Their places in the configuration.</param>
     /// <param name="after">The message is sent when this record is durable.</param>
-    public void Send(MemberSet receivers, ulong after)
+    /// <param name="lane">The data lane or the bulk lane.</param>
+    public void Send(MemberSet receivers, ulong after, PeerLane lane = PeerLane.Data)
     {
-        for (var place = 0; place < _pending.Length; place++)
+        for (var place = 0; place < configuration.Voters.Count; place++)
         {
             if (receivers.Contains(place))
             {
-                Add(_pending[place], after);
+                Add(PendingOf(place, lane), after);
             }
         }
     }
@@ -87,7 +93,9 @@ internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration conf
     /// <summary>Sends the message to a voter.</summary>
     /// <param name="to">The receiver.</param>
     /// <param name="after">The message is sent when this record is durable.</param>
-    public void Send(NodeId to, ulong after) => Add(_pending[configuration.PlaceOf(to)], after);
+    /// <param name="lane">The data lane or the bulk lane.</param>
+    public void Send(NodeId to, ulong after, PeerLane lane = PeerLane.Data) =>
+        Add(PendingOf(configuration.PlaceOf(to), lane), after);
 
     /// <summary>Ends the turn: sends the packets that may leave, and keeps the others.</summary>
     public void Flush()
@@ -111,6 +119,9 @@ internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration conf
             Send(held.To, held.Packet);
         }
     }
+
+    private Pending PendingOf(int place, PeerLane lane) =>
+        _pending[lane == PeerLane.Bulk ? configuration.Voters.Count + place : place];
 
     private void Add(Pending pending, ulong after)
     {
@@ -138,7 +149,7 @@ internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration conf
         if (pending.Now is { } packet)
         {
             pending.Now = null;
-            Send(pending.To, packet);
+            Send(pending, packet);
         }
     }
 
@@ -157,15 +168,15 @@ internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration conf
         }
         else
         {
-            _held.Enqueue(new Held(pending.After, pending.To, packet));
+            _held.Enqueue(new Held(pending.After, pending, packet));
             _heldBytes += packet.Length;
         }
         (pending.Later, pending.After) = (null, 0);
     }
 
-    private void Send(NodeId to, ByteWriter packet)
+    private void Send(Pending to, ByteWriter packet)
     {
-        if (!peers.TrySend(to, PeerLane.Data, packet.Span))
+        if (!peers.TrySend(to.To, to.Lane, packet.Span))
         {
             _dropped++;
         }

@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
@@ -35,9 +36,12 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
     /// </summary>
     private ulong _horizon;
 
+    /// <summary>The lane of the present packet. The votes on its requests take the same one.</summary>
+    private PeerLane _lane;
+
     /// <summary>Takes a packet.</summary>
     /// <returns>False if a message was malformed. The messages before it were taken.</returns>
-    public bool TryDeliver(NodeId from, ReadOnlyMemory<byte> packet)
+    public bool TryDeliver(NodeId from, PeerLane lane, ReadOnlyMemory<byte> packet)
     {
         var reader = new ByteReader(packet);
         var header = RegisterPacketHeader.Read(ref reader);
@@ -52,7 +56,7 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
             context.Counters.PacketsRefused++;
             return true;
         }
-        _horizon = 0;
+        (_horizon, _lane) = (0, lane);
         while (!reader.IsAtEnd)
         {
             if (!TryDeliver(from, header.Incarnation, (MessageKind)reader.U8(), reader.U64(), ref reader))
@@ -69,10 +73,10 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         {
             case MessageKind.Prepare:
                 return TryPrepare(from, ticket, BallotOf(reader.U64(), from, incarnation), ref reader);
-            case MessageKind.Accept or MessageKind.ConditionalAccept:
+            case MessageKind.Accept or MessageKind.ConditionalAccept or MessageKind.AcceptKnown:
                 return TryAccept(
                     from, ticket, BallotOf(reader.U64(), from, incarnation), BallotOf(reader.U64(), from, incarnation),
-                    kind == MessageKind.ConditionalAccept, ref reader);
+                    kind, ref reader);
             case MessageKind.ConditionHolds:
                 var prepared = OwnBallot(reader.U64());
                 if (!reader.IsBad)
@@ -182,7 +186,7 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 }
                 if ((ticket & RegisterRescan.TicketFlag) != 0)
                 {
-                    rescan.TakePeerPosition(start.Span);
+                    rescan.TakePeerPosition(from, start.Span);
                 }
                 MessageWriter.Page(
                     context.Outbox, ticket, scans.PageOf(prefix, start, (int)Math.Min(countMax, int.MaxValue)));
@@ -251,28 +255,36 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         context.Ballots.Cover(ballot);
         var reply = context.Acceptor.Step(key, new Prepare(ballot), new Report(from, known, null));
         MessageWriter.Reply(context.Outbox, ticket, reply, known);
-        context.Outbox.Send(from, context.RecordOfPromise(KeyHash.Of(key)));
+        context.Outbox.Send(from, context.RecordOfPromise(KeyHash.Of(key)), _lane);
         return true;
     }
 
     private bool TryAccept(
-        NodeId from, ulong ticket, Ballot ballot, Ballot next, bool isConditional, ref ByteReader reader)
+        NodeId from, ulong ticket, Ballot ballot, Ballot next, MessageKind kind, ref ByteReader reader)
     {
         var key = reader.Bytes().Span;
-        var accept = new Accept(ballot, new Value(reader.Bytes()), next);
-        Ballot? basis = isConditional ? reader.Ballot() : null;
+        var value = kind == MessageKind.AcceptKnown ? ValueUnder(reader.Ballot(), key) : new Value(reader.Bytes());
+        Ballot? basis = kind == MessageKind.ConditionalAccept ? reader.Ballot() : null;
         if (reader.IsBad || ballot.IsNone || !IsPossible(ballot) || !IsPossible(next) || basis >= ballot
             || key.Length > context.Options.KeyBytesMax)
         {
             return false;
         }
-        var hash = KeyHash.Of(key);
+        if (_lane == PeerLane.Bulk)
+        {
+            rescan.TakePeerPosition(from, key);
+        }
+        if (value is null)
+        {
+            return true; // If the proposer needs this vote, it repeats the Accept with the value.
+        }
+        var (accept, hash) = (new Accept(ballot, value.Value, next), KeyHash.Of(key));
         var recordOfFormerValue = context.Acceptor.RecordOf(hash);
         if (!context.Acceptor.TryStep(key, hash, accept, out var reply, basis))
         {
             return false;
         }
-        if (isConditional && reply.Kind == ReplyKind.Accepted)
+        if (basis is not null && reply.Kind == ReplyKind.Accepted)
         {
             // Without this promise, the proposer's own sync would begin only after the sync of a peer.
             context.Ballots.Cover(ballot);
@@ -281,9 +293,13 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         }
         context.PeerChanges.Add(context.Now, hash);
         MessageWriter.Reply(context.Outbox, ticket, reply, Ballot.None);
-        context.Outbox.Send(from, context.Acceptor.RecordOf(hash));
+        context.Outbox.Send(from, context.Acceptor.RecordOf(hash), _lane);
         return true;
     }
+
+    /// <summary>A ballot has one value in a register. Returns null if this acceptor holds another ballot.</summary>
+    private Value? ValueUnder(Ballot ballot, ReadOnlySpan<byte> key) =>
+        context.Acceptor.AcceptedOf(key) == ballot ? context.Acceptor.Find(key).AcceptedValue : null;
 
     private bool TryCompare(NodeId from, ulong ticket, ulong round, ref ByteReader reader)
     {

@@ -32,6 +32,9 @@ internal sealed class ReadAttempt(Configuration configuration, ExpiryClock expir
     /// <summary>How often the acceptors were asked.</summary>
     public int Tries { get; set; }
 
+    /// <summary>When each voter was asked.</summary>
+    public Repetitions Repetitions { get; } = new(configuration);
+
     /// <summary>When the request times out.</summary>
     public Instant Deadline { get; set; }
 }

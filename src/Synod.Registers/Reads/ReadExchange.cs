@@ -137,7 +137,8 @@ internal sealed class ReadExchange
     private void Ask(ReadAttempt read)
     {
         var key = read.Request.Key.Span;
-        read.Tries++;
+        var isUnanswered = read.Tries++ > 1 && !read.Reader.HasQuorum;
+        var receivers = isUnanswered ? read.Repetitions.Repeat(_context) : read.Repetitions.Begin(_context);
         read.Known = _values.Replace(read.Hash, read.Known, _context.Acceptor.Find(key).Report(_context.Self));
         read.Reader.Begin();
         if (read.Request.NeedsAge && (read.Tries > 1 || StampOf(read.Known.AcceptedValue) != 0))
@@ -155,7 +156,7 @@ internal sealed class ReadExchange
         else
         {
             _attempts.SetDue(read, _context.Now + _context.Options.ResendAfter);
-            _context.Outbox.SendToOthers(after: 0);
+            _context.Outbox.Send(receivers, after: 0);
         }
         if (isDurable)
         {
@@ -200,13 +201,17 @@ internal sealed class ReadExchange
 
     private void Continue(ReadAttempt read)
     {
-        if (read.Deadline <= _context.Now)
+        if (_context.IsOver(read.Deadline))
         {
             Fail(read, RegisterFailure.NoQuorum);
         }
         else if (read.Reader.HasQuorum && read.Tries >= TriesMax)
         {
             WriteBack(read);
+        }
+        else if (!read.Reader.HasQuorum && read.Repetitions.AnswerDue(_context) is var due && due > _context.Now)
+        {
+            _attempts.SetDue(read, due);
         }
         else
         {

@@ -1,8 +1,6 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Changes;
-using Synod.Registers.Contents;
 using Synod.Registers.Core;
 using Synod.Registers.Messages;
 using Synod.Registers.Requests;
@@ -31,9 +29,6 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
 
     private const int PageKeys = 2048;
 
-    /// <summary>The most writes in progress. Each one holds a whole value, and competes with clients.</summary>
-    private const int WritesMax = 32;
-
     private enum Stage
     {
         Resting,
@@ -45,6 +40,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
     private readonly ScanPage?[] _pages = new ScanPage?[context.Configuration.Voters.Count];
     private readonly RangeAnswer?[] _answers = new RangeAnswer?[context.Configuration.Voters.Count];
     private readonly Queue<ScanEntry> _missed = new();
+    private readonly Repetitions _repetitions = new(context.Configuration);
 
     /// <summary>Null while the pass lists all keys in their order.</summary>
     private RangeSearch? _search;
@@ -55,7 +51,6 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
     private ulong _ticket;
     private ReadOnlyMemory<byte> _from;
     private ReadOnlyMemory<byte>? _next;
-    private int _writing;
     private bool _hasFailed;
     private ulong _durableAfter;
 
@@ -66,10 +61,12 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
     public bool IsPaused { get; set; }
 
     /// <summary>When the next turn is due.</summary>
-    public Instant Next => !IsEnabled || IsPaused || _stage == Stage.Syncing || _writing == WritesMax
-        || (_writing > 0 && _missed.Count == 0)
+    public Instant Next => !IsEnabled || IsPaused || _stage == Stage.Syncing || !Writes.HasRoom
+        || (Writes.Count > 0 && _missed.Count == 0)
         ? Instant.Never
         : Due;
+
+    private Rewrites Writes => field ??= new Rewrites(context, rounds, Written);
 
     private Instant Due => _stage == Stage.Resting && context.Horizons.Wanted != 0 ? context.Now : _due;
 
@@ -129,7 +126,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
                 BeginPage(default);
                 break;
             case Stage.Listing:
-                Ask();
+                Ask(_repetitions.Repeat(context));
                 break;
             case Stage.Writing:
                 Write();
@@ -152,7 +149,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
         CompareIfListed(); // This node alone can be a quorum.
         if (_stage == Stage.Listing)
         {
-            Ask();
+            Ask(_repetitions.Begin(context));
         }
     }
 
@@ -163,13 +160,13 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
         BeginPage(default);
     }
 
-    private void Ask()
+    private void Ask(MemberSet receivers)
     {
         _due = context.Now + context.Options.ResendAfter;
         if (_search is null)
         {
             MessageWriter.Scan(context.Outbox, _ticket, default, _from.Span, PageKeys);
-            context.Outbox.SendToOthers(after: 0);
+            context.Outbox.Send(receivers, after: 0);
         }
         else if (context.Peers.IsAnyWithoutDigests)
         {
@@ -178,7 +175,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
         else
         {
             MessageWriter.Compare(context.Outbox, _ticket, _search.Asked, _horizon);
-            context.Outbox.Send(context.Peers.AnswerDigests, after: 0);
+            context.Outbox.Send(receivers.Intersect(context.Peers.AnswerDigests), after: 0);
         }
     }
 
@@ -252,19 +249,14 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
 
     private void Write()
     {
-        while (_writing < WritesMax && _missed.TryDequeue(out var entry))
+        while (Writes.HasRoom && _missed.TryDequeue(out var entry))
         {
             if (Lacks(entry)) // A change that was on its way may have arrived.
             {
-                _writing++;
-                rounds.Add(entry.Key, KeyHash.Of(entry.Key.Span), new PendingChange
-                {
-                    Request = new Rewrite(this, entry),
-                    Deadline = context.Now + context.Options.RequestTimeout,
-                });
+                Writes.Begin(entry);
             }
         }
-        if (_writing > 0)
+        if (Writes.Count > 0)
         {
             return;
         }
@@ -285,7 +277,6 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
     /// <summary>A quorum can choose the value without this acceptor, so the acceptor is checked again.</summary>
     private void Written(ScanEntry? written)
     {
-        _writing--;
         if (written is { } entry && !Lacks(entry))
         {
             context.Counters.CaughtUp++;
@@ -293,15 +284,5 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
         }
         _missed.Clear();
         (_hasFailed, _due) = (true, context.Now + context.Options.ResendAfter);
-    }
-
-    private sealed class Rewrite(RegisterCatchUp catchUp, ScanEntry entry) : ReadRequest(entry.Key)
-    {
-        internal override bool IsOfClient => false;
-
-        public override void Done(in RegisterView state) =>
-            catchUp.Written(entry with { HasPayload = state.Payload is not null });
-
-        public override void Fail(RegisterFailure failure) => catchUp.Written(null);
     }
 }

@@ -27,6 +27,9 @@ internal sealed class ScanAttempt(Configuration configuration) : Attempt
     /// <summary>The last key that was examined; null if there are no more keys.</summary>
     public ReadOnlyMemory<byte>? Last { get; set; }
 
+    /// <summary>When each voter was asked.</summary>
+    public Repetitions Repetitions { get; } = new(configuration);
+
     /// <summary>When the request times out.</summary>
     public Instant Deadline { get; set; }
 

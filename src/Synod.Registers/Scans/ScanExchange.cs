@@ -52,7 +52,7 @@ internal sealed class ScanExchange
         var scan = _attempts.Rent();
         scan.Request = request;
         scan.Deadline = _context.Now + _context.Options.RequestTimeout;
-        Ask(scan);
+        Ask(scan, scan.Repetitions.Begin(_context));
     }
 
     /// <summary>The next registers in this node's acceptor.</summary>
@@ -134,12 +134,12 @@ internal sealed class ScanExchange
         }
     }
 
-    private void Ask(ScanAttempt scan)
+    private void Ask(ScanAttempt scan, MemberSet receivers)
     {
         var request = scan.Request;
         _attempts.SetDue(scan, _context.Now + _context.Options.ResendAfter);
         MessageWriter.Scan(_context.Outbox, scan.Ticket, request.Prefix.Span, request.From.Span, request.CountMax);
-        _context.Outbox.SendToOthers(after: 0);
+        _context.Outbox.Send(receivers, after: 0);
         var page = PageOf(request.Prefix, request.From, request.CountMax);
         _ownPages.Enqueue(new OwnPage(_context.Acceptor.NewestRecord, scan.Ticket, page));
     }
@@ -270,17 +270,17 @@ internal sealed class ScanExchange
 
     private void Continue(ScanAttempt scan)
     {
-        if (scan.Deadline <= _context.Now)
+        if (_context.IsOver(scan.Deadline))
         {
             Fail(scan, RegisterFailure.NoQuorum);
         }
         else if (scan.IsMerged)
         {
-            _attempts.SetDue(scan, scan.Deadline); // Its reads ask again themselves.
+            _attempts.SetDue(scan, _context.Now + _context.Options.ResendAfter); // Its reads ask again themselves.
         }
         else
         {
-            Ask(scan);
+            Ask(scan, scan.Repetitions.Repeat(_context));
         }
     }
 

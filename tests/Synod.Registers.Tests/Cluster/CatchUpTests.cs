@@ -29,6 +29,44 @@ public sealed class CatchUpTests(ITestOutputHelper output)
         Assert.All([0, 2047, 2048, Keys - 1, Keys, Keys + 1], key => Assert.Equal("new", cluster.Read(3, KeyOf(key))));
     }
 
+    [Theory]
+    [InlineData(LinkLevel.Own, 1)]
+    [InlineData(LinkLevel.Relay, 3)]
+    public void A_missed_long_value_moves_once_unless_the_peers_are_of_an_earlier_release(uint level, int copies)
+    {
+        const int Bytes = 50_000;
+        var cluster = new TestCluster(options: Options);
+        cluster.Pass(100);
+        cluster.Network.Isolate(new NodeId(3));
+        cluster.Change(1, "key", $"big {Bytes}");
+        var (moved, passes) = (0, cluster[3].Counters.CatchUps);
+        cluster.Network.Passes = (_, _, packet) => (moved += packet.Length) > 0;
+        cluster.Network.Rejoin(new NodeId(3));
+        Array.ForEach([1U, 2U], peer => cluster.Network.Rejoin(new NodeId(peer), level));
+        cluster.Run(() => cluster[3].Counters.CatchUps > passes);
+        cluster.Pass(100);
+        Assert.Equal(copies, moved / Bytes);
+        Assert.Single(Enumerable.Range(1, 3).Select(node => AcceptedOf(cluster, node, "key")).Distinct());
+    }
+
+    [Fact]
+    public void A_peer_with_an_older_value_does_not_take_it_for_the_one_that_an_Accept_names()
+    {
+        var cluster = new TestCluster(5, Options);
+        cluster.Change(1, "key", "big 2000");
+        cluster.Pass(100);
+        cluster.Kill(5);
+        cluster.Network.Passes = (_, to, _) => to.Number != 4;
+        cluster.Change(1, "key", "big 3000");
+        var older = AcceptedOf(cluster, 4, "key");
+        cluster.Network.Passes = (from, _, _) => from.Number != 4;
+        cluster.Restart(5);
+        cluster.Run(() => cluster[5].Counters.CatchUps > 0);
+        cluster.Pass(100);
+        Assert.Equal(older, AcceptedOf(cluster, 4, "key"));
+        Assert.Equal(AcceptedOf(cluster, 5, "key"), AcceptedOf(cluster, 3, "key"));
+    }
+
     [Fact]
     public void A_node_without_a_quorum_does_not_claim_to_have_caught_up()
     {

@@ -100,15 +100,15 @@ public sealed class MembershipTests
     [Fact]
     public void An_interrupted_rescan_writes_no_register_twice()
     {
-        var cluster = new TestCluster(3, new RegisterOptions { RescanPerSecondMax = 1000 }, spares: 1);
-        for (var i = 0; i < 1000; i++)
+        var cluster = new TestCluster(3, new RegisterOptions { RescanPerSecondMax = 4000 }, spares: 1);
+        for (var i = 0; i < 4000; i++) // Four pages.
         {
             cluster.Begin(1 + i % 3, $"key{i}", "set a");
         }
         cluster.Run(() => Enumerable.Range(1, 3).All(node => cluster[node].RequestsInProgress == 0));
         cluster.ChangeMembers(1, 2, 4);
         int[] members = [1, 2, 4];
-        cluster.Run(() => members.Any(node => cluster[node].Membership.Rewritten > 500));
+        cluster.Run(() => members.Any(node => cluster[node].Membership.Rewritten > 2000));
         var busy = members.Single(node => cluster[node].Membership.Rewritten > 0);
         var before = cluster[busy].Membership.Rewritten;
         Assert.False(cluster[busy].Membership.IsComplete);
@@ -116,7 +116,7 @@ public sealed class MembershipTests
         cluster.Restart(busy);
         cluster.CompleteChange();
         // Writes that were in progress can be repeated.
-        Assert.InRange(before + members.Sum(node => cluster[node].Membership.Rewritten), 1000, 1300);
+        Assert.InRange(before + members.Sum(node => cluster[node].Membership.Rewritten), 4000, 5100);
     }
 
     [Checklist("38")]

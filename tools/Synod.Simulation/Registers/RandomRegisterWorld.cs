@@ -62,6 +62,7 @@ internal static class RandomRegisterWorld
                 RefusalPatience = TimeSpan.FromMilliseconds(chance.OneIn(2) ? 20 : 3),
                 WaitingTombstonesMax = isTight ? 1 : int.MaxValue,
                 CatchUpEvery = isTight || new Chance(seed ^ 0xCA7C).OneIn(3) ? TimeSpan.FromMilliseconds(500) : null,
+                ShortValueBytesMax = seed % 3 == 0 ? 1024 : 0,
                 RescanPerSecondMax = chance.OneIn(2) ? 50_000 : 20,
                 RemoveAfter = chance.Between(TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(200)),
                 BackoffMax = TimeSpan.FromMilliseconds(chance.OneIn(2) ? 200 : 20),

@@ -35,6 +35,8 @@ internal static class RegisterPacketText
                 return $"{r.U64()} next {r.U64()} {Key(ref r)} = {Content(r.Value())}";
             case MessageKind.ConditionalAccept:
                 return $"{Body(MessageKind.Accept, ref r)} after {r.Ballot()}";
+            case MessageKind.AcceptKnown:
+                return $"{r.U64()} next {r.U64()} {Key(ref r)} as under {r.Ballot()}";
             case MessageKind.Promise:
                 return $"{r.U64()} {Accepted(ref r)}";
             case MessageKind.Accepted or MessageKind.ConditionHolds:

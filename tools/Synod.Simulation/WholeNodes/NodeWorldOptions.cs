@@ -50,6 +50,7 @@ internal sealed class NodeWorldOptions
             RequestTimeout = RequestTimeout,
             RemoveAfter = TimeSpan.FromMilliseconds(chance.Between(100, 3000)),
             WaitingTombstonesMax = 1,
+            ShortValueBytesMax = seed % 3 == 0 ? 1024 : 0,
             // With a slow rescan, a change of members lasts as long as in a large store.
             RescanPerSecondMax = chance.OneIn(2) ? 50_000 : 40,
         };

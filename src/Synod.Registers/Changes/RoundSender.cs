@@ -1,0 +1,78 @@
+using Synod.Contracts;
+using Synod.Paxos;
+using Synod.Registers.Core;
+using Synod.Registers.Messages;
+
+namespace Synod.Registers.Changes;
+
+/// <summary>
+/// Sends the Prepare and the Accept of a round. A round that repairs a register moves its value only once: it asks just
+/// a quorum for promises, and names the value by its ballot to the peers that have it.
+/// </summary>
+internal sealed class RoundSender(RegisterContext context, ChangeApplication application)
+{
+    /// <summary>A value that no voter lacks takes no time on the link, but it needs memory and the disk.</summary>
+    private const int UnmovedPerMoved = 8;
+
+    /// <summary>The bytes that the last repairs have moved, on average. At first they count as long.</summary>
+    public double RepairBytes { get; private set; } = context.Options.PayloadBytesMax / 2;
+
+    public void Prepare(KeyProposer key, bool isRepeated)
+    {
+        var (lane, receivers) = (key.Lane, ReceiversOf(key, isRepeated));
+        if (lane == PeerLane.Bulk && !isRepeated)
+        {
+            receivers = key.Asked = context.Peers.ChooseQuorum();
+        }
+        else if (lane == PeerLane.Bulk && context.ProgressOf(key.Asked, lane) > TimeSpan.Zero)
+        {
+            receivers = receivers.Intersect(key.Asked); // Their answers are late, but they arrive.
+        }
+        else if (lane == PeerLane.Bulk)
+        {
+            // Otherwise each attempt would begin with a silent peer, and be outbid before it asks the others.
+            context.Peers.Prefer(key.Promisers.Union(key.Asked.ComplementIn(context.Others)));
+        }
+        if (application.ReadsTimeToLive(key))
+        {
+            context.AskForAges(key.Ticket, key.Key.Span);
+        }
+        MessageWriter.Prepare(context.Outbox, key.Ticket, key.Proposer.Ballot, key.Known.AcceptedBallot, key.Key.Span);
+        context.Outbox.Send(receivers, context.Ballots.Record, lane);
+    }
+
+    /// <summary>The ballot by which an Accept can name the next value; none if it must carry that value.</summary>
+    public Ballot KnownBallotOf(KeyProposer key, in Value next) =>
+        next.Length > context.Options.ShortValueBytesMax && key.Lane == PeerLane.Bulk && next == key.Proposer.Value
+            ? key.Proposer.ValueBallot
+            : Ballot.None;
+
+    /// <param name="key">The round.</param>
+    /// <param name="isRepeated">Whether the timer of the round has run out.</param>
+    /// <param name="known">See <see cref="KnownBallotOf"/>.</param>
+    public void Accept(KeyProposer key, bool isRepeated, Ballot known = default)
+    {
+        var (lane, receivers) = (key.Lane, ReceiversOf(key, isRepeated));
+        if (lane == PeerLane.Bulk && !isRepeated)
+        {
+            var bytes = key.Accept.Value.Length / (key.Lacking.Count > 0 ? 1 : UnmovedPerMoved);
+            RepairBytes += (bytes - RepairBytes) / 4;
+        }
+        if (!known.IsNone)
+        {
+            // A peer that was not asked probably has the value. Otherwise its own catch-up fetches it.
+            var holders = key.Lacking.ComplementIn(context.Peers.TakeKnownValues);
+            MessageWriter.AcceptKnown(context.Outbox, key.Ticket, key.Accept, known, key.Key.Span);
+            context.Outbox.Send(holders, context.Ballots.Record, lane);
+            receivers = holders.ComplementIn(receivers);
+        }
+        if (receivers.Count > 0)
+        {
+            MessageWriter.Accept(context.Outbox, key.Ticket, key.Accept, key.Basis, key.Key.Span);
+            context.Outbox.Send(receivers, context.Ballots.Record, lane);
+        }
+    }
+
+    private MemberSet ReceiversOf(KeyProposer key, bool isRepeated) =>
+        isRepeated ? key.Repetitions.Repeat(context, key.Lane) : key.Repetitions.Begin(context);
+}
