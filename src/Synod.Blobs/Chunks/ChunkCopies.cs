@@ -85,19 +85,29 @@ internal sealed class ChunkCopies(BlobNode node)
         bool HasEnded() => result.Task.IsCompleted || isAbandoned();
     }
 
-    /// <summary>Asks the voters in turn, then the other members. A silent one delays the next only briefly.</summary>
+    /// <summary>
+    /// Asks the voters in turn, the nearest first, and then the other members. A silent one delays the next only
+    /// briefly. One whose bytes arrive late is not silent.
+    /// </summary>
     private async Task<(ReadOnlyMemory<byte>? Content, bool IsLost)> FetchAsync(ChunkId id)
     {
         var members = node.Members;
         var found = new TaskCompletionSource<ReadOnlyMemory<byte>>();
         List<Task> asked = [];
         var isLost = true;
-        foreach (var peer in members.Voters.Voters.Union(node.Calls.Connected).ToList())
+        var voters = members.Voters.Voters.OrderBy(voter => node.Calls.DelayOf(voter).BeforeRepeat);
+        foreach (var peer in voters.Union(node.Calls.Connected).ToList())
         {
             if (peer != node.Environment.Self && !found.Task.IsCompleted)
             {
                 asked.Add(AskAsync(peer));
-                await Task.WhenAny(found.Task, asked[^1], node.Actor.DelayAsync(node.Options.RetryAfter));
+                var ended = Task.WhenAny(found.Task, asked[^1]);
+                do
+                {
+                    var patience = node.Options.RetryAfter + (node.Calls.DelayOf(peer).RoundTrip * 2);
+                    await Task.WhenAny(ended, node.Actor.DelayAsync(patience));
+                }
+                while (!ended.IsCompleted && node.Calls.DelayOf(peer).Progress > TimeSpan.Zero);
             }
         }
         await Task.WhenAny(found.Task, Task.WhenAll(asked));

@@ -16,6 +16,9 @@ internal sealed class PeerCalls(BlobNode node)
     /// <summary>This many short chunks count as one long request. Otherwise their syncs would not overlap.</summary>
     private const int ShortPerLong = 8;
 
+    /// <summary>The peer counts each fetch as long, and has room for the short ones of two nodes.</summary>
+    private const int ShortFetchWeight = 2;
+
     private const int ShortBytesMax = ChunkId.ContentBytesMax / ShortPerLong;
 
     /// <summary>
@@ -35,6 +38,7 @@ internal sealed class PeerCalls(BlobNode node)
     private Instant _startedAt = Instant.Never;
     private int _servedWeight;
     private bool _areUpgraded;
+    private bool _wasFetchShort;
 
     /// <summary>How often a link came up. This node may have missed chunks before that.</summary>
     public long LinksOpened { get; private set; }
@@ -45,6 +49,8 @@ internal sealed class PeerCalls(BlobNode node)
     /// <summary>Whether a peer has had no link for at least this time.</summary>
     public bool IsAway(NodeId peer, TimeSpan time) =>
         !_connected.ContainsKey(peer) && node.Actor.Now - _lostAt.GetValueOrDefault(peer, _startedAt) >= time;
+
+    public LinkDelay DelayOf(NodeId peer) => node.Environment.Peers.DelayOf(peer, PeerLane.Bulk);
 
     /// <summary>Sends a request to any node, including this one. Without an answer the status is Failed.</summary>
     /// <param name="to">The node.</param>
@@ -91,11 +97,15 @@ internal sealed class PeerCalls(BlobNode node)
     private static int WeightOf(ChunkPacket request) =>
         request.Content.Length is > 0 and <= ShortBytesMax ? 1 : ShortPerLong;
 
+    /// <summary>A fetch is probably as long as the last one. Three short ones would leave a long link idle.</summary>
+    private int WeightInWindow(ChunkPacket request) =>
+        request.Message == ChunkMessage.Fetch && _wasFetchShort ? ShortFetchWeight : WeightOf(request);
+
     /// <summary>How many of the first calls may be under way. A member of 0.1.0 would drop further ones.</summary>
     private int WindowOf(List<Call> calls)
     {
         var (count, weight) = (0, 0);
-        while (count < calls.Count && (weight += WeightOf(calls[count].Request)) <= Window * ShortPerLong)
+        while (count < calls.Count && (weight += WeightInWindow(calls[count].Request)) <= Window * ShortPerLong)
         {
             count++;
         }
@@ -108,21 +118,26 @@ internal sealed class PeerCalls(BlobNode node)
 
     private Instant SendDue(NodeId peer, List<Call> calls)
     {
-        var (now, next, window) = (node.Actor.Now, Instant.Never, WindowOf(calls));
+        if (calls.Count == 0)
+        {
+            return Instant.Never;
+        }
+        var (now, window, delay) = (node.Actor.Now, WindowOf(calls), DelayOf(peer));
         // A peer that has not answered the oldest request would let each waiting one time out in turn.
-        End(calls, calls.Count > 0 && calls[0].Deadline <= now
+        End(calls, calls[0].Deadline + delay.Progress <= now
             ? calls
             : calls.Skip(window).Where(static call => call.HasEnded).Skip(BacklogMax));
+        var next = Instant.Never;
         foreach (var call in calls.Take(window).ToList())
         {
-            if (call.SendAt <= now)
+            if (call.Deadline == Instant.Never || call.SendAt + delay.BeforeRepeat <= now)
             {
                 call.Deadline = Instant.Min(call.Deadline, now + node.Options.TransferTimeout);
                 call.SendAt = now + (Send(peer, call.Request) ? node.Options.ResendAfter : node.Options.RetryAfter);
             }
-            next = Instant.Min(next, call.SendAt);
+            next = Instant.Min(next, call.SendAt + delay.BeforeRepeat);
         }
-        return next;
+        return calls.Count == 0 ? next : Instant.Min(next, calls[0].Deadline + delay.Progress);
     }
 
     private bool Send(NodeId to, ChunkPacket packet)
@@ -163,6 +178,7 @@ internal sealed class PeerCalls(BlobNode node)
         if (packet.Message == ChunkMessage.Answer)
         {
             var calls = CallsTo(from) ?? [];
+            _wasFetchShort = packet.Content.IsEmpty ? _wasFetchShort : packet.Content.Length <= ShortBytesMax;
             End(calls, calls.Where(call => call.Request.Ticket == packet.Ticket), packet);
         }
         else if (_servedWeight + WeightOf(packet) <= ServedMax * ShortPerLong && _served.Add((from, packet.Ticket)))

@@ -11,12 +11,17 @@ namespace Synod.Blobs.Maintenance;
 internal sealed class MaintenancePass(BlobNode node)
 {
     private const int RepairsInFlightMax = 2;
+
+    /// <summary>One object at a time would leave a long link idle. The window of each peer limits the bytes.</summary>
+    private const int ObjectsInRepairMax = 12;
     private const int WarningsMax = 10;
 
     private static readonly TimeSpan RewriteBucketsEvery = TimeSpan.FromMinutes(10);
 
     /// <summary>Damaged chunks not yet repaired. A pass reads few chunks, so it would not find them again.</summary>
     private readonly HashSet<ChunkId> _damaged = [];
+
+    private readonly List<Task> _repairs = [];
 
     private Dictionary<string, UnusedList> _unused = [];
     private HashSet<ChunkId> _intact = [];
@@ -51,6 +56,7 @@ internal sealed class MaintenancePass(BlobNode node)
             _intact.ExceptWith(_damaged);
             Dictionary<string, UnusedList> unused = [];
             await node.Registers.ForEachPageAsync(RegisterKeys.Lists, keys => VisitListsAsync(keys, unused));
+            await AwaitRepairsAsync(0);
             (_unused, node.FirstDownloads) = (unused, null);
             foreach (var id in chunks)
             {
@@ -62,6 +68,9 @@ internal sealed class MaintenancePass(BlobNode node)
         }
         finally
         {
+            // Repairs are left only if the pass has failed, and its first failure is reported.
+            await Task.WhenAny(Task.WhenAll(_repairs));
+            _repairs.Clear();
             node.Local.EndPass();
             _intact = [];
         }
@@ -168,7 +177,8 @@ internal sealed class MaintenancePass(BlobNode node)
             var chunks = list.Payload is { } payload ? RecordCodec.ReadList(payload) : [];
             if (records[owner].IsCommitted(blob))
             {
-                await RepairAsync(owner, blob, chunks);
+                await AwaitRepairsAsync(ObjectsInRepairMax - 1);
+                _repairs.Add(RepairAsync(owner, blob, chunks));
             }
             else if (!records[owner].IsRunning(blob))
             {
@@ -188,6 +198,16 @@ internal sealed class MaintenancePass(BlobNode node)
             }
         }
         await WriteAllAsync(expired.Select(key => node.Registers.WriteAsync(key, default)));
+    }
+
+    private async Task AwaitRepairsAsync(int remaining)
+    {
+        while (_repairs.Count > remaining)
+        {
+            var ended = await Task.WhenAny(_repairs);
+            _repairs.Remove(ended);
+            await ended;
+        }
     }
 
     private async Task RepairAsync(ObjectKey owner, ulong blob, IReadOnlyList<ChunkId> chunks)
