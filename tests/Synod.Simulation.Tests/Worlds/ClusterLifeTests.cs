@@ -20,7 +20,7 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
     /// <summary><c>SYNOD_HARDSHIPS</c> replaces the hardships, for example with <c>All</c>.</summary>
     [Theory]
     [InlineData(Borne)]
-    [InlineData("SlowLinks, Expiry")]
+    [InlineData("SlowLinks, LongValues, NewDisks, Expiry")]
     [InlineData("Absence, Expiry")]
     public void A_cluster_stays_quick_small_punctual_and_strong(string hardships)
     {
@@ -55,8 +55,6 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
     /// <summary>The product has these defects. With the fix of one, its hardships move to the test above.</summary>
     [Theory]
     [Trait("Category", "Long")]
-    [InlineData("SlowLinks, LongValues", "traffic")] // Timers repeat what still waits in a queue.
-    [InlineData("SlowLinks, LongValues, NewDisks", "strength")] // So a refill does not end.
     [InlineData("Deployments, Windows", "size", 90)] // After each crash, a segment keeps its unused space.
     public void A_judge_finds_a_known_defect(string hardships, string judge, int days = 0)
     {

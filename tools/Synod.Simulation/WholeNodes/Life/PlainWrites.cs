@@ -48,14 +48,15 @@ internal static class PlainWrites
         return NodeClients.AwaitAsync(log.Process, end.Task);
     }
 
-    public static async Task<bool> UploadAsync(StoreAt store, Bucket bucket, string key, byte[] value) =>
+    public static async Task<bool> UploadAsync(
+        StoreAt store, Bucket bucket, string key, byte[] value, int chunkBytes = ChunkBytes) =>
         await NodeClients.AwaitAsync(store.Process, StoreCalls.TryAsync(async () =>
         {
             await store.Blobs!.Catalog.UpdateBucketAsync(bucket.Name, _ => bucket);
             using var upload = store.Blobs.NewUpload(bucket.KeyOf(key));
-            for (var at = 0; at < value.Length; at += ChunkBytes)
+            for (var at = 0; at < value.Length; at += chunkBytes)
             {
-                await upload.AddAsync(value.AsMemory(at, Math.Min(ChunkBytes, value.Length - at)));
+                await upload.AddAsync(value.AsMemory(at, Math.Min(chunkBytes, value.Length - at)));
             }
             var version = new ObjectVersion(ObjectVersion.NullId, store.Process.Life.Context.Machine.Time.GetUtcNow())
             {

@@ -1,0 +1,190 @@
+using Synod.Engine.Lifecycle;
+using Synod.Paxos;
+using Synod.Simulation.Time;
+using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Clients;
+using Synod.Simulation.WholeNodes.Life;
+using Synod.Simulation.WholeNodes.Operators;
+using Xunit.Abstractions;
+
+namespace Synod.Simulation.Tests;
+
+#pragma warning disable CA2007 // The scripts run in simulated time.
+
+/// <summary>Whole nodes with the timers of the product, on lines with a rate. All times are simulated.</summary>
+public sealed class SlowLinkTests(ITestOutputHelper output)
+{
+    private const int Megabyte = 1_000_000;
+
+    /// <summary>Heartbeats and reports on all six lines.</summary>
+    private const int IdleBytesPerSecond = 25_000;
+
+    /// <summary>A line of 1 Mbit/s needs longer for one value than a request may last without progress.</summary>
+    [Theory]
+    [InlineData("keys", 20, 40, 1)]
+    [InlineData("keys", 10, 150, 10)]
+    [InlineData("keys", 1, 150, 1)]
+    [InlineData("registers", 20, 40, 1)]
+    [InlineData("registers", 10, 150, 10)]
+    [InlineData("registers", 1, 150, 1)]
+    public void Long_values_cross_each_line_once(string store, int mbit, int roundTrip, int atOnce) =>
+        Run(store, async cluster =>
+        {
+            await cluster.SlowDownAsync(mbit, roundTrip);
+            var leaders = cluster.World.LeadersOf(StoreName.Keys);
+            foreach (var member in cluster.Members)
+            {
+                var meter = cluster.Measure();
+                var writes = Enumerable.Range(0, atOnce).Select(_ => cluster.WriteAsync(member, Megabyte));
+                Assert.DoesNotContain(false, await Task.WhenAll(writes));
+                await cluster.World.Routines.DelayAsync(1000);
+                var copies = store == "keys" && member != cluster.Leader ? 3 : 2;
+                Assert.InRange(meter.Bytes() / (copies * atOnce * Megabyte), 0.9, 1.05);
+            }
+            Assert.Equal(leaders, cluster.World.LeadersOf(StoreName.Keys));
+        });
+
+    [Fact]
+    public void An_upload_that_outlasts_every_deadline_succeeds() => Run("objects", async cluster =>
+    {
+        await cluster.SlowDownAsync(mbit: 1, roundTrip: 150);
+        var meter = cluster.Measure();
+        Assert.True(await cluster.WriteAsync(cluster.Leader, 4 * Megabyte, chunkBytes: 2 * Megabyte));
+        Assert.InRange(meter.Bytes() / (2 * 4 * Megabyte), 0.9, 1.05);
+    });
+
+    [Theory]
+    [InlineData("keys", 20, 40)]
+    [InlineData("keys", 10, 150)]
+    [InlineData("registers", 20, 40)]
+    [InlineData("registers", 10, 150)]
+    [InlineData("objects", 20, 40)]
+    [InlineData("objects", 10, 150)]
+    public void A_refill_moves_the_data_once_at_the_rate_of_the_line(string store, int mbit, int roundTrip) =>
+        Run(store, async cluster =>
+        {
+            const int Values = 220, ValueBytes = 100_000;
+            for (var left = Values; left > 0; left--)
+            {
+                Assert.True(await cluster.WriteAsync(cluster.Leader, ValueBytes));
+            }
+            await cluster.SlowDownAsync(mbit, roundTrip);
+            var (writer, wiped) = (cluster.Leader, cluster.Follower);
+            wiped.Stop();
+            wiped.Wipe();
+            var (meter, longest) = (cluster.Measure(), 0.0);
+            cluster.Tools.Start(wiped);
+            while (!wiped.IsReady && meter.Seconds() < 60)
+            {
+                var began = meter.Seconds();
+                Assert.True(await cluster.WriteAsync(writer, 100));
+                longest = Math.Max(longest, meter.Seconds() - began);
+                await cluster.World.Routines.DelayAsync(300);
+            }
+            var line = Values * ValueBytes / (mbit * 125_000.0);
+            output.WriteLine($"line {line:f1} s, refill {meter.Seconds():f1} s, longest write {longest:f2} s, "
+                + $"bytes {meter.Bytes() / (Values * ValueBytes):f2}");
+            // The admission, two changes of members and the last checks do not depend on the amount of data.
+            Assert.InRange(meter.Seconds(), 0, (line * 1.1) + 2 + (roundTrip * 0.04));
+            Assert.InRange(meter.Bytes() / (Values * ValueBytes), 0.9, 1.1);
+        });
+
+    [Fact]
+    public void A_follower_behind_a_slow_line_fetches_no_decree_that_is_on_its_way() => Run("keys", async cluster =>
+    {
+        var far = cluster.Follower;
+        await cluster.SlowDownAsync(mbit: 10, roundTrip: 40, only: far);
+        var meter = cluster.Measure();
+        for (var left = 10; left > 0; left--)
+        {
+            Assert.True(await cluster.WriteAsync(cluster.Leader, Megabyte));
+        }
+        Assert.InRange(meter.Seconds(), 0, 1);
+        Assert.True(await cluster.WriteAsync(far, 100));
+        Assert.InRange(meter.Bytes() / (2 * 10 * Megabyte), 0.9, 1.05);
+    });
+
+    [Fact]
+    public void A_leader_that_falls_silent_on_full_lines_is_replaced() => Run("keys", async cluster =>
+    {
+        await cluster.SlowDownAsync(mbit: 10, roundTrip: 40);
+        var (leader, follower) = (cluster.Leader, cluster.Follower);
+        var writes = Task.WhenAll(Enumerable.Range(0, 10).Select(_ => cluster.WriteAsync(leader, Megabyte)));
+        await cluster.World.Routines.DelayAsync(5000);
+        foreach (var (from, to, link) in cluster.World.Network.All())
+        {
+            link.IsCut = from == leader.Index || to == leader.Index;
+        }
+        var meter = cluster.Measure();
+        Assert.True(await cluster.WriteAsync(follower, 100));
+        Assert.InRange(meter.Seconds(), 1, 4);
+        Assert.Contains(false, await writes);
+        Assert.InRange(meter.Seconds(), 0, 4);
+    });
+
+    private static void Run(string store, Func<Cluster, Task> script)
+    {
+        var name = store == "keys" ? StoreName.Keys : store == "objects" ? StoreName.Objects : StoreName.Registers;
+        var world = new NodeWorld(seed: 1, options: new NodeWorldOptions { MemoryBytes = 4L << 30 });
+        var tools = new OperatorTools(world, new Chance(1));
+        world.Stores.AddRange(name == StoreName.Keys ? [] : [name]);
+        world.Run(async () =>
+        {
+            await tools.FoundAsync();
+            await script(new Cluster(world, tools, name));
+        });
+        Assert.True(world.Violations.Count == 0, string.Join(Environment.NewLine, world.Violations));
+    }
+
+    private sealed record Cluster(NodeWorld World, OperatorTools Tools, StoreName Store)
+    {
+        private long _serial;
+
+        public List<NodeMachine> Members => Tools.Members;
+
+        public NodeMachine Leader => Members.Single(IsLeader);
+
+        public NodeMachine Follower => Members.Last(static member => !IsLeader(member));
+
+        /// <summary>The members connect again, so that they do not remember the quick lines.</summary>
+        public async Task SlowDownAsync(int mbit, int roundTrip, NodeMachine? only = null)
+        {
+            await World.Routines.DelayAsync(1000);
+            foreach (var (from, to, link) in World.Network.All())
+            {
+                if (only is null || from == only.Index || to == only.Index)
+                {
+                    link.Line.BytesPerSecond = mbit * 125_000L;
+                    link.DelayLeast = link.DelayMost = TimeSpan.FromMilliseconds(roundTrip / 2);
+                    World.Network.Reset(from, to);
+                }
+            }
+            await World.Routines.DelayAsync(5000);
+        }
+
+        public Task<bool> WriteAsync(NodeMachine member, int bytes, int chunkBytes = 200_000)
+        {
+            var (value, store, key) = (new byte[bytes], member.Process!.Find(Store)!, $"key{_serial}");
+            for (var at = 0; at < bytes; at += 100_000)
+            {
+                BitConverter.TryWriteBytes(value.AsSpan(at), ++_serial); // Equal chunks would be stored once.
+            }
+            return Store == StoreName.Objects
+                ? PlainWrites.UploadAsync(store, StoreCalls.Bucket, key, value, chunkBytes)
+                : PlainWrites.WriteAsync(store, key, value);
+        }
+
+        /// <summary>The time from now on, and the bytes beyond those of an idle cluster.</summary>
+        public (Func<double> Seconds, Func<double> Bytes) Measure()
+        {
+            (Instant began, var sent) = (World.Scheduler.Now, Sent());
+            return (Seconds, () => Sent() - sent - (Seconds() * IdleBytesPerSecond));
+
+            double Seconds() => (World.Scheduler.Now - began).TotalSeconds;
+            long Sent() => World.Network.All().Sum(static link => link.Conditions.Line.Bytes);
+        }
+
+        private static bool IsLeader(NodeMachine member) =>
+            member.Process!.Keys.Node.Status.Leader == member.Process.Record.Node;
+    }
+}
