@@ -301,8 +301,8 @@ internal sealed class ChangeRounds
             return;
         }
         var known = _sender.KnownBallotOf(key, next);
-        key.BeginProposing(key.Proposer.Propose(next, _context.Ballots.Next()), basis: null);
-        SendAccept(key, known);
+        key.BeginProposing(key.Proposer.Propose(next, _context.Ballots.Next()), basis: null, known);
+        SendAccept(key);
         AcceptOwn(key);
     }
 
@@ -482,9 +482,9 @@ internal sealed class ChangeRounds
         _sender.Prepare(key, isRepeated: false);
     }
 
-    private void SendAccept(KeyProposer key, Ballot known = default)
+    private void SendAccept(KeyProposer key)
     {
         _attempts.SetDue(key, _context.Now + _context.Options.ResendAfter);
-        _sender.Accept(key, isRepeated: false, known);
+        _sender.Accept(key, isRepeated: false);
     }
 }

@@ -85,6 +85,9 @@ internal sealed class KeyProposer(
     /// <summary>The Accept of the current round, to send it again.</summary>
     public Accept Accept { get; private set; }
 
+    /// <summary>See <see cref="RoundSender.KnownBallotOf"/>.</summary>
+    public Ballot KnownBallot { get; private set; }
+
     /// <summary>The basis of that Accept until a peer confirms its condition. Otherwise null.</summary>
     public Ballot? Basis { get; set; }
 
@@ -152,7 +155,7 @@ internal sealed class KeyProposer(
     }
 
     /// <summary>Begins phase 2. From now on, the changes of the round may have happened.</summary>
-    public void BeginProposing(in Accept accept, Ballot? basis)
+    public void BeginProposing(in Accept accept, Ballot? basis, Ballot known = default)
     {
         foreach (ref var change in Pending[..InRound])
         {
@@ -162,7 +165,7 @@ internal sealed class KeyProposer(
                 change.FirstRound ??= accept.Ballot.Round;
             }
         }
-        (Stage, Accept, Basis) = (Stage.Proposing, accept, basis);
+        (Stage, Accept, Basis, KnownBallot) = (Stage.Proposing, accept, basis, known);
     }
 
     /// <summary>

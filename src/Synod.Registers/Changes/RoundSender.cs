@@ -47,10 +47,7 @@ internal sealed class RoundSender(RegisterContext context, ChangeApplication app
             ? key.Proposer.ValueBallot
             : Ballot.None;
 
-    /// <param name="key">The round.</param>
-    /// <param name="isRepeated">Whether the timer of the round has run out.</param>
-    /// <param name="known">See <see cref="KnownBallotOf"/>.</param>
-    public void Accept(KeyProposer key, bool isRepeated, Ballot known = default)
+    public void Accept(KeyProposer key, bool isRepeated)
     {
         var (lane, receivers) = (key.Lane, ReceiversOf(key, isRepeated));
         if (lane == PeerLane.Bulk && !isRepeated)
@@ -58,11 +55,12 @@ internal sealed class RoundSender(RegisterContext context, ChangeApplication app
             var bytes = key.Accept.Value.Length / (key.Lacking.Count > 0 ? 1 : UnmovedPerMoved);
             RepairBytes += (bytes - RepairBytes) / 4;
         }
-        if (!known.IsNone)
+        if (lane == PeerLane.Bulk && !key.KnownBallot.IsNone)
         {
-            // A peer that was not asked probably has the value. Otherwise its own catch-up fetches it.
-            var holders = key.Lacking.ComplementIn(context.Peers.TakeKnownValues);
-            MessageWriter.AcceptKnown(context.Outbox, key.Ticket, key.Accept, known, key.Key.Span);
+            // A peer that was not asked probably has the value. Otherwise its own catch-up fetches it. If the round
+            // needs that peer after all, it times out, and the next one asks that peer.
+            var holders = key.Lacking.ComplementIn(context.Peers.TakeKnownValues).Intersect(receivers);
+            MessageWriter.AcceptKnown(context.Outbox, key.Ticket, key.Accept, key.KnownBallot, key.Key.Span);
             context.Outbox.Send(holders, context.Ballots.Record, lane);
             receivers = holders.ComplementIn(receivers);
         }

@@ -263,7 +263,7 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         NodeId from, ulong ticket, Ballot ballot, Ballot next, MessageKind kind, ref ByteReader reader)
     {
         var key = reader.Bytes().Span;
-        var value = kind == MessageKind.AcceptKnown ? ValueUnder(reader.Ballot(), key) : new Value(reader.Bytes());
+        var value = kind == MessageKind.AcceptKnown ? ValueOf(key, reader.Ballot(), ballot) : new Value(reader.Bytes());
         Ballot? basis = kind == MessageKind.ConditionalAccept ? reader.Ballot() : null;
         if (reader.IsBad || ballot.IsNone || !IsPossible(ballot) || !IsPossible(next) || basis >= ballot
             || key.Length > context.Options.KeyBytesMax)
@@ -276,7 +276,7 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         }
         if (value is null)
         {
-            return true; // If the proposer needs this vote, it repeats the Accept with the value.
+            return true; // As if the message were lost.
         }
         var (accept, hash) = (new Accept(ballot, value.Value, next), KeyHash.Of(key));
         var recordOfFormerValue = context.Acceptor.RecordOf(hash);
@@ -297,9 +297,11 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         return true;
     }
 
-    /// <summary>A ballot has one value in a register. Returns null if this acceptor holds another ballot.</summary>
-    private Value? ValueUnder(Ballot ballot, ReadOnlySpan<byte> key) =>
-        context.Acceptor.AcceptedOf(key) == ballot ? context.Acceptor.Find(key).AcceptedValue : null;
+    /// <summary>A ballot has one value in a register. Returns null if this acceptor holds neither ballot.</summary>
+    private Value? ValueOf(ReadOnlySpan<byte> key, Ballot known, Ballot proposed) =>
+        context.Acceptor.AcceptedOf(key) is var held && (held == known || held == proposed)
+            ? context.Acceptor.Find(key).AcceptedValue
+            : null;
 
     private bool TryCompare(NodeId from, ulong ticket, ulong round, ref ByteReader reader)
     {
