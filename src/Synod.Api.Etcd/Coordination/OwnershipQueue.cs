@@ -148,11 +148,13 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
         Task? renewing = null;
         try
         {
-            while (true)
+            // This node has just applied the caller's write, so its state includes all that preceded the call. After a
+            // wait it can be far behind, and would miss that the caller's lease has expired.
+            for (var hasWaited = false; ; hasWaited = true)
             {
                 var (before, found, revision) = await access.ReadAsync(
-                    (rights, _) => rights.MayWatch(RangeOf(name.Span)),
-                    store => ReadPosition(store, name.Span, mine), cancelled).ConfigureAwait(false);
+                    (rights, _) => rights.MayWatch(RangeOf(name.Span)), store => ReadPosition(store, name.Span, mine),
+                    cancelled, asksQuorum: hasWaited).ConfigureAwait(false);
                 if (!found)
                 {
                     throw new CallRefusedException(lost);

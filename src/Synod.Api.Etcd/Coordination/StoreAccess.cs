@@ -51,11 +51,12 @@ internal sealed class StoreAccess(INode node, Caller caller)
         };
     }
 
-    /// <summary>Runs a linearizable read, if the caller has the role root or is allowed.</summary>
+    /// <summary>Runs a read, if the caller has the role root or is allowed.</summary>
     public async Task<T> ReadAsync<T>(
-        Func<Rights, OrderedStore, bool> isAllowed, Func<OrderedStore, T> read, CancellationToken cancelled)
+        Func<Rights, OrderedStore, bool> isAllowed, Func<OrderedStore, T> read, CancellationToken cancelled,
+        bool asksQuorum = true)
     {
-        var reading = node.ReadAsync(caller, linearizable: true, isAllowed, read);
+        var reading = node.ReadAsync(caller, linearizable: asksQuorum, isAllowed, read);
         return ValueOf(await reading.WaitAsync(cancelled).ConfigureAwait(false));
     }
 

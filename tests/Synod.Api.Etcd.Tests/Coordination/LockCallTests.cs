@@ -123,6 +123,19 @@ public sealed class LockCallTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_waiter_gets_no_lock_from_a_node_that_has_lost_its_quorum()
+    {
+        await GrantAsync(1, 5);
+        await GrantAsync(2, 1000);
+        await LockAsync("name", 1);
+        var waiting = _api.Client.FailAsync(LockPath, Request("name", 2));
+        await Eventually.HoldsAsync(() => Task.FromResult(_api.Node.Hub.Watchers > 0));
+        _api.Node.FailWith = Engine.Requests.Failure.NoLeader;
+        await _api.Node.AdvanceLeaseTimeAsync(TimeSpan.FromSeconds(6.1));
+        Assert.Equal(14, (await waiting.WaitAsync(Deadlines.Call)).Code);
+    }
+
+    [Fact]
     public async Task Shutdown_ends_waiting_locks_and_keep_alive_streams_with_a_status()
     {
         await GrantAsync(1);
