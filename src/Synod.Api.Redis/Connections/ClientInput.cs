@@ -14,10 +14,18 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
     /// <summary>The most bytes of one <see cref="TryTake"/>. Otherwise a pipeline would be in memory twice.</summary>
     private const int SliceBytesMax = 64 * 1024;
 
+    /// <summary><see cref="TryTakeRestAsync"/> adds nothing to one batch above this many bytes.</summary>
+    private const int RestBytesMax = 3 * SliceBytesMax;
+
+    /// <summary>A client may wait for earlier answers before it completes a command, so this time is short.</summary>
+    private static readonly TimeSpan RestPatience = TimeSpan.FromMilliseconds(1);
+
     /// <summary>How often a connection that waits for memory checks the budget.</summary>
     private static readonly TimeSpan BudgetCheckInterval = TimeSpan.FromMilliseconds(100);
 
     private long _aheadBytes;
+    private long _restBytes;
+    private bool _wasSliceFull;
 
     /// <summary>Exists while a long command is incomplete.</summary>
     private StallRule? _stall;
@@ -31,11 +39,17 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
     public bool HasEnded { get; private set; }
 
     /// <summary>Whether this client keeps memory that others need.</summary>
-    public bool HoldsScarceMemory => (_aheadBytes > ReceiveBuffer.BytesMin || Received.IsLarge) && budget.IsShort;
+    public bool HoldsScarceMemory =>
+        (_aheadBytes + _restBytes > ReceiveBuffer.BytesMin || Received.IsLarge) && budget.IsShort;
+
+    /// <summary>Whether further bytes probably follow. Ask when all complete commands are consumed.</summary>
+    public bool ExpectsRest => (_wasSliceFull || !Received.Span.IsEmpty)
+        && !HasEnded && _failed is null && _restBytes < RestBytesMax && !budget.IsShort;
 
     /// <summary>Waits for bytes. The caller must pass the result to <see cref="TryTake"/>.</summary>
     public ValueTask<ReadResult> ReadAsync()
     {
+        ReleaseRest();
         var reading = _failed is null ? input.ReadAsync() : new ValueTask<ReadResult>(_failed);
         if (!Received.IsLarge)
         {
@@ -49,11 +63,30 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
     {
         var slice = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, SliceBytesMax));
         CountAhead(read.Buffer.Length - slice.Length);
-        HasEnded = read.IsCompleted && _aheadBytes == 0;
         _stall?.Moved(slice.Length);
-        var fits = Received.TryAppend(slice, _aheadBytes);
-        input.AdvanceTo(slice.End);
+        var fits = Received.TryAppend(slice, _aheadBytes + _restBytes);
+        (HasEnded, _wasSliceFull) = (fits && read.IsCompleted && _aheadBytes == 0, slice.Length == SliceBytesMax);
+        input.AdvanceTo(fits ? slice.End : slice.Start);
         return fits;
+    }
+
+    /// <summary>
+    /// Takes bytes that follow at once, so that a pipeline which arrives in parts runs as one batch. They count in the
+    /// budget until the next <see cref="ReadAsync"/>, because the batch keeps their commands.
+    /// </summary>
+    public async Task<bool> TryTakeRestAsync()
+    {
+        var reading = input.ReadAsync().AsTask();
+        await ((Task)reading).WaitAsync(RestPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var before = Received.Span.Length;
+        if (await EndReadAsync(reading).ConfigureAwait(false) is not { } read || !TryTake(read))
+        {
+            return false;
+        }
+        var bytes = Received.Span.Length - before;
+        budget.Take(bytes);
+        _restBytes += bytes;
+        return bytes > 0;
     }
 
     /// <summary>
@@ -70,17 +103,11 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
                 continue;
             }
             var reading = input.ReadAsync().AsTask();
-            if (await Task.WhenAny(reading, until).ConfigureAwait(false) != reading)
+            await Task.WhenAny(reading, until).ConfigureAwait(false);
+            if (await EndReadAsync(reading).ConfigureAwait(false) is not { } read)
             {
-                input.CancelPendingRead();
-            }
-            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!reading.IsCompletedSuccessfully)
-            {
-                _failed = reading;
                 return;
             }
-            var read = await reading.ConfigureAwait(false);
             hasEnded = read.IsCompleted;
             CountAhead(read.Buffer.Length);
             input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
@@ -92,7 +119,29 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
     public void Release()
     {
         CountAhead(0);
+        ReleaseRest();
         Received.Release();
+    }
+
+    /// <summary>Cancels a read that still waits. Returns null if it has failed.</summary>
+    private async Task<ReadResult?> EndReadAsync(Task<ReadResult> reading)
+    {
+        if (!reading.IsCompleted)
+        {
+            input.CancelPendingRead();
+        }
+        await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _failed = reading.IsCompletedSuccessfully ? null : reading;
+        return _failed is null ? await reading.ConfigureAwait(false) : null;
+    }
+
+    private void ReleaseRest()
+    {
+        if (_restBytes > 0)
+        {
+            budget.Return(_restBytes);
+            _restBytes = 0;
+        }
     }
 
     private async ValueTask<ReadResult> WaitForRestAsync(Task<ReadResult> reading)

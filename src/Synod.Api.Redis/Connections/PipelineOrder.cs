@@ -12,6 +12,9 @@ internal sealed class PipelineOrder(bool isOrdered)
     /// <summary>The same for reads. Their values stay in memory until the client takes them.</summary>
     private const int ReadsMax = 64;
 
+    /// <summary>The same for reads at one moment. The registers also limit the bytes of their values.</summary>
+    private const int SnapshotReadsMax = 128;
+
     /// <summary>A transaction takes this many rounds, so as many keys in a row are no slower without one.</summary>
     private const int TransactionRounds = 3;
 
@@ -38,8 +41,7 @@ internal sealed class PipelineOrder(bool isOrdered)
     public (int Count, bool IsTransaction) Next(List<IKeyCall> calls, bool allowsTransactions)
     {
         var command = EndOfCommand(calls, 0);
-        var window = CountWindow(calls);
-        if (allowsTransactions && isOrdered && _stepwise <= 0 && CountTogether(calls, window) is > 0 and var count)
+        if (allowsTransactions && isOrdered && _stepwise <= 0 && CountTogether(calls) is > 0 and var count)
         {
             return (count, true);
         }
@@ -47,6 +49,7 @@ internal sealed class PipelineOrder(bool isOrdered)
         {
             return (command, true);
         }
+        var window = CountWindow(calls, ReadsMax);
         var next = command > 1 ? Math.Min(command, calls[0].IsRead ? ReadsMax : CallsMax) : 1;
         var (hasOneKey, hasOnlyDeletions) = (command == 1, calls[0].Release == Release.Deletion);
         for (; command == 1 && next < window && EndOfCommand(calls, next) == next + 1; next++)
@@ -77,14 +80,14 @@ internal sealed class PipelineOrder(bool isOrdered)
     }
 
     /// <summary>The calls that the limits allow. They end with a whole command.</summary>
-    private static int CountWindow(List<IKeyCall> calls)
+    private static int CountWindow(List<IKeyCall> calls, int readsMax)
     {
         var (count, reads) = (0, 0);
         while (count < calls.Count)
         {
             var end = EndOfCommand(calls, count);
             reads += calls[count].IsRead ? end - count : 0;
-            if (count > 0 && (end > CallsMax || reads > ReadsMax))
+            if (count > 0 && (end > CallsMax || reads > readsMax))
             {
                 break;
             }
@@ -94,9 +97,9 @@ internal sealed class PipelineOrder(bool isOrdered)
     }
 
     /// <summary>The calls for which a transaction is faster than a round for each key; 0 if there are none.</summary>
-    private static int CountTogether(List<IKeyCall> calls, int window)
+    private static int CountTogether(List<IKeyCall> calls)
     {
-        var (reads, writes) = (0, window);
+        var (reads, window) = (0, CountWindow(calls, SnapshotReadsMax));
         while (reads < window && calls[reads].IsRead)
         {
             reads++;
@@ -105,6 +108,7 @@ internal sealed class PipelineOrder(bool isOrdered)
         {
             return reads;
         }
+        var writes = CountWindow(calls, ReadsMax);
         while (writes > 0 && calls[writes - 1].IsRead)
         {
             writes--;

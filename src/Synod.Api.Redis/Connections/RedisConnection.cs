@@ -187,6 +187,14 @@ internal sealed class RedisConnection(
             if (status == ParseStatus.Incomplete)
             {
                 session.IsClosing = Received.Length > StrangerBytesMax && !session.Login.Rights.IsUser;
+                if (!session.IsClosing && !batch.IsEmpty && _input.ExpectsRest)
+                {
+                    await threads.MoveToPoolAsync();
+                    if (await _input.TryTakeRestAsync().ConfigureAwait(false))
+                    {
+                        continue;
+                    }
+                }
                 break;
             }
             if (status == ParseStatus.Faulty)

@@ -18,7 +18,7 @@ internal sealed class TransactionExchange
     /// <summary>
     /// The most reads of one transaction that are in progress. Their values count only when they end.
     /// </summary>
-    public const int ReadsInFlightMax = 64;
+    public const int ReadsInFlightMax = 128;
 
     private const int RecoveriesMax = 1024;
 

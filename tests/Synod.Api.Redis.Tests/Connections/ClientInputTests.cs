@@ -112,6 +112,53 @@ public sealed class ClientInputTests
         Assert.False(input.HoldsScarceMemory);
     }
 
+    [Fact]
+    public async Task The_rest_of_a_pipeline_is_limited_and_counts_in_the_budget_until_the_next_read()
+    {
+        var input = InputOf(PipeReader.Create(new ReadOnlySequence<byte>(new byte[BudgetBytes])));
+        Assert.True(input.TryTake(await input.ReadAsync()));
+        var taken = 0;
+        do
+        {
+            taken += input.Received.Span.Length;
+            input.Received.Consume(input.Received.Span.Length);
+        }
+        while (input.ExpectsRest && await input.TryTakeRestAsync());
+        Assert.Equal(256 << 10, taken);
+        Assert.Equal(BudgetBytes - (64 << 10), _budget.Bytes);
+        await input.ReadAsync();
+        Assert.Equal(BudgetBytes - taken, _budget.Bytes);
+    }
+
+    [Fact]
+    public async Task A_rest_that_does_not_come_in_time_is_read_later()
+    {
+        var pipe = new Pipe();
+        var input = InputOf(pipe.Reader);
+        await pipe.Writer.WriteAsync("PI"u8.ToArray());
+        Assert.True(input.TryTake(await input.ReadAsync()));
+        Assert.True(input.ExpectsRest);
+        Assert.False(await input.TryTakeRestAsync().WaitAsync(Deadline));
+        await pipe.Writer.WriteAsync("NG"u8.ToArray());
+        Assert.True(input.TryTake(await input.ReadAsync()));
+        Assert.Equal("PING"u8, input.Received.Span);
+    }
+
+    [Fact]
+    public async Task A_rest_without_memory_stays_in_the_connection()
+    {
+        var pipe = new Pipe();
+        var input = InputOf(pipe.Reader);
+        await pipe.Writer.WriteAsync(new byte[10_000]);
+        await pipe.Writer.CompleteAsync();
+        _budget.Take(BudgetBytes);
+        Assert.False(await input.TryTakeRestAsync());
+        Assert.False(input.HasEnded);
+        _budget.Return(BudgetBytes);
+        Assert.True(input.TryTake(await input.ReadAsync()));
+        Assert.Equal(10_000, input.Received.Span.Length);
+    }
+
     private ClientInput InputOf(PipeReader reader) =>
         new(reader, _budget, TimeSpan.FromMilliseconds(1), () => _aborted.TrySetResult());
 }
