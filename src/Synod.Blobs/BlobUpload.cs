@@ -1,11 +1,13 @@
 using Synod.Blobs.Chunks;
 using Synod.Blobs.Metadata;
+using Synod.Registers;
 
 namespace Synod.Blobs;
 
 /// <summary>
 /// Writes one blob. The order of its steps makes collection safe (decision 0019): the object's register names the
-/// upload, then the blob's list names a chunk, and only then a node is asked to keep that chunk.
+/// upload, then the blob's list names a chunk, and only then a node is asked to keep that chunk. The reads for
+/// the commit run beside these steps (decision 0071).
 /// </summary>
 /// <remarks>Call one method at a time. After a failure, only dispose the upload.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -23,6 +25,15 @@ public sealed class BlobUpload : IDisposable
     private ulong _oldestConfiguration = ulong.MaxValue;
     private volatile bool _isDisposed;
 
+    /// <summary>The outcome of the announcement. It is empty if the record does not name this upload.</summary>
+    private Task<ReadOnlyMemory<byte>>? _announcing;
+
+    /// <summary>The register of the key, for the first attempt of the commit.</summary>
+    private Task<RegisterView>? _seen;
+
+    /// <summary>A read of the bucket after which no deletion of the bucket can miss the commit.</summary>
+    private Task<Bucket?>? _witness;
+
     internal BlobUpload(BlobNode node, ObjectKey key)
     {
         (_node, _key, Blob) = (node, key, node.NewId());
@@ -31,6 +42,13 @@ public sealed class BlobUpload : IDisposable
 
     /// <summary>The id of the blob.</summary>
     public ulong Blob { get; }
+
+    internal ObjectKey Key => _key;
+
+    private string Register => field ??= RegisterKeys.OfObject(_key);
+
+    /// <summary>Whether this node has another upload of the key. That one would spoil a write without a read.</summary>
+    private bool HasRival => _node.Uploads.Any(other => other.Value != this && other.Value._key == _key);
 
     /// <summary>Adds a chunk. Its memory must never change.</summary>
     public async Task AddAsync(ReadOnlyMemory<byte> content)
@@ -53,12 +71,23 @@ public sealed class BlobUpload : IDisposable
         CommitAsync(record => ValueTask.FromResult(Commit(record, change)));
 
     /// <summary>Commits a change that depends on versioning. It gets the bucket whose versioning applies.</summary>
-    public Task CommitAsync(Bucket bucket, Func<ObjectRecord, Bucket, ObjectRecord> change) =>
-        CommitAsync(async record =>
+    public Task CommitAsync(Bucket bucket, Func<ObjectRecord, Bucket, ObjectRecord> change)
+    {
+        var early = _chunks.Count > 0 && _seen is { } seen ? ReadBucketAfterAsync(seen) : null;
+        return CommitAsync(async record =>
         {
-            var current = await _node.Catalog.RefreshAsync(bucket, record);
+            // A deletion that marks the bucket later finds this record. It then gives up, or makes this write fail.
+            var isFound = record.Versions.Count > 0
+                || (record.IsRunning(Blob) && _node.Environment.DoDeletionsFenceUploads());
+            var reading = early ?? (isFound ? _node.Catalog.ReadBucketAsync(bucket.Name) : null);
+            (_witness, early) = (isFound ? reading : null, null);
+            // A short put of a new key replaces nothing, so its write does not wait for the setting of versioning.
+            var current = record.Versions.Count + _chunks.Count == 0
+                ? bucket
+                : await _node.Catalog.RefreshAsync(bucket, record, reading);
             return Commit(record, each => change(each, current));
         });
+    }
 
     /// <summary>Ends the upload. If it is not committed, the next pass of this node cancels it.</summary>
     public void Dispose()
@@ -67,15 +96,63 @@ public sealed class BlobUpload : IDisposable
         _node.Uploads.TryRemove(Blob, out _);
     }
 
-    private ObjectRecord Commit(ObjectRecord record, Func<ObjectRecord, ObjectRecord> change) =>
-        _chunks.Count == 0 ? change(record) : record.Commit(Blob, _oldestConfiguration, change);
+    /// <summary>
+    /// Begins the first step before the caller has read the bucket. Clients see nothing of it, and a pass removes it if
+    /// the upload ends without a commit. A later method reports its failure.
+    /// </summary>
+    /// <param name="hasChunks">Whether the content will probably have chunks.</param>
+    /// <param name="isDistant">Whether it is worth a further write to save a round trip.</param>
+    internal void Prepare(bool hasChunks, bool isDistant)
+    {
+        if (HasRival)
+        {
+            return;
+        }
+        _seen = hasChunks ? null : _node.Registers.ReadAsync(Register);
+        if (hasChunks || (isDistant && _node.Environment.DoDeletionsFenceUploads()))
+        {
+            _announcing = AnnounceAsync(needsNewKey: !hasChunks);
+        }
+    }
+
+    /// <summary>Like <see cref="Catalog.ConfirmBucketAsync"/>, but it uses the read of the commit if it can.</summary>
+    internal async Task<bool> ConfirmBucketAsync(Bucket bucket) =>
+        (_witness is not null && await _witness is { Deletion: 0 } current && current.Id == bucket.Id)
+        || await _node.Catalog.ConfirmBucketAsync(bucket);
+
+    private ObjectRecord Commit(ObjectRecord record, Func<ObjectRecord, ObjectRecord> change) => _chunks.Count == 0
+        ? change(record.WithoutUpload(Blob))
+        : record.Commit(Blob, _oldestConfiguration, change);
+
+    private Task<ReadOnlyMemory<byte>> AnnounceAsync(bool needsNewKey) => _node.Registers.ChangeAsync(
+        Register, CompareAndSet.EncodeAnnouncement(Blob, _node.Environment.Self, needsNewKey));
+
+    /// <summary>Waits for the announcement, if there is one. Returns whether the record names this upload.</summary>
+    private async Task<bool> EndAnnouncementAsync()
+    {
+        var outcome = _announcing is null ? default : await _announcing;
+        if (CompareAndSet.CreatedBy(Blob, _node.Environment.Self, outcome.Span) is { } created)
+        {
+            _seen = Task.FromResult(created);
+        }
+        _announcing = null;
+        return !outcome.IsEmpty;
+    }
+
+    private async Task<Bucket?> ReadBucketAfterAsync(Task record)
+    {
+        await record;
+        return await _node.Catalog.ReadBucketAsync(_key.Bucket);
+    }
 
     private async Task CommitAsync(Func<ObjectRecord, ValueTask<ObjectRecord>> commit)
     {
-        for (var attempt = 0; attempt < CommitAttemptsMax; attempt++)
+        await EndAnnouncementAsync();
+        for (var attempt = 0; attempt < CommitAttemptsMax; attempt++, _seen = null)
         {
             await WaitForStoresAsync(0);
-            var after = await _node.Catalog.UpdateAsync(_key, commit, ignoresMemoryLimit: false);
+            var after = await _node.Catalog.UpdateAsync(
+                _key, commit, ignoresMemoryLimit: false, _seen is null ? null : await _seen);
             if (!after.IsRunning(Blob))
             {
                 return;
@@ -89,10 +166,19 @@ public sealed class BlobUpload : IDisposable
 
     private async Task ListAsync(IReadOnlyList<ChunkId> chunks)
     {
+        _seen = null; // It lacks this upload, or becomes too old in a long one.
         if (_chunks.Count == 0)
         {
-            await _node.Catalog.UpdateAsync(
-                _key, record => record.Begin(Blob, _node.Environment.Self, _node.Uploads.ContainsKey));
+            _announcing ??= HasRival ? null : AnnounceAsync(needsNewKey: false);
+            if (await EndAnnouncementAsync())
+            {
+                _seen ??= _node.Registers.ReadAsync(Register);
+            }
+            else
+            {
+                await _node.Catalog.UpdateAsync(
+                    _key, record => record.Begin(Blob, _node.Environment.Self, _node.Uploads.ContainsKey));
+            }
         }
         _chunks.AddRange(chunks);
         await _node.Registers.WriteAsync(RegisterKeys.OfList(_key, Blob), RecordCodec.Write(_chunks));

@@ -8,15 +8,17 @@ namespace Synod.Blobs.Tests;
 
 public sealed class BucketDeletionTests
 {
-    [Fact]
-    public void In_no_order_of_their_steps_do_a_put_and_the_deletion_of_its_bucket_both_succeed()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void In_no_order_of_their_steps_do_a_put_and_the_deletion_of_its_bucket_both_succeed(bool isAnnounced)
     {
-        var outcomes = Enumerable.Range(0, 1 << 11).Select(Race).ToHashSet();
+        var outcomes = Enumerable.Range(0, 1 << 13).Select(order => Race(order, isAnnounced)).ToHashSet();
         Assert.Equal([(false, true), (true, false)], outcomes.Order());
     }
 
     /// <summary>Each bit of the order selects the node whose next request runs.</summary>
-    private static (bool IsPut, bool IsDeleted) Race(int order)
+    private static (bool IsPut, bool IsDeleted) Race(int order, bool isAnnounced)
     {
         var bucket = new Bucket("b", 1, DateTimeOffset.UnixEpoch);
         var state = new Dictionary<string, RegisterView>
@@ -24,7 +26,8 @@ public sealed class BucketDeletionTests
             [RegisterKeys.OfBucket("b")] = new() { Payload = RecordCodec.Write(bucket), Version = 1 },
         };
         Node[] nodes = [new(state), new(state)];
-        var (writer, deleter) = (new Catalog(new RegisterCalls(nodes[0])), new Catalog(new RegisterCalls(nodes[1])));
+        var writer = new BlobNode(new BlobOptions(), new(default, nodes[0], null!, null!, () => null, 1, () => { }));
+        var deleter = new Catalog(new RegisterCalls(nodes[1]));
         var actor = new ActorContext(() => { });
         bool? isPut = null, isDeleted = null;
         actor.Post(_ => actor.Start(PutAsync), null);
@@ -41,8 +44,10 @@ public sealed class BucketDeletionTests
 
         async Task PutAsync()
         {
-            await writer.UpdateAsync(bucket.KeyOf("k"), record => record.With(new ObjectVersion("v", bucket.Created)));
-            isPut = await writer.ConfirmBucketAsync(bucket);
+            using var upload = writer.NewUpload(bucket.KeyOf("k"));
+            upload.Prepare(hasChunks: false, isDistant: isAnnounced);
+            await upload.CommitAsync(bucket, (record, _) => record.With(new ObjectVersion("v", bucket.Created)));
+            isPut = await upload.ConfirmBucketAsync(bucket);
         }
     }
 
@@ -68,7 +73,7 @@ public sealed class BucketDeletionTests
                     break;
                 case ChangeRequest change:
                     var old = state.GetValueOrDefault(Text(change.Key));
-                    var result = new CompareAndSet().Apply(old, change.Change.Span);
+                    var result = new CompareAndSet().Apply(old with { NextVersion = old.Version + 1 }, change.Change.Span);
                     state[Text(change.Key)] =
                         result.Writes ? old with { Payload = result.Payload, Version = old.Version + 1 } : old;
                     change.Done(result.Outcome);

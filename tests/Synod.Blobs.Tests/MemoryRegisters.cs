@@ -38,7 +38,7 @@ internal sealed class MemoryRegisters : IRegisterNode
                 break;
             case ChangeRequest change:
                 var old = _state.GetValueOrDefault(Text(change.Key));
-                var result = new CompareAndSet().Apply(old, change.Change.Span);
+                var result = new CompareAndSet().Apply(old with { NextVersion = old.Version + 1 }, change.Change.Span);
                 _state[Text(change.Key)] =
                     result.Writes ? old with { Payload = result.Payload, Version = old.Version + 1 } : old;
                 change.Done(result.Outcome);

@@ -11,9 +11,9 @@ internal static class GetOperations
 {
     private const int WriteBytesMax = 256 << 10;
 
-    public static async Task GetAsync(S3Call call, Bucket bucket, ObjectKey key)
+    public static async Task GetAsync(S3Call call, Bucket bucket, ObjectKey key, Task<ObjectRecord>? reading = null)
     {
-        var version = await SelectAsync(call, key);
+        var version = Select(call, await (reading ?? call.Catalog.ReadAsync(key)));
         var (response, size) = (call.Http.Response, version.Size);
         call.Answer.ETag = Xml.Quote(version.ETag);
         call.Answer.LastModified = version.Modified.ToString("R", CultureInfo.InvariantCulture);

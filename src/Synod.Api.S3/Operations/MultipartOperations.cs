@@ -99,7 +99,7 @@ internal static class MultipartOperations
             return record.WithoutMultipart(upload.Id).With(result);
         });
         var version = after.Versions.First(IsResult);
-        await PutOperations.AcknowledgeAsync(call, bucket, version);
+        await PutOperations.AcknowledgeAsync(call, bucket, version, call.Catalog.ConfirmBucketAsync(bucket));
         await call.SendAsync(
             "CompleteMultipartUploadResult", Names(key), Xml.Of("ETag", Xml.Quote(version.ETag)),
             Xml.Checksums(version),

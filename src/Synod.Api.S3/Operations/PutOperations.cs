@@ -18,11 +18,11 @@ internal static class PutOperations
     /// <summary>Registers are in memory. Above this fill, small objects get chunks too.</summary>
     private const double InlineFillMax = 0.5;
 
-    public static async Task PutAsync(S3Call call, Bucket bucket, ObjectKey key)
+    public static async Task PutAsync(S3Call call, Bucket bucket, ObjectKey key, BlobUpload? prepared = null)
     {
         var draft = NewDraft(call, bucket);
         using var body = new RequestBody(call);
-        using var upload = call.Store.NewUpload(key);
+        using var upload = prepared ?? call.Store.NewUpload(key);
         var version = await StoreAsync(call, bucket, upload, draft, body);
         await CommitAsync(call, bucket, upload, version with { Headers = [.. draft.Headers, .. body.Checksums] });
         body.WriteDigests();
@@ -85,7 +85,7 @@ internal static class PutOperations
             Conditions.CheckWrite(call, record.Current);
             return record.With(version = version with { Id = call.Store.NewVersionId(current), Modified = now });
         });
-        await AcknowledgeAsync(call, bucket, version);
+        await AcknowledgeAsync(call, bucket, version, upload.ConfirmBucketAsync(bucket));
         return version;
     }
 
@@ -95,25 +95,28 @@ internal static class PutOperations
         await call.ReserveAsync(content.Length <= BlobBytesMax
             ? content.Length
             : throw new S3Exception(400, "EntityTooLarge", "One request stores at most 5 GiB. Use several parts."));
-        // The last chunk is hashed and listed while the next one is read.
+        // A chunk is hashed and listed while the next one is read.
         var adding = Task.CompletedTask;
         for (var left = content.Length; left > 0; left -= ChunkId.ContentBytesMax)
         {
             call.Http.RequestAborted.ThrowIfCancellationRequested();
             var chunk = GC.AllocateUninitializedArray<byte>((int)Math.Min(left, ChunkId.ContentBytesMax));
             await Task.WhenAll(adding, content.FillAsync(chunk));
-            adding = Task.Run(() => upload.AddAsync(chunk));
+            adding = left > chunk.Length ? Task.Run(() => upload.AddAsync(chunk)) : upload.AddAsync(chunk);
         }
         await Task.WhenAll(adding, content.FinishAsync());
         return new Extent(upload.Blob, content.Length);
     }
 
-    public static async Task AcknowledgeAsync(S3Call call, Bucket bucket, ObjectVersion version)
+    /// <summary>All versions of a key share one register, so only one of them may be inline.</summary>
+    public static bool IsInline(S3Call call, Bucket bucket, long length) => length <= InlineBytesMax
+        && bucket.Versioning != Versioning.Enabled && call.Store.MetadataFill <= InlineFillMax;
+
+    public static async Task AcknowledgeAsync(S3Call call, Bucket bucket, ObjectVersion version, Task<bool> hasBucket)
     {
         try
         {
-            ObjectHeaders.WriteVersion(
-                call, await call.Catalog.ConfirmBucketAsync(bucket) ? version : throw S3Exception.NoSuchBucket());
+            ObjectHeaders.WriteVersion(call, await hasBucket ? version : throw S3Exception.NoSuchBucket());
             Lifecycle.WriteExpiry(call, bucket, version);
         }
         catch (BlobException e)
@@ -133,9 +136,7 @@ internal static class PutOperations
     private static async Task<ObjectVersion> StoreAsync(
         S3Call call, Bucket bucket, BlobUpload upload, ObjectVersion draft, ContentSource content)
     {
-        // All versions of a key share one register, so only one of them may be inline.
-        if (content.Length > InlineBytesMax || bucket.Versioning == Versioning.Enabled
-            || call.Store.MetadataFill > InlineFillMax)
+        if (!IsInline(call, bucket, content.Length))
         {
             var extent = await UploadAsync(call, upload, content);
             return draft with { Extents = [extent], ETag = content.ETag };

@@ -18,6 +18,7 @@ internal static class Router
         }
         var refusal = RefusalOfRoles(call);
         var creates = refusal is null && call is { Method: "PUT", Target: { Key: "", Subresource: null } };
+        using var start = new HeadStart(call, hasRole: refusal is null);
         var bucket = creates ? null : await AdmitAsync(call, refusal, access => access.Admits(call));
         // A change that closes a bucket must work even then.
         if (call is { Method: "PUT", Target.Subresource: not ("acl" or PublicAccessBlock.Setting) }
@@ -27,7 +28,7 @@ internal static class Router
         }
         call.Http.Response.StatusCode = call.Method == "DELETE" ? 204 : 200;
         await (bucket is null ? BucketOperations.CreateAsync(call)
-            : call.Target.Key.Length == 0 ? OnBucket(call, bucket) : OnObject(call, bucket));
+            : call.Target.Key.Length == 0 ? OnBucket(call, bucket) : OnObject(call, bucket, start));
     }
 
     /// <summary>Reads the bucket. If the roles refuse the request, its settings must allow it.</summary>
@@ -92,16 +93,16 @@ internal static class Router
         _ => throw Unsupported(call),
     };
 
-    private static Task OnObject(S3Call call, Bucket bucket)
+    private static Task OnObject(S3Call call, Bucket bucket, HeadStart start)
     {
         var key = bucket.KeyOf(call.Target.Key);
         return (call.Method, call.Target.Subresource) switch
         {
-            ("GET" or "HEAD", null) => GetOperations.GetAsync(call, bucket, key),
+            ("GET" or "HEAD", null) => GetOperations.GetAsync(call, bucket, key, start.RecordIn(bucket)),
             ("PUT", null) when call.Target["partNumber"] is not null =>
                 throw S3Exception.Argument("uploadId is missing."),
             ("PUT", null) when CopySource.IsIn(call) => PutOperations.CopyAsync(call, bucket, key),
-            ("PUT", null) => PutOperations.PutAsync(call, bucket, key),
+            ("PUT", null) => PutOperations.PutAsync(call, bucket, key, start.UploadOf(key)),
             ("DELETE", null) => DeleteOperations.DeleteAsync(call, bucket),
             ("POST", "uploads") => MultipartOperations.CreateAsync(call, bucket, key),
             ("PUT", "uploadId") => MultipartOperations.PutPartAsync(call, key),

@@ -1,4 +1,5 @@
 using System.Text;
+using Synod.Registers;
 
 namespace Synod.Blobs.Metadata;
 
@@ -7,12 +8,20 @@ namespace Synod.Blobs.Metadata;
 public sealed class Catalog
 {
     private readonly RegisterCalls _registers;
+    private readonly Func<DateTimeOffset>? _clock;
 
-    internal Catalog(RegisterCalls registers) => _registers = registers;
+    internal Catalog(RegisterCalls registers, Func<DateTimeOffset>? clock = null) =>
+        (_registers, _clock) = (registers, clock);
+
+    internal KnownBuckets Known { get; } = new();
 
     /// <summary>Reads a bucket; null if it does not exist.</summary>
-    public async Task<Bucket?> ReadBucketAsync(string name) =>
-        RecordCodec.ReadBucket((await _registers.ReadAsync(RegisterKeys.OfBucket(name))).Payload);
+    public async Task<Bucket?> ReadBucketAsync(string name)
+    {
+        var began = _clock?.Invoke();
+        var read = await _registers.ReadAsync(RegisterKeys.OfBucket(name));
+        return Known.Take(name, read, (_clock?.Invoke() - began).GetValueOrDefault());
+    }
 
     /// <summary>Changes a bucket and returns the result. The function can be called several times.</summary>
     public Task<Bucket?> UpdateBucketAsync(string name, Func<Bucket?, Bucket?> change) =>
@@ -51,8 +60,21 @@ public sealed class Catalog
     public async Task<bool> TryDeleteBucketAsync(Bucket bucket, ulong attempt)
     {
         await UpdateBucketAsync(bucket.Name, b => b?.Id == bucket.Id ? b with { Deletion = attempt } : b);
-        return !await ListAsync(bucket, "", "", "", static record => record.Versions.Count > 0).AnyAsync()
-            && (await UpdateBucketAsync(bucket.Name, b => b?.Deletion == attempt ? null : b))?.Id != bucket.Id;
+        await foreach (var (name, record) in ListAsync(
+            bucket, "", "", "", static record => record.Versions.Count + record.Running.Count > 0))
+        {
+            if (record!.Versions.Count > 0)
+            {
+                return false;
+            }
+            // The upload may have read the bucket before the mark. After any write, its commit reads the bucket again.
+            await _registers.RewriteAsync(RegisterKeys.OfObject(bucket.KeyOf(name)));
+            if ((await ReadAsync(bucket.KeyOf(name))).Versions.Count > 0)
+            {
+                return false;
+            }
+        }
+        return (await UpdateBucketAsync(bucket.Name, b => b?.Deletion == attempt ? null : b))?.Id != bucket.Id;
     }
 
     /// <summary>
@@ -177,21 +199,25 @@ public sealed class Catalog
     }
 
     internal async Task<ObjectRecord> UpdateAsync(
-        ObjectKey key, Func<ObjectRecord, ValueTask<ObjectRecord>> change, bool ignoresMemoryLimit)
+        ObjectKey key, Func<ObjectRecord, ValueTask<ObjectRecord>> change, bool ignoresMemoryLimit,
+        RegisterView? seen = null)
     {
         var after = ObjectRecord.Empty;
         await _registers.UpdateAsync(
             RegisterKeys.OfObject(key),
             async payload => RecordCodec.Write(after = await change(RecordCodec.ReadObject(payload))),
-            ignoresMemoryLimit);
+            ignoresMemoryLimit, seen);
         return after;
     }
 
     /// <summary>
     /// Reads the bucket again after a record. If versioning is not enabled then, <see cref="FenceNullVersionsAsync"/>
-    /// comes after the read of the record. A new key has nothing to lose, so it saves this read.
+    /// comes after the read of the record. A new key has nothing to lose, so it saves this read. The caller may
+    /// have begun the read.
     /// </summary>
-    internal async ValueTask<Bucket> RefreshAsync(Bucket bucket, ObjectRecord record) =>
+    internal async ValueTask<Bucket> RefreshAsync(Bucket bucket, ObjectRecord record, Task<Bucket?>? reading = null) =>
         bucket.Versioning != Versioning.Enabled && !ReferenceEquals(record, ObjectRecord.Empty)
-        && await ReadBucketAsync(bucket.Name) is { } current && current.Id == bucket.Id ? current.For(record) : bucket;
+        && await (reading ?? ReadBucketAsync(bucket.Name)) is { } current && current.Id == bucket.Id
+            ? current.For(record)
+            : bucket;
 }

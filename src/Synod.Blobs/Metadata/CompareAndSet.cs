@@ -1,21 +1,33 @@
 using System.Buffers.Binary;
+using Synod.Paxos;
 using Synod.Registers;
 
 namespace Synod.Blobs.Metadata;
 
 /// <summary>
-/// The only change of the object store's registers: an expected version, followed by the new payload.
+/// The change of the object store's registers: an expected version, followed by the new payload. Only the announcement
+/// of an upload is computed from the record, so that it needs no read before it.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CompareAndSet : IChangeFunction
 {
     internal const ulong AnyVersion = ulong.MaxValue;
 
+    /// <summary>No register has this version. So an older member that gets an announcement writes nothing.</summary>
+    private const ulong Announcement = ulong.MaxValue - 1;
+
+    /// <summary>The mark, the blob, the node, and whether the key must be new.</summary>
+    private const int AnnouncementBytes = (2 * sizeof(ulong)) + sizeof(uint) + 1;
+
     private static readonly byte[] Written = [1];
 
     /// <inheritdoc/>
     public ChangeResult Apply(in RegisterView current, ReadOnlySpan<byte> change)
     {
+        if (change.Length == AnnouncementBytes && BinaryPrimitives.ReadUInt64LittleEndian(change) == Announcement)
+        {
+            return Announce(current, change[sizeof(ulong)..]);
+        }
         if (!BinaryPrimitives.TryReadUInt64LittleEndian(change, out var expected)
             || (expected != AnyVersion && expected != VersionOf(current)))
         {
@@ -36,5 +48,41 @@ public sealed class CompareAndSet : IChangeFunction
         BinaryPrimitives.WriteUInt64LittleEndian(change, expected);
         payload.CopyTo(change.AsSpan(sizeof(ulong)));
         return change;
+    }
+
+    internal static byte[] EncodeAnnouncement(ulong blob, NodeId node, bool needsNewKey)
+    {
+        Span<byte> fields = stackalloc byte[AnnouncementBytes - sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(fields, blob);
+        BinaryPrimitives.WriteUInt32LittleEndian(fields[sizeof(ulong)..], node.Number);
+        fields[^1] = needsNewKey ? (byte)1 : (byte)0;
+        return Encode(Announcement, fields);
+    }
+
+    /// <summary>The register after an announcement that has created it; otherwise null.</summary>
+    internal static RegisterView? CreatedBy(ulong blob, NodeId node, ReadOnlySpan<byte> outcome) =>
+        BinaryPrimitives.TryReadUInt64LittleEndian(outcome, out var version)
+            ? new(RecordCodec.Write(ObjectRecord.Empty.Begin(blob, node, static _ => true)), version, 0, null)
+            : null;
+
+    /// <summary>
+    /// It writes nothing if the record has another upload of the node, because only the node knows whether that one has
+    /// failed. For a new key, the outcome is the version.
+    /// </summary>
+    private static ChangeResult Announce(in RegisterView current, ReadOnlySpan<byte> fields)
+    {
+        var blob = BinaryPrimitives.ReadUInt64LittleEndian(fields);
+        var node = new NodeId(BinaryPrimitives.ReadUInt32LittleEndian(fields[sizeof(ulong)..]));
+        var record = RecordCodec.ReadObject(current.Payload);
+        if ((current.Payload is not null && fields[^1] != 0) || record.Running.Any(upload => upload.Node == node))
+        {
+            return default;
+        }
+        return new ChangeResult
+        {
+            Writes = true,
+            Payload = RecordCodec.Write(record.Begin(blob, node, static _ => true)),
+            Outcome = current.Payload is null ? Encode(current.NextVersion, []) : Written,
+        };
     }
 }

@@ -67,8 +67,11 @@ public sealed record ObjectRecord
         }
         return Running.Any(upload => upload.Blob == blob && upload.ConfigurationMin > configuration)
             ? this
-            : change(this with { Running = [.. Running.Where(upload => upload.Blob != blob)] });
+            : change(WithoutUpload(blob));
     }
+
+    internal ObjectRecord WithoutUpload(ulong blob) =>
+        IsRunning(blob) ? this with { Running = [.. Running.Where(upload => upload.Blob != blob)] } : this;
 
     /// <summary>
     /// Cancels the uploads that have ended, or whose node no longer votes. The others must use these voters from now

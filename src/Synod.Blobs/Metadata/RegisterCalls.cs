@@ -19,13 +19,15 @@ internal sealed class RegisterCalls(IRegisterNode registers)
 
     public Task<RegisterView> ReadAsync(string key) => CallAsync<RegisterView>(end => new Read(key, end));
 
-    public Task<bool> WriteAsync(
+    public async Task<bool> WriteAsync(
         string key, ReadOnlyMemory<byte> payload, ulong expected = CompareAndSet.AnyVersion,
         bool ignoresMemoryLimit = false) =>
-        CallAsync<bool>(end => new Change(key, CompareAndSet.Encode(expected, payload.Span), end)
-        {
-            IgnoresMemoryLimit = ignoresMemoryLimit,
-        });
+        !(await ChangeAsync(key, CompareAndSet.Encode(expected, payload.Span), ignoresMemoryLimit)).IsEmpty;
+
+    /// <summary>Returns the outcome. It is empty if nothing was written.</summary>
+    public Task<ReadOnlyMemory<byte>> ChangeAsync(string key, byte[] change, bool ignoresMemoryLimit = false) =>
+        CallAsync<ReadOnlyMemory<byte>>(
+            end => new Change(key, change, end) { IgnoresMemoryLimit = ignoresMemoryLimit });
 
     /// <summary>Sends the unchanged payload to all acceptors, unless another write comes first.</summary>
     public async Task RewriteAsync(string key)
@@ -55,9 +57,13 @@ internal sealed class RegisterCalls(IRegisterNode registers)
         string key, Func<ReadOnlyMemory<byte>?, ReadOnlyMemory<byte>> change, bool ignoresMemoryLimit = false) =>
         UpdateAsync(key, payload => ValueTask.FromResult(change(payload)), ignoresMemoryLimit);
 
-    /// <summary>The function may read other registers. The write fails if this one has changed meanwhile.</summary>
+    /// <summary>
+    /// The function may read other registers. The write fails if this one has changed meanwhile. The first attempt uses
+    /// <c>seen</c> instead of a read, so that must be a chosen state from the time of the client's request.
+    /// </summary>
     public async Task UpdateAsync(
-        string key, Func<ReadOnlyMemory<byte>?, ValueTask<ReadOnlyMemory<byte>>> change, bool ignoresMemoryLimit)
+        string key, Func<ReadOnlyMemory<byte>?, ValueTask<ReadOnlyMemory<byte>>> change, bool ignoresMemoryLimit,
+        RegisterView? seen = null)
     {
         var turn = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         Task<bool>? before;
@@ -72,7 +78,7 @@ internal sealed class RegisterCalls(IRegisterNode registers)
             // Otherwise every waiting update would add a timeout of its own.
             await (before is not null && await before
                 ? throw ErrorOf(RegisterFailure.NoQuorum)
-                : RetryAsync(key, change, ignoresMemoryLimit));
+                : RetryAsync(key, change, ignoresMemoryLimit, seen));
         }
         catch (BlobException e) when (e.Failure == BlobFailure.Unavailable)
         {
@@ -108,11 +114,12 @@ internal sealed class RegisterCalls(IRegisterNode registers)
     };
 
     private async Task RetryAsync(
-        string key, Func<ReadOnlyMemory<byte>?, ValueTask<ReadOnlyMemory<byte>>> change, bool ignoresMemoryLimit)
+        string key, Func<ReadOnlyMemory<byte>?, ValueTask<ReadOnlyMemory<byte>>> change, bool ignoresMemoryLimit,
+        RegisterView? seen)
     {
-        for (var attempt = 0; attempt < UpdateAttemptsMax; attempt++)
+        for (var attempt = 0; attempt < UpdateAttemptsMax; attempt++, seen = null)
         {
-            var current = await ReadAsync(key);
+            var current = seen ?? await ReadAsync(key);
             var next = await change(current.Payload);
             if (next.Span.SequenceEqual(current.Payload.GetValueOrDefault().Span)
                 || await WriteAsync(key, next, CompareAndSet.VersionOf(current), ignoresMemoryLimit))
@@ -138,10 +145,10 @@ internal sealed class RegisterCalls(IRegisterNode registers)
         public override void Fail(RegisterFailure failure) => end.SetException(ErrorOf(failure));
     }
 
-    private sealed class Change(string key, byte[] change, TaskCompletionSource<bool> end)
+    private sealed class Change(string key, byte[] change, TaskCompletionSource<ReadOnlyMemory<byte>> end)
         : ChangeRequest(Encoding.UTF8.GetBytes(key), change)
     {
-        public override void Done(ReadOnlyMemory<byte> outcome) => end.SetResult(!outcome.IsEmpty);
+        public override void Done(ReadOnlyMemory<byte> outcome) => end.SetResult(outcome);
 
         public override void Fail(RegisterFailure failure) => end.SetException(ErrorOf(failure));
     }

@@ -57,10 +57,12 @@ internal sealed class BucketClient(BlobWorld world, string name, Chance chance)
     private async Task PutAsync(BlobNode node, Bucket bucket)
     {
         var version = new ObjectVersion(ObjectVersion.NullId, DateTimeOffset.UnixEpoch) { ETag = $"{++_puts}" };
-        await node.Catalog.UpdateAsync(bucket, name, (record, _) => record.With(version));
+        using var upload = node.NewUpload(bucket.KeyOf(name));
+        upload.Prepare(hasChunks: false, isDistant: chance.OneIn(2));
+        await upload.CommitAsync(bucket, (record, _) => record.With(version));
         if (world.Bug == BlobBug.PutsLeaveTheDeletionMark
             ? (await node.Catalog.ReadBucketAsync(BucketName))?.Id != bucket.Id
-            : !await node.Catalog.ConfirmBucketAsync(bucket))
+            : !await upload.ConfirmBucketAsync(bucket))
         {
             return;
         }
