@@ -115,7 +115,8 @@ public sealed class ClientInputTests
     [Fact]
     public async Task The_rest_of_a_pipeline_is_limited_and_counts_in_the_budget_until_the_next_read()
     {
-        var input = InputOf(PipeReader.Create(new ReadOnlySequence<byte>(new byte[BudgetBytes])));
+        const int Sent = BudgetBytes / 2;
+        var input = InputOf(PipeReader.Create(new ReadOnlySequence<byte>(new byte[Sent])));
         Assert.True(input.TryTake(await input.ReadAsync()));
         var taken = 0;
         do
@@ -125,9 +126,9 @@ public sealed class ClientInputTests
         }
         while (input.ExpectsRest && await input.TryTakeRestAsync());
         Assert.Equal(256 << 10, taken);
-        Assert.Equal(BudgetBytes - (64 << 10), _budget.Bytes);
+        Assert.Equal(Sent - (64 << 10), _budget.Bytes);
         await input.ReadAsync();
-        Assert.Equal(BudgetBytes - taken, _budget.Bytes);
+        Assert.Equal(Sent - taken, _budget.Bytes);
     }
 
     [Fact]

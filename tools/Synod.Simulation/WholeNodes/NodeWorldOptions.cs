@@ -112,10 +112,13 @@ internal sealed class NodeWorldOptions
 
     public BlobOptions Blobs { get; }
 
+    /// <summary>Interprets the changes of the registers. The clients of a world need the default.</summary>
+    public IChangeFunction Function { get; init; } = new SwapFunction();
+
     /// <summary>The code of a store beside the keys. The tokens of the group are its slots.</summary>
     public StorePlan PlanOf(StoreName store, SimulatedProcess machine) =>
         store == StoreName.Objects ? new ObjectPlan(Blobs)
-        : store == StoreName.Registers ? new RegisterPlan(new() { Function = new SwapFunction() })
+        : store == StoreName.Registers ? new RegisterPlan(new() { Function = Function })
         : new GroupPlan(new()
         {
             Number = store.Number,
