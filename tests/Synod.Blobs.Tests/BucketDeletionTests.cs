@@ -73,7 +73,8 @@ public sealed class BucketDeletionTests
                     break;
                 case ChangeRequest change:
                     var old = state.GetValueOrDefault(Text(change.Key));
-                    var result = new CompareAndSet().Apply(old with { NextVersion = old.Version + 1 }, change.Change.Span);
+                    var result = new CompareAndSet().Apply(
+                        old with { NextVersion = old.Version + 1 }, change.Change.Span);
                     state[Text(change.Key)] =
                         result.Writes ? old with { Payload = result.Payload, Version = old.Version + 1 } : old;
                     change.Done(result.Outcome);
