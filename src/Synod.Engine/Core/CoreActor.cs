@@ -42,6 +42,7 @@ internal sealed class CoreActor
     private readonly SnapshotExchange _snapshots;
     private readonly ValueExchange _values;
     private readonly LoadGauge _load = new();
+    private readonly PacketCopier _copier = new();
     private readonly TimeSpan _formingPatience;
     private DivergenceExchange _divergence;
     private ApplyBatch _batch = new();
@@ -364,7 +365,7 @@ internal sealed class CoreActor
             case PacketKind.Log when _values.IsStalled && e.Lane != PeerLane.Control && !HasRoom:
                 break; // The peer repeats it.
             case PacketKind.Log:
-                _host.TakePacket(now, e.From, e.Frame);
+                _host.TakePacket(now, e.From, e.Lane == PeerLane.Control ? e.Frame : _copier.Keep(e.Frame));
                 break;
             case var kind:
                 RefuseUnlessSound(false, e.From, $"unknown kind {(byte)kind}");
