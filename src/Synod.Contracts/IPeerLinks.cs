@@ -12,6 +12,11 @@ public interface IPeerLinks : IPeers, IAsyncDisposable
     /// <summary>Whether a lane is currently connected.</summary>
     bool IsUp(NodeId peer, PeerLane lane);
 
+    /// <summary>Counts and logs a frame that was dropped, because too many wait for the lane.</summary>
+    void ReportDrop(NodeId peer, PeerLane lane)
+    {
+    }
+
     /// <summary>The traffic with a peer since the start, over all lanes.</summary>
     PeerTraffic TrafficOf(NodeId peer);
 }

@@ -112,12 +112,19 @@ public sealed class TcpPeers : IPeerLinks
         {
             return true;
         }
-        found.Meter.CountDrop();
-        if (connection is not null && connection.IsOpen && found.QueueFullLines.MayWrite(out var suppressed))
-        {
-            _log.QueueFull(lane, _options.NameOf(to), suppressed);
-        }
+        ReportDrop(to, lane);
         return false;
+    }
+
+    /// <inheritdoc/>
+    public void ReportDrop(NodeId peer, PeerLane lane)
+    {
+        var found = Find(peer)?.LaneOf(lane);
+        found?.Meter.CountDrop();
+        if (found?.Current is { IsOpen: true } && found.QueueFullLines.MayWrite(out var suppressed))
+        {
+            _log.QueueFull(lane, _options.NameOf(peer), suppressed);
+        }
     }
 
     /// <inheritdoc/>

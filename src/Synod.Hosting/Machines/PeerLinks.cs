@@ -128,6 +128,8 @@ internal sealed class PeerLinks(NodeSettings host, LinkSettings links, ILoggerFa
 
     public bool IsUp(NodeId peer, PeerLane lane) => RouteTo(peer)?.IsUp(peer, lane) ?? false;
 
+    public void ReportDrop(NodeId peer, PeerLane lane) => RouteTo(peer)?.ReportDrop(peer, lane);
+
     public PeerTraffic TrafficOf(NodeId peer) => RouteTo(peer)?.TrafficOf(peer) ?? default;
 
     public async ValueTask DisposeAsync()

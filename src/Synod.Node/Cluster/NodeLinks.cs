@@ -32,7 +32,7 @@ internal sealed class NodeLinks : IAsyncDisposable
         var connections = setup.Network.OpenLinks(new LinkSettings(
             setup.Settings.Name, record, memory, ToOwner(keys.WakeCore, _thread.Wake),
             ToOwner(keys.TakeInput, _thread.TurnOrWake), inquiry => Progress!.Answer(inquiry) ?? answer(inquiry)));
-        Peers = new PacedLinks(setup.Machine, connections, fault, _log);
+        Peers = new PacedLinks(setup.Machine, connections, fault);
         Progress = new ProgressLinks(setup.Machine, Peers, record.Node, () => _board?.List, fault, _log);
         Reports = new ReportLinks(setup.Machine, Progress, fault);
     }

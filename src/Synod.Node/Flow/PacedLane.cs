@@ -34,7 +34,6 @@ internal sealed class PacedLane
     private bool _isPaced;
     private Instant _reportAt;
     private Instant _askedAt;
-    private long _dropped;
 
     /// <param name="links">The transport.</param>
     /// <param name="peer">The other end.</param>
@@ -48,8 +47,8 @@ internal sealed class PacedLane
         _delay = new LaneDelay(_window);
     }
 
-    /// <summary>The frames that have not fitted into the queue.</summary>
-    public long Dropped => Volatile.Read(ref _dropped);
+    /// <summary>Called for each frame that does not fit into the queue.</summary>
+    public Action<NodeId, PeerLane>? ReportDrop { get; init; }
 
     /// <summary>A connection has ended or begun. The waiting frames are lost, as those of the transport are.</summary>
     /// <param name="isPaced">Whether the lane is up, and the peer sends reports.</param>
@@ -143,7 +142,7 @@ internal sealed class PacedLane
     {
         if (_waiting.Count > 0 && _waitingBytes + _window.Unconfirmed + frame.Length > _bytesMax)
         {
-            _dropped++;
+            ReportDrop?.Invoke(_peer, _lane);
             return false;
         }
         _waiting.Enqueue((frame.ToArray(), now));

@@ -1,8 +1,6 @@
-using Microsoft.Extensions.Logging;
 using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Engine;
-using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Paxos;
 
@@ -12,7 +10,7 @@ namespace Synod.Node.Flow;
 /// The flow control of all stores and transports (decision 0069). It puts a <see cref="PacedLane"/> on the data lane
 /// and on the bulk lane of each peer. The control lane never waits.
 /// </summary>
-internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault fault, ILogger log) : IMemberLinks
+internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault fault) : IMemberLinks
 {
     private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(25);
 
@@ -21,7 +19,6 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
 
     /// <summary>Two lanes for each number of a member. Only the thread that takes the events adds one.</summary>
     private volatile PacedLane?[] _lanes = [];
-    private long _warnAt = long.MinValue;
 
     public PeerLinkOptions Limits => links.Limits;
 
@@ -35,30 +32,14 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
 
     public bool IsUp(NodeId peer, PeerLane lane) => links.IsUp(peer, lane);
 
-    public PeerTraffic TrafficOf(NodeId peer)
-    {
-        var traffic = links.TrafficOf(peer);
-        var dropped = (Find(peer, PeerLane.Data)?.Dropped ?? 0) + (Find(peer, PeerLane.Bulk)?.Dropped ?? 0);
-        return traffic with { FramesDropped = traffic.FramesDropped + dropped };
-    }
+    public PeerTraffic TrafficOf(NodeId peer) => links.TrafficOf(peer);
 
     public LinkDelay DelayOf(NodeId peer, PeerLane lane) => Find(peer, lane)?.DelayAt(machine.Now) ?? default;
 
-    public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame)
-    {
-        if (Find(to, lane) is not { } paced || frame.Length > Limits.FrameBytesMax)
-        {
-            return links.TrySend(to, lane, frame);
-        }
-        var (now, dropped) = (machine.Now, paced.Dropped);
-        var isSent = paced.TrySend(now, frame);
-        if (paced.Dropped > dropped && now.Nanoseconds >= Volatile.Read(ref _warnAt))
-        {
-            Volatile.Write(ref _warnAt, (now + Limits.RepeatedLineInterval).Nanoseconds);
-            log.QueueFull(lane, Limits.NameOf(to));
-        }
-        return isSent;
-    }
+    public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) =>
+        Find(to, lane) is { } paced && frame.Length <= Limits.FrameBytesMax
+            ? paced.TrySend(machine.Now, frame)
+            : links.TrySend(to, lane, frame);
 
     public void Hold() => links.Hold();
 
@@ -110,7 +91,10 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
             Array.Resize(ref lanes, (int)Math.Max(lanes.Length, IndexOf(e.From, e.Lane) + 1));
             // The frames that the peer has no room for wait here instead.
             lanes[IndexOf(e.From, e.Lane)] = new PacedLane(
-                links, e.From, e.Lane, Limits.SendBytesMax(e.Lane) + Limits.ReceiveBytesMax, _hasWork.Set);
+                links, e.From, e.Lane, Limits.SendBytesMax(e.Lane) + Limits.ReceiveBytesMax, _hasWork.Set)
+            {
+                ReportDrop = links.ReportDrop,
+            };
             _lanes = lanes;
         }
         Find(e.From, e.Lane)?.Reset(isPaced);

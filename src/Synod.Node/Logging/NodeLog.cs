@@ -250,10 +250,4 @@ internal static partial class NodeLog
     [LoggerMessage(
         LogLevel.Warning, "moved the old files to {Path}; check the disk, and delete them when this node votes again")]
     public static partial void FilesMovedAside(this ILogger log, string path);
-
-    [LoggerMessage(
-        LogLevel.Warning,
-        "The {Lane} queue to {Peer} is full: frames are dropped and sent again later. {Peer} or the network is too "
-        + "slow")]
-    public static partial void QueueFull(this ILogger log, Contracts.PeerLane lane, string peer);
 }

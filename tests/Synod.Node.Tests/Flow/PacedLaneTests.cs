@@ -147,7 +147,7 @@ public sealed class PacedLaneTests
         var wire = new Wire(10, 40);
         Assert.True(wire.Near.Send(PeerLane.Data, FrameOf(0, Wire.QueueBytesMax + 1)));
         Assert.False(wire.Near.Send(PeerLane.Data, FrameOf(1, 10)));
-        Assert.Equal(1, wire.Near[PeerLane.Data].Dropped);
+        Assert.Equal(1, wire.Near.Drops);
     }
 
     [Fact]

@@ -66,11 +66,14 @@ internal sealed class Wire
         {
             _wire = wire;
             Lanes = Array.ConvertAll(
-                [PeerLane.Data, PeerLane.Bulk], lane => new PacedLane(this, new(1), lane, QueueBytesMax, () => { }));
+                [PeerLane.Data, PeerLane.Bulk],
+                lane => new PacedLane(this, new(1), lane, QueueBytesMax, () => { }) { ReportDrop = (_, _) => Drops++ });
             Array.ForEach(Lanes, static lane => lane.Reset(isPaced: true));
         }
 
         public PacedLane[] Lanes { get; }
+
+        public int Drops { get; private set; }
 
         public End Other { get; set; } = null!;
 
