@@ -116,6 +116,40 @@ public class LeaseScheduleTests
     }
 
     [Fact]
+    public void A_renewal_in_the_grace_of_a_new_leader_waits_for_no_write_and_holds_at_the_next_one()
+    {
+        Succeed(Leader + 1);
+        Pass(5);
+        Assert.Equal(10, Schedule.Renew(7).SecondsLeft(TimeSpan.Zero));
+        Succeed(Leader + 2); // The record was not cleared.
+        Assert.InRange(Schedule.Find(7).LeftMicroseconds, 11_000_000UL, 11_100_000UL);
+    }
+
+    [Fact]
+    public void A_lease_that_is_renewed_in_its_grace_gets_a_new_one()
+    {
+        for (var leader = Leader + 1; leader < Leader + 5; leader++)
+        {
+            Succeed(leader);
+            Pass(4);
+            Assert.Equal(LeaseState.Alive, Schedule.Renew(7).State);
+            Pass(0.2);
+            Assert.Equal([new LeaseTimeLeft(7, 0)], Due().Checkpoints);
+            _store.Run(new Checkpoint(leader, 0, 7));
+        }
+    }
+
+    [Fact]
+    public void Further_leaders_do_not_extend_a_grace()
+    {
+        Succeed(Leader + 1);
+        Pass(3);
+        Succeed(Leader + 2);
+        Pass(3);
+        Assert.Equal(LeaseState.Pending, Schedule.Renew(7).State);
+    }
+
+    [Fact]
     public void An_expiry_that_had_no_effect_is_proposed_again_later()
     {
         Pass(12);
@@ -123,6 +157,15 @@ public class LeaseScheduleTests
         Assert.Empty(Due().Ended);
         Pass(6);
         Assert.Equal([7], Due().Ended);
+    }
+
+    /// <summary>Does what the keeper of a new leader does.</summary>
+    private void Succeed(uint leader)
+    {
+        _store.Run(new Lead(leader));
+        Schedule.Restart();
+        Schedule.RecordSoon(all: true);
+        _store.Run(new Checkpoint(leader, Assert.Single(Due().Checkpoints).Microseconds / 1_000_000, 7));
     }
 
     private void Pass(double seconds) => Schedule.Advance((ulong)(seconds * 1_000_000));

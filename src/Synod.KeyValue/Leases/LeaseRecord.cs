@@ -32,6 +32,14 @@ internal struct LeaseRecord
     /// <summary>Local: the <see cref="LeaseTable.Term"/> of that moment; 0 if it came with a snapshot.</summary>
     public int CheckpointTerm;
 
+    /// <summary>
+    /// Local: by how much the recorded time exceeded the full time. Such a checkpoint only tells the rest of a grace.
+    /// </summary>
+    public ulong CheckpointGrace;
+
+    /// <summary>Local: until then, this leader renews the lease before its checkpoint is cleared.</summary>
+    public ulong GraceUntil;
+
     /// <summary>The first link in the list of attached keys, or 0.</summary>
     public uint FirstAttachment;
 
@@ -47,7 +55,7 @@ internal struct LeaseRecord
     /// <summary>Local: a checkpoint of this lease is proposed and not applied yet.</summary>
     public bool HasOpenCheckpoint;
 
-    /// <summary>Local: a renewal is waiting until the checkpoint is cleared.</summary>
+    /// <summary>Local: the holder has renewed, so the checkpoint is to be cleared.</summary>
     public bool WantsFullTime;
 
     /// <summary>The index of the lease in the queue.</summary>

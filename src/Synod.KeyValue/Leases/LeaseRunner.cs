@@ -78,6 +78,7 @@ internal sealed class LeaseRunner(KeySpace space)
             {
                 ref var record = ref _leases[number];
                 record.Checkpoint = Math.Min(microseconds, LeaseSchedule.FullTime(record.TtlSeconds));
+                record.CheckpointGrace = microseconds - record.Checkpoint;
                 (record.CheckpointAt, record.CheckpointTerm) = (_leases.Schedule.Now, _leases.Term);
                 record.HasOpenCheckpoint = false;
                 space.AddLeaseEffect(CommandKind.LeaseCheckpoint, id, microseconds);

@@ -9,9 +9,10 @@ namespace Synod.KeyValue.Leases;
 /// <remarks>
 /// A lease lives slightly longer than the time that its holder is told. This margin covers the delay of the answer and
 /// clocks that run at different speeds. If a lease is not renewed for half of its time, the leader records the
-/// remaining time (<see cref="CommandKind.LeaseCheckpoint"/>). A new leader does so at once for all leases. A renewal
-/// of such a lease first has to clear the record. So every member can count the recorded time down, and changes of
-/// leader do not keep the lease of a dead holder alive.
+/// remaining time (<see cref="CommandKind.LeaseCheckpoint"/>). A renewal of such a lease first has to clear the
+/// record. So every member can count the recorded time down. A new leader cannot know which of the other leases are
+/// silent. It gives them a grace of half their time, in which a renewal waits for no write. It records the rest of the
+/// grace, so that further changes of leader do not extend it. See docs/decisions/0067.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseSchedule
@@ -31,6 +32,9 @@ public sealed class LeaseSchedule
 
     /// <summary>The time after which an expiry is proposed again. An alarm can refuse the first one.</summary>
     private const ulong ExpireAgainAfter = 5 * MicrosecondsPerSecond;
+
+    /// <summary>The checkpoints of leases that are renewed in their grace are cleared together, this often.</summary>
+    private const ulong ClearEvery = MicrosecondsPerSecond / 10;
 
     private readonly LeaseTable _leases;
 
@@ -67,9 +71,10 @@ public sealed class LeaseSchedule
             // A leader that has not repeated a checkpoint may have reported its whole time to a client.
             var isCounted = record.CheckpointTerm != 0 && record.CheckpointTerm == _leases.Term - 1;
             var counted = isCounted ? Now - record.CheckpointAt : 0;
-            Start(
-                number,
-                record.Checkpoint == 0 ? FullTime(record.TtlSeconds) : Math.Max(record.Checkpoint, counted) - counted);
+            var grace = record.Checkpoint == 0 ? PauseOf(in record) : isCounted ? record.CheckpointGrace : 0;
+            record.GraceUntil = Now + (record.Checkpoint == 0 ? grace : Rest(grace, counted));
+            // During a grace, the last leader may have renewed the lease until its end.
+            Start(number, grace != 0 ? FullTime(record.TtlSeconds) : Rest(record.Checkpoint, counted));
         }
     }
 
@@ -86,7 +91,8 @@ public sealed class LeaseSchedule
         {
             return Answer(in record, LeaseState.Pending); // The lease is expired, and its end may be proposed already.
         }
-        if (record.Checkpoint != 0 || record.HasOpenCheckpoint)
+        var isRecorded = record.Checkpoint != 0 || record.HasOpenCheckpoint;
+        if (isRecorded && record.GraceUntil <= Now)
         {
             // The next leader would use the recorded time, which is shorter than the time in the answer. So the
             // checkpoint must be cleared first.
@@ -95,6 +101,11 @@ public sealed class LeaseSchedule
             return Answer(in record, LeaseState.Pending);
         }
         Start(number, FullTime(record.TtlSeconds));
+        if (isRecorded)
+        {
+            record.WantsFullTime = true;
+            SetNextDue(number, Now - (Now % ClearEvery) + ClearEvery);
+        }
         return Answer(in record, LeaseState.Alive);
     }
 
@@ -126,14 +137,16 @@ public sealed class LeaseSchedule
                 SetNextDue(number, Now + ExpireAgainAfter);
                 continue;
             }
-            var left = record.WantsFullTime ? 0 : record.Deadline - Now;
+            var grace = record.WantsFullTime ? 0 : Rest(record.GraceUntil, Now);
+            var left = record.WantsFullTime ? 0
+                : grace != 0 ? FullTime(record.TtlSeconds) + grace : record.Deadline - Now;
             if (left != 0 || record.Checkpoint != 0 || record.HasOpenCheckpoint)
             {
                 checkpoints.Add(new LeaseTimeLeft(record.Id, left));
                 record.HasOpenCheckpoint = true;
             }
             record.WantsFullTime = false;
-            SetNextDue(number, NextDueOf(in record));
+            SetNextDue(number, grace != 0 ? record.GraceUntil : NextDueOf(in record));
         }
     }
 
@@ -152,6 +165,12 @@ public sealed class LeaseSchedule
     /// <summary>Starts the time of a lease that was granted or installed from a snapshot.</summary>
     internal void Add(uint number) => Start(number, FullTime(_leases[number].TtlSeconds));
 
+    private static ulong Rest(ulong time, ulong passed) => time > passed ? time - passed : 0;
+
+    /// <summary>The silence after which a lease gets a checkpoint.</summary>
+    private static ulong PauseOf(in LeaseRecord record) =>
+        Math.Clamp(FullTime(record.TtlSeconds) / 2, CheckpointAfterMin, CheckpointAfterMax);
+
     private void Start(uint number, ulong left)
     {
         ref var record = ref _leases[number];
@@ -160,11 +179,7 @@ public sealed class LeaseSchedule
         SetNextDue(number, NextDueOf(in record));
     }
 
-    private ulong NextDueOf(in LeaseRecord record)
-    {
-        var pause = Math.Clamp(FullTime(record.TtlSeconds) / 2, CheckpointAfterMin, CheckpointAfterMax);
-        return Math.Min(record.Deadline, Now + pause);
-    }
+    private ulong NextDueOf(in LeaseRecord record) => Math.Min(record.Deadline, Now + PauseOf(in record));
 
     private void SetNextDue(uint number, ulong time)
     {
@@ -173,5 +188,5 @@ public sealed class LeaseSchedule
     }
 
     private LeaseAnswer Answer(in LeaseRecord record, LeaseState status) =>
-        new(status, record.TtlSeconds, record.Deadline > Now ? record.Deadline - Now : 0);
+        new(status, record.TtlSeconds, Rest(record.Deadline, Now));
 }

@@ -49,14 +49,49 @@ public sealed class AgeTests(ITestOutputHelper output)
                 asked = world.Scheduler.Now;
                 return Store() is { } at && await thing.RenewAsync(at);
             });
+            await world.Routines.DelayAsync(TimeToLive * 0.7); // The wait that follows ends after a minute.
             await tools.RetryAsync($"{thing} does not end", async () =>
                 Store() is { } at && await NodeClients.AwaitAsync(at.Process, thing.CountAsync(at)) is { Value: 0 });
             var (lived, changes) = (world.Scheduler.Now - asked, world.LeadersOf(thing.Store) - leaders);
             output.WriteLine($"seed {seed}: {thing} has lived for {lived}, with {changes} changes of leader");
-            Assert.InRange(lived, TimeToLive, TimeToLive * livesMax);
+            var grace = thing is TimedThing.Lease ? TimeToLive / 2 : TimeSpan.Zero;
+            Assert.InRange(lived, TimeToLive, (TimeToLive * livesMax) + (grace * (members == 1 ? 2 : 1)));
             Assert.True(changes >= 3, $"{thing} has seen {changes} changes of leader");
         }
     });
+
+    /// <summary>A loop that waits for a write in each renewal can lose its last leases.</summary>
+    [Fact]
+    public void Leases_that_are_renewed_one_after_another_share_their_writes_after_each_change_of_leader()
+    {
+        var world = new NodeWorld(1);
+        var tools = new OperatorTools(world, new Chance(1));
+        var leases = Enumerable.Range(1, 200).Select(static id => new TimedThing.Lease(id, TimeToLive)).ToList();
+        world.Run(async () =>
+        {
+            await tools.FoundAsync();
+            var keys = tools.Members.ConvertAll(static member => member.Process!.Find(StoreName.Keys)!);
+            Assert.DoesNotContain(false, await Task.WhenAll(leases.Select(lease => lease.CreateAsync(keys[0]))));
+            for (var changes = 0; changes < 3; changes++)
+            {
+                var next = keys.Find(static at => at.Log!.Status.Leader != at.Log.Status.Self)!.Log!;
+                keys.ForEach(at => at.Log!.TransferLeadership(next.Status.Self));
+                await world.Routines.DelayAsync(1500);
+                Assert.Equal(next.Status.Self, next.Status.Leader);
+
+                var (before, began) = (next.Status.ChosenUpTo.Number, world.Scheduler.Now);
+                foreach (var lease in leases)
+                {
+                    Assert.True(await lease.RenewAsync(keys[0]));
+                }
+                var writes = next.Status.ChosenUpTo.Number - before;
+                output.WriteLine($"{leases.Count} renewals: {world.Scheduler.Now - began}, {writes} writes");
+                Assert.InRange(writes, 0UL, (ulong)leases.Count / 10);
+                await world.Routines.DelayAsync(500);
+            }
+        });
+        Assert.Empty(world.Violations);
+    }
 
     /// <summary>The files have a record of its silence, but not the renewal that followed.</summary>
     [Theory]

@@ -88,7 +88,7 @@ internal abstract class TimedThing(StoreName store, string name, TimeSpan timeTo
             }
         }
 
-        public override TimeSpan LateMax => TimeToLive * 0.501;
+        public override TimeSpan LateMax => TimeToLive * 1.002;
 
         private sealed class Renewing(long id) : LeaseRequest([id], renews: true)
         {
