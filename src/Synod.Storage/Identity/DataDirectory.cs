@@ -40,7 +40,7 @@ public sealed class DataDirectory
     public DataDirectory(IDisk disk)
     {
         _disk = disk;
-        var found = s_files.Select(name => Read(disk, name)).ToArray();
+        var found = ReadBoth(disk);
         if (found.Any(static copy => copy is { Verdict: DirectoryText.Verdict.OtherFormat }))
         {
             throw new DirectoryRefusedException(
@@ -257,6 +257,29 @@ public sealed class DataDirectory
             wait();
         }
         return completion.Error;
+    }
+
+    /// <summary>
+    /// An unreadable copy counts as damaged only beside an intact one. Otherwise a passing error would cost a refill.
+    /// </summary>
+    private static (DirectoryText.Verdict Verdict, DirectoryRecord? Record, ulong Serial)?[] ReadBoth(IDisk disk)
+    {
+        var found = new (DirectoryText.Verdict Verdict, DirectoryRecord? Record, ulong Serial)?[s_files.Length];
+        IOException? failure = null;
+        for (var i = 0; i < found.Length; i++)
+        {
+            try
+            {
+                found[i] = Read(disk, s_files[i]);
+            }
+            catch (IOException e) when (!DiskErrors.IsOutOfDescriptors(e))
+            {
+                (found[i], failure) = ((DirectoryText.Verdict.Damaged, null, 0), e);
+            }
+        }
+        return failure is null || found.Any(static copy => copy is { Verdict: DirectoryText.Verdict.Intact })
+            ? found
+            : throw failure;
     }
 
     private static (DirectoryText.Verdict Verdict, DirectoryRecord? Record, ulong Serial)? Read(IDisk disk, string name)
