@@ -21,8 +21,8 @@ internal sealed class RedisDescriptor() : ApiDescriptor("redis", "redis", 6379)
     private static RegisterHostOptions Store => new() { Function = new RedisChanges() };
 
     protected override string ListenHelp =>
-        "Addresses to listen on for Redis clients, comma-separated, e.g. redis://127.0.0.1:6379. Set it on all nodes "
-        + "or on none. [default: none]";
+        "Addresses to listen on for Redis clients, comma-separated, e.g. redis://127.0.0.1:6379. If one member "
+        + "has it, all keep a copy of the Redis keys. [default: none]";
 
     protected override IEnumerable<ServeSetting> FurtherSettings =>
     [

@@ -14,8 +14,8 @@ internal sealed class S3Descriptor() : ApiDescriptor("s3", "http", 9000)
     public override string DevFlag => "--s3";
 
     protected override string ListenHelp =>
-        "Addresses to listen on for S3 clients, comma-separated, e.g. http://127.0.0.1:9000. Set it on all "
-        + "members or on none.";
+        "Addresses to listen on for S3 clients, comma-separated, e.g. http://127.0.0.1:9000. If one member has "
+        + "it, all keep a copy of the objects.";
 
     protected override IEnumerable<ServeSetting> FurtherSettings =>
     [

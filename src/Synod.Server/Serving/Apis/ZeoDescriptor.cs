@@ -17,8 +17,8 @@ internal sealed class ZeoDescriptor() : ApiDescriptor("zeo", "zeo", 8100)
     public override string DevFlag => "--zodb";
 
     protected override string ListenHelp =>
-        "Addresses to listen on for ZEO clients (ZODB), comma-separated, e.g. zeo://127.0.0.1:8100. Set it on all "
-        + "nodes or on none. [default: none]";
+        "Addresses to listen on for ZEO clients (ZODB), comma-separated, e.g. zeo://127.0.0.1:8100. If one member "
+        + "has it, all keep a copy of the databases. [default: none]";
 
     protected override IEnumerable<ServeSetting> FurtherSettings =>
     [
