@@ -1,9 +1,12 @@
 using System.Diagnostics.Metrics;
+using System.Globalization;
 using Synod.Engine;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting;
 using Synod.Node.Stores;
 using Synod.Node.Strength;
+using Synod.Paxos;
+using Synod.Storage.Disks;
 
 namespace Synod.Node;
 
@@ -13,6 +16,9 @@ namespace Synod.Node;
 /// </summary>
 internal sealed class NodeHealth
 {
+    /// <summary>More free inodes are never the reason for a full disk.</summary>
+    private const ulong FewInodes = 1024;
+
     private static readonly TimeSpan SettleMax = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan SettlePoll = TimeSpan.FromMilliseconds(2);
 
@@ -40,10 +46,8 @@ internal sealed class NodeHealth
             return _keys.Membership.List is not { } list ? [] : StrengthRules.Weaknesses(
                 list.Members, _context.Settings.Discovery?.Autopilot.Voters ?? 0,
                 own.ConvertAll(static report => report.Store),
-                member => member.Id == _keys.Status.Self ? own
-                    : _context.Links.Reports.ReportsOf(member.Id) is var reports
-                        && (reports.Count > 0 || _keys.LastHeartbeatOf(member.Id) is not null) ? reports
-                    : null);
+                member => member.Id == _keys.Status.Self ? own : ReportsOf(member.Id),
+                _keys.Membership.DelaysChanges?.Text);
         }
     }
 
@@ -80,8 +84,38 @@ internal sealed class NodeHealth
             description: "1 for each cause that keeps a store below full strength; 0 for a store without one.");
     }
 
-    private List<CopyReport> OwnReports() =>
-        [.. _stores.Statuses.Select(status => CopyReport.Of(status, _stores.Find(status.Store) as IStoreShortage))];
+    private IReadOnlyList<CopyReport>? ReportsOf(NodeId peer) =>
+        _context.Links.Reports.ReportsOf(peer) is var reports && (reports.Count > 0
+            || _keys.LastHeartbeatOf(peer) is not null || _keys.Membership.BeforeChange?.Contains(peer) == true)
+            ? reports
+            : _context.Links.Copies.Contains(peer) ? CopyReport.OfWaitingCopy : null;
+
+    private List<CopyReport> OwnReports() => [.. _stores.Statuses.Select(OwnReport)];
+
+    private CopyReport OwnReport(StoreStatus status)
+    {
+        var shortage = _stores.Find(status.Store) as IStoreShortage;
+        var report = CopyReport.Of(status, shortage);
+        return report.IsDiskFull ? report with { Problem = DescribeSpace(shortage!.FreeBytesMin) } : report;
+    }
+
+    private string DescribeSpace(long neededBytes)
+    {
+        try
+        {
+            var (space, culture) =
+                (_context.Machine.Files.SpaceOf(_context.Settings.DataDirectory), CultureInfo.InvariantCulture);
+            return string.Create(culture, $"{space.FreeBytes >> 20} MiB free")
+                + (neededBytes > 0 ? string.Create(culture, $", {(neededBytes >> 20) + 1} MiB needed") : "")
+                + (space.Inodes > 0 && space.FreeInodes <= FewInodes
+                    ? string.Create(culture, $", {space.FreeInodes} inodes free")
+                    : "");
+        }
+        catch (Exception e) when (DiskErrors.IsFailure(e))
+        {
+            return e.Message;
+        }
+    }
 
     private IEnumerable<Measurement<long>> MeasureWeaknesses()
     {

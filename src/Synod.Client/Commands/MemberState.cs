@@ -21,6 +21,11 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
     public bool HasFullDisk => Weaknesses is { ValueKind: JsonValueKind.Array } all
         && all.EnumerateArray().Any(static each => each.GetProperty("cause").ValueEquals("disk_full"));
 
+    /// <summary>The cause of a member that runs, but is below full strength; otherwise null.</summary>
+    public string? CauseOf(string member) => Weaknesses is not { ValueKind: JsonValueKind.Array } all ? null
+        : all.EnumerateArray().Where(each => each.GetProperty("member").ValueEquals(member))
+            .Select(static each => each.GetProperty("cause").GetString()).FirstOrDefault(static c => c != "down");
+
     public static MemberState Read(JsonElement page) => new(
         page.GetProperty("state").GetString() ?? "", page.GetProperty("problem").GetString() ?? "",
         page.GetProperty("failuresTolerated").GetInt32())

@@ -124,11 +124,13 @@ internal sealed class StatusTable(
         {
             lines.Add(row.Status is { } status ? Cells(row, status)
                 : row.Heard is var (id, role) ? [row.Address, id, row.Name, "-", "-", role, "-", "-", "-", Connected]
+                : JudgeOf(rows)?.CauseOf(row.Name) is { } cause
+                    ? [row.Address, "", row.Name, "-", "-", "starting", "-", "-", "-", cause]
                 : [row.Address, "", row.Name, "", "", "unreachable"]);
             if (row.Status is { Errors.Count: > 0 } faulty)
             {
-                await error.WriteLineAsync($"synod: {row.Address} reports: {string.Join(", ", faulty.Errors)}")
-                    .ConfigureAwait(false);
+                var errors = string.Join(", ", faulty.Errors.Select(text => WithMemberName(text, rows)));
+                await error.WriteLineAsync($"synod: {row.Address} reports: {errors}").ConfigureAwait(false);
             }
         }
         int[] widths = [.. Headings.Select((_, column) =>
@@ -155,20 +157,37 @@ internal sealed class StatusTable(
         {
             yield return $"{row.Name} has no client address, so only its connection to other members is known.";
         }
-        // A member that is cut off knows less than the leader.
-        var best = Array.Find(rows, static row => row.Status is { } status && RoleOf(status) == "leader")?.State;
-        var judge = best?.Weaknesses is null ? Array.Find(rows, static row => row.State?.Weaknesses is not null) : null;
-        foreach (var weakness in (judge?.State ?? best)?.WeaknessTexts ?? [])
+        foreach (var weakness in JudgeOf(rows)?.WeaknessTexts ?? [])
         {
             yield return $"Below full strength: {weakness}";
         }
-        if (best?.FailuresTolerated is { } failures)
+        if (LeaderOf(rows) is { FailuresTolerated: var failures } best)
         {
             yield return failures == 0
                 ? "The cluster cannot take the failure of a ready member now."
                 : $"The cluster can take {failures} {(failures == 1 ? "failure" : "failures")} now."
                     + (best.HasFullDisk ? " Writes can take one less for each full disk." : "");
         }
+    }
+
+    private static MemberState? LeaderOf(Row[] rows) =>
+        Array.Find(rows, static row => row.Status is { } status && RoleOf(status) == "leader")?.State;
+
+    /// <summary>A member that is cut off knows less than the leader.</summary>
+    private static MemberState? JudgeOf(Row[] rows) => rows.Select(static row => row.State).Prepend(LeaderOf(rows))
+        .FirstOrDefault(static state => state?.Weaknesses is not null);
+
+    /// <summary>The API has etcd's text for an alarm, with a decimal id. The table has hexadecimal ones.</summary>
+    private static string WithMemberName(string text, Row[] rows)
+    {
+        if (text.Split(' ', ':') is not ["memberID", var number, "alarm", var kind]
+            || !ulong.TryParse(number, CultureInfo.InvariantCulture, out var id))
+        {
+            return text;
+        }
+        var name = Array.Find(rows, row => row.Status?.Header?.MemberId == id)?.Name;
+        return $"alarm {kind} of member {id.ToString("x", CultureInfo.InvariantCulture)}"
+            + (name is null ? "" : $" ({name})");
     }
 
     private static string[] Cells(Row row, StatusResponse status)

@@ -53,7 +53,8 @@ public sealed class LogCopy(StoreName store, StateMachineNode node)
             return Incomplete("waits for the other members to admit and fill this copy");
         }
         var hasRead = Volatile.Read(ref _readAtRecord) <= node.Records.Durable;
-        if (status.IsStalled || status.Leader == NodeId.None)
+        // An election follows each change of members.
+        if (status.IsStalled || (status.Leader == NodeId.None && !(hasRead && board.BeforeChange is not null)))
         {
             return new StoreStatus(
                 store, hasRead ? StoreCondition.Unavailable : StoreCondition.Incomplete,

@@ -60,10 +60,26 @@ public sealed record NodeState(
             : troubled.Count == 0 ? (NodePhase.Ready, null)
             : (troubled.TrueForAll(static store => store.Condition == StoreCondition.Incomplete)
                 ? NodePhase.Joining : NodePhase.Degraded, string.Join("; ", troubled));
+        return new NodeState(phase, problem, stores, FailuresOf(list, board, self, phase));
+    }
+
+    /// <summary>
+    /// An added voter counts for the majority before its copies are complete, if the earlier voters have enough.
+    /// </summary>
+    private static int FailuresOf(MemberList list, MemberBoard board, NodeId self, NodePhase phase)
+    {
         var catalogue = board.Catalogue;
-        var ready = board.ReadyVoters.Count(
-            voter => voter == self ? phase == NodePhase.Ready : catalogue.IsReadyOn(voter));
-        return new NodeState(phase, problem, stores, Math.Max(0, ready - (list.Voters.Voters.Count / 2) - 1));
+        var running = board.ReadyVoters.Union(board.BeforeChange ?? []).Where(voter => voter == self
+            ? phase is NodePhase.Ready or NodePhase.Joining
+            : catalogue.IsRunningOn(voter)).ToList();
+        var ready = running.FindAll(voter => voter == self ? phase == NodePhase.Ready : catalogue.IsReadyOn(voter));
+        var ofEarlier = list.PreviousVoters is { } earlier && earlier.Voters.All(list.Voters.IsVoter)
+            ? Math.Min(BeyondMajority(earlier, ready), BeyondMajority(list.Voters, running))
+            : 0;
+        return Math.Max(ofEarlier, BeyondMajority(list.Voters, ready));
+
+        static int BeyondMajority(Configuration voters, List<NodeId> members) =>
+            Math.Max(0, members.Count(voters.IsVoter) - (voters.Voters.Count / 2) - 1);
     }
 
     /// <summary>Whether a member counts as ready without a vote.</summary>

@@ -102,6 +102,10 @@ public sealed class StoreCatalogue
     /// <summary>Whether the others can rely on the copies of a member.</summary>
     internal bool IsReadyOn(NodeId member) => AllOf(member, static condition => condition == StoreCondition.Ready);
 
+    /// <summary>Whether all copies of a member are ready, or become so by themselves.</summary>
+    internal bool IsRunningOn(NodeId member) =>
+        AllOf(member, static condition => condition is StoreCondition.Ready or StoreCondition.Incomplete);
+
     private List<StoreReport> ReportsOf(Configuration voters) =>
     [
         .. _reports.Where(report =>

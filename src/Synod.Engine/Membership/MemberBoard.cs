@@ -106,6 +106,23 @@ public sealed class MemberBoard
         _view is { } view ? view.KeepingUp.Where(view.List.Voters.IsVoter) : [];
 
     /// <summary>
+    /// For an election timeout after a change of members: those that kept up before it, and are still connected.
+    /// Otherwise null. It is only for the status.
+    /// </summary>
+    internal IReadOnlyList<Paxos.NodeId>? BeforeChange
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>In group 0: a store that takes long to follow the last change of voters; otherwise null.</summary>
+    internal StoreName? DelaysChanges
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>
     /// Whether the autopilot has had nothing urgent to do at some time since the start. True without an autopilot.
     /// </summary>
     public bool HasSettled

@@ -21,6 +21,7 @@ internal sealed class MembershipExchange
     private readonly PeerIdentities _peers;
     private readonly OperatorChanges _changes;
     private readonly ChangeProgress _progress;
+    private readonly ChangeWatch _watch;
 
     /// <summary>Null in groups other than 0.</summary>
     private readonly StoreExchange? _stores;
@@ -36,6 +37,7 @@ internal sealed class MembershipExchange
         Own = new OwnMembership(node, host, directory);
         _peers = new PeerIdentities(node.Options, node.Peers);
         _progress = new ChangeProgress(node.Options, _board, node.Peers);
+        _watch = new ChangeWatch(_board, node.Options.Replica.ElectionTimeout);
         _stores = node.Options.Group == 0 ? new StoreExchange(node.Options, _board, node.Peers) : null;
         if (node.Options.Autopilot is { } autopilot)
         {
@@ -75,6 +77,7 @@ internal sealed class MembershipExchange
     public void LinkDown(NodeId peer)
     {
         _peers.LinkDown(peer);
+        _watch.LinkDown(peer);
         _stores?.LinkDown(peer);
         _presence?.LinkDown(peer);
     }
@@ -144,6 +147,7 @@ internal sealed class MembershipExchange
             Own.Adopt(QuorumRecovery.ListAfter(list, _board.List));
             _changes.Chosen(list);
             _progress.Reconfigured();
+            _watch.Notice(_host.Configuration.Number);
         }
     }
 
@@ -176,17 +180,20 @@ internal sealed class MembershipExchange
     public void Stop()
     {
         _board.View = _board.RecentView = null;
+        _board.BeforeChange = null;
         _changes.Stop();
     }
 
     private void Decide(Instant now)
     {
+        _watch.Notice(_host.Configuration.Number);
         var view = _board.View = Current is { } list && _host.WayToLeader != NodeId.None ? ViewOf(now, list) : null;
         if (view is not null || now >= _viewExpiresAt)
         {
             _board.RecentView = view;
             _viewExpiresAt = now + _node.Options.Replica.ElectionTimeout * LeaderlessTimeoutsMax;
         }
+        _watch.Turn(now, _board.RecentView);
         _changes.Turn(now, view);
         _presence?.Count(now, view);
         // Without the list of group 0, another group would take the steps of group 0.

@@ -18,14 +18,17 @@ internal sealed class CopyCheck(Machine machine, BirthFile birth, ILogger log)
     private static readonly TimeSpan WarnEvery = TimeSpan.FromSeconds(30);
 
     /// <param name="silent">The members that have not answered yet.</param>
-    /// <param name="ask">Asks members, and returns those that stay silent. It throws if the directory is old.</param>
+    /// <param name="ask">
+    /// Asks all members, and returns the silent ones. It throws if the directory is old. The repeated question tells
+    /// the others why this node waits (<see cref="Strength.WaitingCopies"/>).
+    /// </param>
     /// <param name="cancellation">Ends the start.</param>
     /// <exception cref="NodeStartException">The file cannot be read.</exception>
     public async Task RunAsync(
-        List<MemberEntry> silent, Func<List<MemberEntry>, Task<List<MemberEntry>>> ask, CancellationToken cancellation)
+        List<MemberEntry> silent, Func<Task<List<MemberEntry>>> ask, CancellationToken cancellation)
     {
         silent = silent.FindAll(static member => member.Role is MemberRole.Voter or MemberRole.Joining);
-        for (var warnAt = machine.Now; silent.Count > 0 && IsCopy(); silent = await ask(silent))
+        for (var warnAt = machine.Now; silent.Count > 0 && IsCopy(); silent = [.. silent.Intersect(await ask())])
         {
             if (machine.Now >= warnAt)
             {

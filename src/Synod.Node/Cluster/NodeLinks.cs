@@ -28,12 +28,22 @@ internal sealed class NodeLinks : IAsyncDisposable
         NodeFault fault)
     {
         (_thread, _log) = (setup.Machine.CreateActor("links", now => _shared!.Turn(now), fault.ActorFailed), setup.Log);
+        Copies = new WaitingCopies(setup.Machine, () => _board?.List, setup.Settings.ElectionTimeout);
         Peers = setup.Network.OpenLinks(new LinkSettings(
             setup.Settings.Name, record, memory, ToOwner(keys.WakeCore, _thread.Wake),
-            ToOwner(keys.TakeInput, _thread.TurnOrWake), inquiry => Progress!.Answer(inquiry) ?? answer(inquiry)));
+            ToOwner(keys.TakeInput, _thread.TurnOrWake), Answer));
         Progress = new ProgressLinks(setup.Machine, Peers, record.Node, () => _board?.List, fault, _log);
         Reports = new ReportLinks(setup.Machine, Progress, fault);
+
+        byte[] Answer(byte[] inquiry)
+        {
+            Copies.Take(inquiry);
+            return Progress!.Answer(inquiry) ?? answer(inquiry);
+        }
     }
+
+    /// <summary>The members that wait with a copied data directory.</summary>
+    public WaitingCopies Copies { get; }
 
     /// <summary>The connections.</summary>
     public IMemberLinks Peers { get; }

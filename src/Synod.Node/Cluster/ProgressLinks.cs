@@ -134,8 +134,8 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
     /// <exception cref="DirectoryRefusedException">A store went back in time.</exception>
     public async Task StartAsync(ClusterInquiry inquiry, NodeSettings options, CancellationToken cancellation)
     {
-        var others = _members()?.Members.Where(member => member.Id != _self && member.Incarnation != 0) ?? [];
-        var silent = await AskAllAsync([.. others]);
+        var members = _members()?.Members.Where(member => member.Id != _self && member.Incarnation != 0).ToList() ?? [];
+        var silent = await AskAllAsync();
         if (!_machine.Files.IsInMemory)
         {
             var (keys, identity) = _places[StoreName.Keys.Number];
@@ -149,7 +149,7 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
         _loops.Repeat(options.HeartbeatInterval, () => Send());
         _loops.Start(SaveAsync);
 
-        async Task<List<MemberEntry>> AskAllAsync(List<MemberEntry> members)
+        async Task<List<MemberEntry>> AskAllAsync()
         {
             using var patience = new Deadline(_machine, options.ElectionTimeout, cancellation);
             var answered = await Task.WhenAll(members.Select(member => AskAsync(inquiry, member, patience.Token)));

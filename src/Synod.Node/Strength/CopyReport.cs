@@ -13,12 +13,15 @@ internal interface IStoreShortage
 
     /// <summary>The chunks that the last repair could not fetch.</summary>
     long MissingChunks => 0;
+
+    /// <summary>The free bytes that it needs for new data; 0 if it writes until the disk is full.</summary>
+    long FreeBytesMin => 0;
 }
 
 /// <summary>What a member says about its copy of a store.</summary>
 /// <param name="Store">The name of the store.</param>
 /// <param name="Condition">See <see cref="StoreStatus"/>.</param>
-/// <param name="Problem">What the copy lacks; empty if that is not known.</param>
+/// <param name="Problem">What the copy lacks, or the free space of a full disk; empty if that is not known.</param>
 /// <param name="IsDiskFull">See <see cref="IStoreShortage"/>.</param>
 /// <param name="MissingChunks">Likewise.</param>
 internal sealed record CopyReport(
@@ -26,6 +29,9 @@ internal sealed record CopyReport(
 {
     /// <summary>The packet is this version of <see cref="PacketKind.Membership"/>.</summary>
     private const byte Version = 8;
+
+    /// <summary>Stands for the reports of a member that is one of the <see cref="WaitingCopies"/>.</summary>
+    public static IReadOnlyList<CopyReport> OfWaitingCopy { get; } = [new("", StoreCondition.Incomplete)];
 
     public bool IsSound => this is { Condition: StoreCondition.Ready, IsDiskFull: false, MissingChunks: 0 };
 

@@ -13,9 +13,10 @@ internal static class StrengthRules
     /// <param name="votersWanted">With discovery, the voters that the cluster should have; otherwise 0.</param>
     /// <param name="stores">The stores of the cluster, the keys first.</param>
     /// <param name="reportsOf">Returns the reports of a member; null if it is not connected.</param>
+    /// <param name="delaysChanges">See <see cref="MemberBoard.DelaysChanges"/>.</param>
     public static List<Weakness> Weaknesses(
         IReadOnlyList<MemberEntry> members, int votersWanted, IReadOnlyList<string> stores,
-        Func<MemberEntry, IReadOnlyList<CopyReport>?> reportsOf)
+        Func<MemberEntry, IReadOnlyList<CopyReport>?> reportsOf, string? delaysChanges = null)
     {
         var counted = members.Where(static member => member.Role is MemberRole.Voter or MemberRole.Joining).ToList();
         var ifLost = votersWanted > 0 ? "start a new instance" : "run synod member replace";
@@ -24,6 +25,13 @@ internal static class StrengthRules
         {
             var problem = string.Create(CultureInfo.InvariantCulture, $"only {counted.Count} of {votersWanted} voters");
             found.Add(new Weakness(stores, "", "few_voters", problem, "Start another instance, or lower --voters."));
+        }
+        if (delaysChanges is not null && stores.Contains(delaysChanges))
+        {
+            found.Add(new Weakness(
+                [delaysChanges], "", "changing",
+                "its keys are not yet written under the new voters, so no store can change its voters again",
+                "Wait. If it does not end, start the present and the former voters, and remove the other causes."));
         }
         return found;
     }
@@ -39,6 +47,16 @@ internal static class StrengthRules
                     stores, member.ToString(), "down",
                     member.Incarnation == 0 ? "the new member has not started" : "the member does not answer",
                     $"Start it, and check its log and the network. If it is lost, {ifLost}."),
+            ];
+        }
+        if (ReferenceEquals(reports, CopyReport.OfWaitingCopy))
+        {
+            return
+            [
+                new Weakness(
+                    stores, member.ToString(), "copied", "its data directory is a copy, so it waits for all voters",
+                    "Start the other voters. If these are the files that it had last, you can instead delete the file "
+                    + "birth in its data directory."),
             ];
         }
         if (!member.IsVoter && reports.All(report => report.Store != stores[0] || report.IsSound))
@@ -58,7 +76,9 @@ internal static class StrengthRules
         return report switch
         {
             { IsDiskFull: true } => (
-                "disk_full", "the disk is too full for new data" + (report.MissingChunks > 0 ? $"; {chunks}" : ""),
+                "disk_full",
+                "the disk is too full for new data" + (report.Problem.Length > 0 ? $" ({report.Problem})" : "")
+                    + (report.MissingChunks > 0 ? $"; {chunks}" : ""),
                 "Free or add space on the disk of this member. It then catches up by itself."),
             { Condition: StoreCondition.Stopped } => (
                 "stopped", ProblemOr("stopped"),

@@ -255,6 +255,42 @@ public sealed class ClientActionsTests : IDisposable
     }
 
     [Fact]
+    public async Task Status_names_the_member_of_an_alarm_and_the_cause_of_one_that_is_starting()
+    {
+        const string State = """
+            {"state":"ready","problem":"","failuresTolerated":0,"weaknesses":[
+            {"member":"b","cause":"copied","text":"b waits"},{"member":"c","cause":"down","text":"c is down"}]}
+            """;
+        var known = new MemberListResponse
+        {
+            Members = { new Member { ID = 171, Name = "a" }, new Member { Name = "b" }, new Member { Name = "c" } },
+        };
+        var status = new StatusResponse
+        {
+            Header = new ResponseHeader { MemberId = 171 },
+            Errors = { "memberID:171 alarm:NOSPACE" },
+        };
+        await using var server = await TestServer.StartAsync(async context =>
+        {
+            var path = context.Request.Path.Value!;
+            if (HttpMethods.IsGet(context.Request.Method))
+            {
+                await context.Response.WriteAsync(State);
+                return true;
+            }
+            await TestServer.ReadMessageAsync(context);
+            await TestServer.SendAsync(context, path.EndsWith("MemberList", StringComparison.Ordinal) ? known : status);
+            TestServer.End(context);
+            return true;
+        });
+
+        Assert.Equal(1, await Actions(server.Endpoint).StatusAsync(json: false, default));
+
+        Assert.Matches(@" b [- ]+ starting [- ]+ copied\n.* c +unreachable\n", Output);
+        Assert.Contains("reports: alarm NOSPACE of member ab (a)\n", Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_saved_snapshot_replaces_a_file_only_with_force_and_leaves_no_incomplete_file()
     {
         await using var server = await TestServer.StartAsync(async context =>

@@ -1,4 +1,5 @@
 using Synod.Engine.Lifecycle;
+using Synod.Simulation.Disk;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Life;
 using Synod.Simulation.WholeNodes.Operators;
@@ -54,6 +55,8 @@ public sealed class StrengthTests
             var member = tools.Members[0];
             member.Disk.LeaveFree(400 << 20);
             await AllSayAsync(tools, "s3 on n1: disk_full");
+            Assert.Matches(
+                @"\((399|400) MiB free, 51\d MiB needed\)", tools.Members[2].Process!.Life.Health.Weaknesses[0].Text);
             await tools.UntilAsync(
                 static () => "no chunk is missed",
                 () => tools.Members[2].Process!.Life.Health.Weaknesses[0].Problem.EndsWith(
@@ -95,6 +98,66 @@ public sealed class StrengthTests
             await tools.Members[2].TerminateAsync();
             await tools.UntilAsync(static () => "no voter is missed", () => tools.Members[..2].TrueForAll(
                 static member => member.Process!.Life.Health.Weaknesses is [{ Cause: "few_voters" or "down" }]));
+        });
+
+    [Fact]
+    public void A_member_that_waits_with_a_copied_directory_is_named_with_its_remedy() =>
+        Run(1, [], static async (world, tools) =>
+        {
+            var (moved, asked) = (tools.Members[0], tools.Members[1].Process!.Life.Health);
+            tools.Members[2].Stop();
+            await moved.TerminateAsync();
+            moved.Disk = moved.Disk.CopyFiles();
+            tools.Start(moved);
+            await world.Routines.DelayAsync(10_000);
+            Assert.Equal(["copied", "unavailable", "down"], asked.Weaknesses.Select(static each => each.Cause));
+            Assert.Contains("delete the file birth", asked.Weaknesses[0].Remedy);
+
+            moved.Stop();
+            await tools.UntilAsync(static () => "still a copy", () => asked.Weaknesses[0].Cause == "down");
+        });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_planned_replacement_shows_no_lost_failure_and_blames_no_other_member(ulong seed) =>
+        Run(seed, [.. NodeWorld.OtherStores], static async (world, tools) =>
+        {
+            var (old, staying) = (tools.Members[0], tools.Members[1..].ConvertAll(static each => each.Process!));
+            await AllSayAsync(tools, "");
+            await world.Routines.DelayAsync(1000);
+            var step = ReplaceAsync();
+            for (; !step.IsCompleted; await world.Routines.DelayAsync(2))
+            {
+                foreach (var process in staying)
+                {
+                    Assert.True(process.State.FailuresTolerated == 1, $"{process.State}: {world.Describe()}");
+                    Assert.All(process.Life.Health.Weaknesses, static each => Assert.Equal("n4", each.Member));
+                }
+            }
+            await step;
+
+            async Task ReplaceAsync()
+            {
+                await tools.ReadyAsync(await tools.AddAsync());
+                await tools.RemoveAsync(old);
+                await tools.AwaitRemovalAsync();
+            }
+        });
+
+    [Fact]
+    public void Registers_that_delay_the_next_change_of_voters_are_named() =>
+        Run(1, [StoreName.Registers], static async (_, tools) =>
+        {
+            var health = tools.Members[0].Process!.Life.Health;
+            foreach (var disk in tools.Members[1..].Select(static member => member.Disk))
+            {
+                (disk.IsSuspect, disk[StoreName.Registers].WriteFaultOf) = (true, static _ => DiskFault.WriteFails);
+            }
+            await tools.AddAsync();
+            await tools.UntilAsync(
+                static () => "no store is named",
+                () => health.Weaknesses.Any(static each => each is { Cause: "changing", Stores: ["registers"] }));
         });
 
     private static Task AllSayAsync(OperatorTools tools, string expected)

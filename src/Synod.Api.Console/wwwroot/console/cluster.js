@@ -12,15 +12,19 @@ export const lagOf = (member, { members }) =>
   member.chosen == null ? null : Math.max(...members.map(each => each.chosen ?? 0)) - member.chosen;
 export const ballotOf = group => group.leader ? `${group.round}.${group.leader}` : `${group.round}`;
 
+// A member that is being filled, or that waits with a copied directory, runs without heartbeats.
+const isStarting = (member, { weaknesses }) =>
+  !member.isConnected && weaknesses?.some(each => each.member === member.name && each.cause !== 'down');
+
 export function roleOf(member, report) {
   if (!cluster.isOnline) return member.name === report.name ? 'unreachable' : 'unknown';
-  if (!member.isConnected) return 'unreachable';
+  if (!member.isConnected) return isStarting(member, report) ? 'starting' : 'unreachable';
   if (member.name === report.groups[0].leader) return 'leader';
   return member.isLearner ? 'learner' : member.hearsLeader ? 'follower' : 'no leader';
 }
 
 export function healthOf({ members, groups, alarms, haveRegistersStopped, problem, weaknesses }) {
-  const up = members.filter(member => member.isConnected).length;
+  const up = members.filter(member => member.isConnected || isStarting(member, { weaknesses })).length;
   if (!groups[0].leader) return ['No leader', 'bad'];
   if (alarms.length) return [`Alarm: ${alarms[0].kind}`, 'bad'];
   if (groups.some(group => group.fault)) return ['A group has stopped', 'bad'];
@@ -32,8 +36,9 @@ export function healthOf({ members, groups, alarms, haveRegistersStopped, proble
   return weaknesses?.length ? ['Below full strength', 'bad'] : ['Healthy', 'good'];
 }
 
-const factsOf = ({ members, groups: [keys], alarms }) => new Map([
-  ...members.map(m => m.isConnected ? [`${nameOf(m)} is up`, 'good'] : [`${nameOf(m)} is unreachable`, 'bad']),
+const factsOf = ({ members, groups: [keys], alarms, weaknesses }) => new Map([
+  ...members.map(m => m.isConnected ? [`${nameOf(m)} is up`, 'good']
+    : isStarting(m, { weaknesses }) ? [`${nameOf(m)} is starting`, ''] : [`${nameOf(m)} is unreachable`, 'bad']),
   keys.leader ? [`${keys.leader} leads with ballot ${ballotOf(keys)}`, ''] : ['No leader is known', 'bad'],
   ...alarms.map(alarm => [`The alarm ${alarm.kind} is raised`, 'bad']),
 ]);

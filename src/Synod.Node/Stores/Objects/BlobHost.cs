@@ -57,6 +57,8 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
 
     public long MissingChunks => Node.Counters.Missing;
 
+    public long FreeBytesMin => _chunks!.FreeBytesMin;
+
     private bool AwaitsChunks => _copy.AwaitsChunks(Node.Counters.HasCaughtUp);
 
     public static async Task<BlobHost> OpenAsync(

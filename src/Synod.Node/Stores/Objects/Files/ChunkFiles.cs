@@ -53,6 +53,9 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         _packWriter = allowsPacks is null ? null : new PackWriter(machine, _packs, singles, log, failed);
     }
 
+    /// <summary>The free bytes that <see cref="HasRoom"/> needs.</summary>
+    public long FreeBytesMin => ChunkReserve.FreeBytesMin(_metadataBytes(), ChunkId.ContentBytesMax);
+
     /// <summary>Whether the disk takes a further chunk of any length. Any thread may read it.</summary>
     public bool HasRoom
     {

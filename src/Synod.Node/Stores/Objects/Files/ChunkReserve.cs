@@ -13,7 +13,10 @@ internal static class ChunkReserve
     /// <summary>Each chunk is a file. Chunks below 16 KiB use up the inodes of ext4 before its bytes.</summary>
     private const ulong InodesMax = 1024;
 
+    public static long FreeBytesMin(long metadataBytes, int chunkBytes) =>
+        Bytes + (MetadataCopies * metadataBytes) + chunkBytes;
+
     public static bool Allows(DiskSpace space, long metadataBytes, int chunkBytes) =>
-        space.FreeBytes >= Bytes + (MetadataCopies * metadataBytes) + chunkBytes
+        space.FreeBytes >= FreeBytesMin(metadataBytes, chunkBytes)
         && (space.Inodes == 0 || space.FreeInodes > Math.Min(InodesMax, space.Inodes / 8));
 }
