@@ -3,9 +3,14 @@
 
 It prints the longest pauses of writes, the time to join and the leader's idle processor time. It exits with 1 if an
 acknowledged write is lost, a lock has two holders, or a token falls. Each instance has a new name, address and disk.
+
+With --restarts it instead restarts members that keep their disks, with discovery and with fixed members. It exits with
+1 if discovery takes more than twice as long until the member is ready.
 """
 import argparse
 import base64
+import concurrent.futures
+import contextlib
 import http.client
 import ipaddress
 import json
@@ -22,7 +27,9 @@ import threading
 import time
 from typing import Any, Callable, Dict, List, Optional
 
-PEER_PORT, CLIENT_PORT = 23800, 23790
+PEER_PORT, CLIENT_PORT, REDIS_PORT, S3_PORT = 23800, 23790, 23791, 23792
+KEYS_PER_BATCH, KEYS_PER_OBJECT = 1000, 100
+RESTART_RATIO_MAX = 2
 PATIENCE_SECONDS = 120
 Json = Dict[str, Any]
 
@@ -35,17 +42,23 @@ def wait(what: str, condition: Callable[[], object]) -> None:
         time.sleep(0.02)
 
 
+def host_of(number: int) -> str:
+    return str(ipaddress.IPv4Address("127.9.0.0") + number)
+
+
 class Instance:
     def __init__(self, command: List[str], number: int, root: str) -> None:
-        self.host = str(ipaddress.IPv4Address("127.9.0.0") + number)
+        self.number, self.host = number, host_of(number)
         self.directory = os.path.join(root, f"i{number}")
         self.began = time.monotonic()
-        with open(self.directory + ".log", "wb") as log:
+        secret = {"SYNOD_CLUSTER_SECRET": root + " is a secret"} if "--discover" in command else {}
+        with open(self.directory + ".log", "ab") as log:
             self.process = subprocess.Popen(
-                [*command, "--name", f"i{number}", "--data-dir", self.directory, "--stop-with-stdin",
-                 "--listen-peer-urls", f"https://{self.host}:{PEER_PORT}",
+                [*(word.replace("{host}", self.host) for word in command),
+                 "--name", f"i{number}", "--data-dir", self.directory, "--stop-with-stdin",
+                 "--listen-peer-urls", f"{'https' if secret else 'http'}://{self.host}:{PEER_PORT}",
                  "--listen-client-urls", f"http://{self.host}:{CLIENT_PORT}"],
-                stdin=subprocess.PIPE, stderr=log, env={**os.environ, "SYNOD_CLUSTER_SECRET": root + " is a secret"})
+                stdin=subprocess.PIPE, stderr=log, env={**os.environ, **secret})
 
     def call(self, path: str, body: Optional[Json] = None) -> Optional[bytes]:
         """None if the request has failed, or its outcome is unknown."""
@@ -219,25 +232,91 @@ def crowd(platform: Platform, count: int) -> None:
     print(f"idle leader of {count}: {(leader.processor_seconds() - before) * 10:.1f} % of a core")
 
 
+def fill(instances: List[Instance], keys: int) -> None:
+    """Writes Redis keys, and one S3 object for each hundred."""
+    def put(host: str, path: str, body: bytes) -> bool:
+        with contextlib.closing(http.client.HTTPConnection(host, S3_PORT, timeout=PATIENCE_SECONDS)) as connection:
+            connection.request("PUT", path, body)
+            return connection.getresponse().status == 200
+
+    def set_all(host: str, numbers: range) -> bool:
+        with socket.create_connection((host, REDIS_PORT), PATIENCE_SECONDS) as link, link.makefile("rb") as file:
+            link.sendall(b"".join(b"SET key:%d %d\r\n" % (number, number) for number in numbers))
+            return {file.readline() for _ in numbers} == {b"+OK\r\n"}
+
+    def batch(first: int) -> None:
+        host = instances[first // KEYS_PER_BATCH % len(instances)].host
+        numbers = range(first, min(keys, first + KEYS_PER_BATCH))
+        wait(f"{host} takes no keys", lambda: set_all(host, numbers))
+        for number in numbers[::KEYS_PER_OBJECT]:
+            wait(f"{host} takes no object", lambda: put(host, f"/bucket/{number}", os.urandom(4096)))  # noqa: B023
+
+    wait("no bucket", lambda: put(instances[0].host, "/bucket", b""))
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        list(pool.map(batch, range(0, keys, KEYS_PER_BATCH)))
+
+
+def time_restart(platform: Platform, place: int, kind: str) -> float:
+    """The time from the signal that stops a member until that member is ready again."""
+    began, old = time.monotonic(), platform.listed[place]
+    old.process.terminate()
+    old.process.communicate()
+    platform.listed[place] = new = Instance(platform.command, old.number, platform.root)
+    wait(f"{new.directory} is not ready", lambda: new.call("/readyz"))
+    seconds = time.monotonic() - began
+    print(f"{kind}: stopped after {new.began - began:.2f} s, ready after {seconds:.2f} s, "
+          f"with {new.processor_seconds():.2f} s of processor time", flush=True)
+    return seconds
+
+
+def compare_restarts(command: List[str], root: str, count: int, keys: int) -> List[str]:
+    """The two clusters take turns, so other work on the machine delays both alike."""
+    command = [*command, "--listen-redis-urls", f"redis://{{host}}:{REDIS_PORT}",
+               "--redis-ordered-pipelines=false", "--listen-s3-urls", f"http://{{host}}:{S3_PORT}"]
+    discovered, fixed = Platform(command, root), Platform(command, root)
+    members = ",".join(f"i{number}=http://{host_of(number)}:{PEER_PORT}" for number in (4, 5, 6))
+    fixed.command, fixed.started = [*command, "--initial-cluster", members], 3
+    try:
+        for platform in discovered, fixed:
+            platform.add(3)
+            fill(platform.ready, keys)
+        pairs = [(time_restart(discovered, turn % 3, "discovery"), time_restart(fixed, turn % 3, "fixed members"))
+                 for turn in range(count)]
+    finally:
+        for platform in discovered, fixed:
+            platform.remove(platform.listed, kills=True)
+    with_discovery, with_fixed = (statistics.median(pair[side] for pair in pairs) for side in (0, 1))
+    print(f"{keys} Redis keys and {keys // KEYS_PER_OBJECT} objects: "
+          f"median {with_discovery:.2f} s with discovery, {with_fixed:.2f} s with fixed members")
+    return ["a restart with discovery is too slow"] if with_discovery > RESTART_RATIO_MAX * with_fixed else []
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("synod", help="the executable")
     parser.add_argument("--deployments", type=int, default=100, help="each replaces three instances")
     parser.add_argument("--instances", type=int, default=50, help="the size of the idle cluster at the end")
     parser.add_argument("--heartbeat", type=int, default=100, help="milliseconds; an election waits ten times as long")
+    parser.add_argument("--restarts", type=int, default=0, help="compare this many restarts, and do nothing else")
+    parser.add_argument("--keys", type=int, default=1_000_000, help="the Redis keys for --restarts")
     arguments = parser.parse_args()
     timing = ["--heartbeat-interval", str(arguments.heartbeat), "--election-timeout", str(10 * arguments.heartbeat)]
     root = tempfile.mkdtemp(prefix="synod-deployments-")
-    platform = Platform([arguments.synod, "serve", *timing], root)
+    command = [arguments.synod, "serve", *timing]
     print(f"the logs are in {root} until the run has passed", flush=True)
-    try:
-        platform.add(3)
-        errors = deploy(platform, arguments.deployments) if arguments.deployments else []
-        if arguments.instances and not errors:
-            crowd(platform, arguments.instances)
-    finally:
-        platform.remove(platform.listed, kills=True)
-    print(*errors or ["nothing was lost, and the lock had one holder"], sep="\n")
+    if arguments.restarts:
+        errors = compare_restarts(command, root, arguments.restarts, arguments.keys)
+        print(*errors or ["discovery takes at most twice as long"], sep="\n")
+    else:
+        platform = Platform(command, root)
+        try:
+            platform.add(3)
+            errors = deploy(platform, arguments.deployments) if arguments.deployments else []
+            if arguments.instances and not errors:
+                crowd(platform, arguments.instances)
+        finally:
+            platform.remove(platform.listed, kills=True)
+        print(*errors or ["nothing was lost, and the lock had one holder"], sep="\n")
     if not errors:
         shutil.rmtree(root)
     return 1 if errors else 0
