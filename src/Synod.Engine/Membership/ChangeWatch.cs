@@ -8,14 +8,14 @@ namespace Synod.Engine.Membership;
 /// </summary>
 internal sealed class ChangeWatch(MemberBoard board, TimeSpan electionTimeout)
 {
-    /// <summary>Few registers are written under new voters within so many election timeouts.</summary>
+    /// <summary>A small store is written under new voters within so many election timeouts.</summary>
     private const int RewriteTimeoutsMax = 5;
 
     private (ulong List, ulong Log) _numbers;
     private Instant _calmAt;
     private (ulong Voters, Instant Since) _rewrite;
 
-    /// <summary>Each change ends the leadership and all heartbeats. Call this before the status can show that.</summary>
+    /// <summary>A change ends the leadership and all heartbeats. Call this before the status shows that.</summary>
     /// <param name="configuration">The number of the replica's configuration.</param>
     public void Notice(ulong configuration)
     {

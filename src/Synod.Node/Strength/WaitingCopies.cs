@@ -12,7 +12,7 @@ namespace Synod.Node.Strength;
 /// </summary>
 internal sealed class WaitingCopies(Machine machine, Func<MemberList?> members, TimeSpan electionTimeout)
 {
-    /// <summary>A round of questions takes an election timeout if a voter is silent, and a short pause follows.</summary>
+    /// <summary>A round of questions takes an election timeout if a voter is silent. A pause follows.</summary>
     private readonly TimeSpan _holdsFor = (2 * electionTimeout) + TimeSpan.FromSeconds(1);
     private readonly ConcurrentDictionary<NodeId, (ulong Run, Instant Until)> _askers = new();
 
