@@ -136,8 +136,11 @@ BUGS = [
         (STORE + "Leases/LeaseSchedule.cs", "if (record.Deadline <= Now)\n        {\n            return Answer(",
          "if (record.Deadline <= Now && !BUG)\n        {\n            return Answer(")]),
     ("renewed above its checkpoint", "a renewal is answered although the next leader would give the lease less time", [
-        (STORE + "Leases/LeaseSchedule.cs", "if (record.Checkpoint != 0 || record.HasOpenCheckpoint)",
-         "if ((record.Checkpoint != 0 || record.HasOpenCheckpoint) && !BUG)")]),
+        (STORE + "Leases/LeaseSchedule.cs", "if (isRecorded && record.GraceUntil <= Now)",
+         "if (isRecorded && record.GraceUntil <= Now && !BUG)")]),
+    ("grace is counted down", "a new leader counts a lease down that the last one has renewed in its grace", [
+        (STORE + "Leases/LeaseSchedule.cs", "Start(number, grace != 0 ?",
+         "Start(number, grace != 0 && (record.Checkpoint == 0 || !BUG) ?")]),
     # Watches and history
     ("watch skips the install", "watchers that are up to date miss what an installed snapshot brought", [
         (STORE + "Watches/WatchHub.New.cs", "if (_upToDate.Count == 0)",
@@ -246,6 +249,11 @@ REGISTER_BUGS = [
     ("horizon: watch sees nothing", "a watch of a node that was not asked takes a removed register for unchanged", [
         (REGISTERS + "Changes/ChangeApplication.cs", "!watches.HasOlder(key.Hash, horizons.Rises))",
          "!watches.HasOlder(key.Hash, horizons.Rises) || BUG)")]),
+    ("horizon: repeated in one message", "a repeated change of an empty register gets a conditional Accept", [
+        (REGISTERS + "Changes/ChangeRounds.cs", "!(key.HasSentChanges ||", "!((key.HasSentChanges && !BUG) ||")]),
+    ("horizon: read without locks", "a read of several registers trusts its passes although a horizon has risen", [
+        (REGISTERS + "Transactions/StateReads.cs", "exchange.Rises != _risesBefore",
+         "(exchange.Rises != _risesBefore && !BUG)")]),
     ("horizon: lost with its members", "a change of members does not pass the horizons on", [
         (REGISTERS + "Membership/RegisterRescan.cs", "RaiseCommon(_horizonBefore);",
          "RaiseCommon(_horizonBefore != 0 && BUG ? 0 : _horizonBefore);")]),
@@ -343,6 +351,11 @@ NODE_BUGS = [
          "if (report is not null && (report.List.Origin == _board?.List?.Origin || !BUG))")]),
     ("node: identity stays open", "an identity file is replaced while it is open, which Windows refuses", [
         (STORAGE + "Identity/DataDirectory.cs", "disk.Close(name);", 'disk.Close(BUG ? "" : name);')]),
+    ("node: restart moves the vote", "with discovery, a voter that stops is removed although it returns", [
+        (ENGINE + "Membership/Autopilot.cs", "&& InAllGroups(view, CanGoOn);",
+         "&& InAllGroups(view, CanGoOn) && !BUG;")]),
+    ("node: copy does not wait", "a copied directory votes while its only witness is down", [
+        (NODE + "Cluster/CopyCheck.cs", "silent.Count > 0 && IsCopy();", "silent.Count > 0 && IsCopy() && !BUG;")]),
 ]
 FIRST_NODE_BUG = len(BUGS) + 1
 BUGS += NODE_BUGS
@@ -393,17 +406,33 @@ LIFE_BUGS = [
     ("life: damaged value stops", "a member stops at a damaged value, also when a refill needs its vote", [
         (ENGINE + "Values/ValueRepair.cs", "node.Options.Members.Count) == 1;",
          "node.Options.Members.Count) == 1 || BUG;")]),
+    ("life: age of a lease", "each new leader gives a lease its full time again", [
+        (STORE + "Leases/LeaseKeeper.cs", "if (_term.HasInherited)", "if (_term.HasInherited && !BUG)")]),
+    ("life: age of a session", "each new leader gives a ZooKeeper session its full time again", [
+        ("src/Synod.ZooKeeper/Sessions/SessionKeeper.cs", "countsAll: !state.Keeper.IsNone",
+         "countsAll: !state.Keeper.IsNone && !BUG")]),
 ]
 FIRST_LIFE_BUG = len(BUGS) + 1
 BUGS += LIFE_BUGS
+
+SPACE_BUGS = [
+    ("life: votes wait for chunks", "a member with a full disk keeps a refilled one from voting in any store", [
+        (ENGINE + "Membership/MembershipExchange.cs", "stores.NeedsPreviousVoters(list, StoreName.Objects))",
+         "stores.NeedsPreviousVoters(list, StoreName.Objects) || BUG)")]),
+    ("life: backup takes the quota", "a slow backup keeps old versions until its member refuses writes", [
+        (STORE + "Compaction/StoreQuota.cs", ">= bytesMax / ExcessDivisor);",
+         ">= bytesMax / ExcessDivisor) && !BUG;")]),
+]
+FIRST_SPACE_BUG = len(BUGS) + 1
+BUGS += SPACE_BUGS
 LIFE_SEEDS_MAX = 40  # Each takes some seconds.
 
 
 def kind_of(number):
     """The worlds that can show a bug: 0 the log, 1 registers, 2 objects, 3 members, 4 catch-up, 5 whole nodes,
-    6 transactions, 7 the life of a cluster."""
+    6 transactions, 7 the life of a cluster, 8 a life with full disks and slow backups."""
     firsts = (FIRST_REGISTER_BUG, FIRST_OBJECT_BUG, FIRST_MEMBER_BUG, FIRST_CATCH_UP_BUG, FIRST_NODE_BUG,
-              FIRST_TRANSACTION_BUG, FIRST_LIFE_BUG)
+              FIRST_TRANSACTION_BUG, FIRST_LIFE_BUG, FIRST_SPACE_BUG)
     return sum(number >= first for first in firsts)
 
 
@@ -431,6 +460,13 @@ RARE = {
     "horizon: without a promise": "A_peer_of_a_pass_refuses_the_rounds_below_its_horizon",
     "horizon: change runs twice": "A_change_whose_answer_was_lost_is_not_applied_again_after_the_removal",
     "horizon: lost with its members": "A_deleted_value_stays_dead_when_the_members_with_a_horizon_are_replaced",
+    "horizon: repeated in one message": "A_repeated_change_does_not_write_before_it_has_a_promise",
+    "horizon: read without locks": "A_read_of_missing_registers_locks_them_only_if_a_horizon_has_risen_meanwhile",
+    "grace is counted down": "A_renewal_in_the_grace_of_a_new_leader_waits_for_no_write_and_holds_at_the_next_one",
+    "node: restart moves the vote": "Instances_that_restart_with_their_disks_change_no_member",
+    "node: copy does not wait": "An_old_copy_does_not_vote_while_its_only_witness_is_down",
+    "life: age of a lease": "A_dead_clients_lease_and_session_end_however_often_the_leader_changes",
+    "life: age of a session": "A_dead_clients_lease_and_session_end_however_often_the_leader_changes",
     "one slot early": "A_wrong_vote_during_a_change_is_found",
     "mark not synced at start": "The_mark_survives_a_killed_process_and_then_a_power_failure",
     "renewed above its checkpoint": "A_recorded_time_is_cleared_before_a_renewal_is_confirmed",
@@ -442,7 +478,7 @@ SWITCH = """namespace Synod.Paxos;
 public static class SourceBug
 {
     /// <summary>Its number, or 0.</summary>
-    public static int Number;
+    public static int Number = int.Parse(Environment.GetEnvironmentVariable("PLANTED_BUG") ?? "0");
 
     /// <summary>The bugs whose places were reached: bit n for bug n.</summary>
     public static UInt128 Reached;
@@ -484,6 +520,8 @@ while (Console.ReadLine() is { } line)
             6 => TransactionWorld.Run(numbers[0]).Violations,
             7 => new ClusterLife(numbers[0], Hardships.Deployments | Hardships.NewDisks | Hardships.Accidents
                 | Hardships.Rot | Hardships.LongValues | Hardships.Expiry).Run().World.Violations,
+            8 => new ClusterLife(numbers[0], Hardships.NewDisks | Hardships.FullDisk | Hardships.SlowBackups
+                | Hardships.LongValues).Run().World.Violations,
             _ => new NodeWorld(numbers[0]).Run().Violations,
         };
         violation = violations.Count > 0 ? violations[0].ReplaceLineEndings(" ") : "";
@@ -554,6 +592,23 @@ def build():
         ["dotnet", "build", str(folder), "-c", "Release", "-v", "q", "-clp:ErrorsOnly", "-nologo", "-p:RunAnalyzers=false",
          "-p:TreatWarningsAsErrors=false", "-p:NoWarn=CS1591", "-o", str(COPY / "hunter")],
         check=True, cwd=COPY)
+
+
+def run_fixed_test(number: int, test: str) -> str:
+    """Runs a test of the last Release build on the assemblies with the bugs. Returns its first failure, or nothing."""
+    source = next(path for path in (ROOT / "tests").glob("*/**/*.cs") if f"void {test}(" in path.read_text())
+    project = source.relative_to(ROOT / "tests").parts[0]
+    built, folder = ROOT / "tests" / project / "bin/Release/net10.0", COPY / "tests" / project
+    if not built.exists():
+        sys.exit(f"--tests needs a build: dotnet build tests/{project} -c Release")
+    shutil.copytree(built, folder, dirs_exist_ok=True)
+    for assembly in (COPY / "hunter").glob("Synod.*.dll"):
+        if not assembly.stem.endswith(".Tests"):
+            shutil.copy(assembly, folder)
+    output = subprocess.run(
+        ["dotnet", "test", str(folder / f"{project}.dll"), "--filter", test], text=True, capture_output=True,
+        env={**os.environ, "PLANTED_BUG": str(number)}, check=False).stdout
+    return " ".join(output.partition("Error Message:")[2].partition("Stack Trace:")[0].split())
 
 
 class Hunter:
@@ -634,6 +689,7 @@ def main():
     parser.add_argument("--first", type=int, default=1, help="the first seed")
     parser.add_argument("--list", action="store_true", help="name the bugs and end")
     parser.add_argument("--no-build", action="store_true", help="use the copy that was built last")
+    parser.add_argument("--tests", action="store_true", help="a rare bug that no seed finds must fail its test")
     options = parser.parse_args()
     wanted = [(n, b) for n, b in enumerate(BUGS, 1) if re.search(options.name, b[0])]
     missing = plant(ROOT, write=False) + missing_tests()
@@ -651,12 +707,16 @@ def main():
     hunt = Hunt(len(os.sched_getaffinity(0)))
     seeds = range(options.first, options.first + options.seeds)
     kinds = {kind_of(number) for number, _ in wanted}
-    shown = {kind: hunt.survey(seeds[:LIFE_SEEDS_MAX] if kind == 7 else seeds, kind) for kind in kinds}
+    shown = {kind: hunt.survey(seeds[:LIFE_SEEDS_MAX] if kind >= 7 else seeds, kind) for kind in kinds}
     not_found = 0
     print(f"{'bug':36} {'seed':>5} {'reached':>8}  violation", flush=True)
     results = hunt.find_all([number for number, _ in wanted], shown)
-    for (reached, seed, violation), (_, (name, _, _)) in zip(results, wanted):
-        if seed == 0 and name in RARE:
+    for (reached, seed, violation), (number, (name, _, _)) in zip(results, wanted):
+        if seed == 0 and name in RARE and options.tests:
+            failure = run_fixed_test(number, RARE[name])
+            violation = f"its test fails: {failure}" if failure else f"not found by {RARE[name]}"
+            not_found += not failure
+        elif seed == 0 and name in RARE:
             violation = f"not found, as expected; the test is {RARE[name]}"
         not_found += seed == 0 and name not in RARE
         print(f"{name:36} {seed or '-':>5} {reached:>8}  {violation[:150]}", flush=True)
