@@ -129,6 +129,28 @@ public sealed class HorizonTests
         Assert.Null(_cluster.Read(3, "key"));
     }
 
+    /// <summary>Both passes can find a register missing that has existed between them.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_read_of_missing_registers_locks_them_only_if_a_horizon_has_risen_meanwhile(bool rises)
+    {
+        _cluster.Pass(100);
+        _cluster.Network.Passes = static (from, to, _) => from != Third && to != Third;
+        var versions = new Versions("key", "other");
+        _cluster[3].Submit(versions);
+        _cluster.Pass(5);
+        if (rises)
+        {
+            _cluster.Change(1, "key", "set a");
+            RemoveWithout3("key");
+            _cluster.Network.Rejoin(Third);
+        }
+        _cluster.Network.Passes = static (_, _, _) => true;
+        _cluster.Run(() => versions.HasEnded);
+        Assert.Equal(rises, _cluster[3].Counters.Rounds > 0);
+    }
+
     [Fact]
     public void A_change_of_the_absent_voter_sees_that_its_watched_register_was_written()
     {
