@@ -3,6 +3,7 @@
 # The executable is native if the machine can link one. NativeExecutable=true or false decides otherwise.
 # With --quick, for run.sh, a build for the runtime without analyzers and precompiled code is enough. That build has
 # its own directories, and artifacts/synod links to it. So a later native build does not replace a running node's files.
+# NativeDebugSymbols=false, for tests, builds the same code sooner, but without synod.dbg.
 # Prints the path of the executable as its last line. Needs bash 3.2 and POSIX tools, as macOS has them.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -20,6 +21,8 @@ target=artifacts/synod
 log=artifacts/publish.log
 # The log of a failed native build. It stays beside the executable that was built instead.
 native_failure=native-build.log
+# Marks a build without synod.dbg, which is not good enough for a server.
+no_symbols=.no-symbols
 mkdir -p artifacts
 # Two scripts may want the executable at once.
 take_lock artifacts/.publish.lock
@@ -32,6 +35,7 @@ can_link() {
 }
 
 native=${NativeExecutable:-$(can_link && echo possible || echo false)}
+symbols=${NativeDebugSymbols:-true}
 
 # Checksums, sizes and names of everything that the executable is made from.
 list_sources() {
@@ -41,12 +45,18 @@ list_sources() {
 }
 
 is_current() {
-  [ -x "$target/synod" ] && cmp -s artifacts/.sources "$target/.sources"
+  [ -x "$target/synod" ] && cmp -s artifacts/.sources "$target/.sources" &&
+    { $quick || [ "$symbols" = false ] || [ ! -e "$target/$no_symbols" ]; }
 }
 
 publish() { # native: true or false; then further options
   rm -rf "$target.new"
-  NativeExecutable=$1 dotnet_tool publish src/Synod.Server -c Release -o "$target.new" -v q "${@:2}" >"$log" 2>&1
+  NativeExecutable=$1 dotnet_tool publish src/Synod.Server -c Release -o "$target.new" -v q "${@:2}" \
+    "-p:NativeDebugSymbols=$symbols" >"$log" 2>&1 || return
+  if [ "$1" = true ] && [ "$symbols" = false ]; then
+    rm -f "$target.new/synod.dbg" # It would be that of an earlier build.
+    touch "$target.new/$no_symbols"
+  fi
 }
 
 publish_best() {

@@ -90,6 +90,22 @@ public sealed class ScriptTests
             output);
     }
 
+    [Fact]
+    public async Task A_build_without_symbols_is_enough_for_tests_and_a_first_cluster_but_not_for_a_server()
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            return; // Only there the script builds a native executable.
+        }
+        var (exitCode, output) = await RunInCopyAsync("""
+            show() { env "$@" >/dev/null 2>&1; wc -l <builds; }
+            show NativeDebugSymbols=false eng/publish.sh; show NativeDebugSymbols=false eng/publish.sh
+            show eng/publish.sh --quick
+            show eng/publish.sh; show eng/publish.sh; show NativeDebugSymbols=false eng/publish.sh
+            """);
+        Assert.Equal((0, "1 1 1 2 2 2"), (exitCode, output.Replace('\n', ' ')));
+    }
+
     [Theory]
     [InlineData("./test.sh", 0, "15 passed, 0 failed")]
     [InlineData("FAILS=Synod.Fast.Tests ./test.sh", 1, "14 passed, 1 failed")]
@@ -166,7 +182,7 @@ public sealed class ScriptTests
                   *) echo 10.0 ;;
                 esac
                 END
-                chmod +x bin/*; export PATH=$PWD/bin:$PATH; unset NativeExecutable TESTED_SYNOD
+                chmod +x bin/*; export PATH=$PWD/bin:$PATH; unset NativeExecutable NativeDebugSymbols TESTED_SYNOD
                 {{commands}}
                 """;
             var start = new ProcessStartInfo("bash", ["-c", script]) { RedirectStandardOutput = true };
