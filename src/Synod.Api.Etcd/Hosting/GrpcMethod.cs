@@ -1,3 +1,5 @@
+using System.Buffers;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Metrics;
@@ -103,6 +105,31 @@ internal abstract class GrpcMethod(string service, string name, string type = Gr
 
     long IRequestCounts.CountOf(RequestResult result) =>
         Enum.GetValues<GrpcCode>().Where(code => ResultOf(code) == result).Sum(Endings);
+
+    /// <summary>Ends a call before its first message.</summary>
+    protected static GrpcStatus Refuse(HttpContext http, GrpcStatus status)
+    {
+        GrpcResponse.End(http.Response, status, bodyBegun: false);
+        return status;
+    }
+
+    /// <summary>Takes the next request of a stream from the received bytes.</summary>
+    /// <returns>Null if there is none yet, or if it is refused.</returns>
+    protected T? TakeRequest<T>(
+        MessageParser<T> parser, ref ReadOnlySequence<byte> buffer, int bytesMax, bool isCompleted, bool isGzip,
+        out GrpcStatus refusal)
+        where T : class, IMessage<T>
+    {
+        var verdict = GrpcFrame.TryTake(ref buffer, bytesMax, out var message, out var length, isGzip);
+        if (verdict != FrameVerdict.Message)
+        {
+            var isBroken = verdict != FrameVerdict.Incomplete || (isCompleted && !buffer.IsEmpty);
+            refusal = isBroken ? GrpcFrame.Refusal(verdict, length, bytesMax) : GrpcStatus.Ok;
+            return null;
+        }
+        Received.Count(length);
+        return RequestParser.Parse(parser, message, out refusal);
+    }
 
     private static RequestResult ResultOf(GrpcCode code) => code switch
     {

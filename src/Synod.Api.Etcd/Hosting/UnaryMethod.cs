@@ -164,10 +164,4 @@ internal sealed class UnaryMethod(
         flat.Return();
         return true;
     }
-
-    private static GrpcStatus Refuse(HttpContext http, GrpcStatus status)
-    {
-        GrpcResponse.End(http.Response, status, bodyBegun: false);
-        return status;
-    }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.IO.Pipelines;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Http;
@@ -26,8 +25,7 @@ internal sealed class KeepAliveMethod(
     {
         if (!leader.MayStayOpen(http.Request))
         {
-            GrpcResponse.End(http.Response, LeaderRequirement.Refusal, bodyBegun: false);
-            return LeaderRequirement.Refusal;
+            return Refuse(http, LeaderRequirement.Refusal);
         }
         using var ends = new StreamEnd(http, context, leader, closing);
         GrpcResponse.Begin(http.Response);
@@ -64,9 +62,10 @@ internal sealed class KeepAliveMethod(
         {
             var read = await reader.ReadAsync(ends).ConfigureAwait(false);
             var buffer = read.Buffer;
-            var refusal = GrpcStatus.Ok;
-            while (refusal.IsOk
-                && TryTake(ref buffer, read.IsCompleted, context.Incoming.IsGzip, out var id, out refusal))
+            GrpcStatus refusal;
+            while (TakeRequest(
+                LeaseKeepAliveRequest.Parser, ref buffer, options.MessageBytesMax, read.IsCompleted,
+                context.Incoming.IsGzip, out refusal) is { ID: var id })
             {
                 var renewal = renewals.RenewAsync(id, context.Caller);
                 await pending.WriteAsync(new PendingRenewal(id, renewal), ends).ConfigureAwait(false);
@@ -81,33 +80,6 @@ internal sealed class KeepAliveMethod(
                 return refusal;
             }
         }
-    }
-
-    /// <summary>
-    /// Takes the next request from the received bytes. Returns false if there is none or if it is invalid.
-    /// </summary>
-    private bool TryTake(
-        ref ReadOnlySequence<byte> buffer, bool isCompleted, bool isGzip, out long id, out GrpcStatus refusal)
-    {
-        id = 0;
-        refusal = GrpcStatus.Ok;
-        var verdict = GrpcFrame.TryTake(ref buffer, options.MessageBytesMax, out var message, out var length, isGzip);
-        if (verdict == FrameVerdict.Incomplete && (!isCompleted || buffer.IsEmpty))
-        {
-            return false;
-        }
-        if (verdict != FrameVerdict.Message)
-        {
-            refusal = GrpcFrame.Refusal(verdict, length, options.MessageBytesMax);
-            return false;
-        }
-        Received.Count(length);
-        if (RequestParser.Parse(LeaseKeepAliveRequest.Parser, message, out refusal) is not { } request)
-        {
-            return false;
-        }
-        id = request.ID;
-        return true;
     }
 
     private async Task<GrpcStatus> WriteAllAsync(

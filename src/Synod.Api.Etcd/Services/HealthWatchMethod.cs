@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Http;
 using Synod.Api.Etcd.Hosting;
-using Synod.Api.Etcd.Protocol;
 using Synod.KeyValue;
 using Synod.Protocol.Grpc;
 using ServingStatus = Synod.Protocol.Grpc.HealthCheckResponse.Types.ServingStatus;
@@ -13,7 +12,8 @@ namespace Synod.Api.Etcd.Services;
 /// </summary>
 internal sealed class HealthWatchMethod(
     INode node, LeaderRequirement leader, EtcdApiOptions options, TimeProvider time, CancellationToken closing)
-    : GrpcMethod(MaintenanceService.HealthName, "Watch", ServerStream)
+    : ServerStreamMethod<HealthCheckRequest>(
+        MaintenanceService.HealthName, "Watch", HealthCheckRequest.Parser, leader, options.MessageBytesMax, closing)
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
@@ -21,37 +21,23 @@ internal sealed class HealthWatchMethod(
     public override bool WaitsForOthers => true;
 
     /// <inheritdoc/>
-    public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
+    protected override bool BeginsWithoutLeader => true;
+
+    /// <inheritdoc/>
+    protected override async Task<GrpcStatus> AnswerAsync(
+        HealthCheckRequest request, HttpContext http, ApiContext context, CancellationToken ends)
     {
-        using var ends = new StreamEnd(http, context, leader, closing);
-        GrpcResponse.Begin(http.Response);
-        GrpcStatus status;
-        try
+        ServingStatus? sent = null;
+        while (true)
         {
-            (var request, status) = await this.ReadRequestAsync(
-                HealthCheckRequest.Parser, http, context.Incoming, options.MessageBytesMax, ends.Token)
-                .ConfigureAwait(false);
-            for (ServingStatus? sent = null; request is not null;)
+            var now = request.Service.Length > 0 ? ServingStatus.ServiceUnknown : MaintenanceService.HealthOf(node);
+            if (now != sent)
             {
-                var now = request.Service.Length > 0 ? ServingStatus.ServiceUnknown : MaintenanceService.HealthOf(node);
-                if (now != sent)
-                {
-                    sent = now;
-                    context.Answer.Clear();
-                    AnswerWriter.Frame(context.Answer, new HealthCheckResponse { Status = now });
-                    Sent.Count(context.Answer.Length - GrpcFrame.PrefixBytes);
-                    http.Response.BodyWriter.Append(context.Answer.Written);
-                    await http.Response.BodyWriter.FlushAsync(ends.Token).ConfigureAwait(false);
-                }
-                await Task.Delay(CheckInterval, time, ends.Token).ConfigureAwait(false);
+                sent = now;
+                await SendAsync(new HealthCheckResponse { Status = now }, http, context.Answer, ends)
+                    .ConfigureAwait(false);
             }
+            await Task.Delay(CheckInterval, time, ends).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
-        {
-            status = ends.Status;
-        }
-        context.ResetAnswer(lost: false);
-        GrpcResponse.End(http.Response, status, bodyBegun: true);
-        return status;
     }
 }

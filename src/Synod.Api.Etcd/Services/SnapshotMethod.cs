@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Synod.Api.Etcd.Hosting;
-using Synod.Api.Etcd.Protocol;
 using Synod.KeyValue;
 using Synod.Paxos;
 using Synod.Protocol.Etcd;
@@ -15,45 +14,26 @@ namespace Synod.Api.Etcd.Services;
 /// </summary>
 internal sealed class SnapshotMethod(
     INode node, LeaderRequirement leader, ApiIdentity identity, EtcdApiOptions options, CancellationToken closing)
-    : GrpcMethod(MaintenanceService.Name, "Snapshot", ServerStream)
+    : ServerStreamMethod<SnapshotRequest>(
+        MaintenanceService.Name, "Snapshot", SnapshotRequest.Parser, leader, options.MessageBytesMax, closing)
 {
     private const int PieceBytesMax = 256 << 10;
 
     /// <inheritdoc/>
-    public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
+    protected override async Task<GrpcStatus> AnswerAsync(
+        SnapshotRequest request, HttpContext http, ApiContext context, CancellationToken ends)
     {
-        if (!leader.MayStayOpen(http.Request))
-        {
-            GrpcResponse.End(http.Response, LeaderRequirement.Refusal, bodyBegun: false);
-            return LeaderRequirement.Refusal;
-        }
-        using var ends = new StreamEnd(http, context, leader, closing);
-        GrpcResponse.Begin(http.Response);
+        await CatchUpAsync(ends).ConfigureAwait(false);
         var snapshot = new SnapshotQueue { Caller = context.Caller };
-        var status = GrpcStatus.Ok;
         try
         {
-            (_, status) = await this.ReadRequestAsync(
-                SnapshotRequest.Parser, http, context.Incoming, options.MessageBytesMax, ends.Token)
-                .ConfigureAwait(false);
-            if (status.IsOk)
-            {
-                await CatchUpAsync(ends.Token).ConfigureAwait(false);
-                node.Submit(snapshot);
-                status = await SendAsync(snapshot, http, context.Answer, ends.Token).ConfigureAwait(false);
-            }
-        }
-        catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
-        {
-            status = ends.Status;
+            node.Submit(snapshot);
+            return await SendFileAsync(snapshot, http, context.Answer, ends).ConfigureAwait(false);
         }
         finally
         {
             snapshot.Abandon();
         }
-        context.ResetAnswer(lost: false);
-        GrpcResponse.End(http.Response, status, bodyBegun: true);
-        return status;
     }
 
     /// <summary>
@@ -64,7 +44,7 @@ internal sealed class SnapshotMethod(
         ? Task.CompletedTask
         : NodeRead.RunAsync(node, linearizable: true, static _ => { }).WaitAsync(ends);
 
-    private async Task<GrpcStatus> SendAsync(
+    private async Task<GrpcStatus> SendFileAsync(
         SnapshotQueue snapshot, HttpContext http, PooledBuffer answer, CancellationToken ends)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -75,7 +55,7 @@ internal sealed class SnapshotMethod(
                 var piece = slice.Bytes.Slice(at, Math.Min(PieceBytesMax, slice.Bytes.Length - at));
                 hash.AppendData(piece.Span);
                 var remaining = slice.Bytes.Length - at - piece.Length + slice.Remaining + SHA256.HashSizeInBytes;
-                await SendAsync(snapshot, piece, remaining, http, answer, ends).ConfigureAwait(false);
+                await SendAsync(AnswerOf(snapshot, piece, remaining), http, answer, ends).ConfigureAwait(false);
             }
             snapshot.Sent(slice.Bytes.Length);
         }
@@ -83,24 +63,16 @@ internal sealed class SnapshotMethod(
         {
             return snapshot.Status;
         }
-        await SendAsync(snapshot, hash.GetHashAndReset(), remaining: 0, http, answer, ends).ConfigureAwait(false);
+        await SendAsync(AnswerOf(snapshot, hash.GetHashAndReset(), remaining: 0), http, answer, ends)
+            .ConfigureAwait(false);
         return GrpcStatus.Ok;
     }
 
-    private async Task SendAsync(
-        SnapshotQueue snapshot, ReadOnlyMemory<byte> piece, long remaining, HttpContext http, PooledBuffer answer,
-        CancellationToken ends)
+    private SnapshotResponse AnswerOf(SnapshotQueue snapshot, ReadOnlyMemory<byte> piece, long remaining) => new()
     {
-        answer.Clear();
-        AnswerWriter.Frame(answer, new SnapshotResponse
-        {
-            Header = identity.Now.Header(snapshot.Revision),
-            Version = ProtocolVersion.Storage,
-            RemainingBytes = (ulong)remaining,
-            Blob = UnsafeByteOperations.UnsafeWrap(piece),
-        });
-        Sent.Count(answer.Length - GrpcFrame.PrefixBytes);
-        http.Response.BodyWriter.Append(answer.Written);
-        await http.Response.BodyWriter.FlushAsync(ends).ConfigureAwait(false);
-    }
+        Header = identity.Now.Header(snapshot.Revision),
+        Version = ProtocolVersion.Storage,
+        RemainingBytes = (ulong)remaining,
+        Blob = UnsafeByteOperations.UnsafeWrap(piece),
+    };
 }

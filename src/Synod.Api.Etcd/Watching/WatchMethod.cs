@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
@@ -32,8 +31,7 @@ internal sealed class WatchMethod(LeaderRequirement leader, WatchStreams streams
     {
         if (!leader.MayStayOpen(http.Request))
         {
-            GrpcResponse.End(http.Response, LeaderRequirement.Refusal, bodyBegun: false);
-            return LeaderRequirement.Refusal;
+            return Refuse(http, LeaderRequirement.Refusal);
         }
         var stream = streams.Open(context.Caller);
         await using var lost = leader.LossFor(http.Request).UnsafeRegister(OnLeaderLost, stream);
@@ -76,42 +74,24 @@ internal sealed class WatchMethod(LeaderRequirement leader, WatchStreams streams
         {
             var read = await reader.ReadAsync(ends).ConfigureAwait(false);
             var buffer = read.Buffer;
-            var refusal = HandleAll(ref buffer, stream, read.IsCompleted, incoming.IsGzip)
-                ?? (incoming.TryHold(buffer.Length) ? null : EtcdErrors.TooManyRequests);
-            reader.AdvanceTo(buffer.Start, buffer.End);
-            if (refusal is not null)
+            GrpcStatus refusal;
+            while (TakeRequest(
+                WatchRequest.Parser, ref buffer, options.MessageBytesMax, read.IsCompleted, incoming.IsGzip,
+                out refusal) is { } request)
             {
-                return refusal.Value;
+                stream.Handle(request);
+            }
+            refusal = refusal.IsOk && !incoming.TryHold(buffer.Length) ? EtcdErrors.TooManyRequests : refusal;
+            reader.AdvanceTo(buffer.Start, buffer.End);
+            if (!refusal.IsOk)
+            {
+                return refusal;
             }
             if (read.IsCompleted)
             {
                 await Task.Delay(Timeout.InfiniteTimeSpan, ends).ConfigureAwait(false);
             }
             await stream.Outbox.RoomAsync(ends).ConfigureAwait(false);
-        }
-    }
-
-    private GrpcStatus? HandleAll(
-        ref ReadOnlySequence<byte> buffer, GrpcWatchStream stream, bool isCompleted, bool isGzip)
-    {
-        while (true)
-        {
-            var verdict = GrpcFrame.TryTake(
-                ref buffer, options.MessageBytesMax, out var message, out var length, isGzip);
-            if (verdict == FrameVerdict.Incomplete && (!isCompleted || buffer.IsEmpty))
-            {
-                return null;
-            }
-            if (verdict != FrameVerdict.Message)
-            {
-                return GrpcFrame.Refusal(verdict, length, options.MessageBytesMax);
-            }
-            Received.Count(length);
-            if (RequestParser.Parse(WatchRequest.Parser, message, out var refusal) is not { } request)
-            {
-                return refusal;
-            }
-            stream.Handle(request);
         }
     }
 }
