@@ -1,4 +1,3 @@
-using System.Buffers;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Requests;
@@ -10,9 +9,6 @@ using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Watches;
 
 namespace Synod.Api.Etcd.Coordination;
-
-/// <summary>Writes the operation of a command.</summary>
-internal delegate void WriteOperation(CommandWriter writer);
 
 /// <summary>
 /// Asynchronous access to the node for calls with several steps. Errors of the store keep their text but get the code
@@ -29,14 +25,10 @@ internal sealed class StoreAccess(INode node, Caller caller)
     /// Proposes a command and waits until it is applied. It cannot be cancelled, because the caller needs the outcome
     /// to clean up.
     /// </summary>
-    public async Task<TOutcome> WriteAsync<TOutcome>(WriteOperation operation)
+    public async Task<TOutcome> WriteAsync<TOutcome>(Action<CommandWriter> operation)
         where TOutcome : StoreOutcome
     {
-        var output = new ArrayBufferWriter<byte>();
-        var writer = new CommandWriter(output);
-        writer.Begin();
-        operation(writer);
-        var command = output.WrittenSpan.ToArray();
+        var command = CommandWriter.Create(operation);
         var error = CommandValidation.Validate(command, CommandLimits.Default);
         if (error != StoreError.None)
         {

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Google.Protobuf;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
@@ -20,13 +19,13 @@ internal sealed class LeaseService(ApiIdentity identity, TimeProvider time)
         {
             return null;
         }
-        var command = LeaseCommands.Grant(request.ID == 0 ? NewId() : request.ID, request.TTL);
-        return Command(command, answer, out refusal);
+        var grant = new LeaseGrant(request.ID == 0 ? NewId() : request.ID, request.TTL);
+        return Command(writer => writer.LeaseGrant(grant), answer, out refusal);
     }
 
     public IUnaryCall? Revoke(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal) =>
         RequestParser.Parse(LeaseRevokeRequest.Parser, message, out refusal) is { } request
-            ? Command(LeaseCommands.Revoke(request.ID), answer, out refusal)
+            ? Command(writer => writer.LeaseRevoke(request.ID), answer, out refusal)
             : null;
 
     public IUnaryCall? Leases(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal) =>
@@ -40,33 +39,10 @@ internal sealed class LeaseService(ApiIdentity identity, TimeProvider time)
     /// </summary>
     public static long NewId() => Random.Shared.NextInt64(QueueKeys.ChosenLeaseMin, long.MaxValue);
 
-    private LeaseCommandCall? Command(byte[] command, PooledBuffer answer, out GrpcStatus refusal)
+    private LeaseCommandCall? Command(Action<CommandWriter> operation, PooledBuffer answer, out GrpcStatus refusal)
     {
+        var command = CommandWriter.Create(operation);
         refusal = StoreErrors.StatusOf(CommandValidation.Validate(command, CommandLimits.Default));
         return refusal.IsOk ? new LeaseCommandCall(command, answer, identity, time) : null;
-    }
-}
-
-/// <summary>Creates the commands that grant and revoke leases.</summary>
-internal static class LeaseCommands
-{
-    private const int CommandBytesMax = 32;
-
-    public static byte[] Grant(long id, long ttlSeconds)
-    {
-        var output = new ArrayBufferWriter<byte>(CommandBytesMax);
-        var writer = new CommandWriter(output);
-        writer.Begin();
-        writer.LeaseGrant(new LeaseGrant(id, ttlSeconds));
-        return output.WrittenSpan.ToArray();
-    }
-
-    public static byte[] Revoke(long id)
-    {
-        var output = new ArrayBufferWriter<byte>(CommandBytesMax);
-        var writer = new CommandWriter(output);
-        writer.Begin();
-        writer.LeaseRevoke(id);
-        return output.WrittenSpan.ToArray();
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Synod.KeyValue.Commands;
 
 namespace Synod.KeyValue.Access;
@@ -64,12 +63,5 @@ public sealed class AccessChange(AccessAction action)
     public KeyGrant Grant { get; init; }
 
     /// <summary>The command that makes this change.</summary>
-    public byte[] ToCommand()
-    {
-        var output = new ArrayBufferWriter<byte>();
-        var writer = new CommandWriter(output);
-        writer.Begin();
-        writer.Access(this);
-        return output.WrittenSpan.ToArray();
-    }
+    public byte[] ToCommand() => CommandWriter.Create(writer => writer.Access(this));
 }

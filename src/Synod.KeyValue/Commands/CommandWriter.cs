@@ -18,6 +18,8 @@ namespace Synod.KeyValue.Commands;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct CommandWriter(IBufferWriter<byte> output)
 {
+    private const int ShortCommandBytes = 64;
+
     /// <summary>Adds the caller to an anonymous command, so that every replica can decide about its rights.</summary>
     public static ReadOnlyMemory<byte> WithCaller(ReadOnlySpan<byte> command, Caller caller)
     {
@@ -31,6 +33,21 @@ public readonly ref struct CommandWriter(IBufferWriter<byte> output)
         named.Write(command[1..]);
         return named.WrittenMemory;
     }
+
+    /// <summary>Returns a whole command with one operation.</summary>
+    internal static byte[] Create(Action<CommandWriter> operation)
+    {
+        var command = new ArrayBufferWriter<byte>(ShortCommandBytes);
+        var writer = new CommandWriter(command);
+        writer.Begin();
+        operation(writer);
+        return command.WrittenSpan.ToArray();
+    }
+
+    internal static byte[] Compaction(long revision) => Create(writer => writer.Compact(revision));
+
+    internal static byte[] AlarmChange(Alarm alarm, bool raises) =>
+        Create(raises ? writer => writer.AlarmRaise(alarm) : writer => writer.AlarmClear(alarm));
 
     /// <summary>Begins the command.</summary>
     public void Begin() => Byte(CommandFormat.Version);

@@ -86,16 +86,8 @@ internal sealed class AutoCompactor(CompactionOptions options, Action<WriteReque
         return target > 1 ? target : 0;
     }
 
-    private static byte[] CommandFor(long revision)
-    {
-        var bytes = new System.Buffers.ArrayBufferWriter<byte>();
-        var writer = new CommandWriter(bytes);
-        writer.Begin();
-        writer.Compact(revision);
-        return bytes.WrittenSpan.ToArray();
-    }
-
-    private sealed class Compaction(long revision, AutoCompactor owner) : WriteRequest(CommandFor(revision))
+    private sealed class Compaction(long revision, AutoCompactor owner)
+        : WriteRequest(CommandWriter.Compaction(revision))
     {
         // The next turn checks the store again, so it does not matter which compaction was applied.
         public override void Applied(Outcome outcome, OrderedStore store) => owner._isUnderWay = false;

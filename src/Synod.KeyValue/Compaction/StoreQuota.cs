@@ -1,4 +1,3 @@
-using System.Buffers;
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Requests;
@@ -134,7 +133,7 @@ internal sealed class StoreQuota(
         var isRaised = store.Alarms.Count > 0 && store.Alarms.Contains(alarm);
         if (isRaised != (Room == CommandRoom.None) && Room != CommandRoom.Soon)
         {
-            return Write(isRaised ? CommandKind.AlarmClear : CommandKind.AlarmRaise, alarm, 0);
+            return CommandWriter.AlarmChange(alarm, raises: !isRaised);
         }
         if (store.HasWaste || !HasHistory(store))
         {
@@ -154,7 +153,7 @@ internal sealed class StoreQuota(
         var needed = Room == CommandRoom.Soon ? used - (long)(bytesMax * EarlyPart) : 0;
         var revision = Math.Min(Math.Max(wanted, store.RevisionThatFrees(needed, countsFiles)), RevisionMax(store));
         compacting(revision);
-        return Write(CommandKind.Compact, default, revision);
+        return CommandWriter.Compaction(revision);
     }
 
     /// <summary>
@@ -164,26 +163,6 @@ internal sealed class StoreQuota(
         Math.Min(store.CurrentRevision - 1, keepsHistory ? store.CompactedRevision + 1 : long.MaxValue);
 
     private bool HasHistory(OrderedStore store) => RevisionMax(store) > Math.Max(store.CompactedRevision, 1);
-
-    private static byte[] Write(CommandKind kind, Alarm alarm, long revision)
-    {
-        var bytes = new ArrayBufferWriter<byte>();
-        var writer = new CommandWriter(bytes);
-        writer.Begin();
-        switch (kind)
-        {
-            case CommandKind.AlarmRaise:
-                writer.AlarmRaise(alarm);
-                break;
-            case CommandKind.AlarmClear:
-                writer.AlarmClear(alarm);
-                break;
-            default:
-                writer.Compact(revision);
-                break;
-        }
-        return bytes.WrittenSpan.ToArray();
-    }
 
     /// <summary>A command for the quota. After any result the next turn checks the store again.</summary>
     private sealed class QuotaCommand(byte[] command, StoreQuota owner) : WriteRequest(command)

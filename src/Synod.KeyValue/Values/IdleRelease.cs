@@ -1,4 +1,3 @@
-using System.Buffers;
 using Synod.Contracts;
 using Synod.Engine.Requests;
 using Synod.Engine.Snapshots;
@@ -38,11 +37,7 @@ internal sealed class IdleRelease(Action<WriteRequest> submit)
             && (files.RetainsSuspect || files.RetainedBytes >= ((IFiledStateMachine)store).SnapshotAfterBytes))
         {
             (_submitAt, _commands) = (now + IdleAfter, _commands + 1);
-            var bytes = new ArrayBufferWriter<byte>();
-            var writer = new CommandWriter(bytes);
-            writer.Begin();
-            writer.Txn(default);
-            submit(new EmptyTransaction(bytes.WrittenMemory));
+            submit(new EmptyTransaction(CommandWriter.Create(static writer => writer.Txn(default))));
         }
     }
 
