@@ -1,4 +1,3 @@
-using System.Buffers;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Contracts;
@@ -16,8 +15,6 @@ namespace Synod.Api.Etcd.Services;
 /// </summary>
 internal static class AlarmList
 {
-    private const int CommandBytesMax = 16;
-
     /// <summary>Lists all alarms, sorted by kind and then by member.</summary>
     public static IEnumerable<AlarmMember> Of(INode node, ApiIdentity identity, OrderedStore store)
     {
@@ -43,36 +40,8 @@ internal static class AlarmList
     /// <summary>Creates the command that raises or clears an alarm.</summary>
     public static byte[] Command(AlarmRequest request)
     {
-        var output = new ArrayBufferWriter<byte>(CommandBytesMax);
-        var writer = new CommandWriter(output);
         var alarm = new Alarm(request.MemberID, (AlarmKind)Math.Clamp((int)request.Alarm, 0, byte.MaxValue));
-        writer.Begin();
-        if (request.Action == AlarmRequest.Types.AlarmAction.Activate)
-        {
-            writer.AlarmRaise(alarm);
-        }
-        else
-        {
-            writer.AlarmClear(alarm);
-        }
-        return output.WrittenSpan.ToArray();
-    }
-}
-
-/// <summary>
-/// A request for the alarms. It is a linearizable read, so the list contains every alarm raised before.
-/// </summary>
-internal sealed class AlarmListCall(INode node, AlarmType kind, PooledBuffer answer, ApiIdentity identity)
-    : ReadCall(linearizable: true, answer)
-{
-    /// <inheritdoc/>
-    protected override GrpcStatus Answer(OrderedStore store, PooledBuffer answer)
-    {
-        var list = new AlarmResponse { Header = identity.Now.Header(store.CurrentRevision) };
-        list.Alarms.AddRange(
-            AlarmList.Of(node, identity, store).Where(alarm => kind == AlarmType.None || alarm.Alarm == kind));
-        AnswerWriter.Frame(answer, list);
-        return GrpcStatus.Ok;
+        return CommandWriter.AlarmChange(alarm, raises: request.Action == AlarmRequest.Types.AlarmAction.Activate);
     }
 }
 

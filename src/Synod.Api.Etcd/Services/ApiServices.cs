@@ -44,6 +44,7 @@ internal sealed class ApiServices : IDisposable
         var maintenance =
             new MaintenanceService(node, identity, time, options.QuotaOf ?? (_ => options.StoreQuotaBytes));
         var auth = new AuthService(node, authenticator, identity, _closing.Token);
+        var cluster = new ClusterService(node, identity, _closing.Token);
         _leader = new LeaderRequirement(node, options, time);
         _streams = new WatchStreams(node, identity, options, time, logger);
         var coordination = new CoordinationMethods(node, _leader, identity, options, time, _closing.Token);
@@ -57,10 +58,7 @@ internal sealed class ApiServices : IDisposable
             .. direct.Select(static method => method.Method),
             Unary(KvService.Name, "Compact", kv.Compact),
             new WatchMethod(_leader, _streams, options),
-            Unary(ClusterService.Name, "MemberList", (message, answer, out refusal) =>
-                RequestParser.Parse(MemberListRequest.Parser, message, out refusal) is { } request
-                    ? new MemberListCall(node, request.Linearizable, answer, identity)
-                    : null),
+            Unary(ClusterService.Name, "MemberList", cluster.List),
             Unary(MaintenanceService.Name, "Status", maintenance.Status),
             Unary(MaintenanceService.Name, "HashKV", maintenance.HashKv),
             Unary(MaintenanceService.Name, "Hash", maintenance.Hash),
@@ -72,8 +70,7 @@ internal sealed class ApiServices : IDisposable
             Unary(MaintenanceService.HealthName, "Check", maintenance.Check),
             new HealthWatchMethod(node, _leader, options, time, _closing.Token),
             .. auth.Methods.Select(method => Unary(AuthService.Name, method.Key, method.Value)),
-            .. new ClusterService(node, identity, _closing.Token).Changes
-                .Select(method => Unary(ClusterService.Name, method.Key, method.Value)),
+            .. cluster.Changes.Select(method => Unary(ClusterService.Name, method.Key, method.Value)),
         ];
         var health = new HealthPage(node, time, options.FaultElsewhere);
         Pages = new Dictionary<string, PlainPage>(

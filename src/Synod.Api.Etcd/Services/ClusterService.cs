@@ -10,7 +10,7 @@ using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Services;
 
-/// <summary>The methods of the service <c>Cluster</c> that change the members.</summary>
+/// <summary>The service <c>Cluster</c>: lists and changes the members.</summary>
 internal sealed class ClusterService(INode node, ApiIdentity identity, CancellationToken closing)
 {
     public const string Name = "etcdserverpb.Cluster";
@@ -30,7 +30,17 @@ internal sealed class ClusterService(INode node, ApiIdentity identity, Cancellat
             _ => new MemberPromoteResponse { Header = Header, Members = { MembersOf(node) } }),
     };
 
+    /// <summary>Its revision is 0, because the members are not part of the store.</summary>
     private ResponseHeader Header => identity.Now.Header(0);
+
+    public IUnaryCall? List(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal) =>
+        RequestParser.Parse(MemberListRequest.Parser, message, out refusal) is { } request
+            ? new MessageReadCall(request.Linearizable, answer, _ => new MemberListResponse
+            {
+                Header = Header,
+                Members = { MembersOf(node) },
+            })
+            : null;
 
     public static IEnumerable<Member> MembersOf(INode node) => node.Members.Select(static member => new Member
     {

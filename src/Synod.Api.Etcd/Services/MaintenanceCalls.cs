@@ -2,7 +2,6 @@ using Google.Protobuf;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.KeyValue;
-using Synod.KeyValue.Access;
 using Synod.KeyValue.Reads;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
@@ -37,20 +36,6 @@ internal sealed class HashKvCall(long revision, PooledBuffer answer, ApiIdentity
             CompactRevision = hash.CompactedRevision,
             HashRevision = hash.Revision,
         });
-    }
-}
-
-/// <summary>A request that this member answers from its own state.</summary>
-internal sealed class LocalReadCall(PooledBuffer answer, Func<OrderedStore, IMessage> make) : ReadCall(false, answer)
-{
-    /// <summary>The <see cref="Audience"/> of the method decides.</summary>
-    protected override bool IsAllowed(Rights rights, OrderedStore store) => true;
-
-    /// <inheritdoc/>
-    protected override GrpcStatus Answer(OrderedStore store, PooledBuffer answer)
-    {
-        AnswerWriter.Frame(answer, make(store));
-        return GrpcStatus.Ok;
     }
 }
 

@@ -18,10 +18,12 @@ internal sealed class MaintenanceService(
     /// <summary>The standard gRPC service for health probes.</summary>
     public const string HealthName = "grpc.health.v1.Health";
 
+    private const string NoLeader = "etcdserver: no leader";
+
     /// <summary>Returns the status of this member.</summary>
     public IUnaryCall? Status(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal) =>
         RequestParser.Parse(StatusRequest.Parser, message, out refusal) is not null
-            ? new StatusCall(node, answer, identity, quotaOf)
+            ? new MessageReadCall(linearizable: false, answer, StatusOf)
             : null;
 
     /// <summary>Returns a checksum of the keys up to a revision.</summary>
@@ -35,7 +37,7 @@ internal sealed class MaintenanceService(
     /// commands.
     /// </summary>
     public IUnaryCall? Hash(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal) =>
-        RequestParser.Parse(HashRequest.Parser, message, out refusal) is null ? null : new LocalReadCall(
+        RequestParser.Parse(HashRequest.Parser, message, out refusal) is null ? null : LocalRead(
             answer, store => new HashResponse
             {
                 Header = identity.Now.Header(store.CurrentRevision),
@@ -47,7 +49,7 @@ internal sealed class MaintenanceService(
 
     /// <summary>Does nothing, because the store reuses free space without defragmentation.</summary>
     public IUnaryCall? Defragment(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal) =>
-        RequestParser.Parse(DefragmentRequest.Parser, message, out refusal) is null ? null : new LocalReadCall(
+        RequestParser.Parse(DefragmentRequest.Parser, message, out refusal) is null ? null : LocalRead(
             answer, store => new DefragmentResponse { Header = identity.Now.Header(store.CurrentRevision) });
 
     /// <summary>
@@ -62,7 +64,8 @@ internal sealed class MaintenanceService(
         }
         if (request.Action == AlarmRequest.Types.AlarmAction.Get)
         {
-            return new AlarmListCall(node, request.Alarm, answer, identity);
+            // The read is linearizable, so the list contains every alarm raised before.
+            return new MessageReadCall(linearizable: true, answer, store => AlarmsOf(store, request.Alarm));
         }
         var command = AlarmList.Command(request);
         refusal = request.Action
@@ -97,11 +100,54 @@ internal sealed class MaintenanceService(
             refusal = new GrpcStatus(GrpcCode.NotFound, "unknown service");
             return null;
         }
-        return new LocalReadCall(answer, _ => new HealthCheckResponse { Status = HealthOf(node) });
+        return LocalRead(answer, _ => new HealthCheckResponse { Status = HealthOf(node) });
     }
 
     public static HealthCheckResponse.Types.ServingStatus HealthOf(INode node) =>
         node.Status is { Serving: true, Fault: null }
             ? HealthCheckResponse.Types.ServingStatus.Serving
             : HealthCheckResponse.Types.ServingStatus.NotServing;
+
+    /// <summary>A request that this member answers from its own state.</summary>
+    private static MessageReadCall LocalRead(PooledBuffer answer, Func<OrderedStore, IMessage> make) =>
+        new(linearizable: false, answer, make) { NeedsNoUser = true };
+
+    private AlarmResponse AlarmsOf(OrderedStore store, AlarmType kind) => new()
+    {
+        Header = identity.Now.Header(store.CurrentRevision),
+        Alarms = { AlarmList.Of(node, identity, store).Where(alarm => kind == AlarmType.None || alarm.Alarm == kind) },
+    };
+
+    private StatusResponse StatusOf(OrderedStore store)
+    {
+        var status = node.Status;
+        var shown = new StatusResponse
+        {
+            Header = identity.Now.Header(store.CurrentRevision),
+            Version = ProtocolVersion.Server,
+            DbSize = store.Size.TotalBytes,
+            DbSizeInUse = store.Size.TotalUsedBytes,
+            DbSizeQuota = quotaOf(store.Size),
+            Leader = identity.PublicIdOf(status.Leader),
+            RaftIndex = status.ChosenUpTo.Number,
+            RaftAppliedIndex = status.AppliedUpTo.Number,
+            RaftTerm = status.Ballot.Round,
+            IsLearner = node.Members.Any(member => member.Id == status.Self && member.IsLearner),
+            StorageVersion = ProtocolVersion.Storage,
+            DowngradeInfo = new DowngradeInfo(), // No downgrade is in progress.
+        };
+        if (status.Leader == Paxos.NodeId.None)
+        {
+            shown.Errors.Add(NoLeader);
+        }
+        foreach (var alarm in AlarmList.Of(node, identity, store))
+        {
+            shown.Errors.Add($"memberID:{alarm.MemberID} alarm:{AlarmList.NameOf(alarm.Alarm)}");
+        }
+        if (status.Fault is not null)
+        {
+            shown.Errors.Add(status.Fault);
+        }
+        return shown;
+    }
 }
