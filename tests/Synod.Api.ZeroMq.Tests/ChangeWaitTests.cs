@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Synod.Api.ZeroMq.Requests;
 using Synod.Engine.Requests;
+using Synod.Hosting.Serving;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Watches;
 
@@ -29,8 +30,8 @@ public sealed class ChangeWaitTests(ServerUnderTest server) : IClassFixture<Serv
         for (var i = 0; i < 5; i++)
         {
             var since = Stopwatch.GetTimestamp();
-            await ChangeWait.RunAsync(
-                server.Node, Caller.Anonymous, WatchRange.Single("a"u8.ToArray()), server.Node.Figures.Revision,
+            await new StoreCalls(server.Node, requestBytesMax: 1024).WaitForChangeAsync(
+                Caller.Anonymous, WatchRange.Single("a"u8.ToArray()), server.Node.Figures.Revision,
                 deletesOnly: false, Wait, TimeProvider.System);
             Assert.True(Stopwatch.GetElapsedTime(since) >= Wait / 2);
         }

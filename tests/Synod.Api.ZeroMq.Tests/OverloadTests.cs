@@ -10,6 +10,7 @@ using Synod.Api.ZeroMq.Requests;
 using Synod.Api.ZeroMq.Updates;
 using Synod.Client.ZeroMq;
 using Synod.Hosting.Limits;
+using Synod.Hosting.Serving;
 using Synod.Protocol.ZeroMq;
 
 namespace Synod.Api.ZeroMq.Tests;

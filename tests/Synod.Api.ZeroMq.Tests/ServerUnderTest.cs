@@ -5,6 +5,7 @@ using Synod.Client.ZeroMq;
 using Synod.Engine.Requests;
 using Synod.Hosting;
 using Synod.Hosting.Cluster;
+using Synod.Hosting.Serving;
 using Synod.KeyValue;
 
 namespace Synod.Api.ZeroMq.Tests;

@@ -59,15 +59,10 @@ internal sealed class StoreAccess(INode node, Caller caller)
     public async Task WaitForChangeAsync(
         IReadOnlyList<WatchRange> ranges, long fromRevision, bool deletesOnly, CancellationToken cancelled)
     {
-        var wait = new ChangeWait(node, deletesOnly) { Caller = caller };
-        wait.Begin(ranges, fromRevision);
-        try
+        using var wait = new ChangeWait(node, TimeProvider.System) { Caller = caller, IsForDeletesOnly = deletesOnly };
+        if (await wait.RunAsync(ranges, fromRevision).WaitAsync(cancelled).ConfigureAwait(false) is { } failure)
         {
-            await wait.Changed.WaitAsync(cancelled).ConfigureAwait(false);
-        }
-        finally
-        {
-            wait.End();
+            throw new CallRefusedException(EtcdErrors.Of(failure));
         }
     }
 

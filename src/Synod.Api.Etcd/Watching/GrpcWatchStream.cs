@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
+using Synod.Hosting.Serving;
 using Synod.KeyValue;
 using Synod.KeyValue.Watches;
 using Synod.Protocol.Etcd;
@@ -35,7 +36,7 @@ internal sealed class GrpcWatchStream : WatchStream
         Identity = identity;
         Limits = limits;
         Budget = budget;
-        Outbox = new WatchOutbox(limits.WatchBacklogBytesMax, budget, () => node.Submit(new WakeWatchHub()))
+        Outbox = new WatchOutbox(limits.WatchBacklogBytesMax, budget, () => HubCall.Wake(node))
         {
             Node = node,
         };

@@ -78,34 +78,3 @@ internal sealed class RequestWatchProgress(GrpcWatchStream stream) : WatchHubReq
     /// <inheritdoc/>
     public override void Fail(Failure failure) => stream.End(EtcdErrors.Of(failure));
 }
-
-/// <summary>Removes all watchers of an ended stream from the hub.</summary>
-internal sealed class RemoveWatchStream(GrpcWatchStream stream, Action<GrpcWatchStream> retryLater) : WatchHubRequest
-{
-    /// <inheritdoc/>
-    public override void Run(WatchHub hub, OrderedStore store) => hub.Remove(stream);
-
-    /// <inheritdoc/>
-    public override void Fail(Failure failure)
-    {
-        if (failure is Failure.TooManyRequests or Failure.LimitExceeded)
-        {
-            retryLater(stream);
-        }
-    }
-}
-
-/// <summary>Wakes the hub because a stream has room again. The hub checks all watchers after every request.</summary>
-internal sealed class WakeWatchHub : WatchHubRequest
-{
-    /// <inheritdoc/>
-    public override void Run(WatchHub hub, OrderedStore store)
-    {
-    }
-
-    /// <inheritdoc/>
-    public override void Fail(Failure failure)
-    {
-        // The hub also checks the watchers at every tick.
-    }
-}

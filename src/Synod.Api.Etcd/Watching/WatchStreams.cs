@@ -4,6 +4,7 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
 using Synod.Engine.Requests;
+using Synod.Hosting.Serving;
 using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Watching;
@@ -11,16 +12,13 @@ namespace Synod.Api.Etcd.Watching;
 /// <summary>All open watch streams of the API.</summary>
 internal sealed class WatchStreams : IDisposable
 {
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
-
     private readonly ConcurrentDictionary<long, GrpcWatchStream> _open = new();
-    private readonly ConcurrentQueue<GrpcWatchStream> _failedCloses = new();
     private readonly INode _node;
     private readonly ApiIdentity _identity;
     private readonly EtcdApiOptions _options;
     private readonly AnswerBudget _budget;
     private readonly ILogger _logger;
-    private readonly ITimer _timer;
+    private readonly TimeProvider _time;
     private long _lastNumber;
     private volatile bool _isDisposed;
 
@@ -35,11 +33,10 @@ internal sealed class WatchStreams : IDisposable
         {
             LengthMax = options.AnswerBytesMax,
             BlockingMax = options.ClientReadMax,
-            RoomAgain = () => node.Submit(new WakeWatchHub()),
+            RoomAgain = () => HubCall.Wake(node),
         };
         _logger = logger;
-        _timer = time.CreateTimer(
-            static streams => ((WatchStreams)streams!).RetryClose(), this, RetryInterval, RetryInterval);
+        _time = time;
     }
 
     /// <summary>The number of open streams.</summary>
@@ -70,32 +67,16 @@ internal sealed class WatchStreams : IDisposable
     {
         _open.TryRemove(stream.Number, out _);
         stream.Outbox.Complete();
-        RemoveWatchers(stream);
+        HubCall.Remove(_node, stream, _time);
     }
 
     /// <summary>Ends all streams.</summary>
     public void Dispose()
     {
-        _timer.Dispose();
         _isDisposed = true;
         foreach (var stream in _open.Values)
         {
             stream.End(EtcdErrors.ServerStopped);
-        }
-    }
-
-    private void RemoveWatchers(GrpcWatchStream stream) => _node.Submit(
-        new RemoveWatchStream(stream, _failedCloses.Enqueue));
-
-    private void RetryClose()
-    {
-        // The count is taken once, so a close that fails again waits for the next interval.
-        for (var remaining = _failedCloses.Count; remaining > 0; remaining--)
-        {
-            if (_failedCloses.TryDequeue(out var stream))
-            {
-                RemoveWatchers(stream);
-            }
         }
     }
 }

@@ -149,9 +149,8 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
                 request.NotDone(Reasons.Waiting, "another client has the lock; ask again to wait longer");
                 return;
             }
-            await ChangeWait.RunAsync(
-                calls.Node, request.Caller, place.Blocker, revision, deletesOnly: true, left, time)
-                    .ConfigureAwait(false);
+            await calls.WaitForChangeAsync(request.Caller, place.Blocker, revision, deletesOnly: true, left, time)
+                .ConfigureAwait(false);
         }
     }
 
@@ -201,9 +200,9 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
                 request.EndRead(answer);
                 return;
             }
-            await ChangeWait.RunAsync(
-                calls.Node, request.Caller, QueuePlace.RangeOf(request[0].Span), revision, deletesOnly: false, left, time)
-                    .ConfigureAwait(false);
+            await calls.WaitForChangeAsync(
+                request.Caller, QueuePlace.RangeOf(request[0].Span), revision, deletesOnly: false, left, time)
+                .ConfigureAwait(false);
         }
     }
 }

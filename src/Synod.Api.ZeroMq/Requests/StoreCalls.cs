@@ -66,6 +66,20 @@ internal sealed class StoreCalls(KeyValueNode node, int requestBytesMax)
     public Task<T> ReadAsync<T>(Request request, WatchRange keys, Func<OrderedStore, T> read) =>
         ValueOfAsync(node.ReadAsync(request.Caller, linearizable: true, (rights, _) => rights.MayWatch(keys), read));
 
+    /// <summary>
+    /// Waits for a change of some keys after a revision, at most for a given time. The caller reads the keys again
+    /// afterwards, so a wait that ends too early does no harm.
+    /// </summary>
+    public async Task WaitForChangeAsync(
+        Caller caller, WatchRange range, long afterRevision, bool deletesOnly, TimeSpan timeout, TimeProvider time)
+    {
+        // If the node is too busy for this, the wait lasts its time. Otherwise the caller would send more reads.
+        using var wait =
+            new ChangeWait(node, time) { Caller = caller, IsForDeletesOnly = deletesOnly, IgnoresFailures = true };
+        Task ended = wait.RunAsync([range], afterRevision + 1);
+        await ended.WaitAsync(timeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     private static async Task<T> ValueOfAsync<T>(Task<NodeAnswer<T>> call) => await call.ConfigureAwait(false) switch
     {
         { Failure: { } failure } => throw new RequestFailedException(failure),

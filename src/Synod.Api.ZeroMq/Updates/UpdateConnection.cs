@@ -51,7 +51,7 @@ internal sealed class UpdateConnection : WatchStream
         Outbox = new Outbox(output, options.UnsentBytesPerConnectionMax, unsent, options.StallMax)
         {
             // The hub looks for room in each turn. Without this call the next turn could be late.
-            RoomAgain = () => node.Submit(new HubCall(static (_, _) => { })),
+            RoomAgain = () => HubCall.Wake(node),
             Metrics = metrics,
             Time = time,
         };
@@ -82,7 +82,7 @@ internal sealed class UpdateConnection : WatchStream
         finally
         {
             _isClosed = true;
-            ChangeWait.Remove(_node, this, _time);
+            HubCall.Remove(_node, this, _time);
             _subscribed.Return(_byTopic.Keys.Sum(static topic => MemoryOf(topic.Length)));
         }
     }
