@@ -1,4 +1,3 @@
-using Synod.KeyValue;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Reads;
 using static Synod.Api.Etcd.Protocol.ProtobufTag;
@@ -143,16 +142,4 @@ internal static class KvRequests
     /// <summary>Converts a protobuf sort target. The store uses the same numbers.</summary>
     public static SortTarget SortTargetOf(int choice) =>
         (uint)choice <= (uint)SortTarget.Value ? (SortTarget)choice : (SortTarget)UnknownChoice;
-
-    /// <summary>Validates a range read outside a transaction.</summary>
-    public static StoreError Validate(in RangeQuery query)
-    {
-        if (query.Key.IsEmpty)
-        {
-            return StoreError.KeyNotProvided;
-        }
-        return query.SortOrder > SortOrder.Descending || query.SortTarget > SortTarget.Value
-            ? StoreError.InvalidSortOption
-            : StoreError.None;
-    }
 }

@@ -34,7 +34,7 @@ internal sealed class KvService(INode node, ApiIdentity identity, EtcdApiOptions
             refusal = EtcdErrors.Unparsable;
             return null;
         }
-        refusal = StoreErrors.StatusOf(KvRequests.Validate(query));
+        refusal = StoreErrors.StatusOf(CommandValidation.Range(query));
         return refusal.IsOk ? new RangeCall(message.ToArray(), !serializable, answer, identity) : null;
     }
 

@@ -17,7 +17,7 @@ public static class CommandGrowth
                 or CommandKind.LeaseCheckpoint or CommandKind.LeaseExpire or CommandKind.FirstFormatRenew
                 or CommandKind.FirstFormatExpire or CommandKind.AlarmRaise or CommandKind.AlarmClear => false,
             CommandKind.Access => false, // An operator must be able to log in to a full cluster.
-            CommandKind.Txn => TxnTakesSpace(ref reader, 1) || reader.IsMalformed,
+            CommandKind.Txn => !CommandValidation.HasOnlyRanges(ref reader, orDeletions: true),
             _ => true,
         };
     }
@@ -31,35 +31,5 @@ public static class CommandGrowth
         var reader = new CommandReader(command);
         return reader.Begin() is CommandKind.LeaseLeader or CommandKind.LeaseCheckpoint
             or CommandKind.FirstFormatRenew or CommandKind.AlarmRaise or CommandKind.AlarmClear or CommandKind.Access;
-    }
-
-    private static bool TxnTakesSpace(ref CommandReader reader, int depth)
-    {
-        if (depth > CommandLimits.TransactionDepthMax)
-        {
-            return true;
-        }
-        var shape = reader.Txn();
-        for (var index = 0; index < shape.Comparisons; index++)
-        {
-            reader.Compare();
-        }
-        for (var index = 0; index < shape.Success + shape.Failure; index++)
-        {
-            switch (reader.Kind())
-            {
-                case CommandKind.Range:
-                    reader.Range();
-                    break;
-                case CommandKind.DeleteRange:
-                    reader.DeleteRange();
-                    break;
-                case CommandKind.Txn when !TxnTakesSpace(ref reader, depth + 1):
-                    break;
-                default:
-                    return true;
-            }
-        }
-        return false;
     }
 }

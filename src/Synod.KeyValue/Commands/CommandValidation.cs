@@ -33,7 +33,38 @@ public static class CommandValidation
     public static bool IsReadOnly(ReadOnlySpan<byte> command)
     {
         var reader = new CommandReader(command);
-        return reader.Begin() == CommandKind.Txn && TxnIsReadOnly(ref reader, 1) && !reader.IsMalformed;
+        return reader.Begin() == CommandKind.Txn && HasOnlyRanges(ref reader, orDeletions: false);
+    }
+
+    /// <summary>Whether a transaction has only range reads, and perhaps deletions, at all of its levels.</summary>
+    internal static bool HasOnlyRanges(ref CommandReader reader, bool orDeletions, int depth = 1)
+    {
+        if (depth > CommandLimits.TransactionDepthMax)
+        {
+            return false;
+        }
+        var shape = reader.Txn();
+        for (var index = 0; index < shape.Comparisons; index++)
+        {
+            reader.Compare();
+        }
+        for (var index = 0; index < shape.Success + shape.Failure; index++)
+        {
+            switch (reader.Kind())
+            {
+                case CommandKind.Range:
+                    reader.Range();
+                    break;
+                case CommandKind.DeleteRange when orDeletions:
+                    reader.DeleteRange();
+                    break;
+                case CommandKind.Txn when HasOnlyRanges(ref reader, orDeletions, depth + 1):
+                    break;
+                default:
+                    return false;
+            }
+        }
+        return !reader.IsMalformed;
     }
 
     /// <summary>
@@ -139,7 +170,8 @@ public static class CommandValidation
     private static StoreError AlarmOf(Alarm alarm) =>
         alarm.Kind is AlarmKind.NoSpace or AlarmKind.Corrupt ? StoreError.None : StoreError.UnknownAlarm;
 
-    private static StoreError Range(in RangeQuery query)
+    /// <summary>Validates a range read, also one outside a transaction.</summary>
+    internal static StoreError Range(in RangeQuery query)
     {
         if (query.Key.IsEmpty)
         {
@@ -192,30 +224,4 @@ public static class CommandValidation
             CommandKind.Txn => Txn(ref reader, operationsMax, depth + 1, ref duplicates),
             _ => StoreError.Malformed,
         };
-
-    private static bool TxnIsReadOnly(ref CommandReader reader, int depth)
-    {
-        if (depth > CommandLimits.TransactionDepthMax)
-        {
-            return false;
-        }
-        var shape = reader.Txn();
-        for (var index = 0; index < shape.Comparisons; index++)
-        {
-            reader.Compare();
-        }
-        for (var index = 0; index < shape.Success + shape.Failure; index++)
-        {
-            var kind = reader.Kind();
-            if (kind == CommandKind.Range)
-            {
-                reader.Range();
-            }
-            else if (kind != CommandKind.Txn || !TxnIsReadOnly(ref reader, depth + 1))
-            {
-                return false;
-            }
-        }
-        return true;
-    }
 }

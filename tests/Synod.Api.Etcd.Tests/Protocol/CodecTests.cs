@@ -166,7 +166,7 @@ public sealed class CodecTests
             SortTarget = (RangeRequest.Types.SortTarget)target,
         };
         Assert.True(KvRequests.TryReadRange(range.ToByteArray(), out var query, out _));
-        Assert.Equal(StoreError.InvalidSortOption, KvRequests.Validate(query));
+        Assert.Equal(StoreError.InvalidSortOption, CommandValidation.Range(query));
         var command = new PooledBuffer();
         var txn = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
         Assert.Equal(StoreError.None, TxnCommands.TryWrite(txn, command));
