@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Synod.Client.Etcd;
 using Synod.Hosting.Backup;
+using Synod.Hosting.Http;
 
 namespace Synod.Server.Archives;
 
@@ -76,21 +77,9 @@ internal static class BackupDownload
     }
 
     /// <summary>Writes all that is read from a response to a file.</summary>
-    private sealed class CopyingStream(Stream body, Stream file, CancellationTokenSource silence) : Stream
+    private sealed class CopyingStream(Stream body, Stream file, CancellationTokenSource silence) : SequentialStream
     {
         public override bool CanRead => true;
-
-        public override bool CanSeek => false;
-
-        public override bool CanWrite => false;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
 
         public override int Read(byte[] buffer, int offset, int count)
         {
@@ -107,13 +96,5 @@ internal static class BackupDownload
             file.Write(buffer, offset, count);
             return count;
         }
-
-        public override void Flush() => file.Flush();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
-
-        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
     }
 }

@@ -6,21 +6,9 @@ namespace Synod.Hosting.Http.InProcess;
 /// The body of a request, as its client writes it. A client can still write after the request was aborted. It then gets
 /// an <see cref="IOException"/>, as from a socket.
 /// </summary>
-internal sealed class RequestStream(PipeWriter pipe) : Stream
+internal sealed class RequestStream(PipeWriter pipe) : SequentialStream
 {
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override async ValueTask WriteAsync(
         ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
@@ -40,17 +28,4 @@ internal sealed class RequestStream(PipeWriter pipe) : Stream
 
     public override void Write(byte[] buffer, int offset, int count) =>
         WriteAsync(buffer, offset, count).GetAwaiter().GetResult();
-
-    /// <summary>Does nothing, because every write flushes.</summary>
-    public override void Flush()
-    {
-    }
-
-    public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }
