@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Synod.Engine.Requests;
 using Synod.Hosting.Http.InProcess;
+using Synod.Hosting.Logging;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
@@ -31,7 +32,7 @@ public sealed class HttpHost : IAsyncDisposable
     private readonly ProcessMetrics _process;
     private readonly Meter _meter;
     private readonly ApiRequests _requests;
-    private readonly KestrelLoggers _kestrelLoggers;
+    private readonly AdaptedLoggers _kestrelLoggers;
     private readonly SocketConnectionContextFactory _sockets;
     private readonly ClientListenerFactory _listeners;
     private readonly KestrelServer _server;
@@ -56,7 +57,12 @@ public sealed class HttpHost : IAsyncDisposable
         Loggers = loggers;
         Time = time ?? TimeProvider.System;
         _log = loggers.CreateLogger("Synod.Hosting");
-        _kestrelLoggers = new KestrelLoggers(loggers);
+        _kestrelLoggers = new AdaptedLoggers(loggers)
+        {
+            LevelMin = LogLevel.Warning,
+            // Kestrel warns that HTTP/2 does not work without TLS. With PrefaceDetection it does.
+            LevelOf = static (id, level) => id.Name == "Http2DisabledWithHttp1AndNoTls" ? LogLevel.Debug : level,
+        };
         var kestrel = KestrelSetup.OptionsFor(options, _apis, out _addresses);
         var clients = new ClientConnections(options.ConnectionsMax, Time, _log);
         _sockets = new SocketConnectionContextFactory(

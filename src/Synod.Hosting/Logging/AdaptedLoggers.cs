@@ -5,6 +5,9 @@ namespace Synod.Hosting.Logging;
 /// <summary>Changes the level or the text of the lines that a part logs.</summary>
 internal sealed class AdaptedLoggers(ILoggerFactory loggers) : ILoggerFactory
 {
+    /// <summary>Lines below this level are dropped.</summary>
+    public LogLevel LevelMin { get; init; } = LogLevel.Trace;
+
     public Func<EventId, LogLevel, LogLevel> LevelOf { get; init; } = static (_, level) => level;
 
     public Func<string, string> TextOf { get; init; } = static text => text;
@@ -23,13 +26,13 @@ internal sealed class AdaptedLoggers(ILoggerFactory loggers) : ILoggerFactory
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => log.BeginScope(state);
 
-        public bool IsEnabled(LogLevel logLevel) => log.IsEnabled(logLevel);
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= rules.LevelMin && log.IsEnabled(logLevel);
 
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception,
             Func<TState, Exception?, string> formatter)
         {
-            if (rules.LevelOf(eventId, logLevel) is var level && log.IsEnabled(level))
+            if (rules.LevelOf(eventId, logLevel) is var level && IsEnabled(level))
             {
                 log.Log(level, eventId, state, exception, (values, error) => rules.TextOf(formatter(values, error)));
             }
