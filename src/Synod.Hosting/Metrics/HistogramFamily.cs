@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Synod.Contracts;
 
@@ -26,18 +25,9 @@ public sealed record HistogramFamily(string Name, string Description, IEnumerabl
         PrometheusText.Header(text, Name, "histogram", Description);
         foreach (var parts in Series.GroupBy(static series => series.Labels, static series => series.Durations))
         {
-            var labels = parts.Key;
-            var before = labels.Length == 0 ? "" : labels + ",";
-            var bounds = parts.First().BoundsInSeconds;
-            var cumulative = 0L;
-            for (var bucket = 0; bucket <= bounds.Count; bucket++)
-            {
-                cumulative += parts.Sum(part => part.CountIn(bucket));
-                var bound = bucket == bounds.Count ? "+Inf" : bounds[bucket].ToString(CultureInfo.InvariantCulture);
-                PrometheusText.Sample(text, Name + "_bucket", $"{before}le=\"{bound}\"", cumulative);
-            }
-            PrometheusText.Sample(text, Name + "_sum", labels, parts.Sum(static part => part.Sum.TotalSeconds));
-            PrometheusText.Sample(text, Name + "_count", labels, cumulative);
+            PrometheusText.Histogram(
+                text, Name, parts.Key, parts.First().BoundsInSeconds, bucket => parts.Sum(part => part.CountIn(bucket)),
+                parts.Sum(static part => part.Sum.TotalSeconds));
         }
     }
 }

@@ -94,8 +94,7 @@ internal sealed class MetricFamily
     {
         lock (_lock)
         {
-            text.Append("# HELP ").Append(Name).Append(' ').Append(Description).Append('\n');
-            text.Append("# TYPE ").Append(Name).Append(' ').Append(TypeText).Append('\n');
+            PrometheusText.Header(text, Name, TypeText, Description);
             foreach (var (labels, series) in _series.OrderBy(pair => pair.Key, StringComparer.Ordinal))
             {
                 if (series.Buckets is null)
@@ -104,7 +103,7 @@ internal sealed class MetricFamily
                 }
                 else
                 {
-                    WriteHistogram(text, labels, series);
+                    PrometheusText.Histogram(text, Name, labels, BucketBounds, at => series.Buckets[at], series.Sum);
                 }
             }
             if (_leftOut > 0)
@@ -120,20 +119,6 @@ internal sealed class MetricFamily
         MetricKind.Histogram => "histogram",
         _ => "gauge",
     };
-
-    private void WriteHistogram(StringBuilder text, string labels, Series series)
-    {
-        var before = labels.Length == 0 ? "" : labels + ",";
-        var cumulative = 0L;
-        for (var i = 0; i < series.Buckets!.Length; i++)
-        {
-            cumulative += series.Buckets[i];
-            var bound = i == BucketBounds.Length ? "+Inf" : BucketBounds[i].ToString(CultureInfo.InvariantCulture);
-            PrometheusText.Sample(text, Name + "_bucket", $"{before}le=\"{bound}\"", cumulative);
-        }
-        PrometheusText.Sample(text, Name + "_sum", labels, series.Sum);
-        PrometheusText.Sample(text, Name + "_count", labels, cumulative);
-    }
 
     private static MetricKind KindOf(Instrument instrument)
     {

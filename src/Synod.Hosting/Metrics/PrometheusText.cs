@@ -52,6 +52,23 @@ public static class PrometheusText
         Sample(text, name, "", value);
     }
 
+    /// <summary>Writes the samples of one histogram. Its last bucket has no bound.</summary>
+    internal static void Histogram(
+        StringBuilder text, string name, string labels, IReadOnlyList<double> bounds, Func<int, long> countIn,
+        double sum)
+    {
+        var before = labels.Length == 0 ? "" : labels + ",";
+        var cumulative = 0L;
+        for (var bucket = 0; bucket <= bounds.Count; bucket++)
+        {
+            cumulative += countIn(bucket);
+            var bound = bucket == bounds.Count ? "+Inf" : bounds[bucket].ToString(CultureInfo.InvariantCulture);
+            Sample(text, name + "_bucket", $"{before}le=\"{bound}\"", cumulative);
+        }
+        Sample(text, name + "_sum", labels, sum);
+        Sample(text, name + "_count", labels, cumulative);
+    }
+
     /// <summary>Escapes the value of a label.</summary>
     internal static string Escape(string value) => value
         .Replace("\\", "\\\\", StringComparison.Ordinal)
