@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 using Microsoft.Extensions.Logging;
 using Synod.Hosting;
 using Synod.Hosting.Cluster;
@@ -198,20 +199,25 @@ internal sealed partial class ServeOptionsReader : ISettingReader
         return isOn == true;
     }
 
-    private int ReadMilliseconds(string setting, int defaultValue, int most)
+    /// <summary>Returns null if the setting is missing or wrong. The range says what is wanted in an error.</summary>
+    private T? ReadNumber<T>(string setting, T min, T max, string range)
+        where T : struct, IBinaryInteger<T>
     {
-        if (_sources.Find(setting) is not { } value)
+        if (ReadText(setting) is not { } text)
         {
-            return defaultValue;
+            return null;
         }
-        if (int.TryParse(value.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            && number >= 1 && number <= most)
+        var style = T.IsNegative(min) ? NumberStyles.AllowLeadingSign : NumberStyles.None;
+        if (T.TryParse(text, style, CultureInfo.InvariantCulture, out var number) && number >= min && number <= max)
         {
             return number;
         }
-        Refuse(setting, $"\"{value.Text}\" is not a whole number of milliseconds from 1 to {most}");
-        return defaultValue;
+        Refuse(setting, $"\"{text}\" is not a whole number {range}");
+        return null;
     }
+
+    private int ReadMilliseconds(string setting, int defaultValue, int most) =>
+        ReadNumber(setting, 1, most, $"of milliseconds from 1 to {most}") ?? defaultValue;
 
     private CompactionOptions ReadCompaction()
     {
@@ -242,19 +248,11 @@ internal sealed partial class ServeOptionsReader : ISettingReader
         return origins;
     }
 
-    private ulong? ReadSnapshotCount()
-    {
-        if (_sources.Find(ServeSettings.SnapshotCount) is not { } value)
-        {
-            return null;
-        }
-        if (ulong.TryParse(value.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var count))
-        {
-            return count == 0 ? null : Math.Min(count, SnapshotCountMost); // As in etcd, 0 is the default.
-        }
-        Refuse(ServeSettings.SnapshotCount, $"\"{value.Text}\" is not a whole number of writes");
-        return null;
-    }
+    /// <summary>As in etcd, 0 is the default.</summary>
+    private ulong? ReadSnapshotCount() =>
+        ReadNumber(ServeSettings.SnapshotCount, 0UL, ulong.MaxValue, "of writes") is > 0 and var count
+            ? Math.Min(count, SnapshotCountMost)
+            : null;
 
     /// <summary>
     /// Every number is valid, as in etcd. A negative number means no quota in etcd. In Synod, memory still limits the
@@ -262,50 +260,26 @@ internal sealed partial class ServeOptionsReader : ISettingReader
     /// </summary>
     private long ReadQuota()
     {
-        if (_sources.Find(ServeSettings.QuotaBackendBytes) is not { } value)
-        {
-            return 0;
-        }
-        if (long.TryParse(value.Text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var bytes))
-        {
-            return bytes < 0 ? long.MaxValue : bytes;
-        }
-        Refuse(ServeSettings.QuotaBackendBytes, $"\"{value.Text}\" is not a whole number of bytes");
-        return 0;
+        var bytes = ReadNumber(ServeSettings.QuotaBackendBytes, long.MinValue, long.MaxValue, "of bytes") ?? 0;
+        return bytes < 0 ? long.MaxValue : bytes;
     }
 
     private int ReadRequestBytes()
     {
-        if (_sources.Find(ServeSettings.MaxRequestBytes) is not { } value)
+        const ulong Most = MemoryBudget.LargeRequestBytesMost;
+        var bytes = ReadNumber(ServeSettings.MaxRequestBytes, 1UL, ulong.MaxValue, $"of bytes from 1 to {Most}");
+        if (bytes > Most)
         {
-            return NodeHostOptions.RequestBytesDefault;
+            Warn(ServeSettings.MaxRequestBytes, $"it is lowered to {Most}, the most");
         }
-        if (ulong.TryParse(value.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) && bytes > 0)
-        {
-            if (bytes > MemoryBudget.LargeRequestBytesMost)
-            {
-                Warn(ServeSettings.MaxRequestBytes, $"it is lowered to {MemoryBudget.LargeRequestBytesMost}, the most");
-            }
-            return (int)Math.Min(bytes, MemoryBudget.LargeRequestBytesMost);
-        }
-        Refuse(ServeSettings.MaxRequestBytes,
-            $"\"{value.Text}\" is not a whole number of bytes from 1 to {MemoryBudget.LargeRequestBytesMost}");
-        return NodeHostOptions.RequestBytesDefault;
+        return (int)Math.Min(bytes ?? NodeHostOptions.RequestBytesDefault, Most);
     }
 
     /// <summary>etcd's default is the largest 32-bit number. A value above Kestrel's limit means no limit.</summary>
     private int? ReadMaxConcurrentStreams()
     {
-        if (_sources.Find(ServeSettings.MaxConcurrentStreams) is not { } value)
-        {
-            return null;
-        }
-        if (uint.TryParse(value.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count > 0)
-        {
-            return count > HttpHostOptions.StreamsPerConnectionLimit ? null : (int)count;
-        }
-        Refuse(ServeSettings.MaxConcurrentStreams, $"\"{value.Text}\" is not a whole number from 1 to {uint.MaxValue}");
-        return null;
+        var count = ReadNumber(ServeSettings.MaxConcurrentStreams, 1U, uint.MaxValue, $"from 1 to {uint.MaxValue}");
+        return count > HttpHostOptions.StreamsPerConnectionLimit ? null : (int?)count;
     }
 
     public TimeSpan ReadInterval(string setting, TimeSpan defaultValue)
