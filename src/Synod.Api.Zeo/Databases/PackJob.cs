@@ -1,5 +1,6 @@
 using Synod.Engine;
 using Synod.Engine.Membership;
+using Synod.Hosting.Serving;
 using Synod.Objects;
 using Synod.Objects.Packing;
 using Synod.Objects.Storage;
@@ -125,25 +126,17 @@ internal sealed class PackJob(
         ? CompressedRecord.Open(record)
         : throw new PackFailedException("the database has stopped on this node");
 
-    private Task<bool> SubmitAsync(byte[] command)
-    {
-        var ended = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        node.Submit(new ObjectCommand(
-            command, outcome => ended.SetResult(((CommandDone)outcome).IsDone),
-            failure => ended.SetException(new PackFailedException($"{failure}"))));
-        return ended.Task;
-    }
+    private async Task<bool> SubmitAsync(byte[] command) =>
+        ((CommandDone)ValueOf(await node.ExecuteAsync(command).ConfigureAwait(false))).IsDone;
 
     private Task<T> QueryAsync<T>(Func<ObjectDatabase, T> read) => QueryAsync(node, linearizable: false, read);
 
-    private static Task<T> QueryAsync<T>(StateMachineNode owner, bool linearizable, Func<ObjectDatabase, T> read)
-    {
-        var ended = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        owner.Submit(new ObjectQuery(
-            linearizable, database => ended.SetResult(read(database)),
-            failure => ended.SetException(new PackFailedException($"{failure}"))));
-        return ended.Task;
-    }
+    private static async Task<T> QueryAsync<T>(
+        StateMachineNode owner, bool linearizable, Func<ObjectDatabase, T> read) =>
+        ValueOf(await owner.QueryAsync(linearizable, state => read((ObjectDatabase)state)).ConfigureAwait(false));
+
+    private static T ValueOf<T>(NodeAnswer<T> answer) =>
+        answer.Failure is { } failure ? throw new PackFailedException($"{failure}") : answer.Value;
 }
 
 /// <summary>The cluster has not carried out a step of a pack.</summary>
