@@ -64,16 +64,14 @@ internal sealed class CallDispatcher(
                 connection.Close($"the arguments of {request.Method} are malformed: {e.Message}");
                 return false;
             }
-            connection.Send(ZeoErrors.WithText(request.Id, "builtins.TypeError", e.Message));
-            connection.RequestEnded();
+            connection.Answer(ZeoErrors.WithText(request.Id, "builtins.TypeError", e.Message));
             return true;
         }
         if (call.IsOneWay)
         {
             if (request.WantsAnswer)
             {
-                connection.Send(
-                    ZeoMessage.Answer(request.Id, static (ref MessagePackWriter writer) => writer.WriteNil()));
+                connection.Send(ZeoMessage.Nil(request.Id));
             }
             connection.RequestEnded();
         }

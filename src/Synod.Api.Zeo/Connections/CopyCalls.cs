@@ -53,14 +53,7 @@ internal sealed class CopyCalls(ZeoConnection connection)
         {
             writer.WriteNil();
         }
-        if (revision.DataTid == 0)
-        {
-            writer.WriteNil();
-        }
-        else
-        {
-            ZeoMessage.WriteId(ref writer, revision.DataTid);
-        }
+        ZeoMessage.WriteIdOrNil(ref writer, revision.DataTid);
     }
 
     /// <summary>
@@ -124,8 +117,7 @@ internal sealed class CopyCalls(ZeoConnection connection)
     {
         if (connection.IsReadOnly)
         {
-            connection.Send(ZeoErrors.ReadOnly(request.Id));
-            connection.RequestEnded();
+            connection.Answer(ZeoErrors.ReadOnly(request.Id));
             return;
         }
         var reader = request.Read();
@@ -143,17 +135,12 @@ internal sealed class CopyCalls(ZeoConnection connection)
                 ?? connection.Database!.Hub.Clock.ProblemOf(transactions.LastOrDefault().Tid);
         if (problem is not null)
         {
-            connection.Send(ZeoErrors.Transaction(request.Id, problem));
-            connection.RequestEnded();
+            connection.Answer(ZeoErrors.Transaction(request.Id, problem));
             return;
         }
         var id = request.Id; // Otherwise the callback would keep the whole message in memory.
-        connection.Submit(command, outcome =>
-        {
-            connection.Send(ZeoMessage.Answer(
-                id, (ref MessagePackWriter writer) => writer.Write(((CommandDone)outcome).IsDone)));
-            connection.RequestEnded();
-        });
+        connection.Submit(command, outcome => connection.Answer(
+            ZeoMessage.Answer(id, (ref MessagePackWriter writer) => writer.Write(((CommandDone)outcome).IsDone))));
     }
 
     private static (ulong Tid, TransactionInfo Info, byte[] Operations) ReadTransaction(ref MessagePackReader reader)

@@ -90,8 +90,7 @@ internal sealed class HistoryCalls(ZeoConnection connection)
     {
         if (!connection.Access.MayWrite)
         {
-            connection.Send(ZeoErrors.ReadOnly(request.Id));
-            connection.RequestEnded();
+            connection.Answer(ZeoErrors.ReadOnly(request.Id));
             return;
         }
         var reader = request.Read();
@@ -105,7 +104,7 @@ internal sealed class HistoryCalls(ZeoConnection connection)
 
     private async Task PackAsync(ReadOnlyMemory<byte> id, DateTime time, bool waits)
     {
-        var answer = ZeoMessage.Answer(id, static (ref MessagePackWriter writer) => writer.WriteNil());
+        var answer = ZeoMessage.Nil(id);
         if (!waits)
         {
             connection.Send(answer);
@@ -162,8 +161,7 @@ internal sealed class HistoryCalls(ZeoConnection connection)
             {
                 if (database.Tables.BlobChunks(oid, tid) is not { } chunks)
                 {
-                    connection.Send(ZeoErrors.Missing(request.Id, oid));
-                    connection.RequestEnded();
+                    connection.Answer(ZeoErrors.Missing(request.Id, oid));
                     return;
                 }
                 if (chunk is not { } next)
@@ -178,8 +176,7 @@ internal sealed class HistoryCalls(ZeoConnection connection)
                     return;
                 }
                 connection.Send(Push("receiveBlobStop", oid, tid, null));
-                connection.Send(ZeoMessage.Answer(request.Id, static (ref MessagePackWriter writer) => writer.WriteNil()));
-                connection.RequestEnded();
+                connection.Answer(ZeoMessage.Nil(request.Id));
             });
 
     private async Task ContinueAsync(ZeoRequest request, ulong oid, ulong tid, uint chunk)

@@ -51,7 +51,7 @@ internal sealed class IteratorCalls(ZeoConnection connection)
         if (!database.Tables.TryGetTransactionFrom(iterator.Next, out var found) || found.Tid > iterator.Stop)
         {
             _iterators.Remove(id);
-            return Nil(request);
+            return ZeoMessage.Nil(request.Id);
         }
         (iterator.Next, iterator.Transaction) = (found.Tid + 1, found);
         return ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
@@ -87,7 +87,7 @@ internal sealed class IteratorCalls(ZeoConnection connection)
             }
         }
         _iterators.Remove(id);
-        return Nil(request);
+        return ZeoMessage.Nil(request.Id);
     });
 
     private void Forget(ZeoRequest request)
@@ -134,7 +134,4 @@ internal sealed class IteratorCalls(ZeoConnection connection)
 
     private static byte[] UnknownIterator(in ZeoRequest request) =>
         ZeoErrors.WithText(request.Id, "builtins.KeyError", "the iterator has ended");
-
-    private static byte[] Nil(in ZeoRequest request) =>
-        ZeoMessage.Answer(request.Id, static (ref MessagePackWriter writer) => writer.WriteNil());
 }

@@ -83,7 +83,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
                 database.Tables.IsForgotten(oid) ? ZeoErrors.Missing(request.Id, oid)
                 : database.Tables.TryGetBefore(oid, before, out var revision, out var end)
                     ? Loaded(request, database.Tables, oid, revision, end)
-                : Nil(request),
+                : ZeoMessage.Nil(request.Id),
                 recordBytes: tables => tables.TryGetBefore(oid, before, out var found, out _) ? BytesOf(found) : 0);
         }
     }
@@ -103,7 +103,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
             writer.WriteArrayHeader(3);
             writer.Write(data.Span);
             ZeoMessage.WriteId(ref writer, revision.Tid);
-            WriteIdOrNil(ref writer, end);
+            ZeoMessage.WriteIdOrNil(ref writer, end);
         });
 
     private void LoadSerial(ZeoRequest request)
@@ -139,7 +139,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
         {
             if (database.Tables.WrittenSince(tid, InvalidationsMax) is not { } oids)
             {
-                return Nil(request);
+                return ZeoMessage.Nil(request.Id);
             }
             return ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
             {
@@ -166,7 +166,8 @@ internal sealed class ReadCalls(ZeoConnection connection)
                     ZeoMessage.WriteId(ref writer, oid);
                     ZeoMessage.WriteId(ref writer, revision.Tid);
                     writer.Write(revision.Data!.Value.Span);
-                    WriteIdOrNil(ref writer, database.Tables.TryGetObjectFrom(oid + 1, out var next, out _) ? next : 0);
+                    ZeoMessage.WriteIdOrNil(
+                        ref writer, database.Tables.TryGetObjectFrom(oid + 1, out var next, out _) ? next : 0);
                 })
                 : ZeoErrors.Missing(request.Id, from));
     }
@@ -177,13 +178,12 @@ internal sealed class ReadCalls(ZeoConnection connection)
         var count = request.Count > 0 && !reader.TryReadNil() ? Math.Clamp(reader.ReadUInt32(), 1, NewOidsMax) : NewOidsMax;
         if (connection.IsReadOnly)
         {
-            connection.Send(ZeoErrors.ReadOnly(request.Id));
-            connection.RequestEnded();
+            connection.Answer(ZeoErrors.ReadOnly(request.Id));
             return;
         }
         connection.Submit(ObjectCommands.ReserveOids(count), outcome =>
         {
-            connection.Send(ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
+            connection.Answer(ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
             {
                 writer.WriteArrayHeader((int)count);
                 for (var i = 0u; i < count; i++)
@@ -191,7 +191,6 @@ internal sealed class ReadCalls(ZeoConnection connection)
                     ZeoMessage.WriteId(ref writer, ((NewOids)outcome).First + i);
                 }
             }));
-            connection.RequestEnded();
         });
     }
 
@@ -218,20 +217,6 @@ internal sealed class ReadCalls(ZeoConnection connection)
             }
         }));
 
-    private void Ping(ZeoRequest request) => connection.ShortQuery(request, linearizable: true, _ => Nil(request));
-
-    private static byte[] Nil(in ZeoRequest request) =>
-        ZeoMessage.Answer(request.Id, static (ref MessagePackWriter writer) => writer.WriteNil());
-
-    private static void WriteIdOrNil(ref MessagePackWriter writer, ulong id)
-    {
-        if (id == 0)
-        {
-            writer.WriteNil();
-        }
-        else
-        {
-            ZeoMessage.WriteId(ref writer, id);
-        }
-    }
+    private void Ping(ZeoRequest request) =>
+        connection.ShortQuery(request, linearizable: true, _ => ZeoMessage.Nil(request.Id));
 }

@@ -101,8 +101,7 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
             }
             Count(open, result);
         }
-        connection.Send(VoteAnswer.Of(request, result));
-        connection.RequestEnded();
+        connection.Answer(VoteAnswer.Of(request, result));
     }
 
     /// <summary>The transaction was committed.</summary>
@@ -120,9 +119,8 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
         }
         connection.Database!.Hub.Counters.Committed();
         connection.Send(ZeoMessage.Info(progress));
-        connection.Send(ZeoMessage.Answer(
+        connection.Answer(ZeoMessage.Answer(
             request, (ref MessagePackWriter writer) => ZeoMessage.WriteId(ref writer, tid)));
-        connection.RequestEnded();
     }
 
     /// <summary>The cluster has ended the transaction without a commit.</summary>
@@ -354,8 +352,7 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
                 Refuse(request with { Id = open.Request }, "the transaction was aborted during its vote");
             }
         }
-        connection.Send(ZeoMessage.Answer(request.Id, static (ref MessagePackWriter writer) => writer.WriteNil()));
-        connection.RequestEnded();
+        connection.Answer(ZeoMessage.Nil(request.Id));
     }
 
     private ClientTransaction? Current(ClientStep step)
@@ -407,9 +404,6 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
         }
     }
 
-    private void Refuse(in ZeoRequest request, string text)
-    {
-        connection.Send(ZeoErrors.Transaction(request.Id, text));
-        connection.RequestEnded();
-    }
+    private void Refuse(in ZeoRequest request, string text) =>
+        connection.Answer(ZeoErrors.Transaction(request.Id, text));
 }

@@ -128,6 +128,13 @@ internal sealed class ZeoConnection
         }
     }
 
+    /// <summary>Sends the last message for a request, and counts its end.</summary>
+    public void Answer(byte[] answer)
+    {
+        Send(answer);
+        RequestEnded();
+    }
+
     /// <summary>Answers on the connection's thread, so that the request does not wait for commits.</summary>
     /// <returns>False if it needs a <see cref="Query"/>.</returns>
     public bool TryAnswerNow(Func<ObjectTables, byte[]?> answer)
@@ -324,8 +331,7 @@ internal sealed class ZeoConnection
         var refusal = Access.Register(request.Id, name, isReadOnly, isWritable: !exists || !database.IsReadOnly);
         if (refusal is not null || !exists)
         {
-            Send(refusal ?? ZeoErrors.WithText(request.Id, "builtins.ValueError", $"unknown storage: {name}"));
-            RequestEnded();
+            Answer(refusal ?? ZeoErrors.WithText(request.Id, "builtins.ValueError", $"unknown storage: {name}"));
             return;
         }
         (Database, Node, IsReadOnly) = (database, node, isReadOnly);

@@ -28,6 +28,10 @@ internal static class ZeoMessage
     /// <param name="value">Writes the result.</param>
     public static byte[] Answer(ReadOnlyMemory<byte> id, ValueWriter value) => Create(id, 0, ReplyName, value);
 
+    /// <summary>An answer without a result.</summary>
+    public static byte[] Nil(ReadOnlyMemory<byte> id) =>
+        Answer(id, static (ref MessagePackWriter writer) => writer.WriteNil());
+
     /// <summary>An answer that lets the client raise an exception.</summary>
     /// <param name="id">The id of the request.</param>
     /// <param name="name">The name of the exception's class.</param>
@@ -71,6 +75,18 @@ internal static class ZeoMessage
         writer.WriteBinHeader(sizeof(ulong));
         BinaryPrimitives.WriteUInt64BigEndian(writer.GetSpan(sizeof(ulong)), id);
         writer.Advance(sizeof(ulong));
+    }
+
+    public static void WriteIdOrNil(ref MessagePackWriter writer, ulong id)
+    {
+        if (id == 0)
+        {
+            writer.WriteNil();
+        }
+        else
+        {
+            WriteId(ref writer, id);
+        }
     }
 
     /// <summary>Writes the two map entries that describe a conflict.</summary>
