@@ -25,9 +25,12 @@ internal sealed class NodeFault(ILogger log)
 
     public void ActorFailed(IActor actor, Exception e) => ThreadFailed(actor.Name, e);
 
-    public void ThreadFailed(string thread, Exception e)
+    public void ThreadFailed(string thread, Exception e) => Raise(Report(log, thread, e));
+
+    /// <summary>Logs the failure of a thread, and returns the reason for the stop of its node or group.</summary>
+    public static string Report(ILogger log, string thread, Exception e)
     {
         log.PumpFaulted(e, thread);
-        Raise($"the {thread} thread failed: {e.Message}");
+        return $"the {thread} thread failed: {e.Message}";
     }
 }

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Synod.Engine;
-using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Paxos;
 
@@ -12,7 +11,6 @@ internal sealed class LogActors : IDisposable
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(3);
 
     private readonly ILogger _log;
-    private readonly Action<string> _faulted;
     private readonly Machine _machine;
     private readonly IActor _core;
     private readonly IActor _journal;
@@ -28,7 +26,7 @@ internal sealed class LogActors : IDisposable
     {
         _machine = machine;
         _log = log;
-        _faulted = faulted;
+        void Faulted(IActor actor, Exception e) => faulted(NodeFault.Report(log, actor.Name, e));
         _core = machine.CreateActor("core", now => _node!.CoreTurn(now), Faulted);
         _journal = machine.CreateActor("journal", now => _node!.JournalTurn(now), Faulted);
         _apply = machine.CreateActor("apply", now => _node!.ApplyTurn(now), Faulted, ActorRole.SendsAnswers);
@@ -90,11 +88,5 @@ internal sealed class LogActors : IDisposable
         _core.Dispose();
         _journal.Dispose();
         _apply.Dispose();
-    }
-
-    private void Faulted(IActor pump, Exception e)
-    {
-        _log.PumpFaulted(e, pump.Name);
-        _faulted($"the {pump.Name} thread failed: {e.Message}");
     }
 }
