@@ -74,9 +74,6 @@ internal sealed class PooledBuffer(AnswerBudget? budget = null) : IBufferWriter<
         return span;
     }
 
-    /// <summary>Allocates memory for the next <paramref name="count"/> bytes.</summary>
-    public void Reserve(int count) => Ensure(count);
-
     /// <summary>Makes room for the copy of a key or an event. Returns false if it must be streamed instead.</summary>
     /// <param name="count">Its length.</param>
     /// <param name="before">The length of earlier messages that are sent together with this one.</param>

@@ -38,15 +38,6 @@ internal static class ProtobufWriter
         }
     }
 
-    public static void Field(PooledBuffer into, int field, ReadOnlySpan<byte> value)
-    {
-        if (!value.IsEmpty)
-        {
-            Header(into, field, value.Length);
-            into.Append(value);
-        }
-    }
-
     /// <summary>
     /// Writes the tag and the length of a message field. The caller then writes exactly that many bytes.
     /// </summary>

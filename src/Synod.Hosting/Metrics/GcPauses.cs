@@ -17,7 +17,6 @@ internal sealed class GcPauses : EventListener
     private static readonly Lazy<GcPauses> _shared = new(static () => new GcPauses());
 
     private DateTime _suspendedAt;
-    private long _totalTicks;
     private long _longestTicks;
 
     private GcPauses()
@@ -26,9 +25,6 @@ internal sealed class GcPauses : EventListener
 
     /// <summary>The instance of this process. It measures from its first use on.</summary>
     public static GcPauses Shared => _shared.Value;
-
-    /// <summary>The sum of all pauses since the start.</summary>
-    public TimeSpan Total => new(Volatile.Read(ref _totalTicks));
 
     /// <summary>The longest pause since the start.</summary>
     public TimeSpan Longest => new(Volatile.Read(ref _longestTicks));
@@ -54,9 +50,7 @@ internal sealed class GcPauses : EventListener
         {
             var pause = (eventData.TimeStamp - _suspendedAt).Ticks;
             _suspendedAt = default;
-            // Write the longest pause first. A reader that sees a pause in the total then also sees it in the longest.
             Volatile.Write(ref _longestTicks, Math.Max(_longestTicks, pause));
-            Volatile.Write(ref _totalTicks, _totalTicks + pause);
         }
     }
 }

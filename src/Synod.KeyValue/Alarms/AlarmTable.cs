@@ -8,9 +8,6 @@ namespace Synod.KeyValue.Alarms;
 /// </summary>
 internal sealed class AlarmTable
 {
-    /// <summary>Bytes of one alarm in a snapshot: the member's id in little-endian order, then the kind.</summary>
-    public const int RecordBytes = sizeof(ulong) + 1;
-
     private Alarm[] _all = []; // Each change replaces the array, so that readers may keep it.
 
     /// <summary>The alarms, ordered by kind and then by member. The array never changes.</summary>

@@ -16,9 +16,6 @@ internal sealed class LockTable
     /// <summary>The first places of the transactions that wait to write an object, or to prevent its change.</summary>
     private readonly Dictionary<ulong, (ulong Writer, ulong Reader)> _claims = [];
 
-    /// <summary>The number of locked objects.</summary>
-    public int Count => _holders.Count;
-
     /// <summary>Whether a transaction holds an object.</summary>
     public bool IsLocked(ulong oid) => _holders.ContainsKey(oid);
 

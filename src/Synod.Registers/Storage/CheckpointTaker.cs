@@ -54,9 +54,6 @@ internal sealed class CheckpointTaker(
     private Slot _newestSound = newest.Slot;
     private Instant _notBefore = new(long.MinValue);
 
-    /// <summary>Whether a checkpoint is being written.</summary>
-    public bool IsTaking => _phase != Phase.Idle;
-
     /// <summary>Requests a new checkpoint, because a stored one is damaged.</summary>
     /// <param name="newestSound">The newest undamaged one; the default if there is none.</param>
     public void Replace(in SnapshotFile newestSound) => (_isWanted, _newestSound) = (true, newestSound.Slot);

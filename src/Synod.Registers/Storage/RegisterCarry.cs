@@ -26,12 +26,6 @@ internal readonly record struct RegisterCarry(
     /// <summary>The version with horizons. The release 0.2.0 must refuse it, or deleted values return.</summary>
     private const byte HorizonVersion = 5;
 
-    /// <summary>Returns the higher value of each field.</summary>
-    public RegisterCarry Max(in RegisterCarry other) => new(
-        Math.Max(Mark, other.Mark), Math.Max(Floor, other.Floor), Math.Max(TrimmedUpTo, other.TrimmedUpTo),
-        Math.Max(RunningTime, other.RunningTime), Membership.Max(other.Membership),
-        Horizons.Max(other.Horizons));
-
     public void Write(ByteWriter writer)
     {
         writer.U8(Horizons == default ? Version : HorizonVersion);

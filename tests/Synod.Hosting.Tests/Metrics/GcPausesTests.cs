@@ -10,12 +10,11 @@ public sealed class GcPausesTests
         var pauses = GcPauses.Shared;
         // The runtime tells of it later, on a thread of its own.
         var patience = DateTime.UtcNow + TimeSpan.FromSeconds(30);
-        while (pauses.Total == TimeSpan.Zero && DateTime.UtcNow < patience)
+        while (pauses.Longest == TimeSpan.Zero && DateTime.UtcNow < patience)
         {
             GC.Collect();
             await Task.Delay(20);
         }
-        Assert.True(pauses.Total > TimeSpan.Zero);
-        Assert.InRange(pauses.Longest, TimeSpan.FromTicks(1), pauses.Total);
+        Assert.True(pauses.Longest > TimeSpan.Zero);
     }
 }
