@@ -11,6 +11,8 @@ low_priority_hang_factor=5
 # These two projects start the native executable, so they run after its build.
 end_to_end=Synod.EndToEnd.Tests
 console=Synod.Api.Console.Tests
+# No test reads synod.dbg, and it takes a sixth of the native build. The tests' own calls of eng/publish.sh see this too.
+export NativeDebugSymbols=${NativeDebugSymbols:-false}
 
 # These projects only compute and have no clock. They get the processor time that the others leave unused.
 computing_projects=(Synod.Simulation.Tests Synod.Explorer.Tests Synod.Paxos.Tests)
@@ -95,6 +97,8 @@ run_tests() {
   local hang_seconds=$((hang_seconds_max * (niceness > 0 ? low_priority_hang_factor : 1)))
   # As in dotnet_tool: a short run does not repay the second compilation of its methods.
   [ "$niceness" -eq 19 ] || local -x DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400
+  # A spinning thread takes the processor from the other tests. The executable keeps the setting that it has for users.
+  [ "$project" = "$end_to_end" ] || [ "$project" = "$console" ] || local -x DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
   # For a DLL, --blame-hang-dump-type none still writes a memory dump. So the option is given as vstest spells it.
   nice -n "$niceness" timeout --kill-after=20 "$project_seconds_max" "${network[@]+"${network[@]}"}" \
     dotnet test "tests/$project/bin/Release/net10.0/$project.dll" --nologo ${filter:+--filter "$filter"} \
