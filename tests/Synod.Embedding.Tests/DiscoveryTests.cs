@@ -68,7 +68,11 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
     [Fact]
     public async Task An_instance_without_a_name_has_the_one_that_the_members_list()
     {
-        await using var platform = new Platform(output) { Configure = options => options.Founders = 1 };
+        await using var platform = new Platform(output)
+        {
+            Configure = options => options.Founders = 1,
+            UsesSecret = true,
+        };
         var first = (await platform.StartReadyAsync(1, options => options.Name = SynodNodeOptions.NameDefault))[0];
         var second = (await platform.StartReadyAsync(1, options => options.Name = SynodNodeOptions.NameDefault))[0];
         Assert.Equal(Environment.MachineName, first.Name);
@@ -153,7 +157,7 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
     [Fact]
     public async Task Former_fixed_members_call_their_old_addresses_only_with_tls()
     {
-        await using var platform = new Platform(output);
+        await using var platform = new Platform(output) { UsesSecret = true };
         SynodNodeOptions[] former = [platform.NewOptions(), platform.NewOptions()];
         var members = former.ToDictionary(each => each.Name, each => each.ListenUrl!.Replace("https:", "http:"));
         await platform.StopAsync(await Task.WhenAll(former.Select(each => SynodNode.StartAsync(
@@ -182,7 +186,11 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
     [Fact]
     public async Task A_secret_leaves_the_certificates_of_the_user_in_the_data_directory_alone()
     {
-        await using var platform = new Platform(output) { Configure = options => options.Founders = 1 };
+        await using var platform = new Platform(output)
+        {
+            Configure = options => options.Founders = 1,
+            UsesSecret = true,
+        };
         var disk = platform.NewOptions().DataDirectory!;
         var own = Path.Combine(Directory.CreateDirectory(Path.Combine(disk, "certificates")).FullName, "ca.key");
         await File.WriteAllTextAsync(own, "the only copy");
@@ -195,7 +203,11 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
     [Fact]
     public async Task A_backup_is_restored_on_one_instance_and_the_others_join_it()
     {
-        await using var platform = new Platform(output) { Configure = options => options.Founders = 1 };
+        await using var platform = new Platform(output)
+        {
+            Configure = options => options.Founders = 1,
+            UsesSecret = true,
+        };
         using var backup = new MemoryStream();
         var lost = (await platform.StartReadyAsync(1))[0];
         await WriteAsync(lost);
@@ -286,7 +298,11 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
     [Fact]
     public async Task An_address_that_does_not_answer_or_has_another_secret_prevents_the_founding()
     {
-        await using var platform = new Platform(output) { Configure = options => options.Founders = 1 };
+        await using var platform = new Platform(output)
+        {
+            Configure = options => options.Founders = 1,
+            UsesSecret = true,
+        };
         platform.Stale.Add(new IPEndPoint(IPAddress.Loopback, TestPorts.Take()));
         var node = await platform.StartAsync();
         Assert.Contains($"{platform.Stale[0]} may have data", node.Problem);

@@ -4,6 +4,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
+using Synod.Transport.Tls;
 using Xunit.Abstractions;
 
 namespace Synod.Embedding.Tests;
@@ -21,6 +22,9 @@ internal sealed class Platform(ITestOutputHelper output) : IAsyncDisposable
     private int _started;
 
     public Action<SynodNodeOptions> Configure { get; init; } = _ => { };
+
+    /// <summary>Otherwise the instances get certificates, because each start with a secret is slow on purpose.</summary>
+    public bool UsesSecret { get; init; }
 
     public IReadOnlyList<SynodNode> Running => [.. _running];
 
@@ -59,6 +63,10 @@ internal sealed class Platform(ITestOutputHelper output) : IAsyncDisposable
     {
         var options = NewOptions();
         configure?.Invoke(options);
+        if (!UsesSecret)
+        {
+            (options.Secret, options.CertificatesDirectory) = (null, CertificatesFor(options.Name));
+        }
         var node = new SynodNode(options, new Lines(this, options.Name));
         _running.Add(node);
         Publish();
@@ -100,6 +108,21 @@ internal sealed class Platform(ITestOutputHelper output) : IAsyncDisposable
         _names.Dispose();
         output.WriteLine(string.Join('\n', _lines));
         Directory.Delete(_root, recursive: true);
+    }
+
+    private string CertificatesFor(string name)
+    {
+        var (directory, validity) = (Path.Combine(_root, "certificates"), TimeSpan.FromDays(1));
+        var authority = new CertificateAuthority(directory);
+        if (!File.Exists(authority.AuthorityFile))
+        {
+            authority.Create(DateTimeOffset.UtcNow, validity);
+        }
+        if (!File.Exists(authority.CertificateFileOf(name)))
+        {
+            authority.Issue(name, [name], DateTimeOffset.UtcNow, validity);
+        }
+        return directory;
     }
 
     private sealed class Lines(Platform platform, string name) : ILoggerFactory, ILogger
