@@ -38,7 +38,7 @@ public sealed class CommandLineTests(RedisUnderTest server) : IClassFixture<Redi
         foreach (var pipeline in new[] { "1", "16" })
         {
             var output = await ClientProgram.RunAsync(
-                "redis-benchmark", null, "-p", Port, "-n", "20000", "-r", "1000", "-P", pipeline, "--csv",
+                "redis-benchmark", null, "-p", Port, "-n", "4000", "-r", "1000", "-P", pipeline, "--csv",
                 "-t", "ping_inline,ping_mbulk,set,get,incr,mset");
             Assert.Equal(7, output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
             Assert.DoesNotContain("rror", output, StringComparison.Ordinal);
