@@ -11,7 +11,7 @@ low_priority_hang_factor=5
 # These two projects start the native executable, so they run after its build.
 end_to_end=Synod.EndToEnd.Tests
 console=Synod.Api.Console.Tests
-# No test reads synod.dbg, and it takes a sixth of the native build. The tests' own calls of eng/publish.sh see this too.
+# No test reads synod.dbg, and it takes a sixth of the native build. Tests that call eng/publish.sh inherit this.
 export NativeDebugSymbols=${NativeDebugSymbols:-false}
 
 # These projects only compute and have no clock. They get the processor time that the others leave unused.

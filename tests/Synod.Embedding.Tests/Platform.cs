@@ -23,7 +23,7 @@ internal sealed class Platform(ITestOutputHelper output) : IAsyncDisposable
 
     public Action<SynodNodeOptions> Configure { get; init; } = _ => { };
 
-    /// <summary>Otherwise the instances get certificates, because each start with a secret is slow on purpose.</summary>
+    /// <summary>Otherwise the instances get certificates, because a start with a secret is slow on purpose.</summary>
     public bool UsesSecret { get; init; }
 
     public IReadOnlyList<SynodNode> Running => [.. _running];
