@@ -96,6 +96,8 @@ run_long_tests() {
   done
   run_long "100 deployments of instances with discovery" \
     bench/deployments.py "${TESTED_SYNOD:-$(eng/publish.sh | tail -n 1)}" --instances 0
+  run_long "Restarts with discovery and with fixed members" \
+    bench/deployments.py "${TESTED_SYNOD:-$(eng/publish.sh | tail -n 1)}" --restarts 5
   run_long "An hour without one node, and 100 rolling restarts" \
     bench/absence.py --synod "${TESTED_SYNOD:-$(eng/publish.sh | tail -n 1)}"
   run_long "A power failure on full disks of ext4, xfs and btrfs" eng/full-disks.py

@@ -52,7 +52,7 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
         Assert.Equal(4, life.Time.Ended.Count);
     }
 
-    /// <summary>The product has these defects. With the fix of one, its hardships move to the test above.</summary>
+    /// <summary>The product has this defect. With its fix, the hardships move to the test above.</summary>
     [Theory]
     [Trait("Category", "Long")]
     [InlineData("Deployments, Windows", "size", 90)] // After each crash, a segment keeps its unused space.
