@@ -168,13 +168,13 @@ REGISTER_BUGS = [
     ("register accepted too early", "an acceptance leaves before it is durable", [
         (REGISTERS + "Messages/PacketReader.cs",
          "MessageWriter.Reply(context.Outbox, ticket, reply, Ballot.None);\n"
-         "        context.Outbox.Send(from, context.Acceptor.RecordOf(hash));",
+         "        context.Outbox.Send(from, context.Acceptor.RecordOf(hash), _lane);",
          "MessageWriter.Reply(context.Outbox, ticket, reply, Ballot.None);\n"
-         "        context.Outbox.Send(from, BUG ? 0 : context.Acceptor.RecordOf(hash));")]),
+         "        context.Outbox.Send(from, BUG ? 0 : context.Acceptor.RecordOf(hash), _lane);")]),
     ("register promised too early", "a promise leaves before it is durable", [
         (REGISTERS + "Messages/PacketReader.cs",
-         "context.Outbox.Send(from, context.RecordOfPromise(KeyHash.Of(key)));",
-         "context.Outbox.Send(from, BUG ? 0 : context.RecordOfPromise(KeyHash.Of(key)));")]),
+         "context.Outbox.Send(from, context.RecordOfPromise(KeyHash.Of(key)), _lane);",
+         "context.Outbox.Send(from, BUG ? 0 : context.RecordOfPromise(KeyHash.Of(key)), _lane);")]),
     ("forwarded change runs twice", "a register does not recognize a change that it keeps", [
         (REGISTERS + "Changes/ChangeApplication.cs", "if (kept.Id == id)", "if (kept.Id == id && !BUG)")]),
     ("forwarded change without a record", "a forwarded change that writes nothing is not kept", [
@@ -213,8 +213,8 @@ REGISTER_BUGS = [
          "if ((header.Configuration != context.Configuration.Number && !BUG)")]),
     ("rescan without a write", "after a change of members, a value that two members hold is not written again", [
         (REGISTERS + "Membership/RegisterRescan.cs",
-         "if (highest.Round <= _highestBefore || !context.Configuration.Quorums.IsPhase2Quorum(holders))",
-         "if ((highest.Round <= _highestBefore || !context.Configuration.Quorums.IsPhase2Quorum(holders))\n"
+         "if (newest.Accepted.Round <= _highestBefore || !context.Configuration.Quorums.IsPhase2Quorum(holders))",
+         "if ((newest.Accepted.Round <= _highestBefore || !context.Configuration.Quorums.IsPhase2Quorum(holders))\n"
          "                && !(holders.Count > 1 && BUG))")]),
     ("phase 1 without the old members", "while members change, phase 1 asks only the new ones", [
         (REGISTER_RULES + "MembershipChange.cs", "MeetsEveryOldQuorum(set) &&",

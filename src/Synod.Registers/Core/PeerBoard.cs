@@ -120,7 +120,7 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
         return own.ComplementIn(MemberSet.First(_isUp.Length));
     }
 
-    /// <summary>Records the voters whose answers have completed a read or a repair. Later ones ask them first.</summary>
+    /// <summary>Records the voters that have completed a read or a repair. Later ones ask them first.</summary>
     public void Prefer(MemberSet answered) => _preferred = answered;
 
     /// <summary>
