@@ -36,7 +36,4 @@ public sealed record BlobEnvironment(
 
     /// <summary>See <see cref="BlobNode.AreMembersUpgraded"/>.</summary>
     public Func<bool> AreMembersUpgraded { get; init; } = static () => true;
-
-    /// <summary>Whether every member that deletes a bucket also rewrites the records of its running uploads.</summary>
-    public Func<bool> DoDeletionsFenceUploads { get; init; } = static () => true;
 }

@@ -25,7 +25,7 @@ public sealed class BlobNode
         (Options, Environment, _lastId) = (options, environment, environment.Seed);
         Actor = new ActorContext(environment.Wake);
         Registers = new RegisterCalls(environment.Registers);
-        Catalog = new Catalog(Registers, environment.Clock);
+        Catalog = new Catalog(Registers);
         Local = new LocalChunks(environment.Disk);
         Calls = new PeerCalls(this);
         Copies = new ChunkCopies(this);

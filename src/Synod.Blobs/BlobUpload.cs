@@ -76,9 +76,8 @@ public sealed class BlobUpload : IDisposable
         var early = _chunks.Count > 0 && _seen is { } seen ? ReadBucketAfterAsync(seen) : null;
         return CommitAsync(async record =>
         {
-            // A deletion that marks the bucket later finds this record. It then gives up, or makes this write fail.
-            var isFound = record.Versions.Count > 0
-                || (record.IsRunning(Blob) && _node.Environment.DoDeletionsFenceUploads());
+            // A deletion that marks the bucket later finds a version and gives up, unless this write fails.
+            var isFound = record.Versions.Count > 0;
             var reading = early ?? (isFound ? _node.Catalog.ReadBucketAsync(bucket.Name) : null);
             (_witness, early) = (isFound ? reading : null, null);
             // A short put of a new key replaces nothing, so its write does not wait for the setting of versioning.
@@ -101,17 +100,12 @@ public sealed class BlobUpload : IDisposable
     /// the upload ends without a commit. A later method reports its failure.
     /// </summary>
     /// <param name="hasChunks">Whether the content will probably have chunks.</param>
-    /// <param name="isDistant">Whether it is worth a further write to save a round trip.</param>
-    internal void Prepare(bool hasChunks, bool isDistant)
+    internal void Prepare(bool hasChunks)
     {
-        if (HasRival)
+        if (!HasRival)
         {
-            return;
-        }
-        _seen = hasChunks ? null : _node.Registers.ReadAsync(Register);
-        if (hasChunks || (isDistant && _node.Environment.DoDeletionsFenceUploads()))
-        {
-            _announcing = AnnounceAsync(needsNewKey: !hasChunks);
+            _seen = hasChunks ? null : _node.Registers.ReadAsync(Register);
+            _announcing = hasChunks ? AnnounceAsync() : null;
         }
     }
 
@@ -124,8 +118,8 @@ public sealed class BlobUpload : IDisposable
         ? change(record.WithoutUpload(Blob))
         : record.Commit(Blob, _oldestConfiguration, change);
 
-    private Task<ReadOnlyMemory<byte>> AnnounceAsync(bool needsNewKey) => _node.Registers.ChangeAsync(
-        Register, CompareAndSet.EncodeAnnouncement(Blob, _node.Environment.Self, needsNewKey));
+    private Task<ReadOnlyMemory<byte>> AnnounceAsync() =>
+        _node.Registers.ChangeAsync(Register, CompareAndSet.EncodeAnnouncement(Blob, _node.Environment.Self));
 
     /// <summary>Waits for the announcement, if there is one. Returns whether the record names this upload.</summary>
     private async Task<bool> EndAnnouncementAsync()
@@ -169,7 +163,7 @@ public sealed class BlobUpload : IDisposable
         _seen = null; // It lacks this upload, or becomes too old in a long one.
         if (_chunks.Count == 0)
         {
-            _announcing ??= HasRival ? null : AnnounceAsync(needsNewKey: false);
+            _announcing ??= HasRival ? null : AnnounceAsync();
             if (await EndAnnouncementAsync())
             {
                 _seen ??= _node.Registers.ReadAsync(Register);

@@ -20,7 +20,6 @@ public sealed class HeadStartTests
     private readonly MemoryRegisters _registers = new();
     private readonly BlobNode _node;
     private readonly BlobNode _other;
-    private bool _hasOlderMember;
 
     public HeadStartTests()
     {
@@ -30,7 +29,6 @@ public sealed class HeadStartTests
         {
             Clock = () => now = now.AddSeconds(1), // Every read of a bucket is slow.
             AreMembersUpgraded = () => false, // Otherwise the node would compare its clock with peers.
-            DoDeletionsFenceUploads = () => !_hasOlderMember,
         });
     }
 
@@ -108,11 +106,11 @@ public sealed class HeadStartTests
         Assert.Equal("public", await SendAsync(_node, "GET", "/bucket/k", isGuest: true));
     }
 
+    /// <summary>A member can go back to 0.2.0 unnoticed. Its deletion looks only for versions.</summary>
     [Fact]
-    public async Task A_put_confirms_its_bucket_while_a_member_deletes_without_a_fence()
+    public async Task A_put_of_a_new_key_notices_a_deletion_of_its_bucket_just_before_its_commit()
     {
         await CreateAsync();
-        _hasOlderMember = true;
         _registers.Before = request =>
         {
             if (request is ChangeRequest { Change.Span: var change } && change.IndexOf("content"u8) >= 0)
@@ -128,8 +126,6 @@ public sealed class HeadStartTests
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
-    [InlineData(4)]
-    [InlineData(5)]
     public async Task Only_one_of_two_puts_creates_a_key(int step)
     {
         await CreateAsync();

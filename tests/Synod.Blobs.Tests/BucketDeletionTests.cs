@@ -13,7 +13,7 @@ public sealed class BucketDeletionTests
     [InlineData(true)]
     public void In_no_order_of_their_steps_do_a_put_and_the_deletion_of_its_bucket_both_succeed(bool isAnnounced)
     {
-        var outcomes = Enumerable.Range(0, 1 << 13).Select(order => Race(order, isAnnounced)).ToHashSet();
+        var outcomes = Enumerable.Range(0, 1 << 12).Select(order => Race(order, isAnnounced)).ToHashSet();
         Assert.Equal([(false, true), (true, false)], outcomes.Order());
     }
 
@@ -45,7 +45,7 @@ public sealed class BucketDeletionTests
         async Task PutAsync()
         {
             using var upload = writer.NewUpload(bucket.KeyOf("k"));
-            upload.Prepare(hasChunks: false, isDistant: isAnnounced);
+            upload.Prepare(hasChunks: isAnnounced);
             await upload.CommitAsync(bucket, (record, _) => record.With(new ObjectVersion("v", bucket.Created)));
             isPut = await upload.ConfirmBucketAsync(bucket);
         }

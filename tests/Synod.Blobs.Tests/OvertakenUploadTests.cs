@@ -22,10 +22,9 @@ public sealed class OvertakenUploadTests
     });
 
     [Fact]
-    public void An_upload_notices_the_deletion_by_an_older_member() => ForEachStep(5, async (cluster, step) =>
+    public void An_upload_of_a_new_key_confirms_its_bucket_last() => ForEachStep(5, async (cluster, step) =>
     {
         var isDeleted = false;
-        cluster.HasOlderMember = true;
         Before(cluster, step, async other =>
             isDeleted = await other.UpdateBucketAsync(Bucket.Name, static _ => null) is null);
         Assert.NotEqual(await PutAsync(cluster), isDeleted);
@@ -71,7 +70,7 @@ public sealed class OvertakenUploadTests
         {
             using (var refused = cluster.NewUpload())
             {
-                refused.Prepare(hasChunks: false, isDistant: true);
+                refused.Prepare(hasChunks: true);
                 await cluster.PassAsync();
                 Assert.True((await cluster.Node.Catalog.ReadAsync(Key)).IsRunning(refused.Blob));
             }
@@ -89,7 +88,7 @@ public sealed class OvertakenUploadTests
             for (var i = 0; i < 3; i++)
             {
                 using var failed = cluster.NewUpload();
-                failed.Prepare(hasChunks: true, isDistant: false);
+                failed.Prepare(hasChunks: true);
             }
             Assert.Single((await cluster.Node.Catalog.ReadAsync(Key)).Running);
             Assert.True(await PutAsync(cluster));
@@ -125,7 +124,7 @@ public sealed class OvertakenUploadTests
         try
         {
             using var upload = cluster.NewUpload();
-            upload.Prepare(hasChunks: true, isDistant: false);
+            upload.Prepare(hasChunks: true);
             await upload.AddAsync("new"u8.ToArray());
             await upload.CommitAsync(Bucket, (record, bucket) =>
                 record.With(Old with { Id = cluster.Node.NewVersionId(bucket), ETag = "new" }));

@@ -26,7 +26,6 @@ internal sealed class ScriptedCluster : IPeers, IChunkDisk
             new BlobEnvironment(Voters.Voters[0], Registers, this, this, () => members, 1, () => { })
             {
                 Clock = () => Clock(null),
-                DoDeletionsFenceUploads = () => !HasOlderMember,
             });
         _pass = new MaintenancePass(Node);
         foreach (var peer in Voters.Voters.Skip(1))
@@ -46,8 +45,6 @@ internal sealed class ScriptedCluster : IPeers, IChunkDisk
     public Dictionary<ChunkId, ReadOnlyMemory<byte>?> Disk { get; } = [];
 
     public bool IsDiskFull { get; set; }
-
-    public bool HasOlderMember { get; set; }
 
     public int Reads { get; private set; }
 

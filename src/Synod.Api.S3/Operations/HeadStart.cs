@@ -19,7 +19,7 @@ internal sealed class HeadStart : IDisposable
     public HeadStart(S3Call call, bool hasRole)
     {
         if (call.Target is not { Key: not "", Subresource: null }
-            || call.Catalog.Known.Find(call.Target.Bucket) is not ({ } bucket, var isDistant))
+            || call.Catalog.Known.Find(call.Target.Bucket) is not { } bucket)
         {
             return;
         }
@@ -33,7 +33,7 @@ internal sealed class HeadStart : IDisposable
                 is { } length)
         {
             _upload = call.Store.NewUpload(key);
-            _upload.Prepare(hasChunks: length > 0 && !PutOperations.IsInline(call, bucket, length), isDistant);
+            _upload.Prepare(hasChunks: length > 0 && !PutOperations.IsInline(call, bucket, length));
         }
     }
 

@@ -8,20 +8,14 @@ namespace Synod.Blobs.Metadata;
 public sealed class Catalog
 {
     private readonly RegisterCalls _registers;
-    private readonly Func<DateTimeOffset>? _clock;
 
-    internal Catalog(RegisterCalls registers, Func<DateTimeOffset>? clock = null) =>
-        (_registers, _clock) = (registers, clock);
+    internal Catalog(RegisterCalls registers) => _registers = registers;
 
     internal KnownBuckets Known { get; } = new();
 
     /// <summary>Reads a bucket; null if it does not exist.</summary>
-    public async Task<Bucket?> ReadBucketAsync(string name)
-    {
-        var began = _clock?.Invoke();
-        var read = await _registers.ReadAsync(RegisterKeys.OfBucket(name));
-        return Known.Take(name, read, (_clock?.Invoke() - began).GetValueOrDefault());
-    }
+    public async Task<Bucket?> ReadBucketAsync(string name) =>
+        Known.Take(name, await _registers.ReadAsync(RegisterKeys.OfBucket(name)));
 
     /// <summary>Changes a bucket and returns the result. The function can be called several times.</summary>
     public Task<Bucket?> UpdateBucketAsync(string name, Func<Bucket?, Bucket?> change) =>
@@ -60,21 +54,8 @@ public sealed class Catalog
     public async Task<bool> TryDeleteBucketAsync(Bucket bucket, ulong attempt)
     {
         await UpdateBucketAsync(bucket.Name, b => b?.Id == bucket.Id ? b with { Deletion = attempt } : b);
-        await foreach (var (name, record) in ListAsync(
-            bucket, "", "", "", static record => record.Versions.Count + record.Running.Count > 0))
-        {
-            if (record!.Versions.Count > 0)
-            {
-                return false;
-            }
-            // The upload may have read the bucket before the mark. After any write, its commit reads the bucket again.
-            await _registers.RewriteAsync(RegisterKeys.OfObject(bucket.KeyOf(name)));
-            if ((await ReadAsync(bucket.KeyOf(name))).Versions.Count > 0)
-            {
-                return false;
-            }
-        }
-        return (await UpdateBucketAsync(bucket.Name, b => b?.Deletion == attempt ? null : b))?.Id != bucket.Id;
+        return !await ListAsync(bucket, "", "", "", static record => record.Versions.Count > 0).AnyAsync()
+            && (await UpdateBucketAsync(bucket.Name, b => b?.Deletion == attempt ? null : b))?.Id != bucket.Id;
     }
 
     /// <summary>

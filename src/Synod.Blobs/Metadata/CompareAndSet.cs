@@ -16,8 +16,8 @@ public sealed class CompareAndSet : IChangeFunction
     /// <summary>No register has this version. So an older member that gets an announcement writes nothing.</summary>
     private const ulong Announcement = ulong.MaxValue - 1;
 
-    /// <summary>The mark, the blob, the node, and whether the key must be new.</summary>
-    private const int AnnouncementBytes = (2 * sizeof(ulong)) + sizeof(uint) + 1;
+    /// <summary>The mark, the blob and the node.</summary>
+    private const int AnnouncementBytes = (2 * sizeof(ulong)) + sizeof(uint);
 
     private static readonly byte[] Written = [1];
 
@@ -50,12 +50,11 @@ public sealed class CompareAndSet : IChangeFunction
         return change;
     }
 
-    internal static byte[] EncodeAnnouncement(ulong blob, NodeId node, bool needsNewKey)
+    internal static byte[] EncodeAnnouncement(ulong blob, NodeId node)
     {
         Span<byte> fields = stackalloc byte[AnnouncementBytes - sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(fields, blob);
         BinaryPrimitives.WriteUInt32LittleEndian(fields[sizeof(ulong)..], node.Number);
-        fields[^1] = needsNewKey ? (byte)1 : (byte)0;
         return Encode(Announcement, fields);
     }
 
@@ -74,7 +73,7 @@ public sealed class CompareAndSet : IChangeFunction
         var blob = BinaryPrimitives.ReadUInt64LittleEndian(fields);
         var node = new NodeId(BinaryPrimitives.ReadUInt32LittleEndian(fields[sizeof(ulong)..]));
         var record = RecordCodec.ReadObject(current.Payload);
-        if ((current.Payload is not null && fields[^1] != 0) || record.Running.Any(upload => upload.Node == node))
+        if (record.Running.Any(upload => upload.Node == node))
         {
             return default;
         }

@@ -13,33 +13,27 @@ internal sealed class KnownBuckets
 
     private const int EntryBytes = 256;
 
-    /// <summary>Above this, a round trip takes much longer than a further write to the disks.</summary>
-    private static readonly TimeSpan NearMax = TimeSpan.FromMilliseconds(10);
-
-    private readonly Dictionary<string, (Bucket Bucket, ulong Version, bool IsDistant)> _entries =
-        new(StringComparer.Ordinal);
-
+    private readonly Dictionary<string, (Bucket Bucket, ulong Version)> _entries = new(StringComparer.Ordinal);
     private long _bytes;
 
-    /// <summary>Returns the bucket, or null, and whether all reads of its version were slow.</summary>
-    public (Bucket? Bucket, bool IsDistant) Find(string name)
+    /// <summary>Returns the bucket, or null.</summary>
+    public Bucket? Find(string name)
     {
         lock (_entries)
         {
-            return _entries.TryGetValue(name, out var known) ? (known.Bucket, known.IsDistant) : default;
+            return _entries.GetValueOrDefault(name).Bucket;
         }
     }
 
     /// <summary>
     /// Takes the result of a read. It returns the object of an earlier read only if the register was not written since.
     /// </summary>
-    public Bucket? Take(string name, in RegisterView read, TimeSpan duration)
+    public Bucket? Take(string name, in RegisterView read)
     {
         lock (_entries)
         {
             if (_entries.TryGetValue(name, out var known) && known.Version == CompareAndSet.VersionOf(read))
             {
-                _entries[name] = known with { IsDistant = known.IsDistant && duration > NearMax };
                 return known.Bucket;
             }
             if (RecordCodec.ReadBucket(read.Payload) is not { } bucket)
@@ -53,7 +47,7 @@ internal sealed class KnownBuckets
                 _entries.Clear();
                 _bytes = 0;
             }
-            _entries[name] = (bucket, read.Version, duration > NearMax);
+            _entries[name] = (bucket, read.Version);
             return bucket;
         }
     }

@@ -56,11 +56,11 @@ public sealed class RoundTripTests
         });
 
     [Theory]
-    [InlineData(3, 1_000, false, "put 2 3, get 1, delete 4")]
-    [InlineData(3, 10_000, false, "put 4 4, get 2, delete 4")]
-    [InlineData(3, 1_000, true, "put 4 4, get 2, delete 3")]
-    [InlineData(5, 1_000, false, "put 3 3, get 1, delete 4")]
-    [InlineData(5, 10_000, false, "put 6 5, get 2, delete 4")]
+    [InlineData(3, 1_000, false, "put 3 3, get 1, delete 4")]
+    [InlineData(3, 10_000, false, "put 5 4, get 2, delete 4")]
+    [InlineData(3, 1_000, true, "put 5 4, get 2, delete 3")]
+    [InlineData(5, 1_000, false, "put 4 3, get 1, delete 4")]
+    [InlineData(5, 10_000, false, "put 7 5, get 2, delete 4")]
     public void Requests_of_S3_have_their_counts_for_a_new_key_and_for_the_next_write(
         int members, int bytes, bool hasVersions, string expected) =>
         DistantCluster.Run(members: members, script: async cluster =>

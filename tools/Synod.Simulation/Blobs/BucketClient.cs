@@ -58,7 +58,7 @@ internal sealed class BucketClient(BlobWorld world, string name, Chance chance)
     {
         var version = new ObjectVersion(ObjectVersion.NullId, DateTimeOffset.UnixEpoch) { ETag = $"{++_puts}" };
         using var upload = node.NewUpload(bucket.KeyOf(name));
-        upload.Prepare(hasChunks: false, isDistant: chance.OneIn(2));
+        upload.Prepare(hasChunks: chance.OneIn(2));
         await upload.CommitAsync(bucket, (record, _) => record.With(version));
         if (world.Bug == BlobBug.PutsLeaveTheDeletionMark
             ? (await node.Catalog.ReadBucketAsync(BucketName))?.Id != bucket.Id

@@ -141,13 +141,10 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
             MetadataFill = () => registers.Bytes / (registers.BytesMaxOfCluster * UploadsPart),
             IsDiskFull = () => !_chunks.HasRoom,
             Clock = _context.Machine.Time.GetUtcNow,
-            AreMembersUpgraded = () => HaveAllMembers(FeatureLevel.Transactions),
-            DoDeletionsFenceUploads = () => HaveAllMembers(FeatureLevel.Horizons),
+            AreMembersUpgraded = () => _context.Keys.Node.Members is [_, ..] members
+                && members.All(static member => member.Level >= FeatureLevel.Transactions),
         });
     }
-
-    private bool HaveAllMembers(FeatureLevel level) =>
-        _context.Keys.Node.Members is [_, ..] members && members.All(member => member.Level >= level);
 
     private BlobMembers? Members() => _context.Board.List is { } list
         ? new(list.Voters, list.PreviousVoters, _registers.Copy.WrittenUnder >= list.Voters.Number)
