@@ -24,9 +24,10 @@ internal sealed class RoundSender(RegisterContext context, ChangeApplication app
         {
             receivers = key.Asked = context.Peers.ChooseQuorum();
         }
-        else if (lane == PeerLane.Bulk && context.ProgressOf(key.Asked, lane) > TimeSpan.Zero)
+        else if (lane == PeerLane.Bulk && context.ProgressOf(key.Asked, lane) > TimeSpan.Zero
+            && key.Promisers.ComplementIn(key.Asked).Intersect(receivers).Count == 0)
         {
-            receivers = receivers.Intersect(key.Asked); // Their answers are late, but they arrive.
+            return; // The answers may still be on their way. Late bytes alone can be those of another store.
         }
         else if (lane == PeerLane.Bulk)
         {

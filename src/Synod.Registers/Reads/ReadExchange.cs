@@ -140,7 +140,10 @@ internal sealed class ReadExchange
         var isUnanswered = read.Tries++ > 1 && !read.Reader.HasQuorum;
         var receivers = isUnanswered ? read.Repetitions.Repeat(_context) : read.Repetitions.Begin(_context);
         read.Known = _values.Replace(read.Hash, read.Known, _context.Acceptor.Find(key).Report(_context.Self));
-        read.Reader.Begin();
+        if (!isUnanswered) // Otherwise the reports stay, because not every voter is asked again now.
+        {
+            read.Reader.Begin();
+        }
         if (read.Request.NeedsAge && (read.Tries > 1 || StampOf(read.Known.AcceptedValue) != 0))
         {
             _context.AskForAges(read.Ticket, key);

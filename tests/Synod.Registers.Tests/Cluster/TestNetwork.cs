@@ -17,6 +17,9 @@ internal sealed class TestNetwork
     /// <summary>The steps that a packet waits.</summary>
     public Func<int> Delay { get; set; } = static () => 0;
 
+    /// <summary>What a node has measured on its link to a peer.</summary>
+    public Func<NodeId, NodeId, LinkDelay> Measured { get; set; } = static (_, _) => default;
+
     /// <summary>Delivers packets that have waited long enough.</summary>
     public void Step()
     {
@@ -118,6 +121,8 @@ internal sealed class TestNetwork
 
         public bool TryTakeEvent(out PeerEvent e, PeerLane upTo = PeerLane.Bulk) =>
             network._inboxes[self].TryDequeue(out e);
+
+        public LinkDelay DelayOf(NodeId peer, PeerLane lane) => network.Measured(self, peer);
 
         public void Refuse(NodeId peer, string reason) => network.Refusals.Add((self, peer, reason));
     }
