@@ -11,6 +11,12 @@ namespace Synod.Paxos;
 /// </param>
 public readonly record struct LinkDelay(TimeSpan RoundTrip, TimeSpan Queued, TimeSpan Progress)
 {
+    /// <summary>A queue whose bytes wait this much longer than those that have arrived has stalled.</summary>
+    private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(1);
+
     /// <summary>What the wait before a repetition adds. Until then, the first copy may still be on its way.</summary>
     public TimeSpan BeforeRepeat => RoundTrip + Queued;
+
+    /// <summary>The same for a request that another peer could answer. It stops growing when the link stalls.</summary>
+    public TimeSpan BeforeReplace => RoundTrip + (Queued < Progress + StalledAfter ? Queued : Progress + StalledAfter);
 }

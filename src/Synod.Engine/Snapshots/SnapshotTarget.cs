@@ -211,7 +211,7 @@ internal sealed class SnapshotTarget(
 
     private bool HasRoom => Room > 0;
 
-    private TimeSpan Delay => peers.DelayOf(_from, PeerLane.Bulk).BeforeRepeat;
+    private TimeSpan Delay => peers.DelayOf(_from, PeerLane.Bulk).BeforeReplace;
 
     // The apply actor must have confirmed that it discarded the state. Otherwise a late report of the last fetch could
     // count for the next one, which may be of the same slot.

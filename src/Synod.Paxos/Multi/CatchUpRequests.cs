@@ -51,7 +51,7 @@ internal sealed class CatchUpRequests(
         if (_isOpen && learner.ChosenUpTo < _last)
         {
             var isReplaced = CanReplaceSilentPeer();
-            if (context.Now < _retryAt + context.Delays.OfCatchUp(_peer).BeforeRepeat && !isReplaced)
+            if (context.Now < _retryAt + context.Delays.OfCatchUp(_peer).BeforeReplace && !isReplaced)
             {
                 return;
             }
@@ -167,7 +167,7 @@ internal sealed class CatchUpRequests(
     {
         var hasGap = context.Log.Top > learner.ChosenUpTo && !context.Log.IsFilled(learner.ChosenUpTo.Next);
         var delay = hasGap ? default : context.Delays.OfVotes(connectivity.Leader.Node);
-        return _isAnswered ? delay.Progress : StallPatience + delay.BeforeRepeat;
+        return _isAnswered ? delay.Progress : StallPatience + delay.BeforeReplace;
     }
 
     private NodeId NextPeer(NodeId last) =>

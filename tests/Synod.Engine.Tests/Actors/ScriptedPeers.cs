@@ -17,6 +17,10 @@ internal sealed class ScriptedPeers : IPeers
     /// <summary>Sees every frame too, with its lane.</summary>
     public Action<NodeId, PeerLane, byte[]>? OnSentOnLane { get; set; }
 
+    public LinkDelay Delay { get; set; }
+
+    public LinkDelay DelayOf(NodeId peer, PeerLane lane) => Delay;
+
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame)
     {
         OnSent?.Invoke(to, frame.ToArray());

@@ -14,6 +14,7 @@ public sealed class SnapshotTargetTests
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
     private readonly SnapshotMailboxes _files = new(static () => { }, static () => { });
     private readonly SnapshotBoard _board = new(static () => { }, static () => { });
+    private readonly ScriptedPeers _peers = new();
     private readonly SnapshotTarget _target;
     private Instant _now = new(1_000_000_000);
 
@@ -22,8 +23,7 @@ public sealed class SnapshotTargetTests
         var self = new NodeId(1);
         var options =
             new NodeOptions { Self = self, ClusterId = Cluster, Identity = new DataIdentity(17), Members = [] };
-        _target = new SnapshotTarget(
-            options, new ScriptedPeers(), new WholeNode.QuietObserver(), _files.Pieces, _board.Building);
+        _target = new SnapshotTarget(options, _peers, new WholeNode.QuietObserver(), _files.Pieces, _board.Building);
         _target.Offered(_now, Source, Packet(SnapshotMessageKind.Offer, 0, []));
         Assert.True(_target.IsActive);
     }
@@ -33,6 +33,20 @@ public sealed class SnapshotTargetTests
     {
         Wait(8);
         Assert.False(_target.IsActive);
+    }
+
+    /// <summary>A peer with a stalled disk answers heartbeats, but confirms no request.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_peer_behind_a_growing_queue_is_given_up_unless_bytes_arrive(bool doBytesArrive)
+    {
+        for (var waited = Pause; waited <= Pause * 48; waited += Pause)
+        {
+            _peers.Delay = new LinkDelay(default, waited, doBytesArrive ? waited : default);
+            Wait(1);
+        }
+        Assert.Equal(doBytesArrive, _target.IsActive);
     }
 
     [Fact]

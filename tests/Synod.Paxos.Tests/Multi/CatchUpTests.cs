@@ -89,6 +89,29 @@ public sealed class CatchUpTests
     }
 
     [Fact]
+    public void A_peer_that_sends_heartbeats_is_replaced_when_its_link_for_decrees_stalls()
+    {
+        var cluster = new ReplicaCluster(3);
+        cluster.RunUntil(() => cluster.Leaders.Count() == 1, Deadline);
+        var leader = cluster.Leaders.Single();
+        var away = (leader + 1) % 3;
+        cluster.Kill(away);
+        cluster.Propose(leader, "x");
+        cluster.RunUntil(() => cluster.TextsOf(leader).Length == 1, Deadline);
+        cluster.Restart(away);
+        int? stalled = null;
+        cluster.Drops = (from, to, kind) => kind == MessageKind.Learn && to == away && from == (stalled ??= from);
+        cluster.RunUntil(() => stalled is not null, Deadline);
+        var (peer, began) = (cluster.Configuration.Voters[stalled!.Value], cluster.Now);
+        while (cluster.TextsOf(away).Length == 0 && cluster.Now - began < Deadline)
+        {
+            cluster[away].SetDelay(peer, default, new LinkDelay(default, cluster.Now - began, default));
+            cluster.Run(TimeSpan.FromMilliseconds(10));
+        }
+        Assert.InRange((cluster.Now - began).TotalSeconds, 1, 2);
+    }
+
+    [Fact]
     public void A_disconnected_peer_is_not_waited_for_after_a_slow_answer()
     {
         var cluster = new ReplicaCluster(3, new ReplicaOptions { CatchUpBytesMax = 1 });
