@@ -9,8 +9,8 @@ internal sealed class LaneDelay(SendWindow window)
     private static readonly TimeSpan LateAfter = TimeSpan.FromMilliseconds(20);
 
     /// <summary>
-    /// A delay holds for this time after the last late bytes of either direction. The peer needs time to answer, and a
-    /// request can cross the link more than once.
+    /// A delay holds for this time after its last late bytes, plus the wait of those that arrive in the other
+    /// direction. The peer needs time to answer, and a request can cross the link more than once.
     /// </summary>
     private static readonly TimeSpan HoldsFor = TimeSpan.FromSeconds(2);
 
@@ -74,6 +74,14 @@ internal sealed class LaneDelay(SendWindow window)
         if (now >= _ownUntil && now >= _peerUntil)
         {
             Reset();
+        }
+        else if (now >= _peerUntil + _own)
+        {
+            _peer = default;
+        }
+        else if (now >= _ownUntil + _peer.Progress)
+        {
+            _own = default;
         }
     }
 }

@@ -120,6 +120,34 @@ public sealed class PacedLaneTests
     }
 
     [Fact]
+    public void A_stall_is_forgotten_while_the_other_direction_stays_busy()
+    {
+        var wire = new Wire(10, 40) { Copies = static lane => lane == PeerLane.Control ? [TimeSpan.Zero] : [] };
+        wire.Near.Send(PeerLane.Data, FrameOf(0, Megabyte));
+        wire.Pass(30_000);
+        wire.Copies = static _ => [TimeSpan.Zero];
+        for (var second = 0; second < 10; second++)
+        {
+            wire.Far.Send(PeerLane.Data, FrameOf(0, Megabyte / 4));
+            wire.Pass(1000);
+        }
+        Assert.InRange(wire.Far.DataDelay.BeforeRepeat.TotalSeconds, 0.1, 1);
+        Assert.InRange(wire.Far.DataDelay.Progress.TotalSeconds, 0.1, 1);
+    }
+
+    [Fact]
+    public void Earlier_progress_does_not_count_while_the_other_direction_stalls()
+    {
+        var wire = new Wire(1, 100);
+        wire.Far.Send(PeerLane.Data, FrameOf(0, Megabyte));
+        wire.Pass(9000);
+        wire.Copies = static lane => lane == PeerLane.Control ? [TimeSpan.Zero] : [];
+        wire.Near.Send(PeerLane.Data, FrameOf(0, Megabyte));
+        wire.Pass(5000);
+        Assert.Equal(default, wire.Far.DataDelay.Progress);
+    }
+
+    [Fact]
     public void A_quick_link_has_no_delay()
     {
         var wire = new Wire(1000, 1);
