@@ -37,7 +37,8 @@ public sealed class RoundTripTests
                 var (redis, value) = (new RedisCalls(member), new string('v', 1000));
                 var keys = Enumerable.Range(0, 100).Select(number => $"{member.Index}-{number}").ToList();
                 string[] one = [$"one-{member.Index}"];
-                await SetAsync([$"first-{member.Index}"]); // The first write after a start needs a further round trip.
+                // The first write after a start needs a further round trip, and so does the first long one.
+                await SetAsync([.. keys.Select(static key => $"first-{key}")]);
                 Assert.Equal(
                     expected,
                     $"SET {await SetAsync(one)} {await SetAsync(one)}, GET {await GetAsync(one)}, "

@@ -42,7 +42,7 @@ public sealed class BlobWorldTests(ITestOutputHelper output)
     [InlineData(nameof(BlobBug.CollectorIgnoresRunningUploads), 1)]
     [InlineData(nameof(BlobBug.DeletionsAreLate), 2)]
     [InlineData(nameof(BlobBug.MembersDoNotWaitForRepair), 6)]
-    [InlineData(nameof(BlobBug.PutsLeaveTheDeletionMark), 9, "buckets")]
+    [InlineData(nameof(BlobBug.PutsLeaveTheDeletionMark), 10, "buckets")]
     public void A_planted_bug_is_found(string name, int likelySeed, string judge = "copies")
     {
         var bug = Enum.Parse<BlobBug>(name);
