@@ -273,16 +273,11 @@ public sealed class ClientActionsTests : IDisposable
         await using var server = await TestServer.StartAsync(async context =>
         {
             var path = context.Request.Path.Value!;
-            if (HttpMethods.IsGet(context.Request.Method))
-            {
-                await context.Response.WriteAsync(State);
-                return true;
-            }
             await TestServer.ReadMessageAsync(context);
             await TestServer.SendAsync(context, path.EndsWith("MemberList", StringComparison.Ordinal) ? known : status);
             TestServer.End(context);
             return true;
-        });
+        }, State);
 
         Assert.Equal(1, await Actions(server.Endpoint).StatusAsync(json: false, default));
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -36,7 +37,8 @@ internal sealed class TestServer : IAsyncDisposable
     public int Puts => _puts;
 
     /// <param name="handler">Returns true if it answered the request, false for the default response.</param>
-    public static async Task<TestServer> StartAsync(Func<HttpContext, Task<bool>>? handler = null)
+    /// <param name="page">The answer to each GET of HTTP/1.1; null if the server speaks only HTTP/2.</param>
+    public static async Task<TestServer> StartAsync(Func<HttpContext, Task<bool>>? handler = null, string? page = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -46,7 +48,11 @@ internal sealed class TestServer : IAsyncDisposable
             // The initial windows of the HTTP/2 specification: long requests must wait for window updates.
             options.Limits.Http2.InitialConnectionWindowSize = 65_535;
             options.Limits.Http2.InitialStreamWindowSize = 65_535;
-            options.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = HttpProtocols.Http2);
+            options.Listen(IPAddress.Loopback, 0, listen =>
+            {
+                listen.Protocols = HttpProtocols.Http2;
+                listen.Use(next => page is null ? next : connection => AnswerPageAsync(connection, page, next));
+            });
         });
         var app = builder.Build();
         TestServer? self = null;
@@ -63,6 +69,21 @@ internal sealed class TestServer : IAsyncDisposable
             .Get<IServerAddressesFeature>()!.Addresses.Single();
         self = new TestServer(app, new Uri(address));
         return self;
+    }
+
+    /// <summary>Without TLS, Kestrel speaks only one version of HTTP on a port.</summary>
+    private static async Task AnswerPageAsync(ConnectionContext connection, string page, ConnectionDelegate next)
+    {
+        var first = (await connection.Transport.Input.ReadAsync()).Buffer;
+        var isGet = first.FirstSpan is [(byte)'G', ..];
+        connection.Transport.Input.AdvanceTo(first.Start);
+        if (!isGet)
+        {
+            await next(connection);
+            return;
+        }
+        await connection.Transport.Output.WriteAsync(System.Text.Encoding.ASCII.GetBytes(
+            $"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {page.Length}\r\n\r\n{page}"));
     }
 
     /// <summary>An endpoint that refuses connections.</summary>
