@@ -69,6 +69,10 @@ class Member:
     def etcd(self, path: str, **fields: object) -> Any:
         return json.loads(self.http("client", "POST", f"/v3/{path}", json.dumps(fields).encode()))
 
+    def leads(self) -> bool:
+        status = self.etcd("maintenance/status")
+        return bool(status["leader"] == status["header"]["member_id"])
+
     def put(self, key: str, value: bytes) -> None:
         self.etcd("kv/put", key=base64.b64encode(key.encode()).decode(), value=base64.b64encode(value).decode())
 
@@ -110,8 +114,7 @@ class Run:
         """Moves the leader to the front."""
         for member in self.members:
             self.wait_until_ready(member)
-        states = {member: member.etcd("maintenance/status") for member in self.members}
-        self.members.sort(key=lambda member: states[member]["leader"] != states[member]["header"]["member_id"])
+        self.members.sort(key=lambda member: not member.leads())
 
     def write(self, write: Callable[[Member, str, bytes], None], key: str, length: int) -> float:
         value, began = os.urandom(length), time.monotonic()
@@ -128,7 +131,7 @@ class Run:
         yield
         seconds = time.monotonic() - began
         status = self.members[0].etcd("maintenance/status")
-        has_moved = status["leader"] != status["header"]["member_id"]
+        has_moved = not self.members[0].leads()
         time.sleep(2 if copies > 1 else 0)  # The slower follower may still get bytes.
         print(f"| {case} | {'etcd' if self.is_etcd else 'Synod'} | {seconds:.1f} | {seconds * line_rate / payload:.2f} "
               f"| {(self.network.bytes_sent() - sent) / payload / copies:.2f} | {len(self.failures)} "
