@@ -55,7 +55,7 @@ internal sealed class EtcdCalls(NodeMachine member, string? user = null) : INode
         () => new StoreAccess(this, _caller).WriteAsync<DeleteOutcome>(
             writer => writer.DeleteRange(new DeleteOperation { Key = key.Span })));
 
-    public Task WriteAsync(WriteOperation operation) =>
+    public Task WriteAsync(Action<CommandWriter> operation) =>
         _steps.RunAsync(() => new StoreAccess(this, _caller).WriteAsync<StoreOutcome>(operation));
 
     public Task GrantAsync(long lease) => WriteAsync(writer => writer.LeaseGrant(new LeaseGrant(lease, 600)));

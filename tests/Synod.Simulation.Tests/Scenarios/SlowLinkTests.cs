@@ -1,5 +1,4 @@
 using Synod.Engine.Lifecycle;
-using Synod.Paxos;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Clients;
@@ -177,7 +176,7 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
         /// <summary>The time from now on, and the bytes beyond those of an idle cluster.</summary>
         public (Func<double> Seconds, Func<double> Bytes) Measure()
         {
-            (Instant began, var sent) = (World.Scheduler.Now, Sent());
+            var (began, sent) = (World.Scheduler.Now, Sent());
             return (Seconds, () => Sent() - sent - (Seconds() * IdleBytesPerSecond));
 
             double Seconds() => (World.Scheduler.Now - began).TotalSeconds;

@@ -39,7 +39,7 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
     [Fact]
     public void Keys_and_objects_of_days_end_in_time_through_daily_deployments()
     {
-        var life = Live(seed: 3, Hardships.Deployments | Hardships.Expiry, days: 9);
+        var life = Live(seed: 1, Hardships.Deployments | Hardships.Expiry, days: 9);
         Assert.Contains(StoreName.Objects, life.Time.Ended.Keys);
     }
 

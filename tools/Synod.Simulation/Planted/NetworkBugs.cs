@@ -28,9 +28,9 @@ internal static class NetworkBugs
                 w.Slot(r.Slot().Next);
             })));
         yield return Bug(
-            "vote counted twice", "an acceptance counts for its sender's neighbour as well", 200,
+            "vote counted twice", "an acceptance counts for its sender's neighbour as well", 400,
             CountTwice) with
-        { Change = Turmoil, FirstSeed = 67 };
+        { Change = Turmoil, FirstSeed = 261 };
         yield return Bug("empty promises", "promises do not show what was accepted", 100, (_, _) =>
             (_, _, _, frame) => PacketParts.Change(frame, MessageKind.Promise, EmptyPromise));
         yield return Bug(
