@@ -29,6 +29,10 @@ internal sealed record RegisterContext(
     BallotSource Ballots, ExpiryClock Expiries, RequestInbox Inbox, IPeers Links, PacketOutbox Outbox, SplitMix64 Draws,
     RegisterCounters Counters, WatchedKeys Watches, TransactionExchange Transactions)
 {
+    private static readonly TimeSpan RoundTripHolds = TimeSpan.FromMilliseconds(10);
+
+    private (TimeSpan Time, Instant Until) _nearest;
+
     /// <summary>The incarnation of this node's storage.</summary>
     public uint Incarnation { get; } = Configuration.IncarnationOf(Self);
 
@@ -60,6 +64,17 @@ internal sealed record RegisterContext(
     /// <summary>Whether a deadline has passed. It does not count the time in which late bytes have arrived.</summary>
     public bool IsOver(Instant deadline, PeerLane lane = PeerLane.Data) =>
         deadline <= Now && deadline + ProgressOf(Others, lane) <= Now;
+
+    /// <summary>The round trip to the nearest connected voter. Under load many reads ask, so it is cached.</summary>
+    public TimeSpan NearestRoundTrip()
+    {
+        if (Now >= _nearest.Until)
+        {
+            var delays = Configuration.Voters.Where(Peers.IsUp).Select(peer => Links.DelayOf(peer, PeerLane.Data));
+            _nearest = (delays.Select(static delay => delay.RoundTrip).DefaultIfEmpty().Min(), Now + RoundTripHolds);
+        }
+        return _nearest.Time;
+    }
 
     /// <summary>The longest <see cref="LinkDelay.Progress"/> of the links to some voters.</summary>
     public TimeSpan ProgressOf(MemberSet voters, PeerLane lane) => Configuration.Voters

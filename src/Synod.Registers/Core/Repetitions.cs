@@ -20,9 +20,7 @@ internal sealed class Repetitions(Configuration configuration)
     }
 
     /// <summary>When the nearest peer would have answered the request, with some time to spare.</summary>
-    public Instant AnswerDue(RegisterContext context) => _sentAt + configuration.Voters
-        .Where(context.Peers.IsUp).Select(peer => context.Links.DelayOf(peer, PeerLane.Data).RoundTrip * 1.5)
-        .DefaultIfEmpty().Min();
+    public Instant AnswerDue(RegisterContext context) => _sentAt + (context.NearestRoundTrip() * 1.5);
 
     /// <summary>The receivers of a repetition, whose timer has run out.</summary>
     public MemberSet Repeat(RegisterContext context, PeerLane lane = PeerLane.Data)
