@@ -144,7 +144,7 @@ internal sealed class KeyProposer(
         return Proposer.Prepare(ballot);
     }
 
-    /// <summary>Notes who has the highest value. Call it before <see cref="Proposer"/> takes the promise.</summary>
+    /// <summary>Notes which voters lack the value. Call it before <see cref="Proposer"/> takes the promise.</summary>
     public void Note(in Reply promise)
     {
         var place = configuration.PlaceOf(promise.From);
