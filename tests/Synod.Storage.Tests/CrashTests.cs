@@ -115,6 +115,24 @@ public class CrashTests
         Assert.Equal([1, 1, 1], segments);
     }
 
+    [Fact]
+    public void Kills_take_only_their_records_on_a_disk_that_cannot_read_past_its_cache()
+    {
+        var (medium, options) = (World.NewMedium(), World.Tiny with { SegmentBytes = 64 << 10 });
+        for (var kills = 0UL; kills < 10; kills++)
+        {
+            var world = new World(medium, options);
+            var opening = new JournalOpening(new CachedDisk(world.Disk), options, world.Host);
+            Assert.True(opening.Step());
+            world.Adopt(opening);
+            world.AssertRecovered(kills, kills);
+            world.Post();
+            world.Turn();
+            medium.KillProcess();
+        }
+        Assert.InRange(medium.UsedBytes, options.SegmentBytes, 2 * options.SegmentBytes);
+    }
+
     [Checklist("28")]
     [Fact]
     public void After_a_crash_at_any_write_all_that_was_acknowledged_is_there()
@@ -148,8 +166,10 @@ public class CrashTests
         Assert.True(crashAt > 50 && cases > 1500, $"{crashAt} crash points, {cases} cases");
     }
 
-    [Fact]
-    public void After_a_crash_at_any_write_of_recovery_itself_nothing_is_lost()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void After_a_crash_at_any_write_of_recovery_itself_nothing_is_lost(bool readsPastCache)
     {
         var crashesInRecovery = 0;
         for (var crashAt = 4; ; crashAt++)
@@ -166,7 +186,7 @@ public class CrashTests
                 foreach (var (manner, sector) in Tears())
                 {
                     var medium = run.Medium.Clone();
-                    opened = RecoverInPart(medium, requests);
+                    opened = RecoverInPart(medium, requests, disk => readsPastCache ? disk : new CachedDisk(disk));
                     End(medium, manner, sector, power: true);
                     Opened(medium).AssertRecovered(run.Persisted, run.Posted);
                     crashesInRecovery++;

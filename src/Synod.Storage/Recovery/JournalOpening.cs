@@ -91,10 +91,12 @@ public sealed class JournalOpening
         }
         Check.That(completion.Id == _awaited);
         _awaited = 0;
-        var isSkipped = completion.OutOfSpace && _requests.Current.Operation == DiskOperation.CreateZeroFilled
+        var operation = _requests.Current.Operation;
+        var lacksSegment = completion.OutOfSpace && operation == DiskOperation.CreateZeroFilled
             && _survey.Opened.Count > 0;
-        _repairsInPlace |= isSkipped;
-        return completion.Error is null || isSkipped
+        _repairsInPlace |= lacksSegment;
+        return completion.Error is null || lacksSegment
+            || (completion.OutOfSpace && operation == DiskOperation.ReplaceWhole) // The old segment keeps its length.
             ? true
             : throw RefusalMessage.Failed(
                 $"{_requests.Current.Operation} of {_requests.Current.Name}", completion.Error);
@@ -125,7 +127,8 @@ public sealed class JournalOpening
         }
         else
         {
-            _repairsInPlace = WouldWasteSegment();
+            _repairsInPlace = IsMostlyUnused
+                && _disk.IsOnMedium(_survey.Opened[^1].Name, 0, new byte[_walk.Alignment]) is not null;
             foreach (var request in _repairsInPlace ? [] : WriteFreshSegment(carry))
             {
                 yield return request;
@@ -136,6 +139,10 @@ public sealed class JournalOpening
             }
             // The mark contains the current segment, so that a later recovery would detect its loss.
             yield return WriteMark(_walk.LastNumber, _current.Number);
+            if (IsMostlyUnused && !_repairsInPlace)
+            {
+                yield return ShortenOldSegment();
+            }
         }
         var spare = default(SegmentPlace);
         foreach (var leftover in _survey.Unopened)
@@ -177,11 +184,18 @@ public sealed class JournalOpening
     }
 
     /// <summary>
-    /// A segment keeps its length until it is trimmed, so the crashes of a quiet node would fill its disk. A repair in
-    /// place is as safe as a new segment if the disk can tell what its medium has.
+    /// Whether the last segment must not stay as it is. Otherwise the crashes of a quiet node would fill its disk. It is
+    /// repaired in place if the disk can tell what its medium has. On other disks that is less safe, so it is shortened.
     /// </summary>
-    private bool WouldWasteSegment() => _survey.Opened is [.., var youngest] && _walk.End < youngest.Length / 2
-        && _disk.IsOnMedium(youngest.Name, 0, new byte[_walk.Alignment]) is not null;
+    private bool IsMostlyUnused => _survey.Opened is [.., var youngest] && _walk.End < youngest.Length / 2;
+
+    private DiskRequest ShortenOldSegment()
+    {
+        var (name, used) = (_survey.Opened[^1].Name, new byte[_walk.End]);
+        return _disk.Read(name, 0, used) == used.Length
+            ? Request(DiskOperation.ReplaceWhole, name, 0, used, 0)
+            : throw new IOException($"{name} is truncated");
+    }
 
     private void ContinueYoungest(long position)
     {

@@ -11,8 +11,6 @@ namespace Synod.Simulation.Tests;
 /// <summary>The life of three whole nodes. The variables of <see cref="SeedTests"/> apply.</summary>
 public sealed class ClusterLifeTests(ITestOutputHelper output)
 {
-    private const int SearchedSeedsMax = 32;
-
     /// <summary>The hardships that the product bears for minutes, in any combination.</summary>
     private const string Borne = "Deployments, NewDisks, Absence, Accidents, Rot, FullDisk, LongValues, Expiry, "
         + "Windows, NoSpace, SlowBackups, Discovery";
@@ -43,27 +41,13 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
         Assert.Contains(StoreName.Objects, life.Time.Ended.Keys);
     }
 
-    /// <summary>Discovery would take too long. On Windows, each crash costs a segment.</summary>
+    /// <summary>Discovery would take too long.</summary>
     [Fact]
     [Trait("Category", "Long")]
     public void A_cluster_lives_for_a_year()
     {
-        var life = Live(seed: 2, Enum.Parse<Hardships>(Borne) & ~(Hardships.Discovery | Hardships.Windows), days: 365);
+        var life = Live(seed: 2, Enum.Parse<Hardships>(Borne) & ~Hardships.Discovery, days: 365);
         Assert.Equal(4, life.Time.Ended.Count);
-    }
-
-    /// <summary>The product has this defect. With its fix, the hardships move to the test above.</summary>
-    [Theory]
-    [Trait("Category", "Long")]
-    [InlineData("Deployments, Windows", "size", 90)] // After each crash, a segment keeps its unused space.
-    public void A_judge_finds_a_known_defect(string hardships, string judge, int days = 0)
-    {
-        var (seed, life) = Enumerable.Range(1, SearchedSeedsMax)
-            .Select(seed => (seed, life: new ClusterLife((ulong)seed, Enum.Parse<Hardships>(hardships), days).Run()))
-            .FirstOrDefault(run => run.life.World.Violations.Any(v => v.StartsWith(judge, StringComparison.Ordinal)));
-
-        Assert.True(seed > 0, $"The judge of {judge} has found nothing within {SearchedSeedsMax} seeds");
-        output.WriteLine($"seed {seed} ({life.Plan}): {life.World.Violations[0]}");
     }
 
     [Fact]
