@@ -11,6 +11,7 @@ using Synod.KeyValue.Requests;
 using Synod.Registers;
 using Synod.Simulation.Clients;
 using Synod.Simulation.WholeNodes.Clients;
+using Synod.Simulation.WholeNodes.Machines;
 using Synod.ZooKeeper;
 using Synod.ZooKeeper.Protocol;
 using Synod.ZooKeeper.Sessions;
@@ -53,7 +54,9 @@ internal abstract class TimedThing(StoreName store, string name, TimeSpan timeTo
         public override Task<Answer?> CountAsync(StoreAt at) => StoreCalls.TryAsync(async () =>
             Count((await new RegisterCalls(at.Registers!).ReadAsync(Name)).Payload is not null));
 
-        public override TimeSpan LateMax => TimeToLive * new RegisterOptions().ClockDriftMax;
+        /// <summary>The members count the time and its allowance on their own clocks, which can all be slow.</summary>
+        public override TimeSpan LateMax =>
+            (TimeToLive * (1 + new RegisterOptions().ClockDriftMax) / TimedProcess.ClockRateMin) - TimeToLive;
     }
 
     /// <summary>The lease of a client with a lock or a session.</summary>

@@ -13,6 +13,10 @@ namespace Synod.Simulation.WholeNodes.Machines;
 /// </summary>
 internal sealed class TimedProcess : SimulatedProcess, IActorProcess
 {
+    public const double ClockRateMin = 1 - (DriftPartsPerMillionMax / 1e6);
+
+    private const int DriftPartsPerMillionMax = 300;
+
     private readonly Context _context;
     private readonly int _thread = Environment.CurrentManagedThreadId;
 
@@ -20,7 +24,8 @@ internal sealed class TimedProcess : SimulatedProcess, IActorProcess
         : base(host)
     {
         _context = new Context(this);
-        Clock = new DriftingClock(Scheduler.Now, host.Chance.Between(-300, 300), TimeSpan.Zero);
+        Clock = new DriftingClock(
+            Scheduler.Now, host.Chance.Between(-DriftPartsPerMillionMax, DriftPartsPerMillionMax), TimeSpan.Zero);
         Origin += Scheduler.Now - default(Instant);
     }
 
