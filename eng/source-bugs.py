@@ -423,14 +423,30 @@ SPACE_BUGS = [
 ]
 FIRST_SPACE_BUG = len(BUGS) + 1
 BUGS += SPACE_BUGS
+
+LINK_BUGS = [
+    ("life: removal needs all voters", "deleted registers stay for as long as a member is away", [
+        (REGISTERS + "Deletion/TombstoneRemoval.cs", "|| _missing.AreSkipped)", "|| (_missing.AreSkipped && !BUG))")]),
+    ("life: no flow control", "only timers decide when a message is repeated or a request fails", [
+        (NODE + "Flow/PacedLinks.cs", "e.FeatureLevel >= LinkLevel.Flow;", "e.FeatureLevel >= LinkLevel.Flow && !BUG;")]),
+    ("life: registers flood a link", "the registers repeat what still waits in the queue of a slow link", [
+        (REGISTERS + "Core/Repetitions.cs", ">= context.Options.ResendAfter + delay)",
+         ">= context.Options.ResendAfter + delay || BUG)")]),
+    ("life: chunks flood a link", "the object store repeats what still waits in the queue of a slow link", [
+        ("src/Synod.Blobs/Chunks/PeerCalls.cs", "=> node.Environment.Peers.DelayOf(",
+         "=> BUG ? default : node.Environment.Peers.DelayOf(")]),
+]
+FIRST_LINK_BUG = len(BUGS) + 1
+BUGS += LINK_BUGS
 LIFE_SEEDS_MAX = 40  # Each takes some seconds.
 
 
 def kind_of(number):
     """The worlds that can show a bug: 0 the log, 1 registers, 2 objects, 3 members, 4 catch-up, 5 whole nodes,
-    6 transactions, 7 the life of a cluster, 8 a life with full disks and slow backups."""
+    6 transactions, 7 the life of a cluster, 8 a life with full disks and slow backups, 9 one with slow links and
+    an absent member."""
     firsts = (FIRST_REGISTER_BUG, FIRST_OBJECT_BUG, FIRST_MEMBER_BUG, FIRST_CATCH_UP_BUG, FIRST_NODE_BUG,
-              FIRST_TRANSACTION_BUG, FIRST_LIFE_BUG, FIRST_SPACE_BUG)
+              FIRST_TRANSACTION_BUG, FIRST_LIFE_BUG, FIRST_SPACE_BUG, FIRST_LINK_BUG)
     return sum(number >= first for first in firsts)
 
 
@@ -519,6 +535,8 @@ while (Console.ReadLine() is { } line)
                 | Hardships.Rot | Hardships.LongValues | Hardships.Expiry).Run().World.Violations,
             8 => new ClusterLife(numbers[0], Hardships.NewDisks | Hardships.FullDisk | Hardships.SlowBackups
                 | Hardships.LongValues).Run().World.Violations,
+            9 => new ClusterLife(numbers[0], Hardships.SlowLinks | Hardships.NewDisks | Hardships.Absence
+                | Hardships.LongValues | Hardships.Expiry).Run().World.Violations,
             _ => new NodeWorld(numbers[0]).Run().Violations,
         };
         violation = violations.Count > 0 ? violations[0].ReplaceLineEndings(" ") : "";
