@@ -66,6 +66,10 @@ internal sealed class ChangeForwarding(
         // The change needs one round trip, and the round of the other node a second one.
         var delay = context.Links.DelayOf(key.ForwardedTo, Contracts.PeerLane.Data);
         var waited = context.Now - key.ForwardedAt - (delay.RoundTrip * 2) - delay.Progress;
+        if (delay.Progress > TimeSpan.Zero && waited < context.Options.RequestTimeout / 2)
+        {
+            return true; // A long value can cross the link in both phases of that round, and the node is silent then.
+        }
         return waited < context.Options.ForwardPatience || (waited < context.Options.ForwardPatienceMax
             && context.Now - context.Peers.HeardAt(key.ForwardedTo) < context.Options.ForwardPatience);
     }
