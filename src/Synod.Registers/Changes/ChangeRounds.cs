@@ -172,12 +172,7 @@ internal sealed class ChangeRounds
     {
         while (_attempts.Count > 0)
         {
-            var key = _attempts.Active[0];
-            foreach (ref var change in key.Pending)
-            {
-                _endings.GiveUp(change, Requests.RegisterFailure.NotServing);
-            }
-            Release(key);
+            GiveUp(_attempts.Active[0], Requests.RegisterFailure.NotServing);
         }
         _ready.Clear();
     }
@@ -388,7 +383,8 @@ internal sealed class ChangeRounds
         key.WasRefused = true;
         key.Proposer.Abandon();
         key.Stage = Stage.BackingOff;
-        _attempts.SetDue(key, _context.Now + key.Backoff.Next(_context.Draws.Next()));
+        var draw = _context.Draws.Next();
+        _attempts.SetDue(key, _context.Now + key.Backoff.Next(draw) + _sender.YieldOf(key, draw));
     }
 
     /// <summary>Answers the requests of a completed round, and begins the next round.</summary>
@@ -410,6 +406,15 @@ internal sealed class ChangeRounds
         {
             Release(key);
         }
+    }
+
+    private void GiveUp(KeyProposer key, Requests.RegisterFailure failure)
+    {
+        foreach (ref var change in key.Pending)
+        {
+            _endings.GiveUp(change, failure);
+        }
+        Release(key);
     }
 
     private void Release(KeyProposer key)
@@ -441,6 +446,9 @@ internal sealed class ChangeRounds
             case Stage.Preparing or Stage.AwaitingAges or Stage.Proposing when key.WasRefused:
             case Stage.Proposing when key.Basis is not null && !_context.Peers.AllowConditionalAccepts:
                 BackOff(key);
+                break;
+            case Stage.BackingOff when _sender.IsOvertaken(key):
+                GiveUp(key, Requests.RegisterFailure.NoQuorum);
                 break;
             case Stage.Preparing:
                 _sender.Prepare(key, isRepeated: true);

@@ -14,6 +14,9 @@ internal sealed class RoundSender(RegisterContext context, ChangeApplication app
     /// <summary>A value that no voter lacks takes no time on the link, but it needs memory and the disk.</summary>
     private const int UnmovedPerMoved = 8;
 
+    /// <summary>Enough for another node to learn of its refusal, and to complete both phases.</summary>
+    private const int YieldedRoundTrips = 3;
+
     /// <summary>The bytes that the last repairs have moved, on average. At first they count as long.</summary>
     public double RepairBytes { get; private set; } = context.Options.PayloadBytesMax / 2;
 
@@ -71,6 +74,22 @@ internal sealed class RoundSender(RegisterContext context, ChangeApplication app
             context.Outbox.Send(receivers, context.Ballots.Record, lane);
         }
     }
+
+    /// <summary>
+    /// How much longer a refused repair waits if another node has begun a round of the register. On a long link the two
+    /// would outbid each other many times.
+    /// </summary>
+    public TimeSpan YieldOf(KeyProposer key, ulong draw) =>
+        key.Lane == PeerLane.Bulk && context.Acceptor.Find(key.Key.Span).Promised > key.Proposer.Ballot
+            ? context.NearestRoundTrip() * YieldedRoundTrips * (1 + (draw / (double)ulong.MaxValue))
+            : TimeSpan.Zero;
+
+    /// <summary>
+    /// Whether another node has written the register while its repair yielded. The repair then ends, because the next
+    /// list shows whether it is still needed. Otherwise it would outbid each write of a busy client.
+    /// </summary>
+    public bool IsOvertaken(KeyProposer key) =>
+        YieldOf(key, 0) > TimeSpan.Zero && context.Acceptor.AcceptedOf(key.Key.Span) > key.Proposer.Ballot;
 
     private MemberSet ReceiversOf(KeyProposer key, bool isRepeated) =>
         isRepeated ? key.Repetitions.Repeat(context, key.Lane) : key.Repetitions.Begin(context);

@@ -43,6 +43,28 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
             Assert.Equal(leaders, cluster.World.LeadersOf(StoreName.Keys));
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Two_members_write_long_values_to_one_register(bool isThirdDown) => Run("registers", async cluster =>
+    {
+        await cluster.SlowDownAsync(mbit: 10, roundTrip: 150);
+        var third = cluster.Follower;
+        var writers = cluster.Members.Where(member => member != third)
+            .Select(static member => member.Process!.Find(StoreName.Registers)!).ToList();
+        if (isThirdDown)
+        {
+            third.Stop();
+        }
+        for (byte turn = 1; turn <= 9; turn++)
+        {
+            var value = Enumerable.Repeat(turn, Megabyte).ToArray();
+            var writes = writers.Where((_, place) => turn % 3 != place) // One, the other, and both at once.
+                .Select(writer => PlainWrites.WriteAsync(writer, $"key{turn / 5}", value));
+            Assert.DoesNotContain(false, await Task.WhenAll(writes));
+        }
+    });
+
     [Fact]
     public void An_upload_that_outlasts_every_deadline_succeeds() => Run("objects", async cluster =>
     {
@@ -87,6 +109,60 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
             Assert.InRange(meter.Seconds(), 0, (line * 1.1) + 2 + (roundTrip * 0.04));
             Assert.InRange(meter.Bytes() / (Values * ValueBytes), 0.9, 1.1);
         });
+
+    [Fact]
+    public void A_repair_does_not_outbid_the_writes_of_other_members() => Run("registers", async cluster =>
+    {
+        const double RoundTrip = 0.15;
+        for (var left = 60; left > 0; left--)
+        {
+            Assert.True(await cluster.WriteAsync(cluster.Leader, 100_000));
+        }
+        await cluster.SlowDownAsync(mbit: 10, roundTrip: 150);
+        var wiped = cluster.Follower;
+        // Their keys lie between those of the long values.
+        var writers = cluster.Members.Where(member => member != wiped).Select(static member => member.Process!)
+            .SelectMany(static (process, number) => Enumerable.Range(1, 5)
+                .Select(tens => (Store: process.Find(StoreName.Registers)!, Key: $"key{tens}{number}-short")))
+            .ToList();
+        await Task.WhenAll(writers.Select(static writer => PlainWrites.WriteAsync(writer.Store, writer.Key, [1])));
+        wiped.Stop();
+        wiped.Wipe();
+        cluster.Tools.Start(wiped);
+        var longest = await Task.WhenAll(writers.Select(async writer =>
+        {
+            var most = 0.0;
+            for (var all = cluster.Measure(); !wiped.IsReady && all.Seconds() < 60;)
+            {
+                var meter = cluster.Measure();
+                Assert.True(await PlainWrites.WriteAsync(writer.Store, writer.Key, [2]));
+                most = Math.Max(most, meter.Seconds());
+                await cluster.World.Routines.DelayAsync(700);
+            }
+            return most;
+        }));
+        output.WriteLine($"longest write {longest.Max():f2} s");
+        Assert.True(wiped.IsReady);
+        Assert.InRange(longest.Max(), RoundTrip, 7 * RoundTrip);
+    });
+
+    [Fact]
+    public void A_returning_member_catches_up_at_the_rate_of_the_line() => Run("registers", async cluster =>
+    {
+        const int Values = 200, ValueBytes = 100_000;
+        var (leader, away) = (cluster.Leader, cluster.Follower);
+        away.Stop();
+        for (var left = Values; left > 0; left--)
+        {
+            Assert.True(await cluster.WriteAsync(leader, ValueBytes));
+        }
+        await cluster.SlowDownAsync(mbit: 10, roundTrip: 150);
+        var meter = cluster.Measure();
+        cluster.Tools.Start(away);
+        Assert.True(await cluster.World.Routines.UntilAsync(TimeSpan.FromMinutes(1), () => away.IsReady));
+        output.WriteLine($"{meter.Seconds():f1} s, bytes {meter.Bytes() / (Values * ValueBytes):f2}");
+        Assert.InRange(meter.Seconds(), 0, Values * ValueBytes / 1_250_000.0 * 1.15);
+    });
 
     [Fact]
     public void A_follower_behind_a_slow_line_fetches_no_decree_that_is_on_its_way() => Run("keys", async cluster =>
