@@ -140,6 +140,19 @@ public class LeaseScheduleTests
     }
 
     [Fact]
+    public void Renewals_in_time_prolong_the_grace_until_its_record_is_cleared()
+    {
+        Succeed(Leader + 1);
+        for (var renewal = 0; renewal < 5; renewal++)
+        {
+            Pass(4);
+            Assert.Equal(LeaseState.Alive, Schedule.Renew(7).State);
+        }
+        Pass(6);
+        Assert.Equal(LeaseState.Pending, Schedule.Renew(7).State);
+    }
+
+    [Fact]
     public void Further_leaders_do_not_extend_a_grace()
     {
         Succeed(Leader + 1);

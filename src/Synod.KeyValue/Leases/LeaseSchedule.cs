@@ -103,6 +103,8 @@ public sealed class LeaseSchedule
         Start(number, FullTime(record.TtlSeconds));
         if (isRecorded)
         {
+            // Otherwise the next renewals would wait for the clearing, which can lie behind many long values.
+            record.GraceUntil = Now + PauseOf(in record);
             record.WantsFullTime = true;
             SetNextDue(number, Now - (Now % ClearEvery) + ClearEvery);
         }
