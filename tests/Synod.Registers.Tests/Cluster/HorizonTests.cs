@@ -129,6 +129,43 @@ public sealed class HorizonTests
         Assert.Null(_cluster.Read(3, "key"));
     }
 
+    /// <summary>The timeout of a change begins a new round for the later ones, before any answer has come.</summary>
+    [Fact]
+    public void A_repeated_change_does_not_write_before_it_has_a_promise()
+    {
+        _cluster = new TestCluster(3, Options with { RequestTimeout = TimeSpan.FromSeconds(6) });
+        _cluster.Change(3, "key", "get");
+        var isHeard = false;
+        _cluster.Network.Passes = (from, to, _) => to != Third && (from != Third || isHeard);
+        List<TestChange> appends = [];
+        foreach (var text in "abc")
+        {
+            appends.Add(_cluster.Begin(3, "key", $"append {text}"));
+            _cluster.Pass(1900);
+        }
+        _cluster.Run(() => appends[0].HasEnded);
+        isHeard = true;
+        _cluster.Pass(100);
+        isHeard = false;
+        Assert.Equal("bc", _cluster.Read(1, "key"));
+        _cluster.DelayTurn(3, () => // A node that runs while its links are down goes back to phase 1.
+        {
+            RemoveWithout3("key");
+            _cluster.Network.Rejoin(Third);
+        });
+        Enumerable.Range(0, 100).ToList().ForEach(i => _cluster.Begin(3, $"other{i}", "get")); // For a high ballot.
+
+        _cluster.Run(() => appends[1].HasEnded);
+        isHeard = true;
+        _cluster.Pass(100);
+
+        Assert.Null(_cluster.Read(1, "key"));
+        _cluster.Network.Passes = static (_, _, _) => true;
+        _cluster.Run(() => appends[2].HasEnded);
+        Assert.Equal(RegisterFailure.Unknown, appends[2].Failure);
+        Assert.Null(_cluster.Read(3, "key"));
+    }
+
     /// <summary>Both passes can find a register missing that has existed between them.</summary>
     [Theory]
     [InlineData(false)]
