@@ -12,7 +12,7 @@ namespace Synod.Registers.Changes;
 internal sealed class RoundSender(RegisterContext context, ChangeApplication application)
 {
     /// <summary>A value that no voter lacks takes no time on the link, but it needs memory and the disk.</summary>
-    private const int UnmovedPerMoved = 8;
+    public const int UnmovedPerMoved = 8;
 
     /// <summary>The bytes that the last repairs have moved, on average. At first they count as long.</summary>
     public double RepairBytes { get; private set; } = context.Options.PayloadBytesMax / 2;

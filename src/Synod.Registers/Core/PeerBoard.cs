@@ -50,6 +50,9 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     /// <summary>The connected peers that understand an Accept which names its value by a ballot.</summary>
     public MemberSet TakeKnownValues { get; private set; }
 
+    /// <summary>Whether a connected peer is older. It lists no lengths of values.</summary>
+    public bool IsAnyWithoutLengths => _isUp.AsSpan().Count(true) > TakeKnownValues.Count;
+
     /// <summary>Takes a LinkUp or a LinkDown.</summary>
     public void SetLink(in PeerEvent link)
     {

@@ -199,8 +199,7 @@ internal sealed class RegisterAcceptor(
             if (!register.Accepted.IsNone)
             {
                 bytesMax -= register.Key.Length;
-                ContentHead.TryRead(register.Value, out var head);
-                entries.Add(ScanEntry.Of(register.Key, register.Accepted, head));
+                entries.Add(ScanEntry.Of(register.Key, register.Accepted, register.Value));
             }
             position = table.Next(position);
         }

@@ -8,8 +8,8 @@ using Synod.Registers.Scans;
 namespace Synod.Registers.Repair;
 
 /// <summary>
-/// Writes registers again without changing them. Their lengths are not known beforehand, so those of the last ones
-/// decide how many are in progress.
+/// Writes registers again without changing them. Their listed lengths limit how many are in progress. So do the bytes
+/// that the last ones have moved, because only the promises show whether a peer lacks a value.
 /// </summary>
 /// <param name="context">The objects that the parts of the actor share.</param>
 /// <param name="rounds">Writes registers.</param>
@@ -20,37 +20,44 @@ internal sealed class Rewrites(RegisterContext context, ChangeRounds rounds, Act
     private const int BytesMax = 2 << 20;
     private const int CountMin = 4;
     private const int CountMax = 1024;
+    private const int CountWithoutLengthsMax = 32;
+
+    /// <summary>The least bytes for which the writes in progress count.</summary>
+    private long _listedBytes;
 
     /// <summary>The writes in progress.</summary>
     public int Count { get; private set; }
 
-    public bool HasRoom => Count < CountMin || (Count < CountMax && Count * rounds.RepairBytes < BytesMax);
+    public bool HasRoom => Count < CountMin || (Math.Max(_listedBytes, Count * rounds.RepairBytes) < BytesMax
+        && Count < (context.Peers.IsAnyWithoutLengths ? CountWithoutLengthsMax : CountMax));
 
     public void Begin(in ScanEntry entry)
     {
-        Count++;
+        var isHeld = context.Acceptor.AcceptedOf(entry.Key.Span) >= entry.Accepted;
+        var bytes = entry.Length / (isHeld ? RoundSender.UnmovedPerMoved : 1);
+        (Count, _listedBytes) = (Count + 1, _listedBytes + bytes);
         rounds.Add(entry.Key, KeyHash.Of(entry.Key.Span), new PendingChange
         {
-            Request = new Rewrite(this, entry),
+            Request = new Rewrite(this, entry, bytes),
             Deadline = context.Now + context.Options.RequestTimeout,
         });
     }
 
-    private void End(ScanEntry? written)
+    private void End(ScanEntry? written, int bytes)
     {
-        Count--;
+        (Count, _listedBytes) = (Count - 1, _listedBytes - bytes);
         ended(written);
     }
 
-    private sealed class Rewrite(Rewrites owner, ScanEntry entry) : ReadRequest(entry.Key)
+    private sealed class Rewrite(Rewrites owner, ScanEntry entry, int bytes) : ReadRequest(entry.Key)
     {
         internal override bool IsOfClient => false;
 
         internal override PeerLane Lane => PeerLane.Bulk;
 
         public override void Done(in RegisterView state) =>
-            owner.End(entry with { HasPayload = state.Payload is not null });
+            owner.End(entry with { HasPayload = state.Payload is not null }, bytes);
 
-        public override void Fail(RegisterFailure failure) => owner.End(null);
+        public override void Fail(RegisterFailure failure) => owner.End(null, bytes);
     }
 }

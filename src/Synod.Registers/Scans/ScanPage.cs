@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Registers.Contents;
@@ -12,8 +13,14 @@ namespace Synod.Registers.Scans;
 internal readonly record struct ScanEntry(
     ReadOnlyMemory<byte> Key, Ballot Accepted, bool HasPayload, bool IsUnfinished = false)
 {
-    public static ScanEntry Of(ReadOnlySpan<byte> key, Ballot accepted, in ContentHead head) =>
-        new(key.ToArray(), accepted, head.HasPayload, head.TransactionBytes > 0);
+    /// <summary>The bytes of the value; 0 if a peer has not told them.</summary>
+    public int Length { get; init; }
+
+    public static ScanEntry Of(ReadOnlySpan<byte> key, Ballot accepted, ReadOnlySpan<byte> value)
+    {
+        ContentHead.TryRead(value, out var head);
+        return new(key.ToArray(), accepted, head.HasPayload, head.TransactionBytes > 0) { Length = value.Length };
+    }
 }
 
 /// <summary>The next registers of one acceptor in the order of their keys.</summary>
@@ -23,6 +30,10 @@ internal sealed record ScanPage(IReadOnlyList<ScanEntry> Entries, bool IsLast)
 {
     private const int PayloadFlag = 1;
     private const int UnfinishedFlag = 2;
+    private const int LengthFlag = 4;
+
+    /// <summary>A page omits shorter lengths, because the limit on the number of repairs suffices for them.</summary>
+    private const int ToldLengthMin = 1024;
 
     /// <summary>The horizon of the registers that the page lacks. It comes with the packet.</summary>
     public ulong Horizon { get; init; }
@@ -36,8 +47,11 @@ internal sealed record ScanPage(IReadOnlyList<ScanEntry> Entries, bool IsLast)
         while (reader.Flag())
         {
             var (key, accepted, flags) = (reader.Value().Bytes, reader.Ballot(), reader.U8());
-            var entry = new ScanEntry(key, accepted, (flags & PayloadFlag) != 0, (flags & UnfinishedFlag) != 0);
-            if (reader.IsBad || flags > (PayloadFlag | UnfinishedFlag)
+            var entry = new ScanEntry(key, accepted, (flags & PayloadFlag) != 0, (flags & UnfinishedFlag) != 0)
+            {
+                Length = (flags & LengthFlag) != 0 ? (int)reader.U32() : 0,
+            };
+            if (reader.IsBad || flags > (PayloadFlag | UnfinishedFlag | LengthFlag) || entry.Length < 0
                 || (entries.Count > 0 && entries[^1].Key.Span.SequenceCompareTo(entry.Key.Span) >= 0))
             {
                 return null;
@@ -47,8 +61,8 @@ internal sealed record ScanPage(IReadOnlyList<ScanEntry> Entries, bool IsLast)
         return reader.IsBad || (entries.Count == 0 && !isLast) ? null : new ScanPage(entries, isLast);
     }
 
-    /// <summary>Writes a page of this node's acceptor.</summary>
-    public void Write(ByteWriter writer)
+    /// <summary>Writes a page of this node's acceptor, for a peer with this <see cref="LinkLevel"/>.</summary>
+    public void Write(ByteWriter writer, uint level)
     {
         writer.U8(IsLast ? (byte)1 : (byte)0);
         foreach (var entry in Entries)
@@ -56,7 +70,13 @@ internal sealed record ScanPage(IReadOnlyList<ScanEntry> Entries, bool IsLast)
             writer.U8(1);
             writer.Bytes(entry.Key.Span);
             writer.Ballot(entry.Accepted);
-            writer.U8((byte)((entry.HasPayload ? PayloadFlag : 0) | (entry.IsUnfinished ? UnfinishedFlag : 0)));
+            var hasLength = entry.Length >= ToldLengthMin && level >= LinkLevel.Flow;
+            writer.U8((byte)((entry.HasPayload ? PayloadFlag : 0) | (entry.IsUnfinished ? UnfinishedFlag : 0)
+                | (hasLength ? LengthFlag : 0)));
+            if (hasLength)
+            {
+                writer.U32((uint)entry.Length);
+            }
         }
         writer.U8(0);
     }

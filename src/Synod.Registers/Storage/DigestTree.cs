@@ -104,8 +104,7 @@ internal sealed class DigestTree(StructTable<RegisterEntry> entries, ByteSlabs b
         }
         foreach (var (entry, _) in ListOf(slot, range))
         {
-            ContentHead.TryRead(bytes[entry.Value], out var head);
-            list.Add(ScanEntry.Of(bytes[entry.Key], entry.Accepted, head));
+            list.Add(ScanEntry.Of(bytes[entry.Key], entry.Accepted, bytes[entry.Value]));
         }
         return true;
     }

@@ -1,6 +1,8 @@
 using Synod.Contracts;
+using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Registers.Messages;
+using Synod.Registers.Scans;
 using Xunit.Abstractions;
 
 namespace Synod.Registers.Tests.Cluster;
@@ -47,6 +49,50 @@ public sealed class CatchUpTests(ITestOutputHelper output)
         cluster.Pass(100);
         Assert.Equal(copies, moved / Bytes);
         Assert.Single(Enumerable.Range(1, 3).Select(node => AcceptedOf(cluster, node, "key")).Distinct());
+    }
+
+    [Theory]
+    [InlineData(false, LinkLevel.Own, 22)]
+    [InlineData(false, LinkLevel.Relay, 3 * 32)]
+    [InlineData(true, LinkLevel.Own, 170)]
+    public void Long_values_behind_short_ones_do_not_move_all_at_once(bool changesMembers, uint level, int atOnceMax)
+    {
+        const int Bytes = 100_000;
+        var cluster = new TestCluster(options: changesMembers ? new RegisterOptions() : Options, spares: 1);
+        cluster.Network.Isolate(new NodeId(3));
+        SetAll(cluster, Enumerable.Range(0, 50), "short");
+        Enumerable.Range(50, 250).ToList().ForEach(key => cluster.Change(1, KeyOf(key), $"big {Bytes}"));
+        var (moved, filled) = (new Dictionary<Instant, long>(), changesMembers ? 4 : 3);
+        cluster.Network.Passes = (_, to, packet) =>
+        {
+            moved[cluster.Now] = moved.GetValueOrDefault(cluster.Now) + (to.Number == filled ? packet.Length : 0);
+            return true;
+        };
+
+        if (changesMembers)
+        {
+            cluster.ChangeMembers(1, 4);
+        }
+        else
+        {
+            cluster.Network.Rejoin(new NodeId(3), level);
+            Array.ForEach([1U, 2U], peer => cluster.Network.Rejoin(new NodeId(peer), level));
+        }
+
+        cluster.Run(() => cluster[filled].Count == 300);
+        Assert.InRange(moved.Values.Max() / Bytes, 1, atOnceMax);
+    }
+
+    [Theory]
+    [InlineData(LinkLevel.Own, 5000)]
+    [InlineData(LinkLevel.Relay, 0)]
+    public void A_page_has_lengths_only_for_a_peer_that_can_read_them(uint level, int length)
+    {
+        var entry = new ScanEntry("key"u8.ToArray(), new Ballot(1, new NodeId(1), 1), true) { Length = 5000 };
+        var packet = new ByteWriter();
+        new ScanPage([entry], IsLast: true).Write(packet, level);
+        var reader = new ByteReader(packet.Memory);
+        Assert.Equal(length, Assert.Single(ScanPage.TryRead(ref reader)!.Entries).Length);
     }
 
     [Fact]
