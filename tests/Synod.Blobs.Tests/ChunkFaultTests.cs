@@ -1,4 +1,5 @@
 using Synod.Blobs.Chunks;
+using Synod.Paxos;
 
 namespace Synod.Blobs.Tests;
 
@@ -49,6 +50,23 @@ public sealed class ChunkFaultTests
         await copy.CommitAsync(record => record);
         Assert.False(resend.IsCompleted);
     });
+
+    [Theory]
+    [InlineData(100)]
+    [InlineData(3000)]
+    public void A_read_waits_for_a_silent_node_only_as_long_as_its_busy_link_delays_answers(int milliseconds) =>
+        _cluster.Run(async () =>
+        {
+            await _cluster.PutAsync(chunks: 1);
+            _cluster.Disk.Clear();
+            var (late, began) = (TimeSpan.FromMilliseconds(milliseconds), _cluster.Node.Actor.Now);
+            _cluster.Delay = new LinkDelay(default, late, late);
+            _cluster.Answer = (peer, _) => peer == ScriptedCluster.Third ? ChunkStatus.Done : null;
+
+            await _cluster.Node.ReadAsync(_cluster.Sent[0].Id);
+
+            Assert.InRange(_cluster.Node.Actor.Now - began, late, late + (_cluster.Node.Options.RetryAfter * 2));
+        });
 
     [Theory]
     [InlineData(300_000, 20)]

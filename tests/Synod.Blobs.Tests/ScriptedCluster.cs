@@ -54,6 +54,8 @@ internal sealed class ScriptedCluster : IPeers, IChunkDisk
     /// <summary>The clock of a peer, or of the node.</summary>
     public Func<NodeId?, DateTimeOffset> Clock { get; set; } = _ => DateTimeOffset.UnixEpoch;
 
+    public LinkDelay Delay { get; set; }
+
     public List<ChunkPacket> Sent { get; } = [];
 
     public BlobUpload NewUpload() => Node.NewUpload(Bucket.KeyOf("k"));
@@ -109,6 +111,8 @@ internal sealed class ScriptedCluster : IPeers, IChunkDisk
     }
 
     public bool TryTakeEvent(out PeerEvent e, PeerLane upTo = PeerLane.Bulk) => _events.TryDequeue(out e);
+
+    public LinkDelay DelayOf(NodeId peer, PeerLane lane) => Delay;
 
     public void Refuse(NodeId peer, string reason) => Assert.Fail(reason);
 

@@ -87,7 +87,7 @@ internal sealed class ChunkCopies(BlobNode node)
 
     /// <summary>
     /// Asks the voters in turn, the nearest first, and then the other members. A silent one delays the next only
-    /// briefly. One whose bytes arrive late is not silent.
+    /// briefly. One whose answers can be in the queue of a slow link is not silent.
     /// </summary>
     private async Task<(ReadOnlyMemory<byte>? Content, bool IsLost)> FetchAsync(ChunkId id)
     {
@@ -101,13 +101,13 @@ internal sealed class ChunkCopies(BlobNode node)
             if (peer != node.Environment.Self && !found.Task.IsCompleted)
             {
                 asked.Add(AskAsync(peer));
-                var ended = Task.WhenAny(found.Task, asked[^1]);
+                var (ended, askedAt) = (Task.WhenAny(found.Task, asked[^1]), node.Actor.Now);
                 do
                 {
                     var patience = node.Options.RetryAfter + (node.Calls.DelayOf(peer).RoundTrip * 2);
                     await Task.WhenAny(ended, node.Actor.DelayAsync(patience));
                 }
-                while (!ended.IsCompleted && node.Calls.DelayOf(peer).Progress > TimeSpan.Zero);
+                while (!ended.IsCompleted && node.Calls.IsDelayedByLink(peer, askedAt));
             }
         }
         await Task.WhenAny(found.Task, Task.WhenAll(asked));

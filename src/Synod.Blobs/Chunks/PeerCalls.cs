@@ -34,6 +34,7 @@ internal sealed class PeerCalls(BlobNode node)
     private readonly SortedDictionary<NodeId, List<Call>> _connected = [];
     private readonly HashSet<(NodeId, ulong)> _served = [];
     private readonly Dictionary<NodeId, Instant> _lostAt = [];
+    private readonly Dictionary<NodeId, Instant> _answeredAt = [];
     private readonly ByteWriter _packet = new();
     private Instant _startedAt = Instant.Never;
     private int _servedWeight;
@@ -51,6 +52,17 @@ internal sealed class PeerCalls(BlobNode node)
         !_connected.ContainsKey(peer) && node.Actor.Now - _lostAt.GetValueOrDefault(peer, _startedAt) >= time;
 
     public LinkDelay DelayOf(NodeId peer) => node.Environment.Peers.DelayOf(peer, PeerLane.Bulk);
+
+    /// <summary>
+    /// Whether the link explains why a request has no answer yet. Late bytes alone do not, because they can be those of
+    /// another store while the disk of the peer stalls. A request also waits for the answers to earlier ones.
+    /// </summary>
+    public bool IsDelayedByLink(NodeId peer, Instant askedAt)
+    {
+        var (delay, answeredAt) = (DelayOf(peer), _answeredAt.GetValueOrDefault(peer));
+        var silence = node.Actor.Now - (answeredAt > askedAt ? answeredAt : askedAt);
+        return delay.Progress > TimeSpan.Zero && silence < node.Options.RetryAfter + delay.BeforeReplace;
+    }
 
     /// <summary>Sends a request to any node, including this one. Without an answer the status is Failed.</summary>
     /// <param name="to">The node.</param>
@@ -178,6 +190,7 @@ internal sealed class PeerCalls(BlobNode node)
         if (packet.Message == ChunkMessage.Answer)
         {
             var calls = CallsTo(from) ?? [];
+            _answeredAt[from] = node.Actor.Now;
             _wasFetchShort = packet.Content.IsEmpty ? _wasFetchShort : packet.Content.Length <= ShortBytesMax;
             End(calls, calls.Where(call => call.Request.Ticket == packet.Ticket), packet);
         }
