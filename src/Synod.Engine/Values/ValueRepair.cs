@@ -7,22 +7,30 @@ using Synod.Storage.Values;
 namespace Synod.Engine.Values;
 
 /// <summary>
-/// Fetches damaged values from the peers, and answers their requests. It runs on the apply actor. All peers are asked
-/// for one piece, and the first answer asks for the next. See decision 0064.
+/// Fetches damaged values from the peers, and answers their requests. It runs on the apply actor. It asks for one piece
+/// at a time: at first all peers, and then the one that has answered. See decision 0064.
 /// </summary>
 internal sealed class ValueRepair(NodeContext node)
 {
     private const int LoggedKeyBytesMax = 128;
 
-    /// <summary>After this time without a piece, the next value has its turn.</summary>
+    /// <summary>After this time without a piece, and the delay of the links, the next value has its turn.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportEvery = TimeSpan.FromMinutes(1);
 
+    /// <summary>The value of the open request, or null.</summary>
     private DamagedValue? _asked;
-    private Instant _askAt;
+    private Instant _askedAt;
+
+    /// <summary>The peer to ask; none for all. Further answers would only fill the links.</summary>
+    private NodeId _source;
     private Instant? _reportAt;
 
     private bool IsAlone => (node.Members.List?.Members.Count ?? node.Options.Members.Count) == 1;
+
+    /// <summary>Until then, the open request or its answer can be in the queue of a slow link.</summary>
+    private Instant RepeatAt => _askedAt + Patience + (node.Members.List?.Members ?? [])
+        .Select(member => node.Peers.DelayOf(member.Id, PeerLane.Bulk).BeforeReplace).DefaultIfEmpty().Max();
 
     /// <returns>When the next turn is due.</returns>
     /// <exception cref="StateStorageException">A value is damaged, and the cluster has no other member.</exception>
@@ -36,7 +44,7 @@ internal sealed class ValueRepair(NodeContext node)
             }
             else
             {
-                Take(now, message.Packet);
+                Take(now, message.Peer, message.Packet);
             }
         }
 
@@ -46,13 +54,15 @@ internal sealed class ValueRepair(NodeContext node)
         }
 
         var awaited = node.State.Awaited is { } value && files.Damaged.Contains(value) ? value : null;
-        if (now >= _askAt || (awaited is not null && awaited != _asked))
+        if (_asked is null || now >= RepeatAt || (awaited is not null && awaited != _asked))
         {
+            // The source can lack a value or be gone, and a command must not wait for that to show.
+            _source = _asked is null && awaited is null ? _source : NodeId.None;
             AskForNext(now, state, files, awaited);
         }
 
         node.Sessions.HasDamagedValues = files.Damaged.Count > 0;
-        return files.Damaged.Count > 0 ? _askAt : Instant.Never;
+        return _asked is null ? Instant.Never : RepeatAt;
     }
 
     private void AskForNext(Instant now, IFiledStateMachine state, ValueFiles files, DamagedValue? awaited)
@@ -64,6 +74,7 @@ internal sealed class ValueRepair(NodeContext node)
 
         if (files.Damaged.Count == 0)
         {
+            (_asked, _source) = (null, NodeId.None);
             if (_reportAt is not null)
             {
                 files.Report?.Invoke("no damaged value is left");
@@ -96,13 +107,13 @@ internal sealed class ValueRepair(NodeContext node)
 
     private void Ask(Instant now, DamagedValue value, Slot stalledAt)
     {
-        (_asked, _askAt) = (value, now + Patience);
+        (_asked, _askedAt) = (value, now);
         node.Queues.ValuesOut.TryPost(
-            new ValueMessage(NodeId.None, new ValuePacket(value.Name, value.Received, default, stalledAt)));
+            new ValueMessage(_source, new ValuePacket(value.Name, value.Received, default, stalledAt)));
     }
 
     /// <summary>A piece counts even after the turn of its value. Otherwise a slow link would repair nothing.</summary>
-    private void Take(Instant now, ValuePacket packet)
+    private void Take(Instant now, NodeId from, ValuePacket packet)
     {
         if (node.State.Filed is not { Files: { } files } state
             || files.Damaged.Find(each => each.Received == packet.Offset && each.Name.Is(packet.Name)) is not { } value)
@@ -110,11 +121,12 @@ internal sealed class ValueRepair(NodeContext node)
             return;
         }
 
+        _source = from;
         if (value.Add(packet.Piece.Span) is { } bytes)
         {
             state.Restore(value, bytes);
             files.Damaged.Remove(value);
-            _askAt = now;
+            _asked = null;
         }
         else if (value.Received > 0)
         {

@@ -56,6 +56,22 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
+    public void Further_values_come_from_the_peer_that_has_answered()
+    {
+        const int Damaged = 10;
+        var cluster = new FiledCluster { LosesValues = true };
+        var keys = Enumerable.Range(0, Damaged).ToList();
+        keys.ForEach(key => cluster.Rot(1, key));
+        keys.ForEach(key => Assert.Equal(Failure.ValueDamaged, cluster.Get(1, key).Failure));
+        var before = cluster.ValuePackets;
+
+        cluster.LosesValues = false;
+        keys.ForEach(key => Assert.Equal(ValueOf(key), cluster.GetRepaired(1, key)));
+
+        Assert.InRange(cluster.ValuePackets - before, 2 * Damaged, (2 * Damaged) + 2);
+    }
+
+    [Fact]
     public void A_value_without_a_sound_copy_delays_no_other_and_can_be_overwritten()
     {
         var cluster = new FiledCluster();

@@ -1,4 +1,6 @@
 using Synod.Engine.Lifecycle;
+using Synod.KeyValue;
+using Synod.KeyValue.Reads;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Clients;
@@ -121,6 +123,58 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
         Assert.InRange(meter.Seconds(), 0, 4);
     });
 
+    [Fact]
+    public void A_lease_is_renewed_while_the_writes_of_a_new_leader_wait() => Run("keys", async cluster =>
+    {
+        await cluster.SlowDownAsync(mbit: 2, roundTrip: 40);
+        var (lease, next) = (new TimedThing.Lease(1, TimeSpan.FromSeconds(10)), cluster.Follower);
+        var keys = next.Process!.Find(StoreName.Keys)!;
+        Assert.True(await lease.CreateAsync(keys));
+        cluster.Leader.Process!.Keys.Node.TransferLeadership(next.Process.Record.Node);
+        await cluster.World.Routines.DelayAsync(1500);
+        Assert.Equal(next, cluster.Leader);
+
+        var writes = Task.WhenAll(Enumerable.Range(0, 6).Select(_ => cluster.WriteAsync(next, Megabyte)));
+        while (!writes.IsCompleted)
+        {
+            await cluster.World.Routines.DelayAsync(3000);
+            Assert.True(await lease.RenewAsync(keys));
+        }
+        Assert.Equal(1UL, (await lease.CountAsync(keys))?.Value);
+    });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(10)]
+    public void A_damaged_value_crosses_a_slow_line_once(int mbit) => Run("keys", async cluster =>
+    {
+        for (var left = 3; left > 0; left--)
+        {
+            Assert.True(await cluster.WriteAsync(cluster.Leader, Megabyte));
+        }
+        await cluster.SlowDownAsync(mbit, roundTrip: 150);
+        var (medium, keys) = (cluster.Follower.Disk[StoreName.Keys], cluster.Follower.Process!.Keys.Node);
+        medium.Rot(medium.Names.First(static name => name.StartsWith("values-0", StringComparison.Ordinal)), 1000, 1);
+        var meter = cluster.Measure();
+
+        Assert.Null(await ReadAsync());
+        while (await ReadAsync() is null && meter.Seconds() < 60)
+        {
+            await cluster.World.Routines.DelayAsync(250);
+        }
+
+        output.WriteLine($"repair {meter.Seconds():f1} s, bytes {meter.Bytes() / Megabyte:f2}");
+        Assert.InRange(meter.Seconds(), 0, (8.0 / mbit) + 3);
+        Assert.InRange(meter.Bytes() / Megabyte, 0.9, 1.35); // Both peers send the first piece.
+
+        Task<Answer?> ReadAsync() => StoreCalls.QueryAsync(keys, static state =>
+        {
+            var found = default(FirstByte);
+            ((OrderedStore)state).Range(new RangeQuery { Key = "key0"u8.ToArray() }, ref found);
+            return new Answer(found.Value);
+        });
+    });
+
     private static void Run(string store, Func<Cluster, Task> script)
     {
         var name = store == "keys" ? StoreName.Keys : store == "objects" ? StoreName.Objects : StoreName.Registers;
@@ -133,6 +187,13 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
             await script(new Cluster(world, tools, name));
         });
         Assert.True(world.Violations.Count == 0, string.Join(Environment.NewLine, world.Violations));
+    }
+
+    private struct FirstByte : IKeyValueSink
+    {
+        public byte Value { get; private set; }
+
+        public void Take(in KeyValueView keyValue) => Value = keyValue.Value[0];
     }
 
     private sealed record Cluster(NodeWorld World, OperatorTools Tools, StoreName Store)
