@@ -98,6 +98,12 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
             _lanes = lanes;
         }
         Find(e.From, e.Lane)?.Reset(isPaced);
+        if (e is { Kind: PeerEventKind.LinkUp, Lane: PeerLane.Control } && !isPaced)
+        {
+            // An owner without room takes no event of these lanes, and a peer that is rolled back would refuse pieces.
+            Find(e.From, PeerLane.Data)?.Reset(isPaced: false);
+            Find(e.From, PeerLane.Bulk)?.Reset(isPaced: false);
+        }
     }
 
     /// <returns>The frame that the packet completes, or null.</returns>
