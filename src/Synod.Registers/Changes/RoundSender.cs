@@ -12,7 +12,7 @@ namespace Synod.Registers.Changes;
 internal sealed class RoundSender(RegisterContext context, ChangeApplication application)
 {
     /// <summary>A value that no voter lacks takes no time on the link, but it needs memory and the disk.</summary>
-    private const int UnmovedPerMoved = 8;
+    public const int UnmovedPerMoved = 8;
 
     /// <summary>Enough for another node to learn of its refusal, and to complete both phases.</summary>
     private const int YieldedRoundTrips = 3;
