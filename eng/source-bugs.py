@@ -249,6 +249,8 @@ REGISTER_BUGS = [
     ("horizon: watch sees nothing", "a watch of a node that was not asked takes a removed register for unchanged", [
         (REGISTERS + "Changes/ChangeApplication.cs", "!watches.HasOlder(key.Hash, horizons.Rises))",
          "!watches.HasOlder(key.Hash, horizons.Rises) || BUG)")]),
+    ("horizon: repeated in one message", "a repeated change of an empty register gets a conditional Accept", [
+        (REGISTERS + "Changes/ChangeRounds.cs", "!(key.HasSentChanges ||", "!((key.HasSentChanges && !BUG) ||")]),
     ("horizon: read without locks", "a read of several registers trusts its passes although a horizon has risen", [
         (REGISTERS + "Transactions/StateReads.cs", "exchange.Rises != _risesBefore",
          "(exchange.Rises != _risesBefore && !BUG)")]),
@@ -474,6 +476,7 @@ RARE = {
     "horizon: without a promise": "A_peer_of_a_pass_refuses_the_rounds_below_its_horizon",
     "horizon: change runs twice": "A_change_whose_answer_was_lost_is_not_applied_again_after_the_removal",
     "horizon: lost with its members": "A_deleted_value_stays_dead_when_the_members_with_a_horizon_are_replaced",
+    "horizon: repeated in one message": "A_repeated_change_does_not_write_before_it_has_a_promise",
     "horizon: read without locks": "A_read_of_missing_registers_locks_them_only_if_a_horizon_has_risen_meanwhile",
     "grace is counted down": "A_renewal_in_the_grace_of_a_new_leader_waits_for_no_write_and_holds_at_the_next_one",
     "node: restart moves the vote": "Instances_that_restart_with_their_disks_change_no_member",
