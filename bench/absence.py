@@ -23,8 +23,11 @@ import harness
 KINDS = "client", "peer", "redis", "s3", "zookeeper"
 MEMORY_BYTES = 512 << 20
 PATIENCE_SECONDS = 120
-GROWTH_MAX = 1.25
+GROWTH_MAX = 1.1
 LATE_SECONDS_MAX = 10
+
+# With values of this length, each journal fills and is trimmed within the first third of an hour.
+VALUE_BYTES = 16 << 10
 
 
 class Node:
@@ -33,7 +36,8 @@ class Node:
         self.ports = {kind: options.port_base + 10 * number + offset for offset, kind in enumerate(KINDS)}
         peers = ",".join(f"n{n}=http://127.0.0.1:{options.port_base + 10 * n + 1}" for n in range(3))
         self.command = [options.synod, "serve", "--name", self.name, "--data-dir", self.directory,
-                        "--initial-cluster", peers, "--auto-compaction-retention", "1m", "--snapshot-count", "5000"]
+                        "--initial-cluster", peers, "--auto-compaction-retention", "1m", "--snapshot-count", "5000",
+                        "--s3-collect-interval", "3m"]
         for kind, port in self.ports.items():
             scheme = kind if kind in ("redis", "zookeeper") else "http"
             self.command += [f"--listen-{kind}-urls", f"{scheme}://127.0.0.1:{port}"]
@@ -93,12 +97,12 @@ def encoded(data: bytes) -> str:
 
 
 def write_keys(node: Node, turn: int) -> None:
-    node.etcd("kv/put", key=encoded(b"key%d" % (turn % 100)), value=encoded(os.urandom(4096)))
+    node.etcd("kv/put", key=encoded(b"key%d" % (turn % 100)), value=encoded(os.urandom(VALUE_BYTES)))
     node.etcd("kv/put", key=encoded(b"leased%d" % turn), lease=node.etcd("lease/grant", TTL=5)["ID"])
 
 
 def write_registers(node: Node, turn: int) -> None:
-    node.redis(*(f"SET limit:{turn}:{n} 1 PX 500" for n in range(20)), f"MSET a {turn} b {turn}")
+    node.redis(*(f"SET limit:{turn}:{n} 1 PX 500" for n in range(20)), f"MSET a {turn} b {'b' * VALUE_BYTES}")
 
 
 def write_objects(node: Node, turn: int) -> None:
@@ -113,7 +117,8 @@ def write_tree(node: Node, turn: int) -> None:
 
     connect = struct.pack(">iqiq", 0, 0, 4000, 0) + text(bytes(16))
     everyone = struct.pack(">ii", 1, 31) + text(b"world") + text(b"anyone")
-    create = struct.pack(">ii", 1, 1) + text(b"/n%d" % turn) + text(bytes(100)) + everyone + struct.pack(">i", 1)
+    node_data = text(bytes(VALUE_BYTES))
+    create = struct.pack(">ii", 1, 1) + text(b"/n%d" % turn) + node_data + everyone + struct.pack(">i", 1)
     with socket.create_connection(("127.0.0.1", node.ports["zookeeper"]), 20) as link, link.makefile("rb") as file:
         for request in connect, create:
             link.sendall(text(request))
