@@ -26,8 +26,9 @@ PATIENCE_SECONDS = 120
 GROWTH_MAX = 1.1
 LATE_SECONDS_MAX = 10
 
-# With values of this length, each journal fills and is trimmed within the first third of an hour.
+# With values of these lengths, each journal fills and is trimmed within the first third of an hour.
 VALUE_BYTES = 16 << 10
+TREE_VALUE_BYTES = 128 << 10
 
 
 class Node:
@@ -117,7 +118,7 @@ def write_tree(node: Node, turn: int) -> None:
 
     connect = struct.pack(">iqiq", 0, 0, 4000, 0) + text(bytes(16))
     everyone = struct.pack(">ii", 1, 31) + text(b"world") + text(b"anyone")
-    node_data = text(bytes(VALUE_BYTES))
+    node_data = text(bytes(TREE_VALUE_BYTES))
     create = struct.pack(">ii", 1, 1) + text(b"/n%d" % turn) + node_data + everyone + struct.pack(">i", 1)
     with socket.create_connection(("127.0.0.1", node.ports["zookeeper"]), 20) as link, link.makefile("rb") as file:
         for request in connect, create:

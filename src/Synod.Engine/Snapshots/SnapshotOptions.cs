@@ -9,8 +9,8 @@ public sealed record SnapshotOptions
     public ulong EveryDecrees { get; init; } = 100_000;
 
     /// <summary>
-    /// A state machine that stores itself is also flushed after so many bytes of decrees. This limits the journal, and
-    /// the time of a start.
+    /// A snapshot is also due after so many bytes of decrees, and a state machine that stores itself is flushed. This
+    /// limits the journal, and the time of a start.
     /// </summary>
     public long FlushEveryBytes { get; init; } = 256L << 20;
 

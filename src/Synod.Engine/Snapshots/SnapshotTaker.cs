@@ -61,7 +61,7 @@ internal sealed class SnapshotTaker(
         var configuration = state.Configuration?.Number ?? 1;
         var isDue = state.AppliedUpTo.Number / every > _lookedAt.Number / every
             || configuration / EveryConfigurations > (_lookedAtConfiguration ??= configuration) / EveryConfigurations
-            || (_bytesSince >= options.Snapshots.FlushEveryBytes && state.Stored is not null);
+            || _bytesSince >= options.Snapshots.FlushEveryBytes;
         if (IsTaking || !state.FitsIntoSnapshot || !isDue)
         {
             return;

@@ -102,8 +102,8 @@ internal static class ServeSettings
             "How much history to keep: a number of revisions, or hours or a time like 30m; 0 keeps all. "
             + "[default: 500000 revisions unless Kubernetes compacts, or 1h]"),
         new(SnapshotCount, "N",
-            "Take a snapshot after this many writes. A snapshot above 1 MiB also waits until the writes are twice as "
-            + "large as the last one. [default: 100000]"),
+            "Take a snapshot after this many writes, or after 256 MiB of them. A snapshot above 1 MiB also waits until "
+            + "the writes are twice as large as the last one. [default: 100000]"),
         new(QuotaBackendBytes, "BYTES",
             "The store's quota, including history. Near it history is compacted, unless the retention is 0; at the "
             + "quota writes are refused. Keys and short values must also fit into three tenths of the memory. "

@@ -71,6 +71,26 @@ public sealed class SnapshotTakerTests
     }
 
     [Theory]
+    [InlineData(0, 256)]
+    [InlineData(200, 400)]
+    public void Few_long_decrees_make_a_snapshot_due(long lastMegabytes, ulong decrees)
+    {
+        var files = new SnapshotMailboxes(static () => { }, static () => { });
+        var options = new NodeOptions { Self = new NodeId(1), ClusterId = 1, Identity = new(17), Members = [] };
+        var last = new SnapshotFile(Slot.Zero, lastMegabytes << 20);
+        var taker = new SnapshotTaker(options, new(static () => { }, static () => { }), files.Pieces, last, 0);
+        var configuration = new Configuration(1, [options.Self], QuorumSystem.Majority(1));
+        var state = new ReplicatedState(0, new OrderedStore()) { Configuration = configuration };
+        for (var driver = new StateDriver(1); files.Pieces.Count == 0 && state.AppliedUpTo.Number < 1000;)
+        {
+            state.Apply(driver.Next(), static _ => false);
+            taker.Applied(state, 1 << 20);
+            taker.Turn(new Instant(1), state);
+        }
+        Assert.Equal(decrees, state.AppliedUpTo.Number);
+    }
+
+    [Theory]
     [InlineData(0)]
     [InlineData(3)]
     public void A_snapshot_waits_until_the_decrees_since_the_last_outweigh_it(int journalPerSnapshot)
