@@ -95,8 +95,8 @@ public sealed class JournalOpening
         var lacksSegment = completion.OutOfSpace && operation == DiskOperation.CreateZeroFilled
             && _survey.Opened.Count > 0;
         _repairsInPlace |= lacksSegment;
-        return completion.Error is null || lacksSegment
-            || (completion.OutOfSpace && operation == DiskOperation.ReplaceWhole) // The old segment keeps its length.
+        // A segment that could not be shortened only takes space until it is trimmed.
+        return completion.Error is null || lacksSegment || operation == DiskOperation.ReplaceWhole
             ? true
             : throw RefusalMessage.Failed(
                 $"{_requests.Current.Operation} of {_requests.Current.Name}", completion.Error);
