@@ -483,6 +483,7 @@ RARE = {
     "node: copy does not wait": "An_old_copy_does_not_vote_while_its_only_witness_is_down",
     "life: age of a lease": "A_dead_clients_lease_and_session_end_however_often_the_leader_changes",
     "life: age of a session": "A_dead_clients_lease_and_session_end_however_often_the_leader_changes",
+    "life: chunks flood a link": "An_upload_that_outlasts_every_deadline_succeeds",
     "one slot early": "A_wrong_vote_during_a_change_is_found",
     "mark not synced at start": "The_mark_survives_a_killed_process_and_then_a_power_failure",
     "renewed above its checkpoint": "A_recorded_time_is_cleared_before_a_renewal_is_confirmed",
