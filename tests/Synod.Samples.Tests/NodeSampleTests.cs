@@ -27,6 +27,7 @@ public sealed class NodeSampleTests
         ["Ada lives in Paris.", "Order 1: 90", "Order 2: 250"], await RunAsync("Synod.Samples.Objects"));
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_grain_of_Orleans_goes_on_after_its_silo_was_killed()
     {
         var lines = await RunAsync("Synod.Samples.Orleans");

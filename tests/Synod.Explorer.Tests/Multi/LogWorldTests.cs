@@ -40,7 +40,6 @@ public class LogWorldTests
     [InlineData("two nodes, late syncs, a crash", 61_480, 24)]
     [InlineData("two nodes, each message once, one loss and one duplicate", 44_731, 16)]
     [InlineData("three nodes, rival leaders, one command", 8_500, 17)]
-    [InlineData("three nodes, rival leaders, one command, a crash", 102_253, 19)]
     [InlineData("three nodes, one leader, from nothing", 2_987, 17)]
     public void All_properties_hold_in_every_state_of(string world, int states, int depth)
     {
@@ -50,6 +49,11 @@ public class LogWorldTests
             property => options.Campaigns.Count > 1 || property != LogProperties.SomeProposerAdopts);
         WorldAssert.IsClean(new LogWorld(options), properties, states, depth);
     }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public void All_properties_hold_in_every_state_of_three_nodes_with_a_crash() =>
+        All_properties_hold_in_every_state_of("three nodes, rival leaders, one command, a crash", 102_253, 19);
 
     /// <summary>
     /// Three nodes with two competing leaders and a crash, which keeps any number of the records in progress. This
