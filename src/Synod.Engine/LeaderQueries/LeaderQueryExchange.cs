@@ -39,9 +39,8 @@ internal sealed class LeaderQueryExchange(
 
         public Instant Since { get; } = since;
 
-        public uint Attempt { get; set; }
-
-        public Instant SentAt { get; set; }
+        /// <summary>When each attempt was sent. On a long link the answer to the first arrives after the second.</summary>
+        public List<Instant> SentAt { get; } = [];
 
         public Ballot SentUnder { get; set; }
     }
@@ -87,7 +86,7 @@ internal sealed class LeaderQueryExchange(
         foreach (var pending in _pending)
         {
             if (hop != NodeId.None
-                && (pending.Attempt == 0 || pending.SentUnder != leader || now - pending.SentAt >= AskAgainAfter))
+                && (pending.SentAt is not [.., var last] || pending.SentUnder != leader || now - last >= AskAgainAfter))
             {
                 Ask(now, pending, leader, hop);
             }
@@ -172,10 +171,9 @@ internal sealed class LeaderQueryExchange(
 
     private void Ask(Instant now, Pending pending, Ballot leader, NodeId hop)
     {
-        pending.Attempt++;
-        pending.SentAt = now;
+        pending.SentAt.Add(now);
         pending.SentUnder = leader;
-        var id = new LeaderQuestionId(_options.Self, pending.Number, pending.Attempt);
+        var id = new LeaderQuestionId(_options.Self, pending.Number, (uint)pending.SentAt.Count);
         if (hop == _options.Self)
         {
             Serve(now, id, _options.Self, pending.Query.Question);
@@ -202,12 +200,12 @@ internal sealed class LeaderQueryExchange(
             return;
         }
         var at = _pending.FindIndex(pending => pending.Number == reply.Id.Number);
-        if (at < 0 || _pending[at].Attempt != reply.Id.Attempt)
+        if (at < 0 || reply.Id.Attempt == 0 || reply.Id.Attempt > _pending[at].SentAt.Count)
         {
-            return; // It answers an earlier attempt, so its age is not known.
+            return;
         }
         var answered = _pending[at];
-        if (answered.Query.TryAnswer(reply.Answer, now - answered.SentAt))
+        if (answered.Query.TryAnswer(reply.Answer, now - answered.SentAt[(int)reply.Id.Attempt - 1]))
         {
             _pending.RemoveAt(at);
         }
