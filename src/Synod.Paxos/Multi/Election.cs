@@ -17,6 +17,7 @@ internal sealed class Election(
     private Instant _mayCampaignFrom;
     private int _failedAttempts;
     private bool _transferRequested;
+    private TimeSpan _roundTripToLeader;
 
     /// <summary>When the next campaign begins; <see cref="Instant.Never"/> if none is planned.</summary>
     public Instant CampaignAt { get; private set; } = Instant.Never;
@@ -95,6 +96,7 @@ internal sealed class Election(
         if (heartbeat.Leader.Node == context.Members[place])
         {
             Follow(heartbeat.Leader);
+            _roundTripToLeader = context.Delays.OfVotes(heartbeat.Leader.Node).RoundTrip;
         }
     }
 
@@ -317,11 +319,14 @@ internal sealed class Election(
         !connectivity.PeerHearsLeader(acceptor.Promised) &&
         !connectivity.IsFarBehind(learner.ChosenUpTo);
 
-    /// <summary>A random wait. Its range doubles with each failed attempt, up to the election timeout.</summary>
+    /// <summary>
+    /// A random wait. Its range doubles with each failed attempt, up to the election timeout. A node that was far from
+    /// the leader waits longer. Otherwise it would always win, because the near ones wait for its heartbeat.
+    /// </summary>
     private TimeSpan Backoff(ulong draw)
     {
         var range = context.Options.CampaignDelayMax * (1 << Math.Min(_failedAttempts, BackoffDoublingsMax));
         range = range < context.Options.ElectionTimeout ? range : context.Options.ElectionTimeout;
-        return range * (draw % 1024 / 1024.0);
+        return (range * (draw % 1024 / 1024.0)) + (_roundTripToLeader * 2);
     }
 }
