@@ -18,6 +18,7 @@ internal sealed class LaneDelay(SendWindow window)
     private Instant _ownUntil;
     private LaneReport _peer;
     private Instant _peerUntil;
+    private (Instant Since, Instant Until) _incomplete;
 
     /// <summary>Takes the wait of bytes that the peer has confirmed.</summary>
     public void Confirmed(Instant now, TimeSpan waited)
@@ -39,6 +40,10 @@ internal sealed class LaneDelay(SendWindow window)
         }
     }
 
+    /// <summary>Takes a piece of the peer. It shows a late frame one round trip before the peer's report does.</summary>
+    public void TakePiece(Instant now, bool isLast) =>
+        _incomplete = isLast ? default : (now < _incomplete.Until ? _incomplete.Since : now, now + HoldsFor);
+
     /// <summary>
     /// The delay of this direction, for the peer. It is zero unless frames are late now. Otherwise the reports of the
     /// two ends would prolong each other.
@@ -57,8 +62,9 @@ internal sealed class LaneDelay(SendWindow window)
         ForgetIfOver(now);
         // The peer's frames wait on while its next report is late.
         var sinceReport = _peer == default ? TimeSpan.Zero : Instant.Min(now, _peerUntil) + HoldsFor - _peerUntil;
-        return new LinkDelay(
-            IfLate(window.RoundTrip), Max(Waiting(now), _own) + _peer.Queued + sinceReport, _own + _peer.Progress);
+        var arriving = now < _incomplete.Until ? IfLate(now - _incomplete.Since) : TimeSpan.Zero;
+        var atPeer = Max(_peer.Queued + sinceReport, arriving);
+        return new LinkDelay(IfLate(window.RoundTrip), Max(Waiting(now), _own) + atPeer, _own + _peer.Progress);
     }
 
     public void Reset() => (_own, _ownUntil, _peer, _peerUntil) = (default, default, default, default);

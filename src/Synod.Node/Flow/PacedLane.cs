@@ -62,6 +62,7 @@ internal sealed class PacedLane
             _delay.Reset();
             _assembly.Reset();
         }
+        _wake();
     }
 
     public bool TrySend(Instant now, ReadOnlySpan<byte> frame)
@@ -91,6 +92,10 @@ internal sealed class PacedLane
         lock (_gate)
         {
             var frame = _assembly.Add(piece);
+            if (!piece.Bytes.IsEmpty)
+            {
+                _delay.TakePiece(now, isLast: frame is not null);
+            }
             Report(now);
             return frame;
         }
@@ -120,6 +125,11 @@ internal sealed class PacedLane
         lock (_gate)
         {
             SendWaiting(now);
+            if (_isPaced && _window.TryAddProbe(now))
+            {
+                // A node that only receives needs the round trip too. Otherwise it would ask a second peer too early.
+                SendMark(_window.Sent);
+            }
             if (_window.WaitingSince is not { } since)
             {
                 return _waiting.Count > 0;

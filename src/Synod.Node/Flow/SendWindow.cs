@@ -70,6 +70,17 @@ internal sealed class SendWindow(PeerLane lane)
         return isMarked;
     }
 
+    /// <summary>Counts a mark that measures the round trip of a new connection. Returns whether one is due.</summary>
+    public bool TryAddProbe(Instant now)
+    {
+        var isDue = _measurements < MeasurementsMin && _marks.Count == 0;
+        if (isDue)
+        {
+            AddPiece(now, now, 1); // With an offset of its own, so that no earlier report confirms it.
+        }
+        return isDue;
+    }
+
     /// <summary>Counts a piece, which is its own mark.</summary>
     public void AddPiece(Instant now, Instant queuedAt, int bytes)
     {

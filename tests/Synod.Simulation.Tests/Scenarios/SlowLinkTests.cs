@@ -56,7 +56,7 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
             .Select(static member => member.Process!.Find(StoreName.Registers)!).ToList();
         if (isThirdDown)
         {
-            third.Stop();
+            await third.TerminateAsync();
         }
         for (byte turn = 1; turn <= 9; turn++)
         {
@@ -197,6 +197,60 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
         Assert.InRange(meter.Seconds(), 1, 4);
         Assert.Contains(false, await writes);
         Assert.InRange(meter.Seconds(), 0, 4);
+    });
+
+    [Fact]
+    public void A_far_member_renews_a_lease_although_the_leader_needs_its_confirmation() => Run("keys", async cluster =>
+    {
+        var (leader, far) = (cluster.Leader, cluster.Follower);
+        await cluster.SlowDownAsync(mbit: 2, roundTrip: 300, only: far);
+        cluster.Members.Single(member => member != leader && member != far).Stop();
+        var (lease, keys) = (new TimedThing.Lease(1, TimeSpan.FromSeconds(10)), far.Process!.Find(StoreName.Keys)!);
+        Assert.True(await lease.CreateAsync(keys));
+        var meter = cluster.Measure();
+        Assert.True(await lease.RenewAsync(keys));
+        Assert.InRange(meter.Seconds(), 0.6, 0.7);
+    });
+
+    [Theory]
+    [InlineData(2, 150)]
+    [InlineData(10, 300)]
+    public void A_returning_follower_fetches_each_decree_once(int mbit, int roundTrip) => Run("keys", async cluster =>
+    {
+        var (leader, far) = (cluster.Leader, cluster.Follower);
+        await cluster.SlowDownAsync(mbit, roundTrip, only: far);
+        far.Stop();
+        for (var left = 10; left > 0; left--)
+        {
+            Assert.True(await cluster.WriteAsync(leader, Megabyte));
+        }
+        var meter = cluster.Measure();
+        cluster.Tools.Start(far);
+        while (!far.IsReady && meter.Seconds() < 120)
+        {
+            Assert.True(await cluster.WriteAsync(leader, 100));
+            await cluster.World.Routines.DelayAsync(1000);
+        }
+        output.WriteLine($"{meter.Seconds():f1} s, bytes {meter.Bytes() / (10 * Megabyte):f2}");
+        Assert.InRange(meter.Seconds(), 0, (80.0 / mbit * 1.1) + 6);
+        Assert.InRange(meter.Bytes() / (10 * Megabyte), 0.8, 1.05);
+    });
+
+    [Fact]
+    public void A_near_follower_replaces_a_dead_leader() => Run("keys", async cluster =>
+    {
+        var far = cluster.Follower;
+        await cluster.SlowDownAsync(mbit: 2, roundTrip: 150, only: far);
+        for (var left = 4; left > 0; left--)
+        {
+            Assert.True(await cluster.WriteAsync(far, 100));
+            var dead = cluster.Leader;
+            dead.Stop();
+            await cluster.World.Routines.DelayAsync(1000);
+            cluster.Tools.Start(dead);
+            await cluster.World.Routines.DelayAsync(5000);
+            Assert.NotEqual(far, cluster.Leader);
+        }
     });
 
     [Fact]
