@@ -68,11 +68,12 @@ class Network:
     @contextlib.contextmanager
     def inside(self, host: int) -> Iterator[None]:
         """The sockets and processes that this thread creates meanwhile belong to the host."""
-        checked(LIBC.setns(self.namespaces[host], CLONE_NEWNET))
-        try:
-            yield
-        finally:
-            checked(LIBC.setns(self.home, CLONE_NEWNET))
+        with open(OWN_NAMESPACE, "rb") as before:  # It can be that of another host.
+            checked(LIBC.setns(self.namespaces[host], CLONE_NEWNET))
+            try:
+                yield
+            finally:
+                checked(LIBC.setns(before.fileno(), CLONE_NEWNET))
 
     def use(self, line: Line, only: int | None = None) -> None:
         """Sets all lines, or only those from and to one host."""
