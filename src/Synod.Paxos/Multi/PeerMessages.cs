@@ -8,6 +8,7 @@ internal sealed class PeerMessages(
 {
     private readonly MessageChecks _checks = new(context, learner, election);
     private readonly ChosenDispute _dispute = new(context);
+    private readonly RepeatedCatchUps _catchUps = new(context);
 
     public void Step(in Sender from, in Prepare message)
     {
@@ -112,7 +113,8 @@ internal sealed class PeerMessages(
     public void Step(in Sender from, in CatchUp message)
     {
         var highest = Slot.Max(message.First, message.Last);
-        if (_checks.AdmitAcrossConfigurations(from, highest) || _checks.Admit(from, Ballot.None, highest))
+        if ((_checks.AdmitAcrossConfigurations(from, highest) || _checks.Admit(from, Ballot.None, highest))
+            && _catchUps.TryAnswer(from.Node, message.First))
         {
             learner.Serve(from.Node, message);
         }

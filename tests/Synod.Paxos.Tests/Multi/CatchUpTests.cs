@@ -111,6 +111,26 @@ public sealed class CatchUpTests
         Assert.InRange((cluster.Now - began).TotalSeconds, 1, 2);
     }
 
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(200, 1)]
+    [InlineData(400, 0)]
+    public void A_repeated_request_is_answered_unless_its_answer_is_still_queued(int queuedMilliseconds, int answers)
+    {
+        var (replica, output) = (new Replica(new NodeId(1), Configuration.OfMajority(3), new()), new ReplicaOutput());
+        var (peer, request) = (new Sender(new NodeId(2), 1, 1), new CatchUp(new Slot(1), new Slot(1)));
+        var chosen = new Learn(new Slot(1), new Decree(DecreeKind.Command, Value.FromText("x")));
+        replica.Step(new Instant(1), new Sender(new NodeId(3), 1, 1), chosen, output);
+        replica.Step(new Instant(1), peer, request, output);
+        output.Clear();
+
+        var queued = TimeSpan.FromMilliseconds(queuedMilliseconds);
+        replica.SetDelay(peer.Node, default, new LinkDelay(default, queued, default));
+        replica.Step(new Instant(1) + TimeSpan.FromMilliseconds(300), peer, request, output);
+
+        Assert.Equal(answers, output.Learns.Count);
+    }
+
     [Fact]
     public void A_disconnected_peer_is_not_waited_for_after_a_slow_answer()
     {
