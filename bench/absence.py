@@ -26,6 +26,9 @@ PATIENCE_SECONDS = 120
 GROWTH_MAX = 1.1
 LATE_SECONDS_MAX = 10
 
+# The bounds of the manual. The leader changes in every deployment, so the lease can take twice its time.
+LIFE_MAX = {"key": 1.01, "lease": 2}
+
 # With values of these lengths, each journal fills and is trimmed within the first third of an hour.
 VALUE_BYTES = 16 << 10
 TREE_VALUE_BYTES = 128 << 10
@@ -174,7 +177,7 @@ def deploy(nodes: list[Node], deployments: int, seconds: int) -> list[str]:
     }
     # The last time at which each existed, and the first at which it was gone.
     seen, gone = dict.fromkeys(looks, 0.0), dict[str, float]()
-    while done < deployments or (len(gone) < len(looks) and time.monotonic() - began < 2 * seconds):
+    while done < deployments or (len(gone) < len(looks) and time.monotonic() - began < 3 * seconds):
         for node in nodes:
             node.process.terminate()
             node.process.wait()
@@ -191,7 +194,7 @@ def deploy(nodes: list[Node], deployments: int, seconds: int) -> list[str]:
         f"the {what} of {seconds} s ended between {seen[what]:.0f} and {gone.get(what, float('inf')):.0f} s"
         for what in looks))
     return [f"the {what} did not end on time" for what in looks
-            if gone.get(what, 0) < seconds or seen[what] > seconds * 1.01 + LATE_SECONDS_MAX]
+            if gone.get(what, 0) < seconds or seen[what] > seconds * LIFE_MAX[what] + LATE_SECONDS_MAX]
 
 
 def main() -> None:
