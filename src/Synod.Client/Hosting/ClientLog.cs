@@ -30,4 +30,16 @@ internal static partial class ClientLog
 
     [LoggerMessage(8, LogLevel.Warning, "This instance no longer follows {Name}: its node or client was disposed")]
     public static partial void ClientDisposed(this ILogger log, string name);
+
+    [LoggerMessage(
+        9, LogLevel.Warning,
+        "{Name} waits until no instance has {Former}, because it may be that work with a new name. If it is not, "
+        + "give it a name: AddLeaderElected<T>(name)")]
+    public static partial void WaitsForFormerName(this ILogger log, string name, string former);
+
+    [LoggerMessage(
+        10, LogLevel.Warning,
+        "A rename of {Name} would run it twice, because this user may not write {Prefix}. Give it a name: "
+        + "AddLeaderElected<T>(name)")]
+    public static partial void CannotGuardName(this ILogger log, string name, string prefix);
 }

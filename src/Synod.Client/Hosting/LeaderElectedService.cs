@@ -6,15 +6,17 @@ using Synod.Client.Coordination;
 namespace Synod.Client.Hosting;
 
 /// <summary>Runs an <see cref="ILeaderElected"/> while this instance leads.</summary>
-/// <param name="name">The name of the election.</param>
+/// <param name="guard">Has the name of the election.</param>
 /// <param name="client">The cluster.</param>
 /// <param name="scopes">Each leadership has a scope of its own.</param>
 /// <param name="log">Where the service logs.</param>
 internal sealed class LeaderElectedService<T>(
-    string name, SynodClient client, IServiceScopeFactory scopes, ILogger<T> log) : BackgroundService
+    RenameGuard guard, SynodClient client, IServiceScopeFactory scopes, ILogger<T> log) : BackgroundService
     where T : class, ILeaderElected
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    private string Name => guard.Name;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -23,13 +25,7 @@ internal sealed class LeaderElectedService<T>(
         {
             try
             {
-                var leadership = await client.Queue.EnterAsync(name, Environment.MachineName, stoppingToken)
-                    .ConfigureAwait(false);
-                // Disposed after the work has ended, so the next instance does not start before.
-                await using (leadership.ConfigureAwait(false))
-                {
-                    await LeadAsync(leadership, stoppingToken).ConfigureAwait(false);
-                }
+                await guard.RunAsync(client, log, CampaignAsync, stoppingToken).ConfigureAwait(false);
             }
             catch (Exception) when (stoppingToken.IsCancellationRequested)
             {
@@ -37,14 +33,25 @@ internal sealed class LeaderElectedService<T>(
             }
             catch (ObjectDisposedException)
             {
-                log.ClientDisposed(name); // An exception of a hosted service would stop the application.
+                log.ClientDisposed(Name); // An exception of a hosted service would stop the application.
                 return;
             }
             catch (SynodException e)
             {
-                log.ElectionWaits(name, e.Message);
+                log.ElectionWaits(Name, e.Message);
             }
             await Task.Delay(RetryDelay, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task CampaignAsync(CancellationToken stoppingToken)
+    {
+        var leadership = await client.Queue.EnterAsync(Name, Environment.MachineName, stoppingToken)
+            .ConfigureAwait(false);
+        // Disposed after the work has ended, so the next instance does not start before.
+        await using (leadership.ConfigureAwait(false))
+        {
+            await LeadAsync(leadership, stoppingToken).ConfigureAwait(false);
         }
     }
 
@@ -52,7 +59,7 @@ internal sealed class LeaderElectedService<T>(
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, leadership.Lost);
         using var atEndOfLease = leadership.CancelAtEndOfLease(ended);
-        log.Leads(name, leadership.FencingToken);
+        log.Leads(Name, leadership.FencingToken);
         try
         {
             var scope = scopes.CreateAsyncScope();
@@ -66,11 +73,11 @@ internal sealed class LeaderElectedService<T>(
         catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested
             && (ended.IsCancellationRequested || leadership.Lost.IsCancellationRequested))
         {
-            log.LeadershipLost(name);
+            log.LeadershipLost(Name);
         }
         catch (Exception e) when (e is not OperationCanceledException || !stoppingToken.IsCancellationRequested)
         {
-            log.LeaderFailed(name, e);
+            log.LeaderFailed(Name, e);
         }
     }
 }

@@ -46,7 +46,10 @@ public static class SynodServiceCollectionExtensions
     /// </summary>
     /// <typeparam name="T">The work. Each leadership creates it in a scope of its own.</typeparam>
     /// <param name="services">The services.</param>
-    /// <param name="name">The name of the election; that of the type by default.</param>
+    /// <param name="name">
+    /// The name of the election; that of the type by default. After a rename of such a type, the work waits until no
+    /// instance has the old one.
+    /// </param>
     public static IServiceCollection AddLeaderElected<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
         this IServiceCollection services, string? name = null)
@@ -54,8 +57,10 @@ public static class SynodServiceCollectionExtensions
     {
         ArgumentException.ThrowIfNullOrEmpty(name ?? typeof(T).Name, nameof(name));
         services.TryAddScoped<T>();
-        return services.AddSingleton<IHostedService>(provider => new LeaderElectedService<T>(
-            name ?? typeof(T).ToString(), // The full name of a generic type changes with the versions of assemblies.
+        // The full name of a generic type changes with the versions of assemblies.
+        var work = new ElectedWork(name ?? typeof(T).ToString(), name is null ? typeof(T) : null);
+        return services.AddSingleton(work).AddSingleton<IHostedService>(provider => new LeaderElectedService<T>(
+            new RenameGuard(work, provider.GetServices<ElectedWork>(), provider.GetService<IHostEnvironment>()),
             provider.GetService<SynodClient>() ?? throw new InvalidOperationException(
                 "AddLeaderElected needs a cluster: call AddSynodNode() or AddSynodClient(...)."),
             provider.GetRequiredService<IServiceScopeFactory>(), provider.GetRequiredService<ILogger<T>>()));
