@@ -22,13 +22,16 @@ internal sealed record NodeSetup(
 {
     public ILogger Log { get; } = Loggers.CreateLogger("Synod.Hosting");
 
+    /// <summary>The stores that the program has removed. They run only while the cluster has them.</summary>
+    public IReadOnlyList<StorePlan> Removed { get; } = [.. Stores.Where(static store => store.IsRemoved)];
+
     /// <summary>The stores beside the keys that have run in the data directory.</summary>
     public IEnumerable<StoreName> StoresOnDisk => StoreKinds.FindIn(Machine.Files, Settings.DataDirectory);
 
     /// <summary>This setup with each standby store that the data directory holds.</summary>
     public NodeSetup WithStoresOnDisk()
     {
-        var all = Stores.ToList();
+        var all = Stores.Where(store => !store.IsRemoved || StoresOnDisk.Contains(store.Name)).ToList();
         foreach (var name in StoresOnDisk)
         {
             if (!all.Exists(store => StoreKinds.Collide(store.Name, name)) && Standby(name) is { } held)

@@ -33,7 +33,8 @@ public sealed class StoreCatalogue
     internal StoreCatalogue(IReadOnlyList<StoreReport> reports)
     {
         _reports = reports;
-        var held = reports.SelectMany(static report => report.Stores ?? []).ToList();
+        var held = reports.SelectMany(static report => report.Stores ?? [])
+            .Where(static status => status is not { IsRemoved: true, Condition: StoreCondition.Absent }).ToList();
         // A member with a wrong setting names another store under the number of one that runs. Otherwise that single
         // member would make all others unready.
         var running = held
@@ -91,6 +92,14 @@ public sealed class StoreCatalogue
             || Stores.Any(store => !store.HasLog && store != except
                 && !known.Any(report => report.Find(store)?.WrittenUnder >= number));
     }
+
+    /// <summary>Whether a connected member has a store that its program has not removed.</summary>
+    internal bool IsInUse(StoreName store) =>
+        _reports.Any(report => report.Find(store) is { IsRemoved: false } || report.Announced.Contains(store));
+
+    /// <summary>Whether every member says that its program has removed a store. One that is down may need it.</summary>
+    internal bool IsRemovedByAll(StoreName store, MemberList list) => list.Members.All(
+        member => _reports.Any(report => report.Member == member.Id && report.Find(store) is { IsRemoved: true }));
 
     /// <summary>Whether it names every store. Under the first list, a member without stores is silent.</summary>
     internal bool IsComplete(MemberList list) =>

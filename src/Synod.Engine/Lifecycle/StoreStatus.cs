@@ -29,6 +29,9 @@ public enum StoreCondition : byte
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreStatus(StoreName Store, StoreCondition Condition, string Problem = "")
 {
+    /// <summary>The <see cref="WrittenUnder"/> of a removed store. A log has no other use for that number.</summary>
+    private const ulong RemovedMark = 1;
+
     /// <summary>
     /// For a store without a log: the number of the newest <see cref="Membership.MemberList.Voters"/> of which a quorum
     /// is known to have all data.
@@ -41,6 +44,9 @@ public sealed record StoreStatus(StoreName Store, StoreCondition Condition, stri
     /// <summary>The member serves the store only to clients that have logged in.</summary>
     public bool NeedsLogin { get; init; }
 
+    /// <summary>The member's program has removed this log. It keeps a copy only while other programs use it.</summary>
+    internal bool IsRemoved => Store.HasLog && WrittenUnder == RemovedMark;
+
     /// <summary>The status of a store that a fault has stopped.</summary>
     public static StoreStatus Faulted(StoreName store) =>
         new(store, StoreCondition.Stopped, "stopped after a fault, which the log shows; restart this member");
@@ -48,6 +54,13 @@ public sealed record StoreStatus(StoreName Store, StoreCondition Condition, stri
     /// <summary>The status of a store that the cluster has, and that this member cannot run.</summary>
     public static StoreStatus Unsupported(StoreName store) => new(
         store, StoreCondition.Absent, "not configured on this member, which therefore keeps no copy of it");
+
+    /// <summary>What a member without a copy reports for a removed log. No release counts that as data.</summary>
+    internal static StoreStatus Deleted(StoreName store) =>
+        new(store, StoreCondition.Absent) { AwaitsFounding = true, WrittenUnder = RemovedMark };
+
+    /// <summary>This status, for a removed log of which the member still has a copy.</summary>
+    internal StoreStatus AsRemoved() => this with { WrittenUnder = RemovedMark };
 
     /// <inheritdoc/>
     public override string ToString() => $"{Store}: {(Problem.Length > 0 ? Problem : "ready")}";

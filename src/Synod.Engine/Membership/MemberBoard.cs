@@ -181,6 +181,9 @@ public sealed class MemberBoard
         first._groups = [.. first._groups.Where(other => other.Group != group), this];
     }
 
+    /// <summary>In group 0: forgets a removed group, because changes of members would wait for it.</summary>
+    internal void Forget(uint group) => _groups = [.. _groups.Where(other => other.Group != group)];
+
     /// <summary>
     /// Passes on a list that the host got from another node. The node adopts it if it is newer. If too many lists
     /// wait, it is dropped; the host gets it again.

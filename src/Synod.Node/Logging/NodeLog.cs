@@ -80,6 +80,9 @@ internal static partial class NodeLog
     [LoggerMessage(LogLevel.Information, "another member has the store {Name}, so this member keeps a copy too")]
     public static partial void StoreAdded(this ILogger log, string name);
 
+    [LoggerMessage(LogLevel.Information, "all members have removed a store, so its data is deleted store={Name}")]
+    public static partial void StoreRemoved(this ILogger log, string name);
+
     [LoggerMessage(
         LogLevel.Warning,
         "this member does not run the store {Name} of its cluster, so it is not ready, and gets no new vote: {Why}")]

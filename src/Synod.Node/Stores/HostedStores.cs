@@ -131,15 +131,28 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
     private void Report()
     {
         var needsLogin = context.Keys.NeedsLogin;
-        context.Board.Report(Held().ConvertAll(status => status with { NeedsLogin = needsLogin }));
+        var held = Held().Select(status => RemovedPlanOf(status.Store) is null ? status : status.AsRemoved());
+        var all = held.UnionBy(
+            context.Setup.Removed.Select(static plan => StoreStatus.Deleted(plan.Name)), static each => each.Store);
+        context.Board.Report([.. all.Select(status => status with { NeedsLogin = needsLogin })]);
     }
 
     private async Task FollowCatalogueAsync(CancellationToken cancellation)
     {
-        foreach (var name in NodeStores.Wanted(context.Board).Where(name => Find(name) is null))
+        var catalogue = context.Board.Catalogue;
+        foreach (var name in context.Setup.Removed.Select(static plan => plan.Name))
+        {
+            if (Find(name) is IRemovableStore store && context.Board.List is { } list
+                && catalogue.IsRemovedByAll(name, list))
+            {
+                await RemoveAsync(name, store);
+            }
+        }
+        foreach (var name in NodeStores.Wanted(context.Board)
+            .Where(name => Find(name) is null && (RemovedPlanOf(name) is null || catalogue.IsInUse(name))))
         {
             if (!Array.Exists(_open, entry => StoreKinds.Collide(entry.Name, name))
-                && context.Setup.Standby(name) is { } plan)
+                && (RemovedPlanOf(name) ?? context.Setup.Standby(name)) is { } plan)
             {
                 await AddAsync(plan, cancellation);
             }
@@ -148,6 +161,18 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
                 SetAbsent(StoreStatus.Unsupported(name));
             }
         }
+    }
+
+    private StorePlan? RemovedPlanOf(StoreName name) => context.Setup.Removed.FirstOrDefault(plan => plan.Name == name);
+
+    private async Task RemoveAsync(StoreName name, IRemovableStore store)
+    {
+        lock (_adding)
+        {
+            _open = Array.FindAll(_open, entry => entry.Store != store);
+        }
+        await store.RemoveAsync();
+        _log.StoreRemoved(name.Text);
     }
 
     private async Task AddAsync(StorePlan plan, CancellationToken cancellation)

@@ -38,3 +38,10 @@ internal interface IHostedStore : IAsyncDisposable
     /// <summary>Acknowledges nothing from now on. Any thread may call it, and it must not block.</summary>
     void Stop();
 }
+
+/// <summary>A store that can end while its node runs.</summary>
+internal interface IRemovableStore : IHostedStore
+{
+    /// <summary>Stops the store, disposes it, and deletes its files.</summary>
+    Task RemoveAsync();
+}

@@ -44,6 +44,9 @@ internal abstract class StorePlan(StoreName name)
     /// <summary>The files that it keeps open; null if they are few.</summary>
     public virtual FileAllowance? Files => null;
 
+    /// <summary>Whether the program has removed it. It must then open as an <see cref="IRemovableStore"/>.</summary>
+    public virtual bool IsRemoved => false;
+
     /// <summary>Opens its files and recovers its state. After an exception, nothing stays open.</summary>
     public abstract Task<IHostedStore> OpenAsync(StoreContext context, CancellationToken cancellation);
 }

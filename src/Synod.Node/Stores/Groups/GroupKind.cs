@@ -41,6 +41,15 @@ internal sealed class GroupKind : StoreKind
         new NodeDirectory(directory.Machine, files).Save(record);
     }
 
+    /// <summary>The number goes first, because a start would open the remains of a group that has one.</summary>
+    public static void Delete(IFileSystem files, string root, StoreName group)
+    {
+        var directory = DirectoryOf(root, group);
+        files.Delete(Path.Combine(directory, GroupOrder.FileName));
+        files.SyncDirectory(directory);
+        files.DeleteDirectory(directory);
+    }
+
     public override bool Includes(StoreName store) =>
         store is { HasLog: true, Number: > 0 and < SharedLinks.GroupsMax } && GroupOptions.IsName(store.Text);
 
@@ -86,6 +95,8 @@ internal sealed class GroupPlan(GroupOptions options) : StorePlan(options.StoreN
     public GroupOptions Options => options;
 
     public override FileAllowance? Files => options.Files;
+
+    public override bool IsRemoved => options.IsRemoved;
 
     public override async Task<IHostedStore> OpenAsync(StoreContext context, CancellationToken cancellation)
     {

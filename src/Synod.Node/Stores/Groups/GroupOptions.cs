@@ -55,6 +55,9 @@ public sealed record GroupOptions
     /// </summary>
     public Action<IStateMachine, long>? SkipNumbers { get; init; }
 
+    /// <summary>See <see cref="Node.Stores.StorePlan.IsRemoved"/>.</summary>
+    internal bool IsRemoved { get; init; }
+
     internal StoreName StoreName => new(Number, Name, HasLog: true);
 
     /// <summary>Whether a text can be the name of a group, and so of its directory.</summary>

@@ -20,7 +20,7 @@ namespace Synod.Node.Stores.Groups;
 /// <param name="options">Its code.</param>
 /// <param name="context">The node.</param>
 internal sealed class GroupSupervisor(GroupHost first, GroupOptions options, StoreContext context)
-    : IHostedStore, IStoreShortage
+    : IRemovableStore, IStoreShortage
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1);
 
@@ -76,6 +76,19 @@ internal sealed class GroupSupervisor(GroupHost first, GroupOptions options, Sto
     {
         await _loops.DisposeAsync();
         await _current.DisposeAsync();
+    }
+
+    /// <inheritdoc/>
+    public async Task RemoveAsync()
+    {
+        Stop();
+        await DisposeAsync();
+        context.Links.Share().Close(options.Number);
+        lock (context.Following)
+        {
+            context.Board.Forget(options.Number);
+        }
+        GroupKind.Delete(context.Machine.Files, context.Settings.DataDirectory, options.StoreName);
     }
 
     private async Task SuperviseAsync(CancellationToken stopping)
