@@ -14,4 +14,23 @@ internal static partial class EmbeddingLog
 
     [LoggerMessage(LogLevel.Error, "the node cannot start: {Problem}")]
     public static partial void CannotStart(this ILogger log, string problem);
+
+    [LoggerMessage(LogLevel.Error, "this version cannot use the state machine {Name}: {Problem}")]
+    public static partial void StateHasProblem(this ILogger log, string name, string problem);
+
+    [LoggerMessage(LogLevel.Warning, "the state machine {Name} needs attention: {Warning}")]
+    public static partial void StateNeedsAttention(this ILogger log, string name, string warning);
+
+    [LoggerMessage(LogLevel.Debug, "the upkeep of the state machine {Name} waits: {Reason}")]
+    public static partial void UpkeepWaits(this ILogger log, string name, string reason);
+
+    [LoggerMessage(LogLevel.Warning, "{Command}.Apply took {Milliseconds} ms, and all other commands waited for it")]
+    public static partial void ApplyWasSlow(this ILogger log, string command, long milliseconds);
+
+    [LoggerMessage(LogLevel.Warning, "restored {Backup} into {Directory}. {Warning}")]
+    public static partial void Restored(this ILogger log, string backup, string directory, string? warning);
+
+    [LoggerMessage(
+        LogLevel.Warning, "RestoreFrom is still set. Remove it, because a lost disk would get the backup again")]
+    public static partial void RestoreIsStillSet(this ILogger log);
 }

@@ -21,9 +21,10 @@ internal static class HostSettings
         {
             throw new NodeStartException("DataDirectory is empty: name a directory, or remove it for NAME.synod");
         }
-        if (options.StoreBytesMax < 0)
+        if (options.StoreBytesMax < 0 || options.StateBytesMax < 0)
         {
-            throw new NodeStartException("StoreBytesMax is negative: set a number of bytes, or 0 for the default");
+            var setting = options.StoreBytesMax < 0 ? nameof(options.StoreBytesMax) : nameof(options.StateBytesMax);
+            throw new NodeStartException($"{setting} is negative: set a number of bytes, or 0 for the default");
         }
         var members = options.Members.Select(member => new ClusterMember(member.Key, UrlOf(member.Key, member.Value)))
             .OrderBy(static member => member.Name, StringComparer.Ordinal).ToList();

@@ -1,10 +1,7 @@
-using System.Diagnostics;
 using Synod.Client;
 using Synod.Contracts;
 using Synod.Contracts.Typed;
-using Synod.Engine;
-using Synod.Engine.Requests;
-using Synod.Paxos;
+using Synod.Typed;
 
 namespace Synod;
 
@@ -13,37 +10,33 @@ namespace Synod;
 public sealed class Replicated<T>
     where T : class, IStateMachine
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(10);
+    private readonly TypedState _typed;
+    private readonly GroupRequests _requests;
 
-    private readonly SynodNode _node;
-    private readonly string _name;
-    private readonly TimeSpan _timeout;
-    private readonly TypedWriter<T> _writer;
-    private volatile StateJson? _json;
+    internal Replicated(TypedState typed) => (_typed, _requests) = (typed, typed.Requests);
 
-    internal Replicated(SynodNode node, string name, TimeSpan timeout)
-    {
-        _node = node;
-        _name = name;
-        _timeout = timeout;
-        _writer = new TypedWriter<T>(this, CommitAsync, timeout);
-    }
+    /// <summary>
+    /// Why this version of the application cannot use the rows of a <see cref="TypedStateMachine"/>, with table and
+    /// property; null if no reason is known. The health check has it too.
+    /// </summary>
+    public string? Problem => _typed.Upkeep.Problem;
 
     /// <summary>Carries out a command of a <see cref="TypedStateMachine"/>, at most once.</summary>
     /// <typeparam name="TAnswer">What the command returns.</typeparam>
     /// <param name="command">The command. If its Apply throws, nothing changes, and this call throws the same.</param>
     /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
     /// <exception cref="SynodException">
-    /// There was no answer in time. <see cref="SynodException.IsOutcomeUnknown"/> says whether it may be applied.
+    /// There was no answer in time, or the state is full. <see cref="SynodException.IsOutcomeUnknown"/> says whether it
+    /// may be applied.
     /// </exception>
     /// <exception cref="StateFormatException">The command or a value does not survive JSON.</exception>
     public Task<TAnswer> ExecuteAsync<TAnswer>(
         ICommand<T, TAnswer> command, CancellationToken cancellationToken = default) =>
-        ExecuteTypedAsync(command, null, cancellationToken);
+        _typed.ExecuteAsync(command, null, cancellationToken);
 
     /// <summary>
     /// Carries out a command of a <see cref="TypedStateMachine"/> that may be repeated after any failure, on any
-    /// instance. A repetition gets the first answer. The cluster keeps the last 32 MiB of answers, about 100,000.
+    /// instance. A repetition gets the first answer. The cluster keeps the last 32 MiB of answers, about 80,000.
     /// </summary>
     /// <typeparam name="TAnswer">What the command returns. It is stored as JSON.</typeparam>
     /// <param name="command">The command. If its Apply throws, nothing changes, and this call throws the same.</param>
@@ -51,12 +44,13 @@ public sealed class Replicated<T>
     /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
     /// <exception cref="SynodException">There was no answer in time.</exception>
     /// <exception cref="StateFormatException">The command, its answer or a value does not survive JSON.</exception>
+    /// <exception cref="RequestIdReusedException">Another command was carried out with this id.</exception>
     public Task<TAnswer> ExecuteAsync<TAnswer>(
         ICommand<T, TAnswer> command, string requestId, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(requestId);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(requestId.Length, StoredCommand<T>.RequestIdLengthMax);
-        return ExecuteTypedAsync(command, requestId, cancellationToken);
+        return _typed.ExecuteAsync(command, requestId, cancellationToken);
     }
 
     /// <summary>Applies a command on every member.</summary>
@@ -68,24 +62,15 @@ public sealed class Replicated<T>
     public async Task<ChangeResult> ExecuteAsync(
         ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
     {
-        if (_node.Options.StateMachineTypes[_name].IsAssignableTo(typeof(TypedStateMachine)))
+        if (_typed.IsTyped)
         {
             // The bytes would stop the state machine on every member, again at each start.
-            throw new InvalidOperationException($"The state machine {_name} takes an ICommand, not bytes.");
+            throw new InvalidOperationException($"The state machine {_requests.Name} takes an ICommand, not bytes.");
         }
-        var (done, failure) = await RetryAsync(
-            command,
-            static (machine, command) =>
-            {
-                var execution = new Execution(command);
-                machine.Submit(execution);
-                return execution.Ended;
-            },
-            MayRetryCommand, cancellationToken)
-                .ConfigureAwait(false);
-        return done ?? (IsNotDone(failure!.Value)
-            ? new NotDone(ReasonOf(failure.Value))
-            : new OutcomeUnknown(ReasonOf(failure.Value)));
+        var (done, failure) = await _requests.ExecuteAsync(command, cancellationToken).ConfigureAwait(false);
+        return done ?? (GroupRequests.IsNotDone(failure!.Value)
+            ? new NotDone(_requests.ReasonOf(failure.Value))
+            : new OutcomeUnknown(_requests.ReasonOf(failure.Value)));
     }
 
     /// <summary>Reads the state, with every command that was done before this call.</summary>
@@ -96,187 +81,43 @@ public sealed class Replicated<T>
     /// </param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="SynodException">The state could not be read in time.</exception>
-    public async Task<TResult> ReadAsync<TResult>(
-        Func<T, TResult> read, CancellationToken cancellationToken = default)
+    public Task<TResult> ReadAsync<TResult>(Func<T, TResult> read, CancellationToken cancellationToken = default) =>
+        _typed.ReadAsync(read, linearizable: true, cancellationToken);
+
+    /// <summary>
+    /// Reads the state of this instance, which needs no majority. It has the commands that were done here, but can lack
+    /// the latest ones of other instances. While this instance is cut off, it stays as it is.
+    /// </summary>
+    /// <inheritdoc cref="ReadAsync"/>
+    public Task<TResult> ReadLocalAsync<TResult>(
+        Func<T, TResult> read, CancellationToken cancellationToken = default) =>
+        _typed.ReadAsync(read, linearizable: false, cancellationToken);
+
+    /// <summary>
+    /// Follows rows of a <see cref="TypedStateMachine"/>. The first list adds the present rows, and can be empty. Each
+    /// further one has every change of one or more whole commands, in their order.
+    /// </summary>
+    /// <typeparam name="TRow">The type of the rows.</typeparam>
+    /// <param name="rows">Names the rows, such as <c>state => state.Seats.WithPrefix("7/")</c>. It runs once.</param>
+    /// <param name="cancellationToken">Ends the enumeration.</param>
+    /// <exception cref="SynodException">
+    /// The node has stopped, or it lacks changes because the caller or this instance has fallen too far behind. A new
+    /// call begins with a new first state.
+    /// </exception>
+    public IAsyncEnumerable<IReadOnlyList<RowChange<TRow>>> WatchAsync<TRow>(
+        Func<T, RowRange<TRow>> rows, CancellationToken cancellationToken = default)
+        where TRow : notnull
     {
-        ArgumentNullException.ThrowIfNull(read);
-        var ((result, view), failure) = await QueryAsync<(TResult?, object?)>(
-            state => state is TypedStateMachine typed ? (default, typed.ViewOf(typed.Rows)) : (read(state), null),
-            linearizable: true, cancellationToken).ConfigureAwait(false);
-        return failure is not null ? throw new SynodException(ReasonOf(failure.Value))
-            : view is null ? result! : read((T)view);
+        ArgumentNullException.ThrowIfNull(rows);
+        return _typed.Watches.WatchAsync(state => rows((T)(object)state), cancellationToken);
     }
 
-    /// <summary>The rows of this replica, which may be stale.</summary>
-    internal Task<((TypedStateMachine Machine, Rows Rows) Done, Failure? Failure)> ReadLocalAsync() => QueryAsync(
-        static state => (TypedStateMachine)(object)state is var typed ? (typed, typed.Rows) : default,
-        linearizable: false, CancellationToken.None);
-
-    internal Task<(ulong Done, Failure? Failure)> OpenSessionAsync() => RetryAsync(
-        0,
-        static (machine, _) =>
-        {
-            var opening = new Opening();
-            machine.Submit(opening);
-            return opening.Ended;
-        },
-        static failure => MayRetryRead(failure) || failure is Failure.Stopped, CancellationToken.None);
-
-    internal Task<(bool Done, Failure? Failure)> CommitAsync(byte[] transaction, ClientCommandId id) => RetryAsync(
-        (transaction, id),
-        static (machine, input) =>
-        {
-            var commit = new Commit(input.transaction) { Client = input.id };
-            machine.Submit(commit);
-            return commit.Ended;
-        },
-        MayRetryCommand, CancellationToken.None);
-
-    private async Task<TAnswer> ExecuteTypedAsync<TAnswer>(
-        ICommand<T, TAnswer> command, string? requestId, CancellationToken cancellationToken)
+    /// <inheritdoc cref="WatchAsync{TRow}(Func{T, RowRange{TRow}}, CancellationToken)"/>
+    public IAsyncEnumerable<IReadOnlyList<RowChange<TRow>>> WatchAsync<TRow>(
+        Func<T, Table<TRow>> rows, CancellationToken cancellationToken = default)
+        where TRow : notnull
     {
-        ArgumentNullException.ThrowIfNull(command);
-        if (_json is null)
-        {
-            var (json, failure) = await QueryAsync(
-                static state => (state as TypedStateMachine)?.Json, linearizable: false, cancellationToken)
-                .ConfigureAwait(false);
-            _json = failure is not null ? throw new SynodException(ReasonOf(failure.Value))
-                : json ?? throw new InvalidOperationException($"The state machine {_name} is no TypedStateMachine.");
-        }
-        var stored = new StoredCommand<T>(_json, command, requestId);
-        return (TAnswer)(await _writer.ExecuteAsync(stored, cancellationToken).ConfigureAwait(false))!;
-    }
-
-    private Task<(TResult? Done, Failure? Failure)> QueryAsync<TResult>(
-        Func<T, TResult> read, bool linearizable, CancellationToken cancellationToken) => RetryAsync(
-        (read, linearizable),
-        static (machine, input) =>
-        {
-            var reading = new Reading<TResult>(input.read, input.linearizable);
-            machine.Submit(reading);
-            return reading.Ended;
-        },
-        MayRetryRead, cancellationToken);
-
-    internal static bool IsNotDone(Failure failure) => MayRetryCommand(failure)
-        || failure is Failure.NotServing or Failure.NoSpace or Failure.LimitExceeded or Failure.NotAllowed;
-
-    private static bool MayRetryCommand(Failure failure) =>
-        failure is Failure.NoLeader or Failure.NotMember or Failure.TooManyRequests;
-
-    private static bool MayRetryRead(Failure failure) => MayRetryCommand(failure) || failure is Failure.TimedOut;
-
-    private StateMachineNode? Machine => _node.Host?.Group(_name);
-
-    internal string ReasonOf(Failure failure) =>
-        _node.ProblemOf(_name) ?? failure switch
-        {
-            Failure.TooManyRequests => $"the state machine {_name} has too many waiting commands",
-            Failure.NoLeader => $"the state machine {_name} had no leader",
-            Failure.TimedOut => $"the state machine {_name} did not answer in time",
-            Failure.NoSpace => $"the disk of the node {_node.Name} is full",
-            Failure.LimitExceeded => "the command is too long",
-            Failure.OutcomeForgotten => $"the state machine {_name} has forgotten the outcome of the command",
-            Failure.AnswerFailed => "the command was applied, but its outcome could not be read",
-            _ => $"the state machine {_name} is not running",
-        };
-
-    private async Task<(TDone? Done, Failure? Failure)> RetryAsync<TInput, TDone>(
-        TInput input, Func<StateMachineNode, TInput, Task<(TDone? Done, Failure? Failure)>> submit,
-        Func<Failure, bool> mayRetry, CancellationToken cancellationToken)
-    {
-        var began = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            (TDone? Done, Failure? Failure) result;
-            try
-            {
-                var rest = _timeout - Stopwatch.GetElapsedTime(began);
-                result = Machine switch
-                {
-                    null => (default, Failure.NotServing),
-                    // The request waits here. Inside the node, its outcome would be unknown at the timeout.
-                    { Fault: null } machine when machine.Status.Leader == NodeId.None => (default, Failure.NoLeader),
-                    var machine => await submit(machine, input)
-                        .WaitAsync(rest > RetryDelay ? rest : RetryDelay, cancellationToken).ConfigureAwait(false),
-                };
-            }
-            catch (TimeoutException)
-            {
-                return (default, Failure.TimedOut);
-            }
-            if (result.Failure is not { } failure || !mayRetry(failure) || Machine?.Fault is not null
-                || Stopwatch.GetElapsedTime(began) + RetryDelay > _timeout)
-            {
-                return result;
-            }
-            await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    private sealed class Execution(ReadOnlyMemory<byte> command) : CommandRequest(command)
-    {
-        private readonly TaskCompletionSource<(ChangeResult?, Failure?)> _ended =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task<(ChangeResult? Done, Failure? Failure)> Ended => _ended.Task;
-
-        public override void Applied(Outcome outcome, IStateMachine state) =>
-            _ended.TrySetResult((new Done(0) { Answer = outcome.ToBytes() }, null));
-
-        public override void Fail(Failure failure) => _ended.TrySetResult((null, failure));
-    }
-
-    private sealed class Opening : OpenClientSessionRequest
-    {
-        private readonly TaskCompletionSource<(ulong, Failure?)> _ended =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task<(ulong Done, Failure? Failure)> Ended => _ended.Task;
-
-        public override void Opened(ulong session) => _ended.TrySetResult((session, null));
-
-        // The table of sessions has room again when the log has advanced.
-        public override void Fail(Failure failure) =>
-            _ended.TrySetResult((0, failure == Failure.LimitExceeded ? Failure.TooManyRequests : failure));
-    }
-
-    private sealed class Commit(byte[] transaction) : CommandRequest(transaction)
-    {
-        private readonly TaskCompletionSource<(bool, Failure?)> _ended =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task<(bool Done, Failure? Failure)> Ended => _ended.Task;
-
-        public override void Applied(Outcome outcome, IStateMachine state) =>
-            _ended.TrySetResult((TransactionOutcome.IsCommitted(outcome), null));
-
-        public override void Fail(Failure failure) => _ended.TrySetResult((false, failure));
-    }
-
-    private sealed class Reading<TResult>(Func<T, TResult> read, bool linearizable) : QueryRequest(linearizable)
-    {
-        private readonly TaskCompletionSource<(TResult?, Failure?)> _ended =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task<(TResult? Done, Failure? Failure)> Ended => _ended.Task;
-
-        public override void Run(IStateMachine state)
-        {
-            try
-            {
-                _ended.TrySetResult((read((T)state), null));
-            }
-#pragma warning disable CA1031 // The caller gets the exception of its own function.
-            catch (Exception e)
-#pragma warning restore CA1031
-            {
-                _ended.TrySetException(e);
-            }
-        }
-
-        public override void Fail(Failure failure) => _ended.TrySetResult((default, failure));
+        ArgumentNullException.ThrowIfNull(rows);
+        return WatchAsync(state => rows(state).Range(null, null), cancellationToken);
     }
 }

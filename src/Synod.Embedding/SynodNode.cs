@@ -8,6 +8,7 @@ using Synod.Hosting;
 using Synod.Hosting.Backup;
 using Synod.Hosting.Logging;
 using Synod.Paxos;
+using Synod.Typed;
 using Synod.WebConsole;
 
 namespace Synod;
@@ -36,6 +37,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
         }
         _options = options;
         _loggers = new AdaptedLoggers(loggers ?? NullLoggerFactory.Instance) { TextOf = ApplicationWording.Of };
+        States = new TypedStates(this, _loggers.CreateLogger("Synod.State"));
         Client = new SynodClient(new SynodClientOptions
         {
             Endpoints = "http://node",
@@ -91,8 +93,10 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
     }
 
     /// <summary>Why a state machine of the application cannot serve requests; null if all of them can.</summary>
-    internal string? StateMachineProblem => _options.StateMachines.Select(machine => ProblemOf(machine.Name))
-        .FirstOrDefault(static problem => problem is not null);
+    internal string? StateMachineProblem => _options.StateMachines.Where(static machine => !machine.IsRemoved)
+        .Select(machine => ProblemOf(machine.Name)).FirstOrDefault(static problem => problem is not null);
+
+    internal TypedStates States { get; }
 
     internal ApplicationConsole Console { get; } = new();
 
@@ -201,8 +205,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
         }
         // A command for another type would stop the state machine on every member, again at each start.
         return type.IsAssignableTo(typeof(T)) || type.IsAssignableFrom(typeof(T))
-            ? (Replicated<T>)_replicated.GetOrAdd(
-                (name, typeof(T)), _ => new Replicated<T>(this, name, _options.RequestTimeout))
+            ? (Replicated<T>)_replicated.GetOrAdd((name, typeof(T)), _ => new Replicated<T>(States[name]))
             : throw new ArgumentException(
                 $"The state machine {name} is a {type.Name}, not a {typeof(T).Name}.", nameof(name));
     }
@@ -232,7 +235,9 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
         NodeHost host;
         try
         {
-            var settings = Console.AddTo(HostSettings.Of(_options));
+            var settings = RestoreAtStart.Run(
+                _options, HostSettings.Of(_options), _loggers.CreateLogger<SynodNode>(), cancellationToken);
+            settings = Console.AddTo(States.AddTo(settings));
             if (settings.Discovery is not null)
             {
                 await Discover(settings).Opened.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -327,5 +332,6 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
             await host.StopAsync().ConfigureAwait(false);
             _host = null;
         }
+        await States.DisposeAsync().ConfigureAwait(false);
     }
 }

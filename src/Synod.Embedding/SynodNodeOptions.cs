@@ -1,5 +1,6 @@
 using System.Net;
 using Synod.Contracts;
+using Synod.Contracts.Typed;
 using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Storage.Memory;
@@ -100,6 +101,26 @@ public sealed class SynodNodeOptions
     /// </summary>
     public long StoreBytesMax { get; set; }
 
+    /// <summary>
+    /// The most memory for the rows and indexes of each <see cref="TypedStateMachine"/>; 0 for its share of the memory.
+    /// The lowest limit among the members counts.
+    /// </summary>
+    public long StateBytesMax { get; set; }
+
+    /// <summary>
+    /// A backup that the start restores if the data directory is empty and <see cref="Join"/> is off. With
+    /// <see cref="Discover"/> it is <c>NAME=FILE</c>: the instance with that name restores it, and the others join.
+    /// </summary>
+    public string? RestoreFrom { get; set; }
+
+    /// <summary>
+    /// With <see cref="RestoreFrom"/>: the <c>skippedRevisions</c> of <see cref="SynodNode.RestoreAsync"/>.
+    /// </summary>
+    public long? RestoreSkippedRevisions { get; set; }
+
+    /// <summary>The clock for the expiry of rows.</summary>
+    internal TimeProvider Time { get; set; } = TimeProvider.System;
+
     /// <summary>The state machines of the application, in the order of their registration.</summary>
     internal List<GroupOptions> StateMachines { get; } = [];
 
@@ -154,6 +175,26 @@ public sealed class SynodNodeOptions
         ArgumentNullException.ThrowIfNull(create);
         StateMachineTypes[name] = typeof(T);
         StateMachines.Add(new GroupOptions { Number = (uint)StateMachines.Count + 1, Name = name, Create = create });
+        return this;
+    }
+
+    /// <summary>
+    /// Takes the place of the call that has added a <see cref="TypedStateMachine"/>. The node keeps its copy while a
+    /// member still adds the state machine. When all members have this call, they <b>delete its data</b>. The call can
+    /// be dropped after that, unless other state machines follow it.
+    /// </summary>
+    /// <param name="name">Its name.</param>
+    public SynodNodeOptions RemoveStateMachine(string name) => RemoveStateMachine(name, static _ => new UntypedState());
+
+    /// <summary>Like the other one, for a state machine with its own bytes. Its copy needs its code.</summary>
+    /// <param name="name">Its name.</param>
+    /// <param name="create">Creates it, as when it was added.</param>
+    public SynodNodeOptions RemoveStateMachine(string name, Func<string, IStateMachine> create)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        ArgumentNullException.ThrowIfNull(create);
+        var number = (uint)StateMachines.Count + 1;
+        StateMachines.Add(new GroupOptions { Number = number, Name = name, Create = create, IsRemoved = true });
         return this;
     }
 }

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using Synod.Client;
-using Synod.Contracts;
 using Synod.Contracts.Typed;
 using Synod.Engine.Requests;
+using Synod.Typed;
 
 namespace Synod;
 
@@ -11,9 +11,8 @@ namespace Synod;
 /// Carries out the commands of this instance for one typed state. It runs those that wait on the local replica, sends
 /// their changes as one transaction, and runs them again after a conflict. One transaction is under way at a time.
 /// </summary>
-internal sealed class TypedWriter<T>(
-    Replicated<T> machine, Func<byte[], ClientCommandId, Task<(bool Done, Failure? Failure)>> commit, TimeSpan timeout)
-    where T : class, IStateMachine
+internal sealed class TypedWriter(
+    TypedState state, Func<byte[], ClientCommandId, Task<(bool Done, Failure? Failure)>> commit, TimeSpan timeout)
 {
     private const int WaitingMax = 16_384;
     private const int CommandsPerTransactionMax = 1024;
@@ -21,6 +20,8 @@ internal sealed class TypedWriter<T>(
     private readonly Lock _gate = new();
     private readonly LinkedList<Call> _calls = [];
     private readonly ulong _writer = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+    private readonly GroupRequests _requests = state.Requests;
+    private readonly SlowCommands _slow = new(state.Requests.Timeout, state.Log);
     private bool _isRunning;
 
     /// <summary>The last command of the client session; null until one is open.</summary>
@@ -31,7 +32,7 @@ internal sealed class TypedWriter<T>(
 
     private long _attemptBegan;
 
-    public async Task<object?> ExecuteAsync(StoredCommand<T> command, CancellationToken cancellationToken)
+    public async Task<object?> ExecuteAsync(IWork command, Activity? span, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var call = new Call(command);
@@ -40,7 +41,7 @@ internal sealed class TypedWriter<T>(
         {
             if (_calls.Count >= WaitingMax)
             {
-                throw new SynodException(machine.ReasonOf(Failure.TooManyRequests));
+                throw new SynodException(_requests.ReasonOf(Failure.TooManyRequests) + _slow.Since(call.Began));
             }
             place = _calls.AddLast(call);
             if (!_isRunning)
@@ -64,6 +65,7 @@ internal sealed class TypedWriter<T>(
                 Fail([call], Failure.TimedOut);
             }
         }
+        span?.SetTag(StateTraces.Attempts, call.Attempts);
         return await call.Result.Task.ConfigureAwait(false);
     }
 
@@ -80,7 +82,7 @@ internal sealed class TypedWriter<T>(
 #pragma warning restore CA1031
             {
                 calls.ForEach(call => call.Result.TrySetException(
-                    new SynodException($"{typeof(T).Name} has failed", e) { IsOutcomeUnknown = call.IsSent }));
+                    new SynodException($"{_requests.Name} has failed", e) { IsOutcomeUnknown = call.IsSent }));
             }
         }
     }
@@ -99,7 +101,7 @@ internal sealed class TypedWriter<T>(
     {
         if (_last is null)
         {
-            var (session, refusal) = await machine.OpenSessionAsync().ConfigureAwait(false);
+            var (session, refusal) = await _requests.OpenSessionAsync().ConfigureAwait(false);
             if (refusal is not null)
             {
                 Fail(calls, refusal.Value);
@@ -108,24 +110,27 @@ internal sealed class TypedWriter<T>(
             _last = new ClientCommandId(session, 0);
         }
         _attemptBegan = Stopwatch.GetTimestamp();
-        var (local, failure) = await machine.ReadLocalAsync().ConfigureAwait(false);
+        var (replica, failure) = await _requests.AwaitLeaderAsync().ConfigureAwait(false);
         if (failure is not null)
         {
             Fail(calls, failure.Value);
             return;
         }
-        var builder = new TransactionBuilder(local.Machine, local.Rows, _writer, _conflicts);
+        var builder = new TransactionBuilder(replica!, replica!.Rows, _writer, _conflicts, state.Upkeep.Rules);
         List<Attempt> attempts = [];
-        while (attempts.Count < calls.Count && builder.TryAdd(calls[attempts.Count].Command, out var attempt))
+        while (attempts.Count < calls.Count && _slow.TryAdd(builder, calls[attempts.Count].Command, out var attempt))
         {
+            calls[attempts.Count].Attempts++;
             attempts.Add(attempt);
         }
         calls = calls[..attempts.Count];
-        if (TryMarkSent(calls) && await CommitAsync(builder.Transaction.ToBytes(), calls).ConfigureAwait(false))
+        if (TryMarkSent(calls) && await CommitAsync(builder.Transaction, calls).ConfigureAwait(false))
         {
             foreach (var (call, (answer, error)) in calls.Zip(attempts))
             {
-                _ = error is null ? call.Result.TrySetResult(answer) : call.Result.TrySetException(error);
+                _ = error is null
+                    ? call.Result.TrySetResult(answer)
+                    : call.Result.TrySetException(error is StateFullException full ? state.Refusal(full) : error);
             }
         }
     }
@@ -142,12 +147,13 @@ internal sealed class TypedWriter<T>(
     }
 
     /// <summary>Resends until the outcome is known, or no caller waits. The session applies it once.</summary>
-    private async Task<bool> CommitAsync(byte[] transaction, List<Call> calls)
+    private async Task<bool> CommitAsync(Transaction transaction, List<Call> calls)
     {
+        var bytes = transaction.ToBytes();
         var id = _last = _last! with { Sequence = _last.Sequence + 1 };
         for (var mayBeApplied = false; ; mayBeApplied = true)
         {
-            var (isCommitted, failure) = await commit(transaction, id).ConfigureAwait(false);
+            var (isCommitted, failure) = await commit(bytes, id).ConfigureAwait(false);
             if (isCommitted)
             {
                 _conflicts = 0;
@@ -160,9 +166,13 @@ internal sealed class TypedWriter<T>(
             // The table of sessions replaces idle ones.
             var isForgotten = failure == Failure.OutcomeForgotten;
             _last = isForgotten ? null : _last;
-            _conflicts = failure is null ? ConflictsAfterAttempt() : _conflicts;
+            if (failure is null)
+            {
+                _conflicts = ConflictsAfterAttempt();
+                state.CountConflict(transaction);
+            }
             var isNotDone = failure is null
-                || (!mayBeApplied && (isForgotten || Replicated<T>.IsNotDone(failure.Value)));
+                || (!mayBeApplied && (isForgotten || GroupRequests.IsNotDone(failure.Value)));
             lock (_gate)
             {
                 calls.ForEach(call => call.IsSent = !isNotDone);
@@ -180,18 +190,23 @@ internal sealed class TypedWriter<T>(
     /// during each of its attempts. The limit keeps a writer that has left from making the calls of others time out.
     /// </summary>
     private uint ConflictsAfterAttempt() => Math.Max(_conflicts + 1, uint.CreateSaturating(Math.Min(
-        _conflicts + Stopwatch.GetElapsedTime(_attemptBegan).TotalMilliseconds, timeout.TotalMilliseconds / 2)));
+        _conflicts + Stopwatch.GetElapsedTime(_attemptBegan).TotalMilliseconds,
+        _requests.Timeout.TotalMilliseconds / 2)));
 
     private void Fail(List<Call> calls, Failure failure)
     {
-        var reason = machine.ReasonOf(failure);
-        calls.ForEach(call =>
-            call.Result.TrySetException(new SynodException(reason) { IsOutcomeUnknown = call.IsSent }));
+        var reason = _requests.ReasonOf(failure);
+        calls.ForEach(call => call.Result.TrySetException(
+            new SynodException(reason + _slow.Since(call.Began)) { IsOutcomeUnknown = call.IsSent }));
     }
 
-    private sealed class Call(StoredCommand<T> command)
+    private sealed class Call(IWork command)
     {
-        public StoredCommand<T> Command => command;
+        public IWork Command => command;
+
+        public long Began { get; } = Stopwatch.GetTimestamp();
+
+        public int Attempts { get; set; }
 
         public TaskCompletionSource<object?> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -37,6 +37,30 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task One_setting_restores_into_an_empty_directory_and_only_once()
+    {
+        var file = Path.Combine(_directory.FullName, "monday.backup");
+        await File.WriteAllBytesAsync(file, await SaveAsync());
+        var options = Options("new", "first", "second");
+        options.RestoreFrom = file;
+        foreach (var expected in new[] { 7, 8 })
+        {
+            await using var node = await SynodNode.StartAsync(options);
+            Assert.Equal(expected, await node.StateMachine<Counter>("first").ReadAsync(counter => counter.Total));
+            (await node.StateMachine<Counter>("first").ExecuteAsync(Counter.Add(1))).EnsureDone();
+        }
+        Directory.Delete(options.DataDirectory!, recursive: true);
+        Assert.Contains("RestoreSkippedRevisions = 2000000000", await RefusalAsync());
+        options.RestoreFrom = file + ".missing";
+        Assert.StartsWith("RestoreFrom: ", await RefusalAsync());
+        (options.Discover, options.Secret) = ("127.0.0.1:1", Platform.Secret);
+        Assert.Contains("NAME=FILE", await RefusalAsync());
+
+        async Task<string> RefusalAsync() =>
+            (await Assert.ThrowsAsync<NodeStartException>(() => SynodNode.StartAsync(options))).Message;
+    }
+
+    [Fact]
     public async Task A_restore_can_give_up_a_state_machine()
     {
         var options = Options("new", "first");

@@ -266,12 +266,12 @@ public sealed partial class ChangedTypeTests
 
     private void Change(Action<State> apply)
     {
-        var work = new UnitOfWork(_replica.Rows, _replica.Json, isReadOnly: false);
+        var work = new UnitOfWork(_replica.Rows, _replica, isReadOnly: false);
         apply((State)_replica.With(work));
-        work.Changes().ToList().ForEach(change => Store(change.Key, change.Row));
+        work.Changes().ForEach(change => Store(change.Key, change.Row));
     }
 
-    private void Store(RowKey key, Row? row) => Commit(new Transaction(1, 0) { Writes = { [key] = row } });
+    private void Store(RowKey key, Row? row) => Commit(new Transaction(1, 0) { Writes = { (key, row) } });
 
     private void Commit(Transaction next) => ((IStateMachine)_replica).Apply(new Slot(1), next.ToBytes(), false);
 

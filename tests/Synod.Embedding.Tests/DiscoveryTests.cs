@@ -97,6 +97,48 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_deployment_that_removes_a_state_machine_deletes_it_at_its_end()
+    {
+        await using var platform = new Platform(output);
+        var context = new HealthCheckContext { Registration = new("synod", _ => null!, null, null) };
+        foreach (var leaving in await platform.StartReadyAsync(3, o => o.AddStateMachine<OldTheatre>("theatre")))
+        {
+            await leaving.StateMachine<OldTheatre>("theatre").ExecuteAsync(new Sell("a", "ann"));
+            var check = new NodeHealthCheck(await platform.StartAsync(o => o.RemoveStateMachine("theatre")));
+            await Waiting.UntilAsync(
+                async () => (await check.CheckHealthAsync(context)).Status != HealthStatus.Unhealthy);
+            await platform.StopAsync(leaving);
+        }
+        await Waiting.UntilAsync(() => Task.FromResult(platform.Running.All(
+            node => !Directory.Exists(Path.Combine(node.Options.DataDirectory!, "groups", "theatre")))));
+        await platform.StartReadyAsync(1);
+        await platform.StopAsync(platform.Running[0]);
+        await Platform.ReadyAsync(platform.Running);
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task With_one_setting_for_all_the_named_instance_restores_and_the_others_join()
+    {
+        var file = Path.GetTempFileName();
+        await using (var lost = new Platform(output) { Configure = options => options.Founders = 1 })
+        {
+            var node = (await lost.StartReadyAsync(1))[0];
+            (await node.Keys.PutAsync("key", "saved")).EnsureDone();
+            await using var backup = File.Create(file);
+            await node.BackupAsync(backup);
+        }
+        await using var platform = new Platform(output) { Configure = options => options.RestoreFrom = $"i2={file}" };
+
+        await Assert.AllAsync(
+            await platform.StartReadyAsync(3),
+            async node => Assert.Equal("saved", $"{(await node.Keys.GetAsync("key"))?.Value}"));
+
+        Array.ForEach([file, $"{file}.restored"], File.Delete);
+    }
+
+    [Fact]
     public async Task A_deployment_that_lacks_a_state_machine_is_held_up_because_it_could_take_no_vote()
     {
         await using var platform = new Platform(output) { Configure = options => options.Founders = 1 };

@@ -124,7 +124,8 @@ public sealed class TypedRowTests
         Change(state => state.Of<CartWithOwner>("rows", AddOwner)["new"] = new([], null, "bob"));
         Assert.Equal("unknown", View.Of<CartWithOwner>("rows", AddOwner)["old"].Owner);
         Assert.Throws<StateFormatException>(() => View.Of<CartWithOwner>()["old"]);
-        Assert.Throws<StateFormatException>(() => Change(state => state.Of<Cart>()["careless"].Items.Add("ink")));
+        Change(state => state.Of<Cart>()["careless"].Items.Add("ink"));
+        Assert.Equal("ann", View.Of<CartWithOwner>()["careless"].Owner);
         Assert.Throws<StateFormatException>(() => Change(state => state.Of<Cart>()["new"] = new([])));
         // A read inside a command does not convert the row, so the older instances can still use it.
         Change(state => _ = state.Of<CartWithOwner>("rows", AddOwner)["old"]);
@@ -185,7 +186,7 @@ public sealed class TypedRowTests
         void Remember(int i)
         {
             var next = new Transaction(1, 0);
-            next.Writes[new(RowKey.Answers, $"{100 - i}")] = new(new byte[1_000_000], 0);
+            next.Writes.Add((new(RowKey.Answers, $"{100 - i}"), new(new byte[1_000_000], 0)));
             Assert.True(Commit(next));
         }
         for (var i = 0; i < 40; i++)

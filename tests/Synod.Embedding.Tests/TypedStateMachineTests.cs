@@ -90,7 +90,7 @@ public sealed class TypedStateMachineTests : IAsyncLifetime
         Assert.Equal(1, await ShopAt(0).ExecuteAsync(new Count(), "first"));
         Assert.Equal(2, await ShopAt(0).ExecuteAsync(new Count()));
         Assert.Equal(1, await ShopAt(1).ExecuteAsync(new Count(), "first"));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => ShopAt(2).ExecuteAsync(new Count(5), "first"));
+        await Assert.ThrowsAsync<RequestIdReusedException>(() => ShopAt(2).ExecuteAsync(new Count(5), "first"));
         Assert.Equal(2, await ShopAt(2).ReadAsync(state => state.Total.Value));
     }
 
@@ -149,11 +149,12 @@ public sealed class TypedStateMachineTests : IAsyncLifetime
         string sends, string answer, long total)
     {
         var (shop, rest) = (ShopAt(0), new Queue<char>(sends));
-        var writer = new TypedWriter<Shop>(shop, SendAsync, Timeout.InfiniteTimeSpan);
+        var typed = _cluster.Nodes[0].States["shop"];
+        var writer = new TypedWriter(typed, SendAsync, Timeout.InfiniteTimeSpan);
         try
         {
             var command = new StoredCommand<Shop>(new Shop().Json, new Count(), null);
-            Assert.Equal(answer, $"{await writer.ExecuteAsync(command, Waiting.Deadline)}");
+            Assert.Equal(answer, $"{await writer.ExecuteAsync(command, null, Waiting.Deadline)}");
         }
         catch (SynodException e)
         {
@@ -166,7 +167,8 @@ public sealed class TypedStateMachineTests : IAsyncLifetime
         {
             var send = rest.Dequeue();
             var result = send is 'T' or 'R' ? default
-                : await shop.CommitAsync(transaction, send == 'F' ? id with { Session = ~id.Session } : id);
+                : await typed.Requests.CommitAsync(
+                    transaction, send == 'F' ? id with { Session = ~id.Session } : id);
             return send is 'A' or 'T' ? (false, Failure.TimedOut) : send == 'R' ? (false, Failure.NoSpace) : result;
         }
     }

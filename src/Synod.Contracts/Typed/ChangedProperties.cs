@@ -24,6 +24,10 @@ internal static class ChangedProperties
             return false;
         }
         var count = members.Count;
+        foreach (var property in place.Contract.Properties.Where(IsNullIfAbsent))
+        {
+            members.TryAdd(place.StoredNameOf(property) ?? property.Name, null);
+        }
         AddInitialValues(place, members);
         CheckUnreadProperties(place, members);
         return members.Count > count;
@@ -33,6 +37,22 @@ internal static class ChangedProperties
     public static bool HidesNull(JsonPropertyInfo property) =>
         property is { Get: not null, IsGetNullable: false, AssociatedParameter.IsMemberInitializer: true }
         && !property.PropertyType.IsValueType && OmitsNull(DeclarationOf(property).Condition);
+
+    /// <summary>A nullable parameter needs no default.</summary>
+    public static bool IsNullIfAbsent(JsonPropertyInfo property) =>
+        property.AssociatedParameter is { IsMemberInitializer: false, HasDefaultValue: false, IsNullable: true };
+
+    /// <summary>Whether a writer with this type omits null or 0. An absent property then has that value.</summary>
+    public static bool MayBeOmitted(JsonPropertyInfo property) => property.IsGetNullable
+        ? OmitsNull(DeclarationOf(property).Condition)
+        : DeclarationOf(property).Condition is JsonIgnoreCondition.WhenWritingDefault
+            && property.PropertyType.IsValueType;
+
+    /// <summary>Null or 0.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "A stored property keeps its struct.")]
+    public static object? ZeroOf(Type type) => type.IsValueType && Nullable.GetUnderlyingType(type) is null
+        ? RuntimeHelpers.GetUninitializedObject(type)
+        : null;
 
     /// <summary>Generated code sets an absent <c>init</c> property to null or 0, in place of its initializer.</summary>
     private static void AddInitialValues(JsonPlace place, JsonObject members)
@@ -48,7 +68,7 @@ internal static class ChangedProperties
             var isInit = property.AssociatedParameter is { IsMemberInitializer: true };
             var mayBeOmitted = MayBeOmitted(property);
             if ((isInit && mayBeOmitted) || get(created ??= Create(place)) is not { } initial
-                || IsZero(initial, property.PropertyType))
+                || initial.Equals(ZeroOf(property.PropertyType)))
             {
                 continue;
             }
@@ -76,12 +96,6 @@ internal static class ChangedProperties
         }
     }
 
-    /// <summary>Whether a writer with this type omits null or 0. An absent property then has that value.</summary>
-    private static bool MayBeOmitted(JsonPropertyInfo property) => property.IsGetNullable
-        ? OmitsNull(DeclarationOf(property).Condition)
-        : DeclarationOf(property).Condition is JsonIgnoreCondition.WhenWritingDefault
-            && property.PropertyType.IsValueType;
-
     private static bool OmitsNull(JsonIgnoreCondition condition) =>
         condition is JsonIgnoreCondition.WhenWritingDefault or JsonIgnoreCondition.WhenWritingNull;
 
@@ -104,10 +118,6 @@ internal static class ChangedProperties
         }
         return constructor.Invoke(BindingFlags.DoNotWrapExceptions, null, arguments, null);
     }
-
-    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "The value shows that its struct is kept.")]
-    private static bool IsZero(object value, Type type) => type.IsValueType && Nullable.GetUnderlyingType(type) is null
-        && value.Equals(RuntimeHelpers.GetUninitializedObject(type));
 
     /// <summary>Reading skips a property without a setter. One without a field is calculated, and may differ.</summary>
     private static void CheckUnreadProperties(JsonPlace place, JsonObject members)

@@ -61,7 +61,7 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
             .FirstOrDefault(name => name.Equals(property.Name, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>A converter of the application defines the meaning of its JSON itself.</summary>
-    private static bool IsBuiltIn(JsonConverter? converter) =>
+    public static bool IsBuiltIn(JsonConverter? converter) =>
         converter is null || converter.GetType().Assembly == typeof(JsonConverter).Assembly;
 
     private static void Add(

@@ -8,8 +8,11 @@ namespace Synod.Contracts.Typed;
 /// </summary>
 internal sealed class RowStore
 {
-    /// <summary>The version of transactions and snapshots.</summary>
-    public const byte Format = 1;
+    /// <summary>The version of transactions and snapshots that the release 0.2.0 has.</summary>
+    public const byte FirstFormat = 1;
+
+    /// <summary>The version of transactions with ranges or a new index, and of snapshots with an index.</summary>
+    public const byte IndexFormat = 2;
 
     /// <summary>The bytes of remembered answers, each with <see cref="AnswerOverheadBytes"/>.</summary>
     public const int AnswersBytesMax = 32 << 20;
@@ -29,7 +32,11 @@ internal sealed class RowStore
     /// </summary>
     private (ulong Writer, uint Conflicts) _priority;
 
-    public Rows Rows { get; private set; } = Rows.Empty;
+    /// <summary>Any thread may read it.</summary>
+    public Rows Rows { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = Rows.Empty;
+
+    /// <summary>Whether the log since the start has had a transaction that the release 0.2.0 cannot apply.</summary>
+    public bool HasSeenIndexFormat { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     public ulong Sum =>
         _rowsSum + SplitMix64.Mix(Rows.Revision + SplitMix64.Mix(_priority.Writer + _priority.Conflicts));
@@ -37,36 +44,25 @@ internal sealed class RowStore
     public static ISnapshotBuilder Build(Func<RowStore, IStateMachine> finish) => new Builder(finish);
 
     /// <returns>Whether the transaction is committed.</returns>
-    public bool Apply(Transaction next)
+    public bool Apply(Transaction next, ChangeLog log)
     {
+        HasSeenIndexFormat |= next.Format == IndexFormat;
         var mustYield = next.Writer != _priority.Writer && next.Conflicts < _priority.Conflicts;
-        if ((next.Revision ?? Rows.Revision) != Rows.Revision
-            || next.Reads.Any(read => Rows.StampOf(read.Key) != read.Value))
-        {
-            if (!mustYield && next.Conflicts + 1 >= ConflictsBeforePriority)
-            {
-                _priority = (next.Writer, next.Conflicts + 1);
-            }
-            return false;
-        }
+        var holds = next.HoldsIn(Rows);
         if (mustYield)
         {
-            return next.Writes.Count == 0;
+            return holds && next.Writes.Count == 0;
         }
-        _priority = default;
-        if (next.Writes.Count > 0)
+        if (holds && (next.Writes.Count == 0 || TryWrite(next, log)))
         {
-            Rows = Rows with { Revision = Rows.Revision + 1 };
+            _priority = default;
+            return true;
         }
-        foreach (var (key, row) in next.Writes)
+        if (next.Conflicts + 1 >= ConflictsBeforePriority)
         {
-            Put(key, row is null ? null : row with { Stamp = Rows.Revision });
+            _priority = (next.Writer, next.Conflicts + 1);
         }
-        while (_answersBytes > AnswersBytesMax)
-        {
-            Put(_answers.Min.Key, null);
-        }
-        return true;
+        return false;
     }
 
     public ISnapshotCursor OpenSnapshot() => new Cursor(Rows, _priority);
@@ -74,9 +70,37 @@ internal sealed class RowStore
     private static ulong SumOf(RowKey key, Row row) => SplitMix64.Mix(
         SplitMix64.Mix(((ulong)key.Checksum << 32) | Crc32C.Of(row.Json, row.Upgrades)) + row.Stamp);
 
-    private void Put(RowKey key, Row? row)
+    /// <summary>A duplicate in a unique index is a conflict. The writer sees its cause in the next attempt.</summary>
+    private bool TryWrite(Transaction next, ChangeLog log)
     {
-        if (Rows.Find(key) is { } old)
+        var rows = Rows with { Revision = Rows.Revision + 1 };
+        List<StoredChange> changes = new(next.Writes.Count);
+        foreach (var (key, row) in next.Writes)
+        {
+            changes.Add(new(key, rows.Find(key), row is null ? null : row with { Stamp = rows.Revision }));
+            rows = rows.With(key, changes[^1].New);
+        }
+        if (rows.HasIndexes && changes.Exists(change => rows.ViolationBy(change.Key) is not null))
+        {
+            return false;
+        }
+        changes.ForEach(Count);
+        while (_answersBytes > AnswersBytesMax)
+        {
+            var oldest = _answers.Min.Key;
+            Count(new(oldest, rows.Find(oldest), null));
+            rows = rows.With(oldest, null);
+        }
+        log.Append(rows.Revision, changes); // First, because a subscriber takes a later revision for a gap.
+        Rows = rows;
+        log.Appended?.Invoke();
+        return true;
+    }
+
+    private void Count(StoredChange change)
+    {
+        var (key, old, row) = change;
+        if (old is not null)
         {
             _rowsSum -= SumOf(key, old);
             if (key.Table == RowKey.Answers)
@@ -94,7 +118,6 @@ internal sealed class RowStore
                 _answersBytes += AnswerOverheadBytes + key.Bytes + row.Bytes;
             }
         }
-        Rows = Rows.With(key, row);
     }
 
     /// <summary>The first record has the revision and the priority. Each further one is a row.</summary>
@@ -140,6 +163,10 @@ internal sealed class RowStore
     {
         private readonly RowStore _store = new();
 
+        /// <summary>The rows of the table that is being read.</summary>
+        private readonly List<(string Key, Row Row)> _table = [];
+        private RowKey? _last;
+
         public long Taken { get; private set; }
 
         public string? Take(ReadOnlyMemory<byte> slice)
@@ -157,11 +184,39 @@ internal sealed class RowStore
             }
             for (; !reader.IsAtEnd; Taken++)
             {
-                _store.Put(RowKey.Read(ref reader), Row.Read(ref reader) with { Stamp = reader.U64() });
+                var (key, row) = (RowKey.Read(ref reader), Row.Read(ref reader) with { Stamp = reader.U64() });
+                if (!reader.IsBad && _last?.CompareTo(key) >= 0)
+                {
+                    return "its rows are out of order";
+                }
+                if (key.Table != _last?.Table)
+                {
+                    EndTable();
+                }
+                _last = key;
+                _table.Add((key.Key, row));
+                _store.Count(new(key, null, row));
             }
             return reader.IsBad ? "a slice ends inside a row" : null;
         }
 
-        public IStateMachine? Finish() => Taken > 0 ? finish(_store) : null;
+        public IStateMachine? Finish()
+        {
+            EndTable();
+            foreach (var (_, definition) in _store.Rows.Of(RowKey.Indexes).Between(null, null))
+            {
+                _store.Rows = _store.Rows.WithIndex(definition, exists: true);
+            }
+            return Taken > 0 ? finish(_store) : null;
+        }
+
+        private void EndTable()
+        {
+            if (_last is { Table: var name })
+            {
+                _store.Rows = _store.Rows.With(name, StoredTable.Of(_table));
+                _table.Clear();
+            }
+        }
     }
 }

@@ -16,6 +16,21 @@ internal readonly record struct RowKey(string Table, string Key) : IComparable<R
     /// <summary>Begins the names of the tables of <see cref="EnumNames"/>.</summary>
     public const string Enums = "$enums/";
 
+    /// <summary>The <see cref="IndexDefinition"/> of each index that the replicas keep.</summary>
+    public const string Indexes = "$indexes";
+
+    /// <summary>Each <see cref="TableShape"/> in which a row was ever written.</summary>
+    public const string Shapes = "$shapes";
+
+    /// <summary>The <see cref="InstanceShape"/> of each member.</summary>
+    public const string Instances = "$instances";
+
+    /// <summary>For each <see cref="RowFormat"/>, the number of upgrades that all members have had.</summary>
+    public const string Formats = "$formats";
+
+    /// <summary>The time that each voter has reported for the expiry of rows.</summary>
+    public const string Clocks = "$clocks";
+
     /// <summary>It throws at half a surrogate pair. Otherwise two keys could have the same bytes.</summary>
     private static readonly UTF8Encoding s_text = new(false, throwOnInvalidBytes: true);
 
@@ -23,13 +38,20 @@ internal readonly record struct RowKey(string Table, string Key) : IComparable<R
 
     public uint Checksum => Crc32C.Of(s_text.GetBytes(Key), Crc32C.Of(s_text.GetBytes(Table)) + 1);
 
+    /// <summary>False for the rows in which Synod keeps what it knows about the state.</summary>
+    public bool IsOfApplication => Table is Cells or not [Reserved, ..];
+
     public static RowKey Read(ref ByteReader reader) =>
         new(Encoding.UTF8.GetString(reader.Bytes().Span), Encoding.UTF8.GetString(reader.Bytes().Span));
 
     public void Write(ByteWriter into)
     {
-        into.Bytes(s_text.GetBytes(Table));
-        into.Bytes(s_text.GetBytes(Key));
+        foreach (var text in (ReadOnlySpan<string>)[Table, Key])
+        {
+            var length = s_text.GetByteCount(text);
+            into.U32((uint)length);
+            s_text.GetBytes(text, into.Take(length));
+        }
     }
 
     public int CompareTo(RowKey other) =>
@@ -59,30 +81,59 @@ internal sealed record Row(byte[] Json, uint Upgrades, ulong Stamp = 0)
 }
 
 /// <summary>All values of a typed state. It is immutable, so snapshots, reads and commands need no copy.</summary>
-/// <param name="Tables">The tables that have rows.</param>
+/// <param name="Tables">The tables that have rows or indexes.</param>
 /// <param name="Revision">The number of transactions that have written.</param>
-internal sealed record Rows(
-    ImmutableSortedDictionary<string, ImmutableSortedDictionary<string, Row>> Tables, ulong Revision)
+/// <param name="Bytes">The memory of the application's tables and cells, with their indexes.</param>
+internal sealed record Rows(ImmutableSortedDictionary<string, StoredTable> Tables, ulong Revision, long Bytes)
 {
-    private static readonly ImmutableSortedDictionary<string, Row> s_noRows =
-        ImmutableSortedDictionary.Create<string, Row>(StringComparer.Ordinal);
+    public static Rows Empty { get; } =
+        new(ImmutableSortedDictionary.Create<string, StoredTable>(StringComparer.Ordinal), 0, 0);
 
-    public static Rows Empty { get; } = new(
-        ImmutableSortedDictionary.Create<string, ImmutableSortedDictionary<string, Row>>(StringComparer.Ordinal), 0);
+    public bool HasIndexes => Tables.ContainsKey(RowKey.Indexes);
 
-    public ImmutableSortedDictionary<string, Row> Of(string table) => Tables.GetValueOrDefault(table, s_noRows);
+    public StoredTable TableOf(string table) => Tables.GetValueOrDefault(table, StoredTable.Empty);
 
-    public Row? Find(RowKey key) => Of(key.Table).GetValueOrDefault(key.Key);
+    public RowTree Of(string table) => TableOf(table).Rows;
+
+    /// <summary>The tree that has a span; null if its index does not exist.</summary>
+    public RowTree? Of(RowSpan span) =>
+        span.Index is null ? Of(span.Table) : TableOf(span.Table).IndexOf(span.Index)?.Entries;
+
+    public Row? Find(RowKey key) => Of(key.Table).Find(key.Key);
 
     public ulong StampOf(RowKey key) => Find(key)?.Stamp ?? 0;
 
-    /// <summary>Sets a row, or removes it if it is null.</summary>
+    public RangeSummary? SummaryOf(RowSpan span) => Of(span)?.SummaryOf(span.From, span.To);
+
+    /// <summary>Sets a row, or removes it if it is null. The indexes follow, whatever the writer knows.</summary>
     public Rows With(RowKey key, Row? row)
     {
-        var table = row is null ? Of(key.Table).Remove(key.Key) : Of(key.Table).SetItem(key.Key, row);
-        return this with { Tables = table.IsEmpty ? Tables.Remove(key.Table) : Tables.SetItem(key.Table, table) };
+        var rows = With(key.Table, TableOf(key.Table).With(key.Key, row));
+        return key.Table == RowKey.Indexes ? rows.WithIndex(Find(key), false).WithIndex(row, true) : rows;
     }
 
-    public IEnumerable<(RowKey Key, Row Row)> All() =>
-        Tables.SelectMany(static table => table.Value.Select(row => (new RowKey(table.Key, row.Key), row.Value)));
+    public Rows With(string name, StoredTable table) => new(
+        table.IsEmpty ? Tables.Remove(name) : Tables.SetItem(name, table), Revision,
+        new RowKey(name, "").IsOfApplication ? Bytes + table.Bytes - TableOf(name).Bytes : Bytes);
+
+    /// <summary>Builds or drops the index that a row of <see cref="RowKey.Indexes"/> defines.</summary>
+    public Rows WithIndex(Row? definition, bool exists) => definition is not null
+        && ShapeJson.Read<IndexDefinition>(definition) is var index
+            ? With(index.Table, TableOf(index.Table).WithIndex(index, exists))
+            : this;
+
+    /// <summary>The unique index that a written row or a new index violates; null if there is none.</summary>
+    public UniqueIndexException? ViolationBy(RowKey written)
+    {
+        if (written.Table != RowKey.Indexes)
+        {
+            return TableOf(written.Table).ViolationBy(written.Key);
+        }
+        return Find(written) is { } row && ShapeJson.Read<IndexDefinition>(row) is var index
+            ? TableOf(index.Table).IndexOf(index.Name)!.FindViolation(null)
+            : null;
+    }
+
+    public IEnumerable<(RowKey Key, Row Row)> All() => Tables.SelectMany(static table =>
+        table.Value.Rows.Between(null, null).Select(entry => (new RowKey(table.Key, entry.Key), entry.Row)));
 }

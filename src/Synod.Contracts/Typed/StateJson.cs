@@ -27,15 +27,21 @@ internal sealed partial class StateJson
         _options = new JsonSerializerOptions(context.Options)
         {
             TypeInfoResolver = JsonTypeInfoResolver.Combine(context, Basics.Default).WithAddedModifier(Guard),
-            // Otherwise an older instance would drop a new property, and a renamed one would lose its value.
+            // UnknownMembers takes out what it can keep. Anything else would be lost at the next change.
             UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
             RespectRequiredConstructorParameters = true,
             Converters = { new ExactText() },
         };
         Stored = new StoredJson(this, context, _options);
+        Shapes = new TypeShapes(context);
     }
 
+    /// <summary>Knows no type of an application.</summary>
+    public static JsonSerializerContext BasicContext => Basics.Default;
+
     public StoredJson Stored { get; }
+
+    public TypeShapes Shapes { get; }
 
     public static StateJson Of(JsonSerializerContext context) => s_known.GetValue(context, static c => new(c));
 
@@ -46,7 +52,7 @@ internal sealed partial class StateJson
         ((property.AttributeProvider as MemberInfo)?.Name ?? property.Name).TrimStart('_'),
         StringComparison.OrdinalIgnoreCase);
 
-    public static StateFormatException Unreadable(Type type, string what, string remedy, Exception cause) =>
+    public static StateFormatException Unreadable(Type type, object what, string remedy, Exception cause) =>
         new($"{type.Name} cannot be read from {what}: {cause.Message}{remedy}", cause);
 
     public JsonTypeInfo ContractOf(Type type) => _options.TryGetTypeInfo(type, out var contract)
@@ -65,7 +71,7 @@ internal sealed partial class StateJson
         }
     }
 
-    public object? Read(ReadOnlySpan<byte> json, Type type, string what = "its own JSON", string remedy = "")
+    public object? Read(ReadOnlySpan<byte> json, Type type, object? what = null, string remedy = "")
     {
         try
         {
@@ -73,7 +79,7 @@ internal sealed partial class StateJson
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {
-            throw Unreadable(type, what, remedy, e);
+            throw Unreadable(type, what ?? "its own JSON", remedy, e);
         }
     }
 

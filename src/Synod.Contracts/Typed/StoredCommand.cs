@@ -5,65 +5,102 @@ using System.Text;
 namespace Synod.Contracts.Typed;
 
 /// <summary>A command as it was at the call. Each attempt gets a new copy, because Apply may change it.</summary>
+/// <remarks>
+/// The row of a request id has the checksum of the command, and the JSON of the answer. Once no member runs the release
+/// 0.2.0, a zero and an <see cref="AnswerNote"/> follow.
+/// </remarks>
 /// <typeparam name="TState">The state machine.</typeparam>
-internal sealed class StoredCommand<TState>
+internal sealed class StoredCommand<TState> : IWork
 {
     /// <summary>The most characters of a request id.</summary>
     public const int RequestIdLengthMax = 256;
 
+    private const string Remedy =
+        " The command was carried out, by another version of the application. Declare UpgradeAnswers for the type.";
+
     private readonly StateJson _json;
     private readonly Type _type;
+    private readonly Type _answerType;
+    private readonly string? _requestId;
     private readonly byte[] _bytes;
 
     /// <exception cref="StateFormatException">It does not survive JSON, or its Apply is asynchronous.</exception>
     public StoredCommand(StateJson json, ICommand<TState> command, string? requestId)
     {
-        (_json, _type, AnswerType, RequestId) = (json, command.GetType(), command.AnswerType, requestId);
-        if (IsAsync(AnswerType))
+        (_json, _type, _answerType, _requestId) = (json, command.GetType(), command.AnswerType, requestId);
+        if (IsAsync(_answerType))
         {
             throw new StateFormatException($"{_type.Name}.Apply must not be asynchronous. Wait before the command.");
         }
         _bytes = json.Verified(json.Write(command, _type), _type);
     }
 
-    public Type AnswerType { get; }
-
-    public string? RequestId { get; }
+    public string Name => _type.Name;
 
     /// <summary>Tells a retry from another command with the same request id.</summary>
     private uint Checksum => Crc32C.Of(_bytes, Crc32C.Of(Encoding.UTF8.GetBytes(_type.Name)));
 
-    public ICommand<TState> Copy() => (ICommand<TState>)_json.Read(_bytes, _type)!;
+    private string What => $"the answer to the request id {_requestId}";
 
-    /// <summary>The row that keeps the answer for a retry.</summary>
-    public Row RowOf(object? answer)
+    public object? Run(TypedStateMachine machine, UnitOfWork work, WriterRules rules)
     {
-        var written = _json.Stored.Verified(answer, _json.Write(answer, AnswerType), AnswerType);
-        byte[] record = [0, 0, 0, 0, .. written];
-        BinaryPrimitives.WriteUInt32LittleEndian(record, Checksum);
-        return new Row(record, ChecksumWith(_json.Stored.EnumsOf(written, AnswerType, 0)));
+        var request = _requestId is null ? default(RowKey?) : new RowKey(RowKey.Answers, _requestId);
+        if (request is not null && work.Find(request.Value) is { } kept)
+        {
+            return AnswerIn(kept, machine.Schema);
+        }
+        var answer = ((ICommand<TState>)_json.Read(_bytes, _type)!).Run((TState)(object)machine.With(work));
+        work.Close(); // Writing JSON runs lazy sequences, and their changes would be lost.
+        if (request is not null)
+        {
+            work.Put(request.Value, RowOf(answer, work, rules));
+        }
+        return answer;
     }
 
-    /// <exception cref="InvalidOperationException">The row belongs to another command.</exception>
-    /// <exception cref="StateFormatException">The types have changed.</exception>
-    public object? AnswerIn(Row kept)
+    private static bool IsAsync(Type type) =>
+        type.Namespace == "System.Threading.Tasks" || type.IsDefined(typeof(AsyncMethodBuilderAttribute), false);
+
+    private Row RowOf(object? answer, UnitOfWork work, WriterRules rules)
     {
-        const string Remedy = " Another version of the application has carried out the command.";
-        if (BinaryPrimitives.ReadUInt32LittleEndian(kept.Json) != Checksum)
+        var own = _json.Stored.Verified(answer, _json.Write(answer, _answerType), _answerType);
+        var note = AnswerNote.Of(_type, _bytes, _answerType, _json);
+        var written = new AnswerFormats(work.Schema, _json, _answerType).Downgrade(own, work.Rows, note.Versions);
+        byte[] record = rules.IsUpgraded
+            ? [0, 0, 0, 0, .. written, 0, .. note.ToBytes()]
+            : [0, 0, 0, 0, .. written];
+        BinaryPrimitives.WriteUInt32LittleEndian(record, Checksum);
+        return new Row(record, ChecksumWith(_json.Stored.EnumsOf(own, _answerType, 0)));
+    }
+
+    /// <exception cref="RequestIdReusedException">The row belongs to another command.</exception>
+    /// <exception cref="StateFormatException">The type of the answer has changed, and has no upgrade.</exception>
+    private object? AnswerIn(Row kept, StateSchema schema)
+    {
+        var content = kept.Json[sizeof(uint)..];
+        var end = Array.IndexOf(content, (byte)0);
+        var note = end < 0 ? null : AnswerNote.Read(content.AsMemory(end + 1));
+        var isIdentical = BinaryPrimitives.ReadUInt32LittleEndian(kept.Json) == Checksum;
+        if (!isIdentical && note?.IsOtherVersionOf(
+            AnswerNote.Of(_type, _bytes, _answerType, _json), typeof(ICommand<TState>)) != true)
         {
-            throw new InvalidOperationException(
-                $"Another command has the request id {RequestId}. If {_type.Name} has changed, another version of the "
-                + "application may have carried out this one.");
+            throw new RequestIdReusedException(_requestId!, note is not null ? ""
+                : $" If {Name} has changed, another version of the application may have carried out this one.");
         }
-        var what = $"the answer to the request id {RequestId}";
-        var (answer, enums) = _json.Stored.Read(new(kept.Json[sizeof(uint)..], 0), AnswerType, [], what, Remedy);
-        return kept.Upgrades == 0 || kept.Upgrades == ChecksumWith(enums) ? answer : throw new StateFormatException(
-            $"{AnswerType.Name} cannot be read from {what}: an enum in it or in {_type.Name} has changed.{Remedy}");
+        var stored = end < 0 ? content : content[..end];
+        // Without a note the format is unknown. The release 0.2.0 has written its own one, so that is tried first.
+        var json = note is null && _json.Stored.TryReadUnchanged(stored, _answerType, out _)
+            ? stored
+            : new AnswerFormats(schema, _json, _answerType).Upgrade(stored, note?.Versions ?? [], What);
+        var (answer, enums, _) = _json.Stored.Read(
+            new(json, 0), _answerType, [], What, Remedy, (_, absent) => note?.HasInAnswer(absent) == true);
+        // The checksum has the paths of the enums, so it says nothing after a rename.
+        return kept.Upgrades == 0 || !isIdentical || json != stored || kept.Upgrades == ChecksumWith(enums)
+            ? answer
+            : throw new StateFormatException(
+                $"{_answerType.Name} cannot be read from {What}: an enum in it or in {Name} has changed.{Remedy}");
     }
 
     private uint ChecksumWith(List<StoredEnum> answer) =>
         StoredEnum.ChecksumOf(answer.Concat(_json.Stored.EnumsOf(_bytes, _type, 0)));
-
-    private static bool IsAsync(Type type) =>
-        type.Namespace == "System.Threading.Tasks" || type.IsDefined(typeof(AsyncMethodBuilderAttribute), false);
 }

@@ -7,48 +7,96 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
 
+/// <summary>A stored value, as the present type reads it.</summary>
+/// <param name="Value">The value.</param>
+/// <param name="Enums">Its enums. The caller checks that these still have their names.</param>
+/// <param name="Unknown">What the type lacks; null if it has read everything.</param>
+internal readonly record struct ReadValue(object? Value, List<StoredEnum> Enums, List<UnknownMembers>? Unknown = null);
+
 /// <summary>The JSON of rows and kept answers, which another version of their type may have written.</summary>
 internal sealed class StoredJson(StateJson plain, JsonSerializerContext context, JsonSerializerOptions options)
 {
     private readonly ConditionalWeakTable<Type, StrongBox<bool>> _hasEnums = [];
 
-    /// <summary>They also write the nulls for which <see cref="ChangedProperties.HidesNull"/> is true.</summary>
-    private readonly JsonSerializerOptions _withNulls =
-        new(options) { TypeInfoResolver = options.TypeInfoResolver!.WithAddedModifier(ShowNulls) };
+    /// <summary>
+    /// They also write the nulls for which <see cref="ChangedProperties.HidesNull"/> is true. They read other
+    /// properties without an exception, which would cost more than the comparison that follows.
+    /// </summary>
+    private readonly JsonSerializerOptions _withNulls = new(options)
+    {
+        TypeInfoResolver = options.TypeInfoResolver!.WithAddedModifier(ShowNulls),
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip,
+        RespectRequiredConstructorParameters = false,
+    };
 
-    /// <returns>The value, and its enums. The caller checks that these still have their names.</returns>
+    /// <param name="row">The row.</param>
+    /// <param name="type">The present type.</param>
+    /// <param name="upgrades">All upgrades of its table.</param>
+    /// <param name="what">Names the row in an error.</param>
+    /// <param name="remedy">Ends that error.</param>
+    /// <param name="areDistinct">See <see cref="UnknownMembers.RenameProblem"/>.</param>
     /// <exception cref="StateFormatException">The type would read another value than the stored one.</exception>
-    public (object? Value, List<StoredEnum> Enums) Read(
-        Row row, Type type, Func<JsonNode, JsonNode>[] upgrades, string what, string remedy)
+    public ReadValue Read(
+        Row row, Type type, Func<JsonNode, JsonNode>[] upgrades, object what, string remedy,
+        Func<string, string, bool>? areDistinct = null)
     {
         var isPresent = row.Upgrades == upgrades.Length;
         if (isPresent && JsonPlace.IsExact(type))
         {
-            return (plain.Read(row.Json, type, what, remedy), []);
+            return new(plain.Read(row.Json, type, what, remedy), []);
         }
         if (isPresent && TryReadUnchanged(row.Json, type, out var unchanged))
         {
-            return (unchanged, EnumsOf(row.Json, type, row.Upgrades));
+            return new(unchanged, EnumsOf(row.Json, type, row.Upgrades));
         }
         var upgraded = new UpgradedJson(Parse(row.Json), row.Upgrades, upgrades, HasEnums(type));
         var places = JsonPlace.AllOf(upgraded.Node, plain.ContractOf(type));
+        List<UnknownMembers>? unknown = null;
         byte[] json;
         try
         {
             var isChanged = !isPresent;
             foreach (var place in places)
             {
+                if (UnknownMembers.TakeFrom(place) is { } taken)
+                {
+                    (unknown ??= []).Add(
+                        taken.RenameProblem(areDistinct) is { } problem ? throw new JsonException(problem) : taken);
+                }
                 NarrowedTypes.Check(place);
                 isChanged |= ChangedProperties.Adapt(place);
             }
-            json = isChanged ? Encoding.UTF8.GetBytes(upgraded.Node!.ToJsonString()) : row.Json;
+            json = isChanged || unknown is not null ? BytesOf(upgraded.Node) : row.Json;
         }
         catch (Exception e) when (e is JsonException or NotSupportedException or ArgumentException)
         {
             throw StateJson.Unreadable(type, what, remedy, e);
         }
-        return (plain.Read(json, type, what, remedy), StoredEnum.AllOf(places, upgraded.UpgradesOf));
+        return new(plain.Read(json, type, what, remedy), StoredEnum.AllOf(places, upgraded.UpgradesOf), unknown);
     }
+
+    /// <summary>What the type lacks of a row that is replaced without a read. The rest need not be readable.</summary>
+    public List<UnknownMembers> UnknownIn(
+        Row row, Type type, Func<JsonNode, JsonNode>[] upgrades, Func<string, string, bool> areDistinct)
+    {
+        if (JsonPlace.IsExact(type) || (row.Upgrades == upgrades.Length && TryReadUnchanged(row.Json, type, out _)))
+        {
+            return [];
+        }
+        var upgraded = new UpgradedJson(Parse(row.Json), row.Upgrades, upgrades, hasEnums: false);
+        return
+        [
+            .. JsonPlace.AllOf(upgraded.Node, plain.ContractOf(type)).Select(UnknownMembers.TakeFrom)
+                .OfType<UnknownMembers>().Where(taken => taken.RenameProblem(areDistinct) is null),
+        ];
+    }
+
+    public static byte[] BytesOf(JsonNode? node) => Encoding.UTF8.GetBytes(node?.ToJsonString() ?? "null");
+
+    public JsonNode? Parse(byte[] json) => JsonNode.Parse(json, null, new() { MaxDepth = options.MaxDepth });
+
+    public byte[] WriteWithNulls(object? value, Type type) =>
+        JsonSerializer.SerializeToUtf8Bytes(value, _withNulls.GetTypeInfo(type));
 
     /// <summary>Returns the JSON to store. It has an omitted null if an initializer would replace that.</summary>
     /// <exception cref="StateFormatException">The value does not survive JSON.</exception>
@@ -59,6 +107,10 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
         return withNulls.Length == json.Length || json.AsSpan().SequenceEqual(
             plain.Write(Read(new(json, 0), type, [], "its own JSON", "").Value, type)) ? json : withNulls;
     }
+
+    /// <summary>Whether a value has this JSON, in any order of its dictionaries.</summary>
+    public bool IsSame(object? value, byte[] json, Type type) =>
+        JsonNode.DeepEquals(Parse(Verified(value, plain.Write(value, type), type)), Parse(json));
 
     public List<StoredEnum> EnumsOf(byte[] json, Type type, uint upgrades) => HasEnums(type)
         ? StoredEnum.AllOf(JsonPlace.AllOf(Parse(json), plain.ContractOf(type), HasEnums), _ => upgrades)
@@ -73,11 +125,11 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
     }
 
     /// <summary>A value that gives the stored JSON again has lost nothing. This saves the slow comparison.</summary>
-    private bool TryReadUnchanged(byte[] json, Type type, out object? value)
+    public bool TryReadUnchanged(byte[] json, Type type, out object? value)
     {
         try
         {
-            value = plain.Read(json, type);
+            value = JsonSerializer.Deserialize(json, _withNulls.GetTypeInfo(type));
             return WriteWithNulls(value, type).AsSpan().SequenceEqual(json);
         }
 #pragma warning disable CA1031 // An accessor can fail at an absent property. The comparison adds it, or throws.
@@ -88,9 +140,6 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
             return false;
         }
     }
-
-    private byte[] WriteWithNulls(object? value, Type type) =>
-        JsonSerializer.SerializeToUtf8Bytes(value, _withNulls.GetTypeInfo(type));
 
     private bool HasEnums(Type type) =>
         _hasEnums.GetOrAdd(type, static (each, self) => new(self.FindsEnum(each, [])), this).Value;
@@ -109,6 +158,4 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
                 .Concat(contract.PolymorphismOptions?.DerivedTypes.Select(static each => each.DerivedType) ?? [])
                 .Any(inner => inner is not null && FindsEnum(inner, seen)));
     }
-
-    private JsonNode? Parse(byte[] json) => JsonNode.Parse(json, null, new() { MaxDepth = options.MaxDepth });
 }

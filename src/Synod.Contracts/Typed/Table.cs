@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
-using System.Text.Json.Nodes;
 
 namespace Synod.Contracts.Typed;
 
@@ -10,39 +9,41 @@ namespace Synod.Contracts.Typed;
 /// </summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 [SuppressMessage("Naming", "CA1710", Justification = "It is a table of a state, and cannot be created alone.")]
-public sealed class Table<T> : IReadOnlyDictionary<string, T>
+public sealed class Table<T> : IReadOnlyDictionary<string, T>, IDeclaration
     where T : notnull
 {
     private readonly UnitOfWork _work;
-    private readonly string _name;
-    private readonly Func<JsonNode, JsonNode>[] _upgrades;
+    private readonly RowFormat _format;
 
-    internal Table(UnitOfWork work, string name, Func<JsonNode, JsonNode>[] upgrades) =>
-        (_work, _name, _upgrades) = (work, name, upgrades);
+    internal Table(UnitOfWork work, RowFormat format) => (_work, _format) = (work, format);
 
     /// <inheritdoc/>
-    public int Count => _work.Scan(_name).Count;
+    public int Count => Range(null, null).Count;
 
     /// <inheritdoc/>
-    public IEnumerable<string> Keys => _work.Scan(_name).Keys;
+    public IEnumerable<string> Keys => Range(null, null).Keys;
 
     /// <inheritdoc/>
-    public IEnumerable<T> Values => this.Select(static pair => pair.Value);
+    public IEnumerable<T> Values => Range(null, null).Values;
+
+    RowFormat IDeclaration.Format => _format;
 
     /// <summary>The value of a key.</summary>
     /// <exception cref="KeyNotFoundException">The key has no value to get.</exception>
     public T this[string key]
     {
-        get => TryGetValue(key, out var value) ? value : throw new KeyNotFoundException($"{_name} has no key {key}.");
-        set => _work.Set(KeyOf(key), value, _upgrades);
+        get => TryGetValue(key, out var value)
+            ? value
+            : throw new KeyNotFoundException($"{_format.Table} has no key {key}.");
+        set => _work.Set(KeyOf(key), value, _format);
     }
 
     /// <inheritdoc/>
-    public bool ContainsKey(string key) => _work.Find(KeyOf(key)) is not null;
+    public bool ContainsKey(string key) => _work.Contains(KeyOf(key));
 
     /// <inheritdoc/>
     public bool TryGetValue(string key, [MaybeNullWhen(false)] out T value) =>
-        _work.TryGet(KeyOf(key), _upgrades, out value);
+        _work.TryGet(KeyOf(key), _format, out value);
 
     /// <summary>Adds a value; false if the key has one.</summary>
     public bool TryAdd(string key, T value)
@@ -61,40 +62,66 @@ public sealed class Table<T> : IReadOnlyDictionary<string, T>
     /// <summary>Removes a key and returns its value; false if it has none.</summary>
     public bool Remove(string key, [MaybeNullWhen(false)] out T value) => TryGetValue(key, out value) && Remove(key);
 
-    /// <inheritdoc/>
-    public IEnumerator<KeyValuePair<string, T>> GetEnumerator()
+    /// <summary>The rows from one key up to another one.</summary>
+    /// <param name="from">The first key; null for the beginning.</param>
+    /// <param name="to">The key before which the range ends; null for the end.</param>
+    public RowRange<T> Range(string? from, string? to) => new(_work, _format, new(_format.Table, null, from, to));
+
+    /// <summary>The rows whose keys begin with a text.</summary>
+    public RowRange<T> WithPrefix(string prefix)
     {
-        foreach (var key in Keys)
-        {
-            if (TryGetValue(key, out var value))
-            {
-                yield return new(key, value);
-            }
-        }
+        ArgumentNullException.ThrowIfNull(prefix);
+        return Range(prefix, RowSpan.After(prefix));
     }
+
+    /// <summary>An index. Return it from a property of the state, so that the cluster builds it at the start.</summary>
+    /// <param name="property">The <c>nameof</c> a property of the rows.</param>
+    /// <param name="further">Properties that order the rows with equal values in the earlier ones.</param>
+    public TableIndex<T> Index(string property, params string[] further) =>
+        new(_work, _format, IndexKind.Plain, [property, .. further]);
+
+    /// <summary>
+    /// An index in which no two rows have the same values, unless one of these is null. A command that would break
+    /// this throws a <see cref="UniqueIndexException"/>, also on a version of the application that lacks the index.
+    /// </summary>
+    /// <inheritdoc cref="Index" path="/param"/>
+    public TableIndex<T> UniqueIndex(string property, params string[] further) =>
+        new(_work, _format, IndexKind.Unique, [property, .. further]);
+
+    /// <summary>
+    /// An index on a <see cref="DateTimeOffset"/>. A row is removed soon after the clocks of a majority have passed
+    /// its time. A row with null stays.
+    /// </summary>
+    /// <param name="property">The <c>nameof</c> that property.</param>
+    public TableIndex<T> ExpiryIndex(string property) => new(_work, _format, IndexKind.Expiry, [property]);
+
+    /// <inheritdoc/>
+    public IEnumerator<KeyValuePair<string, T>> GetEnumerator() => Range(null, null).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private RowKey KeyOf(string key) => new(_name, key ?? throw new ArgumentNullException(nameof(key)));
+    private RowKey KeyOf(string key) => new(_format.Table, key ?? throw new ArgumentNullException(nameof(key)));
 }
 
 /// <summary>A single value of a <see cref="TypedStateMachine"/>.</summary>
 /// <typeparam name="T">The type of the value.</typeparam>
-public sealed class Cell<T>
+public sealed class Cell<T> : IDeclaration
     where T : notnull
 {
     private readonly UnitOfWork _work;
     private readonly RowKey _key;
     private readonly T _initial;
-    private readonly Func<JsonNode, JsonNode>[] _upgrades;
+    private readonly RowFormat _format;
 
-    internal Cell(UnitOfWork work, RowKey key, T initial, Func<JsonNode, JsonNode>[] upgrades) =>
-        (_work, _key, _initial, _upgrades) = (work, key, initial, upgrades);
+    internal Cell(UnitOfWork work, RowFormat format, T initial) =>
+        (_work, _key, _initial, _format) = (work, new(format.Table, format.Part!), initial, format);
+
+    RowFormat IDeclaration.Format => _format;
 
     /// <summary>The value. A command may also change it in place.</summary>
     public T Value
     {
-        get => _work.TryGet<T>(_key, _upgrades, out var value) ? value : _work.Assume(_key, _initial, _upgrades);
-        set => _work.Set(_key, value, _upgrades);
+        get => _work.TryGet<T>(_key, _format, out var value) ? value : _work.Assume(_key, _initial, _format);
+        set => _work.Set(_key, value, _format);
     }
 }

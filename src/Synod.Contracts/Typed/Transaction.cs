@@ -15,14 +15,25 @@ internal sealed record Transaction(ulong Writer, uint Conflicts)
     /// <summary>The stamps that rows must have; 0 for a row that must be absent.</summary>
     public SortedDictionary<RowKey, ulong> Reads { get; } = [];
 
-    /// <summary>The new rows; null for a removed one.</summary>
-    public SortedDictionary<RowKey, Row?> Writes { get; } = [];
+    /// <summary>The ranges that must be as they were.</summary>
+    public List<(RowSpan Span, RangeSummary Summary)> Spans { get; } = [];
+
+    /// <summary>
+    /// The new rows in the order of their commands; null for a removed one. A key can repeat, because subscribers see
+    /// each step. The release 0.2.0 applies only the last one, with the same result.
+    /// </summary>
+    public List<(RowKey Key, Row? Row)> Writes { get; } = [];
+
+    /// <summary>A transaction has the first format unless the release 0.2.0 would apply it differently.</summary>
+    public byte Format => Spans.Count > 0 || Writes.Exists(static write => write.Key.Table == RowKey.Indexes)
+        ? RowStore.IndexFormat
+        : RowStore.FirstFormat;
 
     /// <exception cref="FormatException">Skipping them would lose a change, so the replica stops.</exception>
     public static Transaction Read(ReadOnlySpan<byte> bytes)
     {
         var reader = new ByteReader(bytes.ToArray());
-        var isKnown = reader.U8() == RowStore.Format;
+        var format = reader.U8();
         var read = new Transaction(reader.U64(), reader.U32()) { Revision = reader.Flag() ? reader.U64() : null };
         for (var count = reader.U32(); count > 0 && !reader.IsBad; count--)
         {
@@ -30,16 +41,28 @@ internal sealed record Transaction(ulong Writer, uint Conflicts)
         }
         for (var count = reader.U32(); count > 0 && !reader.IsBad; count--)
         {
-            read.Writes[RowKey.Read(ref reader)] = reader.Flag() ? Row.Read(ref reader) : null;
+            read.Writes.Add((RowKey.Read(ref reader), reader.Flag() ? Row.Read(ref reader) : null));
         }
-        return isKnown && reader is { IsBad: false, IsAtEnd: true } ? read : throw new FormatException(
+        for (var count = format == RowStore.IndexFormat ? reader.U32() : 0; count > 0 && !reader.IsBad; count--)
+        {
+            read.Spans.Add((RowSpan.Read(ref reader), new(unchecked((int)reader.U32()), reader.U64())));
+        }
+        return format == read.Format && reader is { IsBad: false, IsAtEnd: true } ? read : throw new FormatException(
             "the log has a command of another kind of state machine; register the typed one under a new name");
     }
+
+    /// <summary>Whether the commands would read the same in these rows.</summary>
+    public bool HoldsIn(Rows rows) => (Revision ?? rows.Revision) == rows.Revision && ChangedTableIn(rows) is null;
+
+    /// <summary>A table in which a row or range that the commands have read has changed; null if none has.</summary>
+    public string? ChangedTableIn(Rows rows) =>
+        Reads.FirstOrDefault(read => rows.StampOf(read.Key) != read.Value).Key.Table
+        ?? Spans.Find(read => rows.SummaryOf(read.Span) != read.Summary).Span.Table;
 
     public byte[] ToBytes()
     {
         var into = new ByteWriter(256);
-        into.U8(RowStore.Format);
+        into.U8(Format);
         into.U64(Writer);
         into.U32(Conflicts);
         into.U8(Revision is null ? (byte)0 : (byte)1);
@@ -59,6 +82,16 @@ internal sealed record Transaction(ulong Writer, uint Conflicts)
             key.Write(into);
             into.U8(row is null ? (byte)0 : (byte)1);
             row?.Write(into);
+        }
+        if (Format == RowStore.IndexFormat)
+        {
+            into.U32((uint)Spans.Count);
+            foreach (var (span, summary) in Spans)
+            {
+                span.Write(into);
+                into.U32((uint)summary.Count);
+                into.U64(summary.Newest);
+            }
         }
         return into.Span.ToArray();
     }

@@ -1,10 +1,30 @@
+using System.Globalization;
+
 namespace Synod.Contracts.Typed;
 
 /// <summary>What a command has returned or thrown. It holds only if its transaction is committed.</summary>
 internal readonly record struct Attempt(object? Answer, Exception? Error);
 
+/// <summary>What the members of the cluster allow a writer.</summary>
+/// <param name="IsUpgraded">Whether all of them know <see cref="RowStore.IndexFormat"/>.</param>
+/// <param name="BytesMax">The lowest limit for <see cref="Rows.Bytes"/>.</param>
+internal sealed record WriterRules(bool IsUpgraded = false, long BytesMax = long.MaxValue);
+
+/// <summary>A command of the application, or a step of the <see cref="Upkeep"/>. It can run several times.</summary>
+internal interface IWork
+{
+    /// <summary>Names it in errors and traces.</summary>
+    string Name { get; }
+
+    object? Run(TypedStateMachine machine, UnitOfWork work, WriterRules rules);
+}
+
+/// <summary>A command would take the state above its limit. The caller gets a <c>SynodException</c> for it.</summary>
+internal sealed class StateFullException(string message) : InvalidOperationException(message);
+
 /// <summary>Runs commands one after the other on a replica's rows, and collects them in one transaction.</summary>
-internal sealed class TransactionBuilder(TypedStateMachine machine, Rows committed, ulong writer, uint conflicts)
+internal sealed class TransactionBuilder(
+    TypedStateMachine machine, Rows committed, ulong writer, uint conflicts, WriterRules? rules = null)
 {
     /// <summary>The most bytes of the changed rows of a transaction, and so of a command.</summary>
     public const int WritesBytesMax = 1 << 20;
@@ -12,6 +32,7 @@ internal sealed class TransactionBuilder(TypedStateMachine machine, Rows committ
     /// <summary>With more bytes of read keys, the transaction depends on the whole state instead.</summary>
     private const int ReadsBytesMax = 64 << 10;
 
+    private readonly WriterRules _rules = rules ?? new();
     private readonly Rows _committed = committed;
     private Rows _rows = committed;
     private int _readsBytes;
@@ -20,72 +41,109 @@ internal sealed class TransactionBuilder(TypedStateMachine machine, Rows committ
     public Transaction Transaction { get; } = new(writer, conflicts);
 
     /// <summary>Runs a command. False if its changes fit only into another transaction.</summary>
-    public bool TryAdd<TState>(StoredCommand<TState> command, out Attempt attempt)
+    public bool TryAdd(IWork command, out Attempt attempt)
     {
-        var work = new UnitOfWork(_rows, machine.Json, isReadOnly: false);
-        List<(RowKey Key, Row? Row)> changes = [];
-        var bytes = 0L;
+        var work = new UnitOfWork(_rows, machine, isReadOnly: false);
+        List<(RowKey Key, Row? Row)> changes;
+        Rows after;
         try
         {
-            attempt = new Attempt(Run(command, work, changes), null);
-            bytes = changes.Sum(static change => 1L + change.Key.Bytes + (change.Row?.Bytes ?? 0));
-            if (bytes > WritesBytesMax)
-            {
-                throw new StateFormatException(
-                    $"A command changes {bytes} bytes, and the limit is {WritesBytesMax}. Split a large value into the "
-                    + "rows of a table, or the command into several.");
-            }
+            attempt = new Attempt(command.Run(machine, work, _rules), null);
+            work.Close();
+            changes = work.Changes();
+            after = Checked(changes, work, isUpkeep: command is Upkeep.Step);
         }
 #pragma warning disable CA1031 // The caller gets the exception of its own command.
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            (attempt, changes, bytes) = (new Attempt(null, e), [], 0);
+            work.Close();
+            (attempt, changes, after) = (new Attempt(null, e), [], _rows);
         }
-        work.Close();
+        var bytes = BytesOf(changes);
         if (_writesBytes + bytes > WritesBytesMax)
         {
             return false;
         }
-        _writesBytes += bytes;
+        (_writesBytes, _rows) = (_writesBytes + bytes, after);
         DependOn(work); // Also after an exception, because stale rows may have caused it.
-        foreach (var (key, row) in changes)
-        {
-            Transaction.Writes[key] = row;
-            _rows = _rows.With(key, row);
-        }
+        Transaction.Writes.AddRange(changes);
         return true;
     }
 
-    private object? Run<TState>(StoredCommand<TState> command, UnitOfWork work, List<(RowKey, Row?)> changes)
+    /// <summary>A shape does not count. Otherwise a command could fit only after another one has stored it.</summary>
+    private static long BytesOf(List<(RowKey Key, Row? Row)> changes) => changes.Sum(static change =>
+        change.Key.Table == RowKey.Shapes ? 0 : 1L + change.Key.Bytes + (change.Row?.Bytes ?? 0));
+
+    /// <summary>The state after a command, unless the command breaks a limit or a unique index.</summary>
+    private Rows Checked(List<(RowKey Key, Row? Row)> changes, UnitOfWork work, bool isUpkeep)
     {
-        var request = command.RequestId is { } id ? new RowKey(RowKey.Answers, id) : default(RowKey?);
-        if (request is not null && work.Find(request.Value) is { } kept)
+        if (BytesOf(changes) is > WritesBytesMax and var bytes)
         {
-            return command.AnswerIn(kept);
+            throw new StateFormatException(
+                $"A command changes {bytes} bytes, and the limit is {WritesBytesMax}. Split a large value into the "
+                + "rows of a table, or the command into several.");
         }
-        var answer = command.Copy().Run((TState)(object)machine.With(work));
-        work.Close(); // Writing JSON runs lazy sequences, and their changes would be lost.
-        changes.AddRange(work.Changes());
-        if (request is not null)
+        foreach (var index in isUpkeep ? [] : machine.Schema.Indexes)
         {
-            changes.Add((request.Value, command.RowOf(answer)));
+            if (index.Definition.Kind == IndexKind.Unique
+                && changes.Exists(change => change.Row is not null && change.Key.Table == index.Format.Table))
+            {
+                index.EntriesIn(_rows); // Without its entries, the index could miss a duplicate.
+            }
         }
-        return answer;
+        var after = changes.Aggregate(_rows, static (rows, change) => rows.With(change.Key, change.Row));
+        foreach (var (key, _) in after.HasIndexes ? changes : [])
+        {
+            if (after.ViolationBy(key) is { } violation)
+            {
+                work.Reads.Add(new(violation.Table, violation.Holder));
+                throw violation;
+            }
+            // The replicas see only the last values of a transaction. Earlier ones must have been unique too.
+            if (_rows.Find(key) is { Stamp: 0 } earlier)
+            {
+                work.Spans.AddRange(
+                    from index in _rows.TableOf(key.Table).Indexes
+                    where index.Definition.Kind == IndexKind.Unique
+                    let values = index.Definition.ValuesOf(earlier)
+                    where !IndexValue.HasNull(values)
+                    select new RowSpan(key.Table, index.Definition.Name, values, RowSpan.After(values)));
+            }
+        }
+        return after.Bytes <= Math.Max(_rows.Bytes, _rules.BytesMax) ? after : throw new StateFullException(
+            string.Create(CultureInfo.InvariantCulture, $"it would take {after.Bytes} of {_rules.BytesMax} bytes"));
     }
 
     private void DependOn(UnitOfWork work)
     {
+        if (Transaction.Revision is not null)
+        {
+            return;
+        }
         foreach (var key in work.Reads)
         {
-            _readsBytes += Transaction.Revision is null && Transaction.Reads.TryAdd(key, _committed.StampOf(key))
+            _readsBytes += !Transaction.Reads.ContainsKey(key) && Transaction.Reads.TryAdd(key, _committed.StampOf(key))
                 ? key.Bytes + sizeof(ulong)
                 : 0;
         }
-        if (work.HasScanned || _readsBytes > ReadsBytesMax)
+        var needsWholeState = false;
+        foreach (var span in work.Spans)
+        {
+            // A program that uses neither ranges nor indexes keeps the first format, so that it can return to 0.2.0.
+            needsWholeState |= _readsBytes > ReadsBytesMax
+                || !(_committed.HasIndexes || (_rules.IsUpgraded && !span.IsWholeTable));
+            if (!needsWholeState && !Transaction.Spans.Exists(known => known.Span == span))
+            {
+                Transaction.Spans.Add((span, _committed.SummaryOf(span).GetValueOrDefault()));
+                _readsBytes += span.Bytes + sizeof(uint) + sizeof(ulong);
+            }
+        }
+        if (needsWholeState || _readsBytes > ReadsBytesMax)
         {
             Transaction.Revision = _committed.Revision;
             Transaction.Reads.Clear();
+            Transaction.Spans.Clear();
         }
     }
 }

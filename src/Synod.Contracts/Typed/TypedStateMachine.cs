@@ -14,9 +14,10 @@ namespace Synod.Contracts.Typed;
 /// A command runs on the instance that calls it, and the log has only its changes. So replicas stay equal although
 /// their code differs.
 /// </remarks>
-[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.AllFields)]
+[DynamicallyAccessedMembers(StateSchema.Members)]
 public abstract class TypedStateMachine : IStateMachine
 {
+    private readonly Lazy<StateSchema> _schema;
     private RowStore _store = new();
 
     /// <summary>Null in the object of the engine. The application gets copies that have one.</summary>
@@ -30,32 +31,42 @@ public abstract class TypedStateMachine : IStateMachine
         ArgumentNullException.ThrowIfNull(json);
         Json = StateJson.Of(json);
         RefuseFields(GetType());
+        _schema = new(() => new StateSchema(ViewOf(Rows.Empty)));
     }
 
     Slot IStateMachine.DurableUpTo => Slot.Zero;
 
     ulong IStateMachine.EffectSum => _store.Sum;
 
-    byte IStateMachine.FormatVersion => RowStore.Format;
+    byte IStateMachine.FormatVersion => Rows.HasIndexes ? RowStore.IndexFormat : RowStore.FirstFormat;
 
     internal StateJson Json { get; }
 
-    /// <summary>The present rows. Only the apply actor may ask, but any thread may use the result.</summary>
+    /// <exception cref="StateFormatException">An index has a mistake.</exception>
+    internal StateSchema Schema => _schema.Value;
+
+    /// <summary>The states that are built from snapshots share it.</summary>
+    internal ChangeLog ChangeLog { get; } = new();
+
+    /// <summary>The present rows. Any thread may ask.</summary>
     internal Rows Rows => _store.Rows;
+
+    /// <summary>Whether the release 0.2.0 could not open the files of this replica.</summary>
+    internal bool NeedsIndexFormat => _store.HasSeenIndexFormat || Rows.HasIndexes;
 
     private UnitOfWork Work => _work ?? throw new InvalidOperationException(
         $"The tables of {GetType().Name} exist only in Apply and in ReadAsync. Declare them with =>, not with =.");
 
     Outcome? IStateMachine.Apply(Slot slot, ReadOnlySpan<byte> command, bool wantOutcome) =>
-        _store.Apply(Transaction.Read(command)) ? TransactionOutcome.Committed : TransactionOutcome.Conflict;
+        _store.Apply(Transaction.Read(command), ChangeLog) ? TransactionOutcome.Committed : TransactionOutcome.Conflict;
 
     ISnapshotCursor IStateMachine.OpenSnapshot() => _store.OpenSnapshot();
 
     ISnapshotBuilder? IStateMachine.BuildFromSnapshot(byte formatVersion) =>
-        formatVersion == RowStore.Format ? RowStore.Build(With) : null;
+        formatVersion is RowStore.FirstFormat or RowStore.IndexFormat ? RowStore.Build(With) : null;
 
     /// <summary>A state for one read. Later commands do not change it.</summary>
-    internal TypedStateMachine ViewOf(Rows rows) => With(new UnitOfWork(rows, Json, isReadOnly: true));
+    internal TypedStateMachine ViewOf(Rows rows) => With(new UnitOfWork(rows, this, isReadOnly: true));
 
     internal TypedStateMachine With(UnitOfWork work)
     {
@@ -71,7 +82,7 @@ public abstract class TypedStateMachine : IStateMachine
     /// Each converts a stored value to the next format. Add one at the end for each incompatible change of the type.
     /// </param>
     protected Table<T> Table<T>(string name, params Func<JsonNode, JsonNode>[] upgrades)
-        where T : notnull => new(Work, CheckName(name), upgrades);
+        where T : notnull => new(Work, new(CheckName(name), null, typeof(T), upgrades));
 
     /// <summary>A single value.</summary>
     /// <typeparam name="T">The type of the value.</typeparam>
@@ -79,7 +90,17 @@ public abstract class TypedStateMachine : IStateMachine
     /// <param name="initial">The value until a command changes it.</param>
     /// <param name="upgrades">As for a table.</param>
     protected Cell<T> Cell<T>(string name, T initial, params Func<JsonNode, JsonNode>[] upgrades)
-        where T : notnull => new(Work, new RowKey(RowKey.Cells, CheckName(name)), initial, upgrades);
+        where T : notnull => new(Work, new(RowKey.Cells, CheckName(name), typeof(T), upgrades), initial);
+
+    /// <summary>
+    /// Upgrades for a type in the answers that are kept for request ids. Return it from a property. The type of a
+    /// table's rows needs none, because it has those of its table.
+    /// </summary>
+    /// <typeparam name="T">An answer, or a part of one.</typeparam>
+    /// <param name="name">The stored name.</param>
+    /// <param name="upgrades">As for a table.</param>
+    protected static AnswerUpgrades UpgradeAnswers<T>(string name, params Func<JsonNode, JsonNode>[] upgrades) =>
+        new(new(RowKey.Answers, CheckName(name), typeof(T), upgrades));
 
     private static string CheckName(string name) => name is [not RowKey.Reserved, ..]
         ? name
@@ -106,3 +127,6 @@ public abstract class TypedStateMachine : IStateMachine
         return built;
     }
 }
+
+/// <summary>A replica of any typed state. It can run no command, because it has no types.</summary>
+internal sealed class UntypedState() : TypedStateMachine(StateJson.BasicContext);

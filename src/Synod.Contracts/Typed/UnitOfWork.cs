@@ -1,122 +1,117 @@
-using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using System.Text.Json.Nodes;
 
 namespace Synod.Contracts.Typed;
 
 /// <summary>
 /// The rows as one command or read sees them. Its objects are its own copies, so it is undone by discarding it.
 /// </summary>
-internal sealed class UnitOfWork(Rows rows, StateJson json, bool isReadOnly)
+internal sealed class UnitOfWork
 {
-    /// <summary>An object that the command has, and may change in place.</summary>
-    /// <param name="Value">The object.</param>
-    /// <param name="Type">The type of its table.</param>
-    /// <param name="Upgrades">The version of its format.</param>
-    /// <param name="Before">Its JSON when the command got it; null if the command has set it.</param>
-    private sealed record Held(object Value, Type Type, int Upgrades, byte[]? Before);
+    private readonly Rows _rows;
+    private readonly TypedStateMachine _machine;
+    private readonly RowCodec _codec;
 
-    /// <summary>Null for a removed row.</summary>
-    private readonly SortedDictionary<RowKey, Held?> _held = [];
-
-    private Rows _rows = rows;
+    /// <summary>Null in a read.</summary>
+    private readonly HeldRows? _held;
     private bool _isClosed;
 
-    public SortedSet<RowKey> Reads { get; } = [];
-
-    /// <summary>Whether the command depends on the absence of keys that it has not named.</summary>
-    public bool HasScanned { get; private set; }
-
-    private EnumNames Enums => field ??= new(Depend);
-
-    public ImmutableSortedDictionary<string, Row> Scan(string table)
+    public UnitOfWork(Rows rows, TypedStateMachine machine, bool isReadOnly)
     {
-        CheckOpen();
-        HasScanned = true;
-        return _rows.Of(table);
+        (_rows, _machine) = (rows, machine);
+        _codec = new(rows, machine.Json, isReadOnly ? null : Depend);
+        _held = isReadOnly ? null : new(rows, machine.Json, _codec);
     }
 
+    /// <summary>The state before the command. A use of it makes the command depend on nothing.</summary>
+    public Rows Rows => _rows;
+
+    public StateSchema Schema => _machine.Schema;
+
+    /// <summary>The rows on which the command depends. A key can repeat.</summary>
+    public List<RowKey> Reads => field ??= [];
+
+    /// <summary>The ranges on which the command depends, with the rows that they lack.</summary>
+    public List<RowSpan> Spans => field ??= [];
+
+    /// <summary>The tree of a span, with the changes of the command so far.</summary>
+    /// <exception cref="StateFormatException">The index cannot be used.</exception>
+    public RowTree Scan(RowSpan span, DeclaredIndex? index = null)
+    {
+        CheckOpen();
+        var before = index?.EntriesIn(_rows) ?? _rows.Of(span.Table);
+        if (_held is null)
+        {
+            return before;
+        }
+        Spans.Add(span);
+        if (index is not null)
+        {
+            // A misfit that another version writes meanwhile can belong to the range, although its entry is outside.
+            Spans.Add(new(index.MayGetMisfits(_rows) ? span.Table : RowKey.Instances));
+        }
+        return _held.Present(span.Table, withValues: index is not null).Of(span)!;
+    }
+
+    /// <summary>A row as it was before the command.</summary>
     public Row? Find(RowKey key)
     {
         CheckOpen();
         return Depend(key);
     }
 
-    public bool TryGet<T>(RowKey key, Func<JsonNode, JsonNode>[] upgrades, [MaybeNullWhen(false)] out T value)
-        where T : notnull
+    public bool Contains(RowKey key) => Find(key) is var row && (_held?.Has(key) ?? row is not null);
+
+    public bool TryGet<T>(RowKey key, RowFormat format, [MaybeNullWhen(false)] out T value) =>
+        TryGet(key, Find(key), format, out value);
+
+    /// <summary>Like the other one, for a row that <see cref="Scan"/> has found.</summary>
+    public bool TryGet<T>(RowKey key, Row? row, RowFormat format, [MaybeNullWhen(false)] out T value)
     {
-        var row = Find(key);
-        if (_held.GetValueOrDefault(key) is { } held)
-        {
-            value = (T)held.Value;
-            return true;
-        }
-        value = row is null
-            ? default
-            : Hold(key, (T)Read(key, Known(key, row, upgrades), typeof(T), upgrades), upgrades);
-        return row is not null;
+        CheckOpen();
+        var found = _held?.Has(key) is not null ? _held.ValueOf(key)
+            : row is null ? null
+            : _held is null ? _codec.Read(key, row, format).Value
+            : _held.Load(key, format, _codec.Read(key, row, format));
+        value = found is null ? default : (T)found;
+        return found is not null;
     }
 
     /// <summary>Gives an absent row a value, which is stored only if the command changes it.</summary>
-    public T Assume<T>(RowKey key, T initial, Func<JsonNode, JsonNode>[] upgrades)
-        where T : notnull => Hold(key, (T)json.Read(json.Write(initial, typeof(T)), typeof(T))!, upgrades);
+    public T Assume<T>(RowKey key, T initial, RowFormat format)
+    {
+        var copy = _machine.Json.Read(_machine.Json.Write(initial, typeof(T)), typeof(T));
+        return (T)(_held is null ? copy : _held.Load(key, format, new(copy, [])))!;
+    }
 
-    public void Set<T>(RowKey key, T value, Func<JsonNode, JsonNode>[] upgrades)
-        where T : notnull
+    public void Set(RowKey key, object value, RowFormat format)
     {
         ArgumentNullException.ThrowIfNull(value);
-        if (FindToChange(key) is { } old)
-        {
-            Known(key, old, upgrades);
-        }
-        _held[key] = new Held(value, typeof(T), upgrades.Length, null);
-        _rows = _rows.With(key, new Row([], (uint)upgrades.Length)); // It lists the key. Close writes the value.
+        Changing(key).Set(key, value, format, Find(key));
     }
 
     public bool Remove(RowKey key)
     {
-        if (FindToChange(key) is null)
+        var held = Changing(key);
+        if (!Contains(key))
         {
             return false;
         }
-        _held[key] = null;
-        _rows = _rows.With(key, null);
+        held.Remove(key);
         return true;
     }
+
+    /// <summary>Writes one of Synod's own rows; null removes it. The command does not see the change.</summary>
+    public void Put(RowKey key, Row? row) => Changing(key).OwnRows.Add((key, row));
 
     /// <summary>Ends the command. A later use of its tables would not be checked for conflicts, so it throws.</summary>
     public void Close() => _isClosed = true;
 
-    /// <summary>The changed rows; null for a removed one.</summary>
-    /// <exception cref="StateFormatException">A value does not survive JSON.</exception>
-    public IEnumerable<(RowKey Key, Row? Row)> Changes()
-    {
-        foreach (var (key, held) in _held)
-        {
-            if (held is null)
-            {
-                yield return (key, null);
-            }
-            else if (json.Write(held.Value, held.Type) is var bytes && !bytes.AsSpan().SequenceEqual(held.Before))
-            {
-                var row = new Row(json.Stored.Verified(held.Value, bytes, held.Type), (uint)held.Upgrades);
-                json.Stored.EnumsOf(bytes, held.Type, row.Upgrades).ForEach(value => Enums.Add(key, value));
-                yield return (key, row);
-            }
-        }
-        foreach (var change in Enums.Changes)
-        {
-            yield return change;
-        }
-    }
-
-    private static Row Known(RowKey key, Row row, Func<JsonNode, JsonNode>[] upgrades) =>
-        row.Upgrades <= upgrades.Length ? row : throw new StateFormatException(
-            $"A newer version of the application has written {key}. This instance needs its upgrades.");
+    /// <inheritdoc cref="HeldRows.Changes"/>
+    public List<(RowKey Key, Row? Row)> Changes() => _held!.Changes();
 
     private Row? Depend(RowKey key)
     {
-        if (!isReadOnly && !HasScanned)
+        if (_held is not null && (Reads is not [.., var last] || last != key))
         {
             _ = key.Bytes; // An invalid key must fail this command, and not the whole transaction.
             Reads.Add(key);
@@ -124,34 +119,8 @@ internal sealed class UnitOfWork(Rows rows, StateJson json, bool isReadOnly)
         return _rows.Find(key);
     }
 
-    private object Read(RowKey key, Row row, Type type, Func<JsonNode, JsonNode>[] upgrades)
-    {
-        var (value, enums) = json.Stored.Read(
-            row, type, upgrades, key.ToString(),
-            " Either a newer version of the application has written it, or the changed type needs an upgrade.");
-        foreach (var each in enums)
-        {
-            Enums.Check(key, each);
-            if (!isReadOnly && each.Upgrades == upgrades.Length)
-            {
-                Enums.Add(key, each);
-            }
-        }
-        return value!;
-    }
-
-    private T Hold<T>(RowKey key, T value, Func<JsonNode, JsonNode>[] upgrades)
-        where T : notnull
-    {
-        if (!isReadOnly)
-        {
-            _held[key] = new Held(value, typeof(T), upgrades.Length, json.Write(value, typeof(T)));
-        }
-        return value;
-    }
-
-    private Row? FindToChange(RowKey key) =>
-        isReadOnly ? throw new InvalidOperationException($"A read cannot change {key}; use a command.") : Find(key);
+    private HeldRows Changing(RowKey key) =>
+        _held ?? throw new InvalidOperationException($"A read cannot change {key}; use a command.");
 
     private void CheckOpen()
     {

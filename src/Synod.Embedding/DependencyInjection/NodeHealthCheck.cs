@@ -8,7 +8,7 @@ namespace Synod.DependencyInjection;
 /// Healthy while the node is ready, and degraded if its cluster can take no further failure. It is also only degraded
 /// if other members have a store that this one lacks, because a deployment must not take the old instances out of
 /// service. With discovery that holds only for an instance that has had all stores. A new one without a store gets no
-/// vote, so a deployment that went on would stop the last voter.
+/// vote, so a deployment that went on would stop the last voter. A typed state adds its own problems and warnings.
 /// </summary>
 internal sealed class NodeHealthCheck(SynodNode node) : IHealthCheck
 {
@@ -16,6 +16,20 @@ internal sealed class NodeHealthCheck(SynodNode node) : IHealthCheck
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var failure = context.Registration.FailureStatus;
+        var result = await CheckNodeAsync(failure).ConfigureAwait(false);
+        if (result.Status == failure)
+        {
+            return result;
+        }
+        return await node.States.ProblemAsync(cancellationToken).ConfigureAwait(false) is { } problem
+            ? new HealthCheckResult(failure, problem)
+            : result.Status == HealthStatus.Healthy && node.States.Warning is { } warning
+                ? HealthCheckResult.Degraded(warning)
+                : result;
+    }
+
+    private async Task<HealthCheckResult> CheckNodeAsync(HealthStatus failure)
+    {
         if (node is { Problem: null, Options.Discovers: true, Host: { } running } && AwaitsDeployment(running))
         {
             return HealthCheckResult.Degraded("a new state machine begins when all voters have it");

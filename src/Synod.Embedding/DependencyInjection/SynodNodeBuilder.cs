@@ -31,4 +31,18 @@ public sealed class SynodNodeBuilder
                 $"Several state machines are a {typeof(T).Name}. Name one: [FromKeyedServices(\"{name}\")]."));
         return this;
     }
+
+    /// <inheritdoc cref="SynodNodeOptions.RemoveStateMachine(string)"/>
+    public SynodNodeBuilder RemoveStateMachine(string name)
+    {
+        Services.Configure<SynodNodeOptions>(options => options.RemoveStateMachine(name));
+        return this;
+    }
+
+    /// <inheritdoc cref="SynodNodeOptions.RemoveStateMachine(string, Func{string, IStateMachine})"/>
+    public SynodNodeBuilder RemoveStateMachine(string name, Func<string, IStateMachine> create)
+    {
+        Services.Configure<SynodNodeOptions>(options => options.RemoveStateMachine(name, create));
+        return this;
+    }
 }

@@ -36,6 +36,7 @@ public static class StateMachineSimulation
 {
     private static readonly TimeSpan CommandEvery = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan EqualWithin = TimeSpan.FromSeconds(20);
+    private static readonly WriterRules Upgraded = new(IsUpgraded: true);
 
     /// <summary>Runs a cluster to its end.</summary>
     /// <param name="seed">Decides everything that happens.</param>
@@ -57,17 +58,24 @@ public static class StateMachineSimulation
         where T : TypedStateMachine, new()
     {
         ArgumentNullException.ThrowIfNull(command);
-        _ = new T(); // A mistake in the class is an exception here, and not a fault of each node.
+        _ = new T().Schema; // A mistake in the class is an exception here, and not a fault of each node.
         var sent = new Dictionary<ReadOnlyMemory<byte>, (ICommand<T> Command, object? Answer)>();
         var run = Run(seed, static () => new T(), Prepare, TransactionOutcome.IsCommitted);
         return new TypedStateMachineRun<T>(
             run.Violations, [.. run.States.Cast<T>().Select(static state => (T)state.ViewOf(state.Rows))],
-            [.. run.Acknowledged.Select(bytes => sent[bytes])], [.. run.Unknown.Select(bytes => sent[bytes].Command)]);
+            [.. run.Acknowledged.Where(sent.ContainsKey).Select(bytes => sent[bytes])],
+            [.. run.Unknown.Where(sent.ContainsKey).Select(bytes => sent[bytes].Command)]);
 
         byte[] Prepare(ulong random, IStateMachine replica)
         {
-            var (state, next) = ((T)replica, command((int)(random >> 33)));
-            var builder = new TransactionBuilder(state, state.Rows, writer: random, conflicts: 0);
+            var state = (T)replica;
+            var builder = new TransactionBuilder(state, state.Rows, writer: random, conflicts: 0, Upgraded);
+            if (Array.Find(state.Schema.Indexes, index => !index.ExistsIn(state.Rows)) is { } missing)
+            {
+                builder.TryAdd(Upkeep.Build(missing), out _);
+                return builder.Transaction.ToBytes();
+            }
+            var next = command((int)(random >> 33));
             builder.TryAdd(new StoredCommand<T>(state.Json, next, null), out var attempt);
             var bytes = builder.Transaction.ToBytes();
             sent[bytes] = attempt.Error is StateFormatException mistake
@@ -77,7 +85,8 @@ public static class StateMachineSimulation
         }
     }
 
-    private static StateMachineRun Run(
+    /// <summary>Each command is made with the state of the replica that gets it.</summary>
+    internal static StateMachineRun Run(
         ulong seed, Func<IStateMachine> create, Func<ulong, IStateMachine, byte[]> command, Func<Outcome, bool> isDone)
     {
         var chance = new Chance(seed ^ 0x57A7E);

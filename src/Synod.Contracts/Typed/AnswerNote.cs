@@ -1,0 +1,131 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using Synod.Contracts.Messages;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>What another version of the application needs to recognize a command, and to read its answer.</summary>
+/// <param name="Command">The class of the command, with its assembly.</param>
+/// <param name="Shape">The checksum of its shape.</param>
+/// <param name="Values">Checksums of the paths and values in it. The values themselves could be secret.</param>
+/// <param name="AnswerPaths">Checksums of the paths in the shape of the answer.</param>
+/// <param name="Versions">The versions above 0 of the formats in the answer.</param>
+internal sealed record AnswerNote(
+    string Command, uint Shape, List<(uint Path, uint Value)> Values, uint[] AnswerPaths,
+    List<(string Format, uint Version)> Versions)
+{
+    /// <summary>Further values of a command count as one, and further paths of an answer are left out.</summary>
+    private const int ItemsMax = 32;
+
+    private static readonly ConditionalWeakTable<Type, string> s_names = [];
+
+    public static AnswerNote Of(Type command, byte[] bytes, Type answer, StateJson json) => new(
+        s_names.GetValue(command, static type => $"{type.FullName}, {type.Assembly.GetName().Name}"),
+        json.Shapes.ChecksumOf(command), ValuesIn(bytes),
+        [.. json.Shapes.Of(answer).Skip(1).Take(ItemsMax).Select(static value => ChecksumOf(value.Path))], []);
+
+    public static AnswerNote Read(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new ByteReader(bytes);
+        var note = new AnswerNote(
+            Encoding.UTF8.GetString(reader.Bytes().Span), reader.U32(), [], new uint[reader.U8()], []);
+        for (var i = 0; i < note.AnswerPaths.Length; i++)
+        {
+            note.AnswerPaths[i] = reader.U32();
+        }
+        for (var count = reader.U8(); count > 0; count--)
+        {
+            note.Values.Add((reader.U32(), reader.U32()));
+        }
+        for (var count = reader.U8(); count > 0; count--)
+        {
+            note.Versions.Add((Encoding.UTF8.GetString(reader.Bytes().Span), reader.U32()));
+        }
+        return note;
+    }
+
+    public byte[] ToBytes()
+    {
+        var into = new ByteWriter(160);
+        into.Bytes(Encoding.UTF8.GetBytes(Command));
+        into.U32(Shape);
+        into.U8((byte)AnswerPaths.Length);
+        Array.ForEach(AnswerPaths, into.U32);
+        into.U8((byte)Values.Count);
+        foreach (var (path, value) in Values)
+        {
+            into.U32(path);
+            into.U32(value);
+        }
+        into.U8(checked((byte)Versions.Count));
+        foreach (var (format, version) in Versions)
+        {
+            into.Bytes(Encoding.UTF8.GetBytes(format));
+            into.U32(version);
+        }
+        return into.Span.ToArray();
+    }
+
+    public bool HasInAnswer(string path) => AnswerPaths.Contains(ChecksumOf(path));
+
+    /// <summary>
+    /// Whether a command is this one after a change of its class. The two agree in the properties that both have, and
+    /// the others are added or renamed. A class with another name counts only if this program lacks the stored one.
+    /// </summary>
+    /// <param name="now">The note of the repeated command.</param>
+    /// <param name="commands">The interface of the commands of the state.</param>
+    public bool IsOtherVersionOf(AnswerNote now, Type commands)
+    {
+        // Where trimming hides the own class from the search, it could also hide the stored one.
+        if (Command == now.Command ? Shape == now.Shape : IsCommand(Command) || !IsCommand(now.Command))
+        {
+            return false;
+        }
+        var (own, others) = (Values.Except(now.Values).ToList(), now.Values.Except(Values).ToList());
+        var (fewer, more) = own.Count < others.Count ? (own, others) : (others, own);
+        var rest = more.ConvertAll(static each => each.Value);
+        return fewer.TrueForAll(each => !more.Exists(other => other.Path == each.Path) && rest.Remove(each.Value));
+
+        [UnconditionalSuppressMessage("Trimming", "IL2057", Justification = "The JSON context keeps each command.")]
+        bool IsCommand(string name) => Type.GetType(name, throwOnError: false)?.IsAssignableTo(commands) == true;
+    }
+
+    private static uint ChecksumOf(string path) => Crc32C.Of(Encoding.UTF8.GetBytes(path));
+
+    /// <summary>The length of a list is a value too. Otherwise a further item would look like a new property.</summary>
+    private static List<(uint Path, uint Value)> ValuesIn(byte[] json)
+    {
+        List<(uint Path, uint Value)> values = [];
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = int.MaxValue });
+        reader.Read();
+        Add(ref reader, 0);
+        return values;
+
+        void Add(ref Utf8JsonReader reader, uint path)
+        {
+            var (kind, count) = (reader.TokenType, 0u);
+            while (kind is JsonTokenType.StartObject or JsonTokenType.StartArray && reader.Read()
+                && reader.TokenType is not (JsonTokenType.EndObject or JsonTokenType.EndArray))
+            {
+                var inner = kind == JsonTokenType.StartArray ? Crc32C.Of("["u8, path + ++count)
+                    : Crc32C.Of(reader.ValueSpan, path + 1);
+                _ = kind == JsonTokenType.StartObject && reader.Read();
+                Add(ref reader, inner);
+            }
+            if (kind != JsonTokenType.StartObject)
+            {
+                var value = kind == JsonTokenType.StartArray ? count : Crc32C.Of(reader.ValueSpan, (uint)kind);
+                if (values.Count < ItemsMax)
+                {
+                    values.Add((path, value));
+                }
+                else
+                {
+                    values[^1] = (0, unchecked((uint)SplitMix64.Mix(((ulong)values[^1].Value << 32) | value)));
+                }
+            }
+        }
+    }
+}

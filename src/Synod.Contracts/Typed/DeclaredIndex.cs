@@ -1,0 +1,123 @@
+namespace Synod.Contracts.Typed;
+
+/// <summary>
+/// An index of this version of the application. The replicas index the stored JSON, but an upgrade or a changed type
+/// can read another value from it. Such a row is a misfit. The index answers nothing while its table has one.
+/// </summary>
+internal sealed class DeclaredIndex
+{
+    private readonly StateJson _json;
+    private readonly string[] _names;
+
+    /// <summary>Any thread may replace it, also with that of an earlier state.</summary>
+    private volatile Checked? _checked;
+    private volatile Tuple<RowTree, bool>? _hasOtherShapes;
+
+    /// <exception cref="StateFormatException">A property cannot be indexed.</exception>
+    public DeclaredIndex(RowFormat format, IndexKind kind, string[] properties, StateJson json)
+    {
+        (Format, _names, _json) = (format, properties, json);
+        Properties = Array.ConvertAll(properties, name => new IndexedProperty(format, name, json));
+        Definition = new(format.Table, kind, Array.ConvertAll(Properties, static property => property.Column));
+        if (kind == IndexKind.Expiry && (Properties[0].Type != typeof(DateTimeOffset)
+            || Definition.Columns[0].Absent != IndexValue.Null))
+        {
+            throw new StateFormatException(
+                $"{format.Type.Name}.{properties[0]} must be a DateTimeOffset? or a parameter without a default. "
+                + "Otherwise a row that lacks it would expire at once.");
+        }
+    }
+
+    public RowFormat Format { get; }
+
+    public IndexedProperty[] Properties { get; }
+
+    public IndexDefinition Definition { get; }
+
+    public string Title => $"the index of {Format.Name} on {Definition.Properties}";
+
+    public bool Is(string table, IndexKind kind, string[] properties) =>
+        table == Format.Table && kind == Definition.Kind && properties.AsSpan().SequenceEqual(_names);
+
+    public bool ExistsIn(Rows rows) => rows.TableOf(Format.Table).IndexOf(Definition.Name) is not null;
+
+    /// <summary>The entries, if they give the right answers.</summary>
+    /// <exception cref="StateFormatException">They do not, or the index does not exist.</exception>
+    public RowTree EntriesIn(Rows rows)
+    {
+        var index = rows.TableOf(Format.Table).IndexOf(Definition.Name) ?? throw new StateFormatException(
+            $"The cluster has not built {Title} yet. The health check and the log have the reason.");
+        return MisfitsIn(rows).FirstOrDefault() is { } misfit ? throw Refusal(misfit) : index.Entries;
+    }
+
+    /// <exception cref="StateFormatException">The row is a misfit.</exception>
+    public string EntryOf(string key, Row row, Rows present) =>
+        (row.Upgrades == Format.Version && !HasOtherShapes(present)) || Fits(key, row, present)
+            ? Definition.EntryOf(key, row)
+            : throw Refusal(key);
+
+    /// <summary>The keys of the misfits. Before the index exists, rows of unknown shapes are checked too.</summary>
+    /// <exception cref="StateFormatException">A row cannot be read.</exception>
+    public IEnumerable<string> MisfitsIn(Rows rows)
+    {
+        var table = rows.Of(Format.Table);
+        if (ExistsIn(rows) && table.UpgradesMax <= Format.Version && OnlyRenamesFollow(table.UpgradesMin)
+            && !HasOtherShapes(rows))
+        {
+            _checked = null; // It would keep old rows in memory.
+            return [];
+        }
+        var (known, misfits) = _checked ?? new(RowTree.Empty, RowTree.Empty);
+        foreach (var (key, row) in table.Except(known).Where(entry => !Fits(entry.Key, entry.Row, rows)))
+        {
+            misfits = misfits.With(key, row);
+        }
+        foreach (var (key, _) in misfits.Between(null, null).TakeWhile(entry => !IsPresent(entry)))
+        {
+            misfits = misfits.With(key, null);
+        }
+        _checked = new(table, misfits);
+        return misfits.Between(null, null).Where(IsPresent).Select(static entry => entry.Key);
+
+        bool IsPresent((string Key, Row Row) entry) => ReferenceEquals(table.Find(entry.Key), entry.Row);
+    }
+
+    /// <summary>Whether a member runs a version that can write a misfit now.</summary>
+    public bool MayGetMisfits(Rows rows) =>
+        InstanceShape.AllIn(rows).Any(each => each.Shape.Find(Format.Name) is { } shape && MayMisfit(shape));
+
+    private bool Fits(string key, Row row, Rows rows)
+    {
+        var value = RowCodec.ForReading(rows, _json).Read(new(Format.Table, key), row, Format).Value;
+        return Definition.ValuesOf(row)
+            == Definition.ValuesOf(new(_json.Stored.WriteWithNulls(value, Format.Type), Format.Version));
+    }
+
+    private bool HasOtherShapes(Rows rows)
+    {
+        var (shapes, known) = (rows.Of(RowKey.Shapes), _hasOtherShapes);
+        if (known?.Item1 != shapes)
+        {
+            // The rows of an older format can all be gone, so the caller looks at the formats of the rows.
+            _hasOtherShapes = known = new(shapes, TableShape.StoredIn(rows, Format.Name).Any(MayDifferIn));
+        }
+        return known.Item2;
+    }
+
+    private bool MayMisfit(TableShape other) =>
+        other.Upgrades.Length > Format.Version || !OnlyRenamesFollow(other.Upgrades.Length) || MayDifferIn(other);
+
+    private bool MayDifferIn(TableShape other) =>
+        OnlyRenamesFollow(other.Upgrades.Length) && Array.Exists(Properties, property => property.MayDifferIn(other));
+
+    private bool OnlyRenamesFollow(int version) =>
+        Format.Upgrades.Skip(version).All(static upgrade => RowUpgrade.ShapeOf(upgrade).From is not null);
+
+    private StateFormatException Refusal(string misfit) => new(
+        $"{Format.Name}[{misfit}] is stored with another {Definition.Properties} than this version reads, so its "
+        + "index cannot be used. The row is converted when all members of the cluster run this version.");
+
+    /// <param name="Table">Rows that were checked.</param>
+    /// <param name="Misfits">Their misfits, and some earlier ones.</param>
+    private sealed record Checked(RowTree Table, RowTree Misfits);
+}

@@ -1,0 +1,80 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>The numbers are stored.</summary>
+internal enum IndexKind
+{
+    Plain = 0,
+    Unique = 1,
+    Expiry = 2,
+}
+
+/// <summary>One property of an index.</summary>
+/// <param name="Names">Its name in the JSON, by the format of the row. The last one also holds for later ones.</param>
+/// <param name="IsTime">Whether its texts are points in time.</param>
+/// <param name="Absent">The <see cref="IndexValue"/> of a row that lacks the property.</param>
+internal sealed record IndexColumn(string[] Names, bool IsTime, string Absent)
+{
+    public string NameIn(uint upgrades) => Names[Math.Min(upgrades, Names.Length - 1)];
+}
+
+/// <summary>
+/// An index as data. So a replica keeps it without code of the application, also for a writer that does not know it.
+/// Replicas of all versions must derive the same entries, so neither this nor <see cref="IndexValue"/> may change.
+/// </summary>
+internal sealed record IndexDefinition(string Table, IndexKind Kind, IndexColumn[] Columns)
+{
+    /// <summary>Versions of an application share an index only if they define it alike.</summary>
+    [JsonIgnore]
+    public string Name => field ??= string.Create(
+        CultureInfo.InvariantCulture, $"{Table}({Properties})#{Crc32C.Of(ShapeJson.RowOf(this).Json):x8}");
+
+    [JsonIgnore]
+    public string Properties => string.Join(", ", Columns.Select(static column => column.Names[^1]));
+
+    public string EntryOf(string key, Row row) => ValuesOf(row) + key;
+
+    public string KeyOf(string entry)
+    {
+        var start = 0;
+        foreach (var _ in Columns)
+        {
+            start = entry.IndexOf(IndexValue.End, start, StringComparison.Ordinal) + IndexValue.End.Length;
+        }
+        return entry[start..];
+    }
+
+    public string ValuesOf(Row row)
+    {
+        var values = "";
+        foreach (var column in Columns)
+        {
+            values += ValueOf(row.Json, column.NameIn(row.Upgrades), column.IsTime) ?? column.Absent;
+        }
+        return values;
+    }
+
+    private static string? ValueOf(byte[] json, string name, bool isTime)
+    {
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = int.MaxValue });
+        if (json is [] || !reader.Read() || reader.TokenType != JsonTokenType.StartObject)
+        {
+            return null;
+        }
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            var isWanted = reader.ValueTextEquals(name);
+            reader.Read();
+            var start = (int)reader.TokenStartIndex;
+            reader.Skip();
+            if (isWanted)
+            {
+                return IndexValue.Of(json.AsSpan(start..(int)reader.BytesConsumed), isTime);
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,129 @@
+using System.Globalization;
+using System.Reflection;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>Connects a property of the application's type with its <see cref="IndexColumn"/>.</summary>
+internal sealed class IndexedProperty
+{
+    private readonly StateJson _json;
+    private readonly JsonPropertyInfo _property;
+    private readonly ValueShape? _shape;
+    private readonly string _title;
+
+    /// <summary>False if an initializer could calculate the value of an absent property from other ones.</summary>
+    private readonly bool _hasFixedDefault;
+
+    /// <exception cref="StateFormatException">The property cannot be indexed.</exception>
+    public IndexedProperty(RowFormat format, string name, StateJson json)
+    {
+        var contract = json.ContractOf(format.Type);
+        (_json, _title) = (json, $"{format.Type.Name}.{name}");
+        _property = contract.Properties.FirstOrDefault(
+            each => ((each.AttributeProvider as MemberInfo)?.Name ?? each.Name) == name)
+            ?? throw new StateFormatException($"An index of {format.Name} names {_title}, which is not stored.");
+        Type = Nullable.GetUnderlyingType(_property.PropertyType) ?? _property.PropertyType;
+        if (!JsonPlace.IsRead(_property, contract) || _property.CustomConverter is not null
+            || json.ContractOf(Type).Kind != JsonTypeInfoKind.None
+            || (_property.NumberHandling ?? contract.NumberHandling)?.HasFlag(JsonNumberHandling.WriteAsString) == true)
+        {
+            throw new StateFormatException(
+                $"{_title} cannot be indexed. An index needs a single value, such as a text, a number or a time. Its "
+                + "property must not be calculated, or have a converter or a format of its own.");
+        }
+        _shape = TableShape.Of(format, json).Find($"$.{_property.Name}");
+        var isTime = Type == typeof(DateTime) || Type == typeof(DateTimeOffset);
+        (var absent, _hasFixedDefault) = DefaultIn(contract);
+        Column = new(
+            NamesOf(format), isTime,
+            absent is null ? IndexValue.Null : IndexValue.Of(json.Write(absent, Type), isTime));
+    }
+
+    public Type Type { get; }
+
+    public IndexColumn Column { get; }
+
+    /// <summary>Whether a version with this shape can store a value that the own type reads as another one.</summary>
+    public bool MayDifferIn(TableShape other)
+    {
+        var path = $"$.{Column.NameIn((uint)other.Upgrades.Length)}";
+        return other.Find(path) is { } stored
+            ? stored.Type.TrimEnd('?') != _shape?.Type.TrimEnd('?')
+                || (stored.Type.StartsWith(ValueShape.TextEnum, StringComparison.Ordinal)
+                    && !stored.Members.SequenceEqual(_shape.Members))
+            : !_hasFixedDefault || other.Values.Any(each => each.Path.Equals(path, StringComparison.OrdinalIgnoreCase));
+    }
+
+    /// <summary>The <see cref="IndexValue"/> that a query asks for.</summary>
+    /// <exception cref="ArgumentException">The value has another type, or its JSON has another order.</exception>
+    public string ValueOf(object? value, bool isBound)
+    {
+        if (value is null)
+        {
+            return IndexValue.Null;
+        }
+        if (value.GetType() != Type && IsNumber(Type) && value is int or long or short or byte or uint or ulong)
+        {
+            value = Convert.ChangeType(value, Type, CultureInfo.InvariantCulture);
+        }
+        if (value.GetType() != Type)
+        {
+            throw new ArgumentException($"{_title} is a {Type.Name}, not a {value.GetType().Name}.", nameof(value));
+        }
+        var text = IndexValue.Of(_json.Write(value, Type), Column.IsTime);
+        return isBound && text[0] == IndexValue.TextKind && (Type.IsEnum || IsNumber(Type) || value is TimeSpan)
+            ? throw new ArgumentException($"{_title} is stored as text, so it has no ranges.", nameof(value))
+            : text;
+    }
+
+    private static bool IsNumber(Type type) =>
+        !type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal;
+
+    private string[] NamesOf(RowFormat format)
+    {
+        List<string> names = [_property.Name];
+        foreach (var (_, from, to) in format.Upgrades.Select(RowUpgrade.ShapeOf).Reverse())
+        {
+            // The old name of a renamed property can be used again. Older rows then lack the new property.
+            names.Insert(0, names[0] == to ? from! : names[0] == from ? "" : names[0]);
+        }
+        while (names is [.., var before, var last] && before == last)
+        {
+            names.RemoveAt(names.Count - 1); // Otherwise each upgrade would define a new index.
+        }
+        return [.. names];
+    }
+
+    /// <summary>What the type reads if a row lacks the property.</summary>
+    private (object? Value, bool IsFixed) DefaultIn(JsonTypeInfo contract)
+    {
+        var zero = ChangedProperties.ZeroOf(_property.PropertyType);
+        if (ChangedProperties.MayBeOmitted(_property))
+        {
+            return (zero, true);
+        }
+        if (_property.AssociatedParameter is { IsMemberInitializer: false } parameter)
+        {
+            return (parameter.HasDefaultValue ? parameter.DefaultValue ?? zero : null, true);
+        }
+        if (contract.ConstructorAttributeProvider is not ConstructorInfo { DeclaringType.IsAbstract: false } create)
+        {
+            return (zero, false);
+        }
+        try
+        {
+            var arguments = new object?[create.GetParameters().Length];
+            var value = _property.Get!(create.Invoke(arguments));
+            // An initializer that reads a clock would define another index at each start.
+            return Equals(value, _property.Get(create.Invoke(arguments))) && value is not (DateTime or DateTimeOffset)
+                ? (value, arguments is [])
+                : (zero, false);
+        }
+        catch (TargetInvocationException)
+        {
+            return (zero, false); // The constructor needs real arguments. So each row is checked.
+        }
+    }
+}

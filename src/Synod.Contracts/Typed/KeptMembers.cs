@@ -1,0 +1,125 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json.Nodes;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>
+/// Gives the <see cref="UnknownMembers"/> that one command has read to the objects that it writes. The heir of an
+/// object is that object wherever it has moved; or the one in its place; or its only copy by <c>with</c>. The command
+/// fails if an object has no heir although a new one of its type appears, because that could be either.
+/// </summary>
+internal sealed class KeptMembers(StateJson json)
+{
+    private readonly List<Origin> _origins = [];
+    private readonly ConditionalWeakTable<object, Origin> _byObject = [];
+
+    /// <summary>Notes a row before the command can change it.</summary>
+    /// <param name="key">Its key.</param>
+    /// <param name="type">The type of its table.</param>
+    /// <param name="value">Its value; null if the command replaces the row without a read.</param>
+    /// <param name="unknown">What the type lacks.</param>
+    public void Note(RowKey key, Type type, object? value, List<UnknownMembers> unknown)
+    {
+        SortedList<string, UnknownMembers> rest = new(StringComparer.Ordinal);
+        unknown.ForEach(each => rest.Add(each.Place.Node.GetPath(), each));
+        foreach (var part in value is null ? [] : PartsOf(value, json.Stored.Parse(json.Write(value, type)), type))
+        {
+            var own = rest.GetValueOrDefault(part.Json.GetPath());
+            own = part.IsInSet && !JsonNode.DeepEquals(own?.Place.Node, part.Json) ? null : own;
+            _ = own is not null && rest.Remove(part.Json.GetPath());
+            _origins.Add(new(key, part.Json, part.Contract.Type, own?.Members ?? [], part.Texts()));
+            _byObject.AddOrUpdate(part.Value, _origins[^1]);
+        }
+        _origins.AddRange(rest.Values.Select(each =>
+            new Origin(key, each.Place.Node, each.Place.Contract.Type, each.Members, []) { IsHidden = value != null }));
+    }
+
+    /// <summary>Adds the unknown properties to the JSON of the written rows.</summary>
+    /// <param name="written">The changed rows. A removed one has no value.</param>
+    /// <param name="complete">The rows that were read without unknown properties. They are no heirs.</param>
+    /// <exception cref="StateFormatException">An heir is uncertain.</exception>
+    public void AddTo(List<(RowKey Key, Type Type, object? Value, JsonNode? Json)> written, List<object> complete)
+    {
+        complete.ForEach(value => _byObject.TryAdd(value, new(default, new JsonObject(), value.GetType(), [], [])));
+        var byPlace = _origins.ToLookup(static origin => (origin.Key, origin.Path));
+        List<(JsonPart Part, Origin Origin)> heirs = [];
+        List<JsonPart> others = [];
+        foreach (var (key, type, value, node) in written)
+        {
+            foreach (var part in PartsOf(value, node, type))
+            {
+                if ((_byObject.TryGetValue(part.Value, out var same) ? same
+                    : byPlace[(key, part.Json.GetPath())].FirstOrDefault(each => each.HasPlaceOf(part))) is { } origin)
+                {
+                    heirs.Add((part, origin));
+                    origin.HasHeir = true;
+                }
+                else
+                {
+                    others.Add(part);
+                }
+            }
+        }
+        var changed = written.ToLookup(static row => row.Key);
+        var orphans = _origins.FindAll(origin => !origin.HasHeir && changed.Contains(origin.Key));
+        var copies = others.SelectMany(part => orphans.Where(o => o.IsCopiedBy(part)), static (part, o) => (part, o))
+            .ToList();
+        foreach (var (part, origin) in copies)
+        {
+            if (copies.Count(other => ReferenceEquals(other.part, part) || other.o == origin) == 1)
+            {
+                heirs.Add((part, origin));
+                orphans.Remove(origin);
+                others.RemoveAll(other => ReferenceEquals(other, part));
+            }
+        }
+        if (orphans.Find(origin => origin.Members.Count > 0 && (others.Exists(p => p.Contract.Type == origin.Type)
+            || (origin.IsHidden && changed[origin.Key].First().Value is not null))) is { } lost)
+        {
+            throw new StateFormatException(
+                $"{lost.Key} has {lost.Path}.{lost.Members.First().Key}, which this version of {lost.Type.Name} lacks. "
+                + "The command replaces that object, and it is not certain with which. Run it on the newer version of "
+                + "the application, or remove and add in two commands.");
+        }
+        foreach (var (part, origin) in heirs)
+        {
+            foreach (var (name, value) in origin.Members)
+            {
+                part.Json.TryAdd(name, value?.DeepClone());
+            }
+        }
+    }
+
+    private IEnumerable<JsonPart> PartsOf(object? value, JsonNode? written, Type type) =>
+        value is null ? [] : JsonPart.AllIn(value, written, type, json.ContractOf(type).Options);
+
+    /// <summary>An object as it was read.</summary>
+    private sealed class Origin(RowKey key, JsonNode json, Type type, JsonObject members, string[] texts)
+    {
+        private readonly JsonArray? _list = OuterListOf(json);
+
+        public RowKey Key => key;
+
+        public string Path { get; } = json.GetPath();
+
+        public Type Type => type;
+
+        public JsonObject Members => members;
+
+        public bool HasHeir { get; set; }
+
+        /// <summary>Whether its collection does not show which object it has become.</summary>
+        public bool IsHidden { get; init; }
+
+        /// <summary>An index identifies an item only if the list is unchanged, or has only grown.</summary>
+        public bool HasPlaceOf(JsonPart part) => part.Contract.Type == type && (_list is null
+            || (OuterListOf(part.Json) is { } now && now.Count >= _list.Count
+                && _list.Zip(now).All(static pair => JsonNode.DeepEquals(pair.First, pair.Second))));
+
+        public bool IsCopiedBy(JsonPart part) => part.Contract.Type == type
+            && Array.Exists(part.Texts(), text => Array.Exists(texts, own => ReferenceEquals(own, text)));
+
+        private static JsonArray? OuterListOf(JsonNode node) =>
+            node.Parent is { } parent ? OuterListOf(parent) ?? parent as JsonArray : null;
+    }
+}

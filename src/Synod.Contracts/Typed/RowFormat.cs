@@ -1,0 +1,60 @@
+using System.Text.Json.Nodes;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>What a property of a state declares: a table, a cell, an index or the upgrades of answers.</summary>
+internal interface IDeclaration
+{
+    RowFormat Format { get; }
+
+    /// <summary>The kind and the properties of an index; null for the others.</summary>
+    (IndexKind Kind, string[] Properties)? Index => null;
+}
+
+/// <summary>How this version of the application stores the rows of a table, a cell, or answers of one type.</summary>
+/// <param name="Table">The table, <see cref="RowKey.Cells"/> or <see cref="RowKey.Answers"/>.</param>
+/// <param name="Part">The name of the cell or the answers; null for a table.</param>
+/// <param name="Type">The type of the values.</param>
+/// <param name="Upgrades">Their number is the version of the format.</param>
+internal sealed record RowFormat(string Table, string? Part, Type Type, Func<JsonNode, JsonNode>[] Upgrades)
+{
+    public string Name => Part is null ? Table : $"{Table}/{Part}";
+
+    public uint Version => (uint)Upgrades.Length;
+
+    /// <summary>The version to write: the own one, without the last two-way upgrades that a member lacks.</summary>
+    public uint WrittenVersionIn(Rows rows)
+    {
+        var version = Version;
+        while (version > 0 && RowUpgrade.DowngradeOf(Upgrades[version - 1]) is not null
+            && version > AgreedVersionIn(rows))
+        {
+            version--;
+        }
+        return version;
+    }
+
+    /// <summary>It only grows. So a command need not depend on it: an older version is always readable.</summary>
+    public uint AgreedVersionIn(Rows rows) =>
+        rows.Find(new(RowKey.Formats, Name)) is { } agreed ? (uint)ShapeJson.ReadNumber(agreed) : 0;
+
+    public JsonNode Downgrade(JsonNode value, uint version) => Upgrades.Skip((int)version).Reverse()
+        .Aggregate(value, static (node, upgrade) => RowUpgrade.DowngradeOf(upgrade)!(node));
+
+    public JsonNode Upgrade(JsonNode value, uint version) =>
+        Upgrades.Skip((int)version).Aggregate(value, static (node, upgrade) => upgrade(node));
+
+    public StateFormatException NeedsNewVersion(object what) => new(
+        $"{what} does not survive the downgrade to the format that the other instances have. It can be stored when "
+        + "all members of the cluster run this version of the application.");
+}
+
+/// <summary>Declares the upgrades of the answers that are kept for request ids.</summary>
+public sealed class AnswerUpgrades : IDeclaration
+{
+    private readonly RowFormat _format;
+
+    internal AnswerUpgrades(RowFormat format) => _format = format;
+
+    RowFormat IDeclaration.Format => _format;
+}

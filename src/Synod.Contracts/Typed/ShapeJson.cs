@@ -1,0 +1,42 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>What one member's version of the application has, and how much memory that member gives the state.</summary>
+/// <param name="Tables">Its tables, cells and upgraded answers.</param>
+/// <param name="Indexes">The names of its indexes. An index exists while a member names it.</param>
+/// <param name="BytesMax">Its limit for <see cref="Rows.Bytes"/>.</param>
+internal sealed record InstanceShape(TableShape[] Tables, string[] Indexes, long BytesMax)
+{
+    public static IEnumerable<(string Member, InstanceShape Shape)> AllIn(Rows rows) => rows.Of(RowKey.Instances)
+        .Between(null, null).Select(static entry => (entry.Key, ShapeJson.Read<InstanceShape>(entry.Row)));
+
+    public TableShape? Find(string name) => Array.Find(Tables, table => table.Name == name);
+}
+
+/// <summary>The JSON of Synod's own rows. The names of the properties are stored.</summary>
+[JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault)]
+[JsonSerializable(typeof(IndexDefinition))]
+[JsonSerializable(typeof(InstanceShape))]
+[JsonSerializable(typeof(TableShape[]))]
+[JsonSerializable(typeof(ValueShape[]))]
+internal sealed partial class ShapeJson : JsonSerializerContext
+{
+    /// <summary>These rows are few, and are read often.</summary>
+    private static readonly ConditionalWeakTable<byte[], object> s_parsed = [];
+
+    public static T Read<T>(Row row) =>
+        (T)s_parsed.GetValue(row.Json, static json => JsonSerializer.Deserialize(json, typeof(T), Default)!);
+
+    public static Row RowOf<T>(T value)
+        where T : class => new(JsonSerializer.SerializeToUtf8Bytes(value, typeof(T), Default), 0);
+
+    public static long ReadNumber(Row row) => long.Parse(row.Json, CultureInfo.InvariantCulture);
+
+    public static Row RowOfNumber(long number) =>
+        new(Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture)), 0);
+}

@@ -1,0 +1,71 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>What the properties of a state declare.</summary>
+internal sealed class StateSchema
+{
+    public const DynamicallyAccessedMemberTypes Members =
+        DynamicallyAccessedMemberTypes.AllFields | DynamicallyAccessedMemberTypes.AllProperties;
+
+    /// <param name="view">A state without rows.</param>
+    /// <exception cref="StateFormatException">An index has a mistake.</exception>
+    public StateSchema(TypedStateMachine view)
+    {
+        var declared = PropertiesOf(view.GetType()).Select(property => TryGet(property, view))
+            .OfType<IDeclaration>().ToList();
+        Formats =
+        [
+            .. declared.Select(static each => each.Format).DistinctBy(static format => format.Name)
+                .OrderBy(static format => format.Name, StringComparer.Ordinal),
+        ];
+        Tables = Array.ConvertAll(Formats, format => TableShape.Of(format, view.Json));
+        Indexes =
+        [
+            .. from each in declared
+               where each.Index is not null
+               select new DeclaredIndex(each.Format, each.Index!.Value.Kind, each.Index.Value.Properties, view.Json),
+        ];
+    }
+
+    public RowFormat[] Formats { get; }
+
+    public TableShape[] Tables { get; }
+
+    public DeclaredIndex[] Indexes { get; }
+
+    /// <exception cref="StateFormatException">No property declares it.</exception>
+    public DeclaredIndex IndexOf(string table, IndexKind kind, string[] properties) =>
+        Array.Find(Indexes, index => index.Is(table, kind, properties)) ?? throw new StateFormatException(
+            $"Declare the index of {table} on {string.Join(", ", properties)} as a property of the state. Otherwise "
+            + "the cluster cannot build it at the start.");
+
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "AllProperties covers the base classes.")]
+    private static List<PropertyInfo> PropertiesOf([DynamicallyAccessedMembers(Members)] Type type)
+    {
+        List<PropertyInfo> all = [];
+        for (var next = type; next != typeof(TypedStateMachine); next = next.BaseType!)
+        {
+            all.AddRange(next.GetProperties(StateJson.DeclaredFields)
+                .Where(static property => property.PropertyType.IsAssignableTo(typeof(IDeclaration))
+                    && property.CanRead && property.GetIndexParameters() is [])
+                .OrderBy(static property => property.Name, StringComparer.Ordinal));
+        }
+        return all;
+    }
+
+    /// <summary>A property can choose its table by the content of the state. It then declares nothing.</summary>
+    private static object? TryGet(PropertyInfo property, TypedStateMachine view)
+    {
+        try
+        {
+            return property.GetValue(view);
+        }
+        catch (TargetInvocationException e)
+        {
+            return property.PropertyType.Name != typeof(TableIndex<>).Name ? null : throw new StateFormatException(
+                $"The index {property.Name} cannot be declared: {e.InnerException?.Message}", e.InnerException);
+        }
+    }
+}

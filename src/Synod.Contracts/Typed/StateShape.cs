@@ -1,0 +1,60 @@
+using System.Text.Json;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>
+/// The tables and cells of one version of a state, with their properties and upgrades. A unit test compares it with the
+/// version in production: <c>Assert.Empty(StateShape.Of&lt;Shop&gt;().ConflictsWith(StateShape.Parse(released)))</c>.
+/// </summary>
+public sealed class StateShape
+{
+    private static readonly JsonSerializerOptions s_indented = new(ShapeJson.Default.Options) { WriteIndented = true };
+
+    private readonly TableShape[] _tables;
+
+    internal StateShape(TableShape[] tables) => _tables = tables;
+
+    /// <summary>The shape of what a class declares in its properties.</summary>
+    /// <typeparam name="T">The state.</typeparam>
+    /// <exception cref="StateFormatException">The class has a mistake.</exception>
+    public static StateShape Of<T>()
+        where T : TypedStateMachine, new() => new(new T().Schema.Tables);
+
+    /// <summary>Reads what <see cref="ToString"/> has written.</summary>
+    /// <exception cref="FormatException">The text is no shape.</exception>
+    public static StateShape Parse(string text)
+    {
+        const string Problem = "The text is not the result of StateShape.ToString().";
+        try
+        {
+            return JsonSerializer.Deserialize(text, ShapeJson.Default.TableShapeArray) is { } tables
+                && Array.TrueForAll(tables, static t => t is { Name: not null, Upgrades: not null, Values: not null })
+                    ? new(tables)
+                    : throw new FormatException(Problem);
+        }
+        catch (JsonException e)
+        {
+            throw new FormatException(Problem, e);
+        }
+    }
+
+    /// <summary>
+    /// What one of the two versions could write, and the other could not read. Each line names table and property. It
+    /// is empty if they can run side by side. The functions of <see cref="RowUpgrade.TwoWay"/> are trusted.
+    /// </summary>
+    public IReadOnlyList<string> ConflictsWith(StateShape other)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        return
+        [
+            .. _tables.Join(other._tables, NameOf, NameOf, static (one, same) => one.ConflictsWith(same))
+                .SelectMany(static conflicts => conflicts),
+        ];
+
+        static string NameOf(TableShape table) => table.Name;
+    }
+
+    /// <summary>The shape as JSON, for a file beside the tests.</summary>
+    public override string ToString() =>
+        JsonSerializer.Serialize(_tables, s_indented.GetTypeInfo(typeof(TableShape[])));
+}

@@ -1,0 +1,59 @@
+using System.Runtime.CompilerServices;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>
+/// Finds the rows of a <see cref="Table{T}"/> by their properties. Texts have their ordinal order, and rows with equal
+/// values that of their keys. In an index on several properties, a tuple has values for the first ones.
+/// </summary>
+/// <typeparam name="T">The type of the values.</typeparam>
+public sealed class TableIndex<T> : IDeclaration
+    where T : notnull
+{
+    private readonly UnitOfWork _work;
+    private readonly RowFormat _format;
+    private readonly IndexKind _kind;
+    private readonly string[] _properties;
+
+    internal TableIndex(UnitOfWork work, RowFormat format, IndexKind kind, string[] properties) =>
+        (_work, _format, _kind, _properties) = (work, format, kind, properties);
+
+    RowFormat IDeclaration.Format => _format;
+
+    (IndexKind Kind, string[] Properties)? IDeclaration.Index => (_kind, _properties);
+
+    /// <summary>The rows with a value: <c>Find("ann")</c>, or <c>Find((show, seat))</c>.</summary>
+    /// <exception cref="ArgumentException">The value does not have the type of its property.</exception>
+    public RowRange<T> Find(object? value)
+    {
+        var index = _work.Schema.IndexOf(_format.Table, _kind, _properties);
+        var prefix = ValuesOf(index, value, isBound: false);
+        return Between(index, prefix, RowSpan.After(prefix));
+    }
+
+    /// <summary>The rows between two values: <c>Range(10, 20)</c>, or <c>Range((show, 1), (show, 9))</c>.</summary>
+    /// <param name="from">The first value; null for the beginning. Rows with null are in no range.</param>
+    /// <param name="to">The value before which the range ends; null for the end.</param>
+    /// <exception cref="ArgumentException">A value does not have the type of its property.</exception>
+    public RowRange<T> Range(object? from, object? to)
+    {
+        var index = _work.Schema.IndexOf(_format.Table, _kind, _properties);
+        return Between(
+            index, from is null ? IndexValue.First : ValuesOf(index, from, isBound: true),
+            to is null ? null : ValuesOf(index, to, isBound: true));
+    }
+
+    private static string ValuesOf(DeclaredIndex index, object? values, bool isBound)
+    {
+        if (values is not ITuple tuple)
+        {
+            return index.Properties[0].ValueOf(values, isBound);
+        }
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(tuple.Length, index.Properties.Length, nameof(values));
+        return string.Concat(Enumerable.Range(0, tuple.Length)
+            .Select(i => index.Properties[i].ValueOf(tuple[i], isBound && i == tuple.Length - 1)));
+    }
+
+    private RowRange<T> Between(DeclaredIndex index, string from, string? to) =>
+        new(_work, _format, new(_format.Table, index.Definition.Name, from, to), index);
+}

@@ -1,0 +1,101 @@
+using System.Runtime.ExceptionServices;
+using Synod.Paxos;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>
+/// A state for a unit test: no node, no threads, no waiting. Commands, indexes and upgrades run the same code as in a
+/// cluster. One thread at a time may use it.
+/// </summary>
+/// <typeparam name="T">The state.</typeparam>
+public sealed class TestState<T>
+    where T : TypedStateMachine, new()
+{
+    private static readonly WriterRules s_rules = new(IsUpgraded: true);
+
+    private readonly T _machine = new();
+    private readonly TypedStateMachine _replica;
+    private readonly List<string> _members;
+    private readonly string _self;
+
+    /// <summary>An empty state.</summary>
+    /// <exception cref="StateFormatException">The class has a mistake.</exception>
+    public TestState()
+        : this(new UntypedState(), [])
+    {
+    }
+
+    private TestState(TypedStateMachine replica, List<string> members)
+    {
+        (_replica, _members, _self) = (replica, members, FormattableString.Invariant($"{replica.Rows.Revision}"));
+        members.Add(_self);
+        Settle();
+    }
+
+    /// <summary>The present state, for reading. Later commands do not change it.</summary>
+    public T State => (T)_machine.ViewOf(_replica.Rows);
+
+    internal Rows Rows => _replica.Rows;
+
+    private UpkeepMembers Members => new(_self, [.. _members], [_self], member => !_members.Contains(member));
+
+    /// <summary>Carries out a command. If it throws, nothing changes.</summary>
+    /// <typeparam name="TAnswer">What the command returns.</typeparam>
+    /// <param name="command">The command.</param>
+    /// <param name="requestId">With the same id, a repeated command gets the first answer.</param>
+    public TAnswer Execute<TAnswer>(ICommand<T, TAnswer> command, string? requestId = null)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        return (TAnswer)Commit(new StoredCommand<T>(_machine.Json, command, requestId))!;
+    }
+
+    /// <summary>Removes the rows whose time is before this one.</summary>
+    public void Expire(DateTimeOffset now)
+    {
+        Finish(Upkeep.ReportTime(Members, now));
+        foreach (var index in _machine.Schema.Indexes.Where(static each => each.Definition.Kind == IndexKind.Expiry))
+        {
+            Finish(Upkeep.Expire(index, Members));
+        }
+    }
+
+    /// <summary>Starts another version of the application on the same rows, as in a rolling deployment.</summary>
+    /// <typeparam name="TOther">Its state.</typeparam>
+    /// <exception cref="UniqueIndexException">The rows violate one of its indexes.</exception>
+    public TestState<TOther> StartBeside<TOther>()
+        where TOther : TypedStateMachine, new() => new(_replica, _members);
+
+    /// <summary>Ends the deployment: only this version remains, so it writes its own formats.</summary>
+    public void StopOthers()
+    {
+        _members.RemoveAll(member => member != _self);
+        Settle();
+    }
+
+    private void Settle()
+    {
+        Finish(Upkeep.Register(Members, long.MaxValue));
+        Array.ForEach(_machine.Schema.Indexes, index => Finish(Upkeep.Build(index)));
+    }
+
+    private void Finish(Upkeep.Step step)
+    {
+        while (step.IsDue(_machine, _replica.Rows, s_rules))
+        {
+            Commit(step);
+        }
+    }
+
+    private object? Commit(IWork work)
+    {
+        var builder = new TransactionBuilder(_machine, _replica.Rows, writer: 1, conflicts: 0, s_rules);
+        builder.TryAdd(work, out var attempt);
+        var outcome = ((IStateMachine)_replica).Apply(Slot.Zero, builder.Transaction.ToBytes(), wantOutcome: true)!;
+        Check.That(TransactionOutcome.IsCommitted(outcome));
+        if (attempt.Error is { } error)
+        {
+            ExceptionDispatchInfo.Throw(error);
+        }
+        return attempt.Answer;
+    }
+}

@@ -1,0 +1,50 @@
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>The properties of a stored object that its present type lacks.</summary>
+/// <param name="Place">The object, without them.</param>
+/// <param name="Members">The properties.</param>
+internal sealed record UnknownMembers(JsonPlace Place, JsonObject Members)
+{
+    /// <summary>Takes them out of an object; null if it has none.</summary>
+    public static UnknownMembers? TakeFrom(JsonPlace place)
+    {
+        if (place is not { Contract: { Kind: JsonTypeInfoKind.Object } contract, Node: JsonObject stored }
+            || contract.Options.ReferenceHandler is not null || contract.Properties.Any(static p => p.IsExtensionData))
+        {
+            return null;
+        }
+        var known = contract.Properties.Select(place.StoredNameOf).ToList();
+        if (place.Declared.PolymorphismOptions is { TypeDiscriminatorPropertyName: var discriminator } subtypes)
+        {
+            if (stored.ContainsKey(discriminator) && subtypes.DerivedTypes.All(s => s.DerivedType != contract.Type))
+            {
+                return null; // The subtype is unknown, so the read must fail.
+            }
+            known.Add(discriminator);
+        }
+        JsonObject members = [];
+        foreach (var (name, value) in stored.Where(member => !known.Contains(member.Key)).ToList())
+        {
+            stored.Remove(name);
+            members.Add(name, value);
+        }
+        return members.Count == 0 ? null : new(place, members);
+    }
+
+    /// <summary>
+    /// An object with an unknown property that also lacks a known one looks like a rename. The new name would get its
+    /// default in place of the stored value. Call this before defaults are added.
+    /// </summary>
+    /// <param name="areDistinct">Whether some version has had both of two paths; null if none is known.</param>
+    /// <returns>The reason to refuse the object, or null.</returns>
+    public string? RenameProblem(Func<string, string, bool>? areDistinct) => (
+        from absent in Place.Contract.Properties
+        where JsonPlace.IsRead(absent, Place.Contract) && Place.StoredNameOf(absent) is null
+        from unknown in Members
+        where areDistinct?.Invoke($"{Place.Path}.{unknown.Key}", $"{Place.Path}.{absent.Name}") != true
+        select $"It has {Place.Path}.{unknown.Key} and lacks {Place.Path}.{absent.Name}. A renamed property needs "
+            + "RowUpgrade.Rename, and a removed one an upgrade that removes it.").FirstOrDefault();
+}

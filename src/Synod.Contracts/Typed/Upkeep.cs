@@ -1,0 +1,133 @@
+namespace Synod.Contracts.Typed;
+
+/// <summary>The members of the cluster, as one of them sees them. Their names are keys of Synod's own rows.</summary>
+/// <param name="Self">This member.</param>
+/// <param name="All">All members, also learners and those that are down.</param>
+/// <param name="Voters">Those that vote.</param>
+/// <param name="HasLeft">Whether a name is certain to be of no member. A new one can be missing in the lists.</param>
+internal sealed record UpkeepMembers(string Self, string[] All, string[] Voters, Func<string, bool> HasLeft);
+
+/// <summary>
+/// What each instance does for its state beside the commands of the application. A step is a transaction like any
+/// other, and changes nothing if nothing is due.
+/// </summary>
+internal static class Upkeep
+{
+    /// <summary>The most rows that one step converts or removes.</summary>
+    private const int RowsMax = 256;
+
+    /// <summary>Says what this version has, and draws the consequences from what all members have.</summary>
+    /// <param name="members">The members.</param>
+    /// <param name="bytesMax">The memory that this member gives the state.</param>
+    public static Step Register(UpkeepMembers members, long bytesMax) => new(nameof(Register), (work, rules) =>
+    {
+        var (schema, rows) = (work.Schema, work.Rows);
+        var own = new InstanceShape(schema.Tables, [.. schema.Indexes.Select(static i => i.Definition.Name)], bytesMax);
+        work.Scan(new(RowKey.Instances));
+        PutIfChanged(work, new(RowKey.Instances, members.Self), ShapeJson.RowOf(own));
+        var all = InstanceShape.AllIn(rows).Where(each => each.Member != members.Self).ToList();
+        foreach (var (member, _) in all.Where(each => members.HasLeft(each.Member)))
+        {
+            work.Put(new(RowKey.Instances, member), null);
+            PutIfChanged(work, new(RowKey.Clocks, member), null);
+        }
+        all = [.. all.Where(each => !members.HasLeft(each.Member)), (members.Self, own)];
+        foreach (var name in rows.Of(RowKey.Indexes).Keys.Except(all.SelectMany(static each => each.Shape.Indexes)))
+        {
+            work.Put(new(RowKey.Indexes, name), null);
+        }
+        // The founders of a cluster register one after the other. Their first commands need not wait for that.
+        if ((rows.Bytes == 0 && rules.IsUpgraded) || !members.All.Except(all.Select(static each => each.Member)).Any())
+        {
+            foreach (var format in schema.Formats)
+            {
+                var known = all.Min(each => each.Shape.Find(format.Name)?.Upgrades.Length ?? 0);
+                if (known > format.AgreedVersionIn(rows))
+                {
+                    work.Put(new(RowKey.Formats, format.Name), ShapeJson.RowOfNumber(known));
+                }
+            }
+        }
+    });
+
+    /// <summary>Converts the misfits of an index if the own format may be written, and then builds the index.</summary>
+    /// <remarks>It must follow <see cref="Register"/>. Otherwise another member would drop the index.</remarks>
+    public static Step Build(DeclaredIndex index) => new(nameof(Build), (work, rules) =>
+    {
+        var (format, misfits) = (index.Format, index.MisfitsIn(work.Rows).Take(RowsMax).ToList());
+        var bytes = 0;
+        foreach (var key in format.WrittenVersionIn(work.Rows) == format.Version ? misfits : [])
+        {
+            if (bytes < TransactionBuilder.WritesBytesMax / 4
+                && work.TryGet<object>(new(format.Table, key), format, out var value))
+            {
+                work.Set(new(format.Table, key), value, format);
+                bytes += work.Rows.Find(new(format.Table, key))!.Bytes;
+            }
+        }
+        var definition = new RowKey(RowKey.Indexes, index.Definition.Name);
+        if (misfits.Count == 0 && rules.IsUpgraded && work.Find(definition) is null)
+        {
+            work.Put(definition, ShapeJson.RowOf(index.Definition));
+        }
+    });
+
+    /// <summary>
+    /// Reports the own time when it has passed that of a row, also for an index that this version lacks. It also takes
+    /// back a report after the clock was set back.
+    /// </summary>
+    public static Step ReportTime(UpkeepMembers members, DateTimeOffset now) => new(nameof(ReportTime), (work, _) =>
+    {
+        var reported = TimeOf(members.Self, work.Rows);
+        var (from, to) = (IndexValue.OfTime(reported), IndexValue.OfTime(now.UtcTicks));
+        if (members.Voters.Contains(members.Self) && (reported > now.UtcTicks || work.Rows.Tables.Values
+            .SelectMany(static table => table.Indexes)
+            .Any(index => index.Definition.Kind == IndexKind.Expiry && index.Entries.SummaryOf(from, to).Count > 0)))
+        {
+            work.Put(new(RowKey.Clocks, members.Self), ShapeJson.RowOfNumber(now.UtcTicks));
+        }
+    });
+
+    /// <summary>Removes rows whose time a majority of the voters has reported. One fast clock removes none.</summary>
+    public static Step Expire(DeclaredIndex index, UpkeepMembers members) => new(nameof(Expire), (work, _) =>
+    {
+        var time = members.Voters.Select(voter => TimeOf(voter, work.Rows)).OrderDescending()
+            .ElementAtOrDefault(members.Voters.Length / 2);
+        var due = index.EntriesIn(work.Rows).Between(IndexValue.OfTime(0), IndexValue.OfTime(time));
+        foreach (var (entry, _) in due.Take(RowsMax))
+        {
+            work.Remove(new(index.Format.Table, index.Definition.KeyOf(entry)));
+        }
+    });
+
+    private static long TimeOf(string member, Rows rows) =>
+        rows.Find(new(RowKey.Clocks, member)) is { } report ? ShapeJson.ReadNumber(report) : 0;
+
+    private static void PutIfChanged(UnitOfWork work, RowKey key, Row? row)
+    {
+        if (!(work.Rows.Find(key)?.Json).AsSpan().SequenceEqual(row?.Json))
+        {
+            work.Put(key, row);
+        }
+    }
+
+    public sealed class Step(string name, Action<UnitOfWork, WriterRules> run) : IWork
+    {
+        public string Name => name;
+
+        public object? Run(TypedStateMachine machine, UnitOfWork work, WriterRules rules)
+        {
+            run(work, rules);
+            return null;
+        }
+
+        /// <summary>Whether it would change these rows. An idle cluster sends nothing.</summary>
+        /// <exception cref="StateFormatException">A row cannot be read or written.</exception>
+        public bool IsDue(TypedStateMachine machine, Rows rows, WriterRules rules)
+        {
+            var work = new UnitOfWork(rows, machine, isReadOnly: false);
+            run(work, rules);
+            return work.Changes().Count > 0;
+        }
+    }
+}

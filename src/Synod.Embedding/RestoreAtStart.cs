@@ -1,0 +1,67 @@
+using Microsoft.Extensions.Logging;
+using Synod.Hosting;
+using Synod.Hosting.Backup;
+
+namespace Synod;
+
+/// <summary>Carries out <see cref="SynodNodeOptions.RestoreFrom"/>.</summary>
+internal static class RestoreAtStart
+{
+    private const string Setting = nameof(SynodNodeOptions.RestoreFrom);
+
+    /// <returns>The settings with which the node starts.</returns>
+    /// <exception cref="NodeStartException">The backup cannot be restored. The directory is still empty.</exception>
+    public static NodeHostOptions Run(
+        SynodNodeOptions options, NodeHostOptions host, ILogger log, CancellationToken cancellationToken)
+    {
+        if (string.IsNullOrWhiteSpace(options.RestoreFrom))
+        {
+            return host;
+        }
+        // Instances with discovery share their settings. Each one that restores would be a cluster of its own.
+        var (instance, file) = !options.Discovers ? (host.Name, options.RestoreFrom)
+            : options.RestoreFrom.Split('=', 2) is [[_, ..] name, var rest] ? (name.Trim(), rest)
+            : throw new NodeStartException($"{Setting}: with Discover, name the one instance that restores: NAME=FILE");
+        if (instance != host.Name)
+        {
+            return host with { ExpectsExistingCluster = true };
+        }
+        try
+        {
+            if (!IsEmpty(host.DataDirectory))
+            {
+                log.RestoreIsStillSet();
+            }
+            else if (!options.Join)
+            {
+                var summary = Restore(UserPath.Resolve(file), options, host, cancellationToken);
+                log.Restored(file, host.DataDirectory, summary.Warning is { } warning ? Reworded(warning) : null);
+            }
+            return host;
+        }
+        catch (Exception e) when (
+            e is BackupException or IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new NodeStartException($"{Setting}: {Reworded(e.Message)}", e);
+        }
+    }
+
+    private static BackupSummary Restore(
+        string path, SynodNodeOptions options, NodeHostOptions host, CancellationToken cancellationToken)
+    {
+        using var backup = File.OpenRead(path);
+        if (options.Discovers)
+        {
+            // Only that note keeps this instance from founding a second cluster after it has lost its disk.
+            File.AppendAllText($"{path}.restored", "");
+        }
+        return BackupFile.Restore(backup, host, options.RestoreSkippedRevisions, null, null, cancellationToken);
+    }
+
+    /// <summary>A file system that is mounted for the node has the one entry.</summary>
+    private static bool IsEmpty(string directory) => !Directory.Exists(directory)
+        || Directory.EnumerateFileSystemEntries(directory).All(static entry => Path.GetFileName(entry) == "lost+found");
+
+    private static string Reworded(string text) => text.Replace(
+        "--bump-revision", $"{nameof(SynodNodeOptions.RestoreSkippedRevisions)} =", StringComparison.Ordinal);
+}

@@ -1,0 +1,52 @@
+using System.Globalization;
+using Synod.Client;
+using Synod.Contracts.Typed;
+using Synod.Engine;
+using Synod.Engine.Membership;
+using Synod.Hosting;
+using Synod.Hosting.Serving;
+using Synod.Paxos;
+
+namespace Synod.Typed;
+
+/// <summary>What the upkeep of a state must know about the members. They are in the log of the keys.</summary>
+internal sealed class MemberView
+{
+    /// <summary>The host whose copy of that log has been up to date.</summary>
+    private NodeHost? _current;
+    private IReadOnlyList<Member> _members = [];
+
+    public UpkeepMembers Members { get; private set; } = new("", [], [], static _ => false);
+
+    /// <summary>See <see cref="WriterRules.IsUpgraded"/>.</summary>
+    public bool IsUpgraded { get; private set; }
+
+    /// <summary>Whether <see cref="IsUpgraded"/> is about to be decided.</summary>
+    public bool IsAnnouncing { get; private set; }
+
+    public string NameOf(string key) => _members.FirstOrDefault(member => KeyOf(member.Id) == key)?.Name ?? key;
+
+    /// <summary>It reads through the leader only at the start, and if the rows name an unknown member.</summary>
+    /// <exception cref="SynodException">That read has failed.</exception>
+    public async Task RefreshAsync(NodeHost host, Rows rows, CancellationToken cancellationToken)
+    {
+        List<string> unknown = [.. rows.Of(RowKey.Instances).Keys.Except(host.Store.Members.Select(m => KeyOf(m.Id)))];
+        if (_current != host || unknown.Count > 0)
+        {
+            var (_, failure) = await host.Store.QueryAsync(linearizable: true, static _ => 0)
+                .WaitAsync(cancellationToken).ConfigureAwait(false);
+            _current = failure is null ? host : throw new SynodException($"the members cannot be read: {failure}");
+        }
+        _members = host.Store.Members;
+        var (self, all) = (host.Store.Status.Self, _members.Select(static member => KeyOf(member.Id)).ToArray());
+        Members = new(
+            KeyOf(self), all, [.. _members.Where(static member => !member.IsLearner).Select(static m => KeyOf(m.Id))],
+            unknown.Except(all).ToList().Contains);
+        // A member without an announcement counts as new. One that runs announces its version soon.
+        IsAnnouncing = _members.Any(m => m is { Level: >= FeatureLevel.Horizons, ProductVersion: "" }
+            && m.Id != self && host.IsConnectedTo(m.Id));
+        IsUpgraded = _members.All(static m => m.Level >= FeatureLevel.Horizons) && (IsUpgraded || !IsAnnouncing);
+    }
+
+    private static string KeyOf(NodeId member) => member.Number.ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,169 @@
+using System.Diagnostics;
+using Synod.Client;
+using Synod.Contracts.Typed;
+using Synod.Hosting;
+using Synod.Hosting.Limits;
+
+namespace Synod.Typed;
+
+/// <summary>Runs the steps of the <see cref="Upkeep"/> when they are due, and knows the health of the state.</summary>
+internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisposable
+{
+    public const string UntilUpgraded = "until all members run a version of Synod after 0.2.0";
+
+    /// <summary>An index that cannot be built takes at most this part of the time.</summary>
+    private const int PausePerFailure = 10;
+
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan FirstTick = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>A member whose disk is full announces nothing. The commands must not wait for it.</summary>
+    private static readonly TimeSpan AnnouncementsWithin = TimeSpan.FromSeconds(1);
+
+    /// <summary>Building an index can take long, so it has no timeout and does not hold up the commands.</summary>
+    private readonly TypedWriter _writer = new(state, state.Requests.CommitAsync, Timeout.InfiniteTimeSpan);
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _checked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly MemberView _view = new();
+    private readonly RowCheck _rows = new();
+    private readonly Lock _gate = new();
+    private Task? _running;
+    private long _membersKnownAt;
+    private volatile WriterRules _rules = new();
+    private volatile string? _problem;
+    private volatile string? _warning;
+    private string? _warningKind;
+
+    /// <summary>Completes when the members are known, and the indexes are built or cannot be.</summary>
+    public Task Started => _started.Task;
+
+    /// <summary>Completes when all rows were checked once.</summary>
+    public Task Checked => _checked.Task;
+
+    public WriterRules Rules => _rules;
+
+    /// <summary>Why this version cannot use the rows; null if it can.</summary>
+    public string? Problem => _problem;
+
+    /// <summary>What will cause errors soon, or does so for a part of the requests.</summary>
+    public string? Warning => _warning;
+
+    /// <summary>The share of the node's memory; null before the start.</summary>
+    public MemoryShare? Share { get; set; }
+
+    private long OwnBytesMax => node.Options.StateBytesMax is > 0 and var set ? set : Share?.BytesMax ?? long.MaxValue;
+
+    public void Start()
+    {
+        using var suppressed = ExecutionContext.SuppressFlow();
+        lock (_gate)
+        {
+            _running ??= Task.Run(RunAsync);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        lock (_gate)
+        {
+            _running ??= Task.CompletedTask;
+        }
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _running.ConfigureAwait(false);
+        _started.TrySetResult();
+        state.Watches.Wake();
+        _stopping.Dispose();
+    }
+
+    private async Task RunAsync()
+    {
+        while (!_stopping.IsCancellationRequested)
+        {
+            var (began, pause) = (Stopwatch.GetTimestamp(), TimeSpan.Zero);
+            try
+            {
+                if (node.Host is { } host && state.Requests.Replica is not null)
+                {
+                    await PassAsync(host).ConfigureAwait(false);
+                    pause = Problem is null ? pause : PausePerFailure * Stopwatch.GetElapsedTime(began);
+                }
+            }
+            catch (Exception e) when (e is SynodException or OperationCanceledException)
+            {
+                state.Log.UpkeepWaits(state.Requests.Name, e.Message); // The health check of the node has the cause.
+            }
+            state.Watches.Wake(); // A snapshot or a fault wakes no subscriber.
+            await Task.Delay(pause + (Started.IsCompleted ? Tick : FirstTick), _stopping.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task PassAsync(NodeHost host)
+    {
+        var replica = Started.IsCompleted && state.Requests.Replica is { } own ? own : await state.Requests
+            .ReadAsync(static each => (TypedStateMachine)each, true, null, _stopping.Token).ConfigureAwait(false);
+        await _view.RefreshAsync(host, replica.Rows, _stopping.Token).ConfigureAwait(false);
+        _membersKnownAt = _membersKnownAt == 0 ? Stopwatch.GetTimestamp() : _membersKnownAt;
+        if (_view.IsAnnouncing && Stopwatch.GetElapsedTime(_membersKnownAt) < AnnouncementsWithin)
+        {
+            return;
+        }
+        var (members, indexes) = (_view.Members, replica.Schema.Indexes);
+        var others = InstanceShape.AllIn(replica.Rows).Where(each => each.Member != members.Self).ToList();
+        _rules = new(_view.IsUpgraded, others.Select(static each => each.Shape.BytesMax).Append(OwnBytesMax).Min());
+        if (replica.NeedsIndexFormat)
+        {
+            host.Store.Membership.RequestFormat6();
+        }
+        var problem = await FinishAsync(Upkeep.Register(members, OwnBytesMax), "its upkeep").ConfigureAwait(false);
+        foreach (var index in problem is null ? indexes : [])
+        {
+            problem = await FinishAsync(Upkeep.Build(index), index.Title).ConfigureAwait(false) ?? problem;
+        }
+        _started.TrySetResult();
+        replica = state.Requests.Replica ?? replica;
+        problem = _rows.Run(replica, _stopping.Token) ?? problem;
+        Report(problem, problem is null ? StateWarnings.FirstOf(replica, Rules, _view) : null);
+        await FinishAsync(Upkeep.ReportTime(members, node.Options.Time.GetUtcNow()), "its clock").ConfigureAwait(false);
+        foreach (var index in indexes.Where(static each => each.Definition.Kind == IndexKind.Expiry))
+        {
+            // It fails only for the reasons that Build and the warnings have found.
+            await FinishAsync(Upkeep.Expire(index, members), index.Title).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Repeats a step while it is due.</summary>
+    /// <returns>Why the rows do not allow it; null if it is done.</returns>
+    /// <exception cref="SynodException">The cluster does not answer.</exception>
+    private async Task<string?> FinishAsync(Upkeep.Step step, string title)
+    {
+        try
+        {
+            while (state.Requests.Replica is { } replica && step.IsDue(replica, replica.Rows, Rules))
+            {
+                await _writer.ExecuteAsync(step, null, _stopping.Token).ConfigureAwait(false);
+            }
+            return null;
+        }
+        catch (Exception e) when (e is not (SynodException or OperationCanceledException)
+            || e.InnerException is StateFullException || state.Requests.Group?.Status.NoSpace is not null)
+        {
+            return $"{title} has failed: {e.Message}";
+        }
+    }
+
+    private void Report(string? problem, (string Kind, string Text)? warning)
+    {
+        if (problem is not null && problem != _problem)
+        {
+            state.Log.StateHasProblem(state.Requests.Name, problem);
+        }
+        if (warning is var (kind, text) && kind != _warningKind)
+        {
+            state.Log.StateNeedsAttention(state.Requests.Name, text);
+        }
+        (_problem, _warning, _warningKind) = (problem, warning?.Text, warning?.Kind);
+        _checked.TrySetResult();
+    }
+}

@@ -1,0 +1,140 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Synod.Client;
+using Synod.Contracts;
+using Synod.Contracts.Typed;
+using Synod.Engine.Requests;
+
+namespace Synod.Typed;
+
+/// <summary>What a node has for one state machine of the application. Most of it only serves a typed one.</summary>
+internal sealed class TypedState
+{
+    private readonly TypedWriter _writer;
+    private readonly bool _isDeclaredTyped;
+    private volatile StateJson? _json;
+    private volatile bool _hasIndexes;
+
+    public TypedState(SynodNode node, string name, ILogger log)
+    {
+        (Requests, Log) = (new GroupRequests(node, name), log);
+        _isDeclaredTyped = node.Options.StateMachineTypes[name].IsAssignableTo(typeof(TypedStateMachine));
+        _writer = new TypedWriter(this, Requests.CommitAsync, Requests.Timeout);
+        Watches = new Watches(this);
+        Upkeep = new StateUpkeep(this, node);
+    }
+
+    public GroupRequests Requests { get; }
+
+    public ILogger Log { get; }
+
+    public Watches Watches { get; }
+
+    public StateUpkeep Upkeep { get; }
+
+    public bool IsTyped => _isDeclaredTyped || _json is not null;
+
+    /// <summary>The conflicts of this instance's transactions, by table.</summary>
+    public ConcurrentDictionary<string, long> Conflicts { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Gets each state machine that the node creates, before its recovery.</summary>
+    /// <exception cref="StateFormatException">Its class has a mistake, so the node must not start.</exception>
+    public IStateMachine Adopt(IStateMachine created)
+    {
+        if (created is TypedStateMachine typed)
+        {
+            (_hasIndexes, _json) = (typed.Schema.Indexes.Length > 0, typed.Json);
+            typed.ChangeLog.Appended = Watches.Wake;
+            Upkeep.Start();
+        }
+        return created;
+    }
+
+    public async Task<TAnswer> ExecuteAsync<T, TAnswer>(
+        ICommand<T, TAnswer> command, string? requestId, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        using var span = StateTraces.Start("command", Requests.Name, command.GetType());
+        try
+        {
+            await AwaitStartAsync(cancellationToken).ConfigureAwait(false);
+            var stored = new StoredCommand<T>(_json!, command, requestId);
+            return (TAnswer)(await _writer.ExecuteAsync(stored, span, cancellationToken).ConfigureAwait(false))!;
+        }
+        catch (Exception e) when (span.Fail(e))
+        {
+            throw;
+        }
+    }
+
+    public async Task<TResult> ReadAsync<T, TResult>(
+        Func<T, TResult> read, bool linearizable, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(read);
+        cancellationToken.ThrowIfCancellationRequested();
+        using var span = StateTraces.Start(linearizable ? "read" : "local read", Requests.Name, typeof(TResult));
+        try
+        {
+            if (_hasIndexes && (linearizable || Requests.Replica is not { } own
+                || !Array.TrueForAll(own.Schema.Indexes, index => index.ExistsIn(own.Rows))))
+            {
+                await AwaitStartAsync(cancellationToken).ConfigureAwait(false);
+            }
+            if (!linearizable && Requests.Replica is { } replica)
+            {
+                span?.SetTag(StateTraces.Attempts, 1);
+                return read((T)(object)replica.ViewOf(replica.Rows));
+            }
+            var (result, view) = await Requests.ReadAsync<(TResult?, object?)>(
+                each => each is TypedStateMachine typed ? (default, typed.ViewOf(typed.Rows)) : (read((T)each), null),
+                linearizable, span, cancellationToken).ConfigureAwait(false);
+            return view is null ? result! : read((T)view);
+        }
+        catch (Exception e) when (span.Fail(e))
+        {
+            throw;
+        }
+    }
+
+    /// <summary>Waits until the upkeep knows the members and has built the indexes, or knows why it cannot.</summary>
+    /// <exception cref="SynodException">That takes too long.</exception>
+    public async ValueTask AwaitStartAsync(CancellationToken cancellationToken)
+    {
+        if (Upkeep.Started.IsCompleted && _json is not null)
+        {
+            return;
+        }
+        if (Requests.Group is not { Fault: null })
+        {
+            throw new SynodException(Requests.ReasonOf(Failure.NotServing));
+        }
+        if (_json is null)
+        {
+            throw new InvalidOperationException($"The state machine {Requests.Name} is no TypedStateMachine.");
+        }
+        try
+        {
+            await Upkeep.Started.WaitAsync(Requests.Timeout, cancellationToken).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            var reason = Requests.ReasonOf(Failure.TimedOut);
+            throw new SynodException(_hasIndexes ? $"{reason}; it may still be building its indexes" : reason);
+        }
+    }
+
+    /// <summary>A transaction that only had to give way to another writer counts for no table.</summary>
+    public void CountConflict(Transaction failed)
+    {
+        if (Requests.Replica?.Rows is { } rows && (failed.ChangedTableIn(rows)
+            ?? (failed.HoldsIn(rows) ? null : failed.Writes.FirstOrDefault().Key.Table)) is { } table)
+        {
+            Conflicts.AddOrUpdate(table, 1, static (_, count) => count + 1);
+        }
+    }
+
+    public SynodException Refusal(StateFullException full) => new(
+        $"the state machine {Requests.Name} is full: {full.Message}. Remove rows, give every member more memory, or "
+        + $"set {nameof(SynodNodeOptions.StateBytesMax)}",
+        full);
+}
