@@ -14,6 +14,7 @@ namespace Synod.Api.Console;
 [JsonSerializable(typeof(ObjectPage))]
 [JsonSerializable(typeof(BucketPage))]
 [JsonSerializable(typeof(TreePage))]
+[JsonSerializable(typeof(RowPage))]
 [JsonSerializable(typeof(Problem))]
 internal sealed partial class Answers : JsonSerializerContext
 {

@@ -23,6 +23,7 @@ public sealed class ConsoleApi : IHttpApi
     private readonly ConsoleAccess _access;
     private readonly StatusFeed _feed;
     private readonly PageLimit _limit = new();
+    private readonly StoreSizes _sizes;
 
     /// <summary>Creates the console of a node.</summary>
     /// <param name="node">The node.</param>
@@ -32,6 +33,7 @@ public sealed class ConsoleApi : IHttpApi
     {
         _node = node;
         _files = files;
+        _sizes = new StoreSizes(node);
         _access = new ConsoleAccess(new("console") { Authenticator = node.Authenticator }, originsAllowed);
         _feed = new StatusFeed(Report, node.Http.Time);
     }
@@ -63,7 +65,8 @@ public sealed class ConsoleApi : IHttpApi
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _feed.DisposeAsync();
 
-    private NodeReport Report() => NodeReport.Of(_node) with { HasExplorer = _files.HasExplorer };
+    private NodeReport Report() =>
+        NodeReport.Of(_node) with { HasExplorer = _files.HasExplorer, Stores = _sizes.Read() };
 
     private Task? TryServePage(HttpContext http)
     {
@@ -81,6 +84,7 @@ public sealed class ConsoleApi : IHttpApi
             "/console/objects" => ServeAsync(http, needsRoot: true, () => ObjectPage.ServeAsync(http, _node.Groups)),
             "/console/buckets" => ServeAsync(http, needsRoot: true, () => BucketPage.ServeAsync(http, _node.Blobs)),
             "/console/tree" => ServeAsync(http, needsRoot: true, () => TreePage.ServeAsync(http, _node)),
+            "/console/tables" => ServeAsync(http, needsRoot: true, () => RowPage.ServeAsync(http, _node.Groups)),
             "/backup" => ServeAsync(http, needsRoot: true, () => BackupPage.ServeAsync(http, _node)),
             "/console" => Answers.Redirect(http, "./"), // Relative, because a proxy can add a path.
             "/console/" => Answers.Redirect(http, "../"),

@@ -100,6 +100,15 @@ public sealed class HostedNode
         return context;
     }
 
+    /// <summary>
+    /// Roughly the bytes of each open store, by its name. It can list many files, so call it seldom and on the pool.
+    /// </summary>
+    public IReadOnlyDictionary<string, long> EstimateBytes() => _life.Stores.Entries.ToArray()
+        .DistinctBy(static entry => entry.Name.Text).ToDictionary(
+            static entry => entry.Name.Text,
+            entry => Ledger.Entries.FirstOrDefault(share => share.IsData && share.Part == entry.Name.Text)?.Share
+                .Used?.Invoke() ?? entry.Store.EstimateBytes());
+
     /// <summary>The traffic of the connections to a peer.</summary>
     public PeerTraffic TrafficOf(NodeId peer) => _life.Context.Links.Peers.TrafficOf(peer);
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.WebSockets;
 using System.Security.Claims;
 using System.Text;
+using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Authentication.BearerToken;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -27,7 +28,8 @@ public sealed class ConsoleTests : IAsyncLifetime, IDisposable
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddSynodNode(options => options.DataDirectory = _directory);
+        builder.Services.AddSynodNode(options => options.DataDirectory = _directory)
+            .AddStateMachine<Theatre>("theatre");
         builder.Services.AddSingleton<Microsoft.AspNetCore.DataProtection.IDataProtectionProvider>(
             new Microsoft.AspNetCore.DataProtection.EphemeralDataProtectionProvider());
         builder.Services.AddAuthentication().AddBearerToken();
@@ -71,6 +73,28 @@ public sealed class ConsoleTests : IAsyncLifetime, IDisposable
         Assert.Equal(HttpStatusCode.NotFound, (await _http.GetAsync("backup")).StatusCode);
         Assert.Equal(404, await PostAsync("v3/cluster/member/list"));
         Assert.Equal(403, await PostAsync("/forgotten/v3/kv/txn"));
+    }
+
+    [Fact]
+    public async Task Tables_and_rows_are_shown_and_count_in_the_overview()
+    {
+        await Node.StateMachine<Theatre>("theatre").RunAsync(
+            s => Enumerable.Range(10, 40).Count(i => s.Tickets.TryAdd($"{i / 40}/{i}", new("ann"))));
+        await LogInAsync("admin");
+
+        var table = (await GetAsync("tables"))["tables"]![0]!;
+        var page = await GetAsync("tables?state=theatre&table=tickets&prefix=0/&from=0/12");
+        var stores = (await GetAsync("status"))["stores"]!.AsArray();
+
+        Assert.Equal("tickets 40", $"{table["name"]} {table["rows"]}");
+        Assert.Contains("Show, Seat (unique)", $"{table["indexes"]}");
+        Assert.Equal("0/12 0/37", $"{page["rows"]![0]!["key"]} {page["next"]}");
+        Assert.StartsWith("""{"Holder":"ann",""", $"{page["rows"]![0]!["start"]}");
+        Assert.Equal(["keys", "tables"], stores.Select(store => $"{store!["page"]}"));
+        Assert.Equal($"40 {table["bytes"]}", $"{stores[1]!["rows"]} {stores[1]!["bytes"]}");
+        Assert.Equal(HttpStatusCode.NotFound, (await _http.GetAsync("console/tables?table=$answers")).StatusCode);
+
+        async Task<JsonNode> GetAsync(string path) => JsonNode.Parse(await _http.GetStringAsync($"console/{path}"))!;
     }
 
     [Fact]
@@ -126,7 +150,7 @@ public sealed class ConsoleTests : IAsyncLifetime, IDisposable
     {
         if (role is not null)
         {
-            var answer = System.Text.Json.Nodes.JsonNode.Parse(await _http.GetStringAsync($"/login/{role}"))!;
+            var answer = JsonNode.Parse(await _http.GetStringAsync($"/login/{role}"))!;
             _http.DefaultRequestHeaders.Authorization = new("Bearer", (string)answer["accessToken"]!);
         }
     }

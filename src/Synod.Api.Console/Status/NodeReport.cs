@@ -13,6 +13,8 @@ internal sealed record NodeReport(
 {
     public bool HasExplorer { get; init; }
 
+    public IReadOnlyList<StoreSize> Stores { get; init; } = [];
+
     public IReadOnlyList<Weakness> Weaknesses { get; init; } = [];
 
     /// <summary>Reads counters only, so it works without a quorum and delays no request.</summary>

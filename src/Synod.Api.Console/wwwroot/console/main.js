@@ -8,11 +8,15 @@ import { overview } from './pages/overview.js';
 import { alarms, groups, members } from './pages/tables.js';
 import { keys } from './pages/keys.js';
 import { buckets, objects, registers, tree } from './pages/stores.js';
+import { tables } from './pages/rows.js';
 import { elections, leases, locks } from './pages/coordination.js';
 
 const RECONNECT_MS = 1000;
 const POLLING_MS = 300000;
-const pages = { overview, members, groups, alarms, keys, registers, objects, buckets, tree, leases, locks, elections };
+const STORE_PAGES = ['tables', 'registers', 'objects', 'buckets', 'tree'];
+const pages = {
+  overview, members, groups, alarms, keys, tables, registers, objects, buckets, tree, leases, locks, elections,
+};
 let page, leaving;
 
 function openPage() {
@@ -43,6 +47,9 @@ function showReport(report) {
   say(byId('offline'), '');
   say(byId('node'), report.name);
   for (const part of document.querySelectorAll('nav .learn')) part.hidden = !report.hasExplorer;
+  for (const name of STORE_PAGES) {
+    document.querySelector(`nav [href="#${name}"]`).hidden = report.stores?.every(store => store.page !== name) ?? false;
+  }
   showHealth(...healthOf(report));
   if (isOtherCluster) history.replaceState(null, '', `#${route().page}`); // Otherwise a linked key would open again.
   if (page && !isOtherCluster) updatePage();

@@ -5,6 +5,8 @@ import { clock, number, size } from '../format.js';
 import { map } from '../map.js';
 import { card, heading, refresh } from '../widgets.js';
 
+const sum = numbers => numbers.reduce((total, each) => total + each, 0);
+
 export function overview(signal) {
   const [tiles, picture, events] = [h('div', { class: 'tiles' }), h('div'), h('ul', { class: 'feed' })];
   const [viewpoint, weaknesses] = [h('span'), h('div', { class: 'stack' })];
@@ -20,12 +22,14 @@ export function overview(signal) {
       h('div', { class: 'charts' }, charts.map(each => each.element)),
     ],
     update(report) {
-      const { store, groups: [log] } = report;
+      const { store, stores = [store], groups: [log] } = report;
+      const rows = stores.filter(each => each.rows != null).map(each => each.rows);
       say(viewpoint, `Cluster ${report.cluster}, as ${report.name} sees it.`);
       refresh(weaknesses, (report.weaknesses ?? []).map(({ text }) => h('p', { class: 'notice bad' }, text)));
       refresh(tiles, Object.entries({
         Leader: log.leader ?? 'none', Ballot: ballotOf(log), Slot: number(log.chosen),
-        Keys: number(store.keys), Leases: number(store.leases), Data: size(store.bytes),
+        Keys: number(store.keys), ...rows.length && { Rows: number(sum(rows)) }, Leases: number(store.leases),
+        Data: size(sum(stores.map(each => each.bytes))),
       }).map(([name, value]) => h('div', { class: 'card' }, h('span', { class: 'muted' }, name), h('b', {}, value))));
       fill(picture, map(report));
       refresh(events, cluster.events.map(({ time, tone, text }) =>

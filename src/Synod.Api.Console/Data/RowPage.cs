@@ -1,0 +1,56 @@
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Synod.Contracts.Typed;
+using Synod.Engine;
+
+namespace Synod.Api.Console.Data;
+
+/// <summary>A table of a typed state.</summary>
+internal sealed record TableRow(string State, string Name, int Rows, long Bytes, IReadOnlyList<string> Indexes);
+
+/// <summary>A row of such a table. <see cref="Start"/> is the beginning of its JSON.</summary>
+internal sealed record ShownRow(string Key, string Start, int Bytes, ulong Revision);
+
+/// <summary>The tables of the typed states, or rows of one with the key at which the next page begins.</summary>
+internal sealed record RowPage(IReadOnlyList<TableRow>? Tables, IReadOnlyList<ShownRow>? Rows, string? Next)
+{
+    private const int RowsMax = 25;
+    private const int TablesMax = 1000;
+    private const int ShownBytesMax = 4096;
+
+    public static Task ServeAsync(HttpContext http, IReadOnlyDictionary<string, StateMachineNode> groups)
+    {
+        var query = http.Request.Query;
+        var (state, name) = (query["state"].ToString(), query["table"].ToString());
+        var (prefix, first) = (query["prefix"].ToString(), query["from"].ToString());
+        var tables =
+            from each in groups
+            let rows = (each.Value.State.Machine as TypedStateMachine)?.Rows ?? Contracts.Typed.Rows.Empty
+            from table in rows.Tables
+            where new RowKey(table.Key, "").IsOfApplication
+            select (State: each.Key, Name: table.Key, Content: table.Value);
+        if (name.Length == 0)
+        {
+            var listed = tables.Take(TablesMax).Select(static table => new TableRow(
+                table.State, table.Name, table.Content.Rows.Count, table.Content.Bytes,
+                [.. table.Content.Indexes.Select(static index => Describe(index.Definition))]));
+            return Answers.Json(http, new RowPage([.. listed], null, null));
+        }
+        if (tables.FirstOrDefault(table => table.State == state && table.Name == name).Content is not { } found)
+        {
+            return Answers.Error(http, StatusCodes.Status404NotFound, $"{state} has no rows in a table {name}.");
+        }
+        var page = found.Rows.Between(string.CompareOrdinal(first, prefix) > 0 ? first : prefix, RowSpan.After(prefix))
+            .Take(RowsMax + 1).Select(static entry => new ShownRow(
+                entry.Key, Encoding.UTF8.GetString(entry.Row.Json, 0, Math.Min(entry.Row.Json.Length, ShownBytesMax)),
+                entry.Row.Json.Length, entry.Row.Stamp)).ToList();
+        return Answers.Json(http, new RowPage(null, [.. page.Take(RowsMax)], page.ElementAtOrDefault(RowsMax)?.Key));
+    }
+
+    private static string Describe(IndexDefinition index) => index.Kind switch
+    {
+        IndexKind.Unique => $"{index.Properties} (unique)",
+        IndexKind.Expiry => $"{index.Properties} (expiry)",
+        _ => index.Properties,
+    };
+}
