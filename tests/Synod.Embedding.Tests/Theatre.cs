@@ -70,7 +70,8 @@ internal sealed record Ticket(
 
 internal sealed record Extra(string Name, int Count, string? Note);
 
-internal sealed record RenamedTicket(string Guest = "", string Show = "", int? Seat = null, List<OldExtra>? Extras = null);
+internal sealed record RenamedTicket(
+    string Guest = "", string Show = "", int? Seat = null, List<OldExtra>? Extras = null);
 
 /// <summary>A command of any state that a test writes as a function.</summary>
 [JsonConverter(typeof(ActConverter))]
@@ -118,11 +119,12 @@ internal sealed record Give(string Key, string Holder) : ICommand<OldTheatre, Li
     public List<OldTicket> Apply(OldTheatre state) => [];
 }
 
-/// <summary>What <see cref="Sell"/> has become: class, property and answer are renamed, and a property is new.</summary>
+/// <summary>What <see cref="Sell"/> has become: class, property and answer have new names.</summary>
 internal sealed record SellTicket(string Key, string Guest, bool IsGift = false)
     : ICommand<RenamedTheatre, List<RenamedTicket>>
 {
-    public List<RenamedTicket> Apply(RenamedTheatre state) => [state.Tickets[Key] = new(Guest, $"{state.Tickets.Count}")];
+    public List<RenamedTicket> Apply(RenamedTheatre state) =>
+        [state.Tickets[Key] = new(Guest, $"{state.Tickets.Count}")];
 }
 
 [JsonSerializable(typeof(Act))]

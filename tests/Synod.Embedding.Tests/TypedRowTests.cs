@@ -181,6 +181,18 @@ public sealed class TypedRowTests
     }
 
     [Fact]
+    public void Each_step_of_a_transaction_gives_the_checksum_of_its_last_writes_as_in_the_release()
+    {
+        RowKey a = new("rows", "a"), b = new("rows", "b");
+        Row one = new("1"u8.ToArray(), 0), two = new("2"u8.ToArray(), 0);
+        Assert.True(Commit(new(1, 0) { Writes = { (b, one), (a, one), (b, null), (a, two) } }));
+        var sum = Machine.EffectSum;
+        _replica = new();
+        Assert.True(Commit(new(1, 0) { Writes = { (a, two), (b, null) } }));
+        Assert.Equal(sum, Machine.EffectSum);
+    }
+
+    [Fact]
     public void The_oldest_answers_are_forgotten_alike_after_a_snapshot()
     {
         void Remember(int i)

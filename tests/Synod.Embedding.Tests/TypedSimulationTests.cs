@@ -56,7 +56,7 @@ public sealed class TypedSimulationTests
             1 => Operation.Query(s => s.ByHolder.Find(holder), m => m.Where(row => row.Value.Holder == holder)),
             _ => Operation.Query(
                 s => s.ByPrice.Range(price, price + 6),
-                m => m.Where(row => row.Value.Price >= price && row.Value.Price < price + 6).OrderBy(r => r.Value.Price)),
+                m => m.Where(r => r.Value.Price >= price && r.Value.Price < price + 6).OrderBy(r => r.Value.Price)),
         };
     }
 
@@ -70,7 +70,11 @@ public sealed class TypedSimulationTests
         {
             (true, _) => new(
                 s => (((OldTheatre)s).Tickets[key] = new(ticket.Holder, ticket.Show, ticket.Seat)) is null,
-                m => Put(m, (m.GetValueOrDefault(key) ?? new("", "show")) with { Holder = ticket.Holder, Seat = ticket.Seat })),
+                m => Put(m, (m.GetValueOrDefault(key) ?? new("", "show")) with
+                {
+                    Holder = ticket.Holder,
+                    Seat = ticket.Seat,
+                })),
             (_, 0) => new(s => ((Theatre)s).Tickets.Remove(key), m => (m.Remove(key), m.ContainsKey(key))),
             (_, 1) => new(s => (((Theatre)s).Tickets[key] = ticket) is null, m => Put(m, ticket)),
             _ => QueryOf(random),
@@ -130,7 +134,8 @@ public sealed class TypedSimulationTests
         for (var count = builds is null ? random.Next(1, 4) : 0; count > 0; count--)
         {
             var operation = CommandOf(random, isOld, now);
-            builder.TryAdd(new StoredCommand<TypedStateMachine>(_versions.New.Json, new Act(operation.Run), null), out var attempt);
+            var command = new StoredCommand<TypedStateMachine>(_versions.New.Json, new Act(operation.Run), null);
+            builder.TryAdd(command, out var attempt);
             _sent[^1].Add((operation, attempt));
         }
         if (missing.Count == 0)
@@ -147,9 +152,12 @@ public sealed class TypedSimulationTests
     {
         var members = new UpkeepMembers(Voters[voter], Voters, Voters, static _ => false);
         builder.TryAdd(Upkeep.ReportTime(members, voter == 0 ? now.AddHours(1) : now), out _);
-        builder.TryAdd(Upkeep.Expire(_versions.New.Schema.IndexOf("tickets", IndexKind.Expiry, ["Until"]), members), out _);
-        _sent[^1].AddRange(builder.Transaction.Writes.Where(static write => write.Key.Table == "tickets").Select(write =>
-            (new Operation(null!, m => (m.Remove(write.Key.Key), m[write.Key.Key].Until < now)), new Attempt(true, null))));
+        var index = _versions.New.Schema.IndexOf("tickets", IndexKind.Expiry, ["Until"]);
+        builder.TryAdd(Upkeep.Expire(index, members), out _);
+        foreach (var ((_, key), _) in builder.Transaction.Writes.Where(static write => write.Key.Table == "tickets"))
+        {
+            _sent[^1].Add((new(null!, m => (m.Remove(key), m.GetValueOrDefault(key)?.Until < now)), new(true, null)));
+        }
     }
 
     private void Observe(Random random, TypedStateMachine replica)
@@ -172,7 +180,8 @@ public sealed class TypedSimulationTests
         }
     }
 
-    private sealed record Operation(Func<TypedStateMachine, object?> Run, Func<Model, (Model Model, object Answer)> Expect)
+    private sealed record Operation(
+        Func<TypedStateMachine, object?> Run, Func<Model, (Model Model, object Answer)> Expect)
     {
         public Func<Theatre, RowRange<Ticket>>? Range { get; private init; }
 
@@ -180,7 +189,11 @@ public sealed class TypedSimulationTests
 
         public static Operation Query(
             Func<Theatre, RowRange<Ticket>> range, Func<Model, IEnumerable<KeyValuePair<string, Ticket>>> filter) =>
-            new(state => Text(range((Theatre)state)), model => (model, Text(filter(model)))) { Range = range, Filter = filter };
+            new(state => Text(range((Theatre)state)), model => (model, Text(filter(model))))
+            {
+                Range = range,
+                Filter = filter,
+            };
     }
 
     private sealed record Watch(Operation Query, ChangeLog Log, ulong From, Subscription<Ticket> Subscription)
@@ -203,9 +216,10 @@ public sealed class TypedSimulationTests
                         from key in after.Keys.Union(before.Keys)
                         let pair = (Old: before.GetValueOrDefault(key), New: after.GetValueOrDefault(key))
                         where pair.Old != pair.New
-                        select new RowChange<Ticket>(
-                            pair.Old is null ? RowChangeKind.Added : pair.New is null ? RowChangeKind.Removed : RowChangeKind.Changed,
-                            key, pair.Old, pair.New));
+                        let kind = pair.Old is null ? RowChangeKind.Added
+                            : pair.New is null ? RowChangeKind.Removed
+                            : RowChangeKind.Changed
+                        select new RowChange<Ticket>(kind, key, pair.Old, pair.New));
                     before = after;
                 }
                 certain = revision <= (int)UpTo ? all.Count : certain;

@@ -92,6 +92,18 @@ public sealed partial class TypedVersionTests
     }
 
     [Fact]
+    public void A_member_that_has_said_nothing_keeps_the_old_format_also_in_an_empty_state()
+    {
+        var machine = new RenamedTheatre();
+        Assert.Equal([true, false], new[] { new[] { "1" }, ["1", "2"] }.Select(members =>
+        {
+            var builder = new TransactionBuilder(machine, machine.Rows, 1, 0, new(IsUpgraded: true));
+            builder.TryAdd(Upkeep.Register(new("1", members, members, static _ => false), 0), out _);
+            return builder.Transaction.Writes.Exists(static write => write.Key.Table == RowKey.Formats);
+        }));
+    }
+
+    [Fact]
     public void A_value_that_the_old_format_cannot_hold_is_refused_until_then()
     {
         var loud = _old.StartBeside<LoudTheatre>();
@@ -164,7 +176,10 @@ public sealed partial class TypedVersionTests
             StateShape.Of<CarelessTheatre>().ConflictsWith(released));
         Assert.Contains("TwoWay", Assert.Single(StateShape.Of<OneWay>().ConflictsWith(released)));
         Assert.Equal(
-            ["rows: $.Name is String in one version, and Int32 in the other", "rows: only one version has $.Age, and it has no default"],
+            [
+                "rows: $.Name is String in one version, and Int32 in the other",
+                "rows: only one version has $.Age, and it has no default",
+            ],
             StateShape.Of<Sparse<Numbered>>().ConflictsWith(StateShape.Of<Sparse<Named>>()));
         Assert.Throws<FormatException>(() => StateShape.Parse("[{}]"));
     }

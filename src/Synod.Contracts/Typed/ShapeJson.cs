@@ -6,7 +6,7 @@ using System.Text.Json.Serialization;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>What one member's version of the application has, and how much memory that member gives the state.</summary>
+/// <summary>What one member's version of the application has, and how much memory it gives the state.</summary>
 /// <param name="Tables">Its tables, cells and upgraded answers.</param>
 /// <param name="Indexes">The names of its indexes. An index exists while a member names it.</param>
 /// <param name="BytesMax">Its limit for <see cref="Rows.Bytes"/>.</param>

@@ -64,11 +64,12 @@ internal sealed class StoredCommand<TState> : IWork
     private Row RowOf(object? answer, UnitOfWork work, WriterRules rules)
     {
         var own = _json.Stored.Verified(answer, _json.Write(answer, _answerType), _answerType);
-        var note = AnswerNote.Of(_type, _bytes, _answerType, _json);
-        var written = new AnswerFormats(work.Schema, _json, _answerType).Downgrade(own, work.Rows, note.Versions);
-        byte[] record = rules.IsUpgraded
-            ? [0, 0, 0, 0, .. written, 0, .. note.ToBytes()]
-            : [0, 0, 0, 0, .. written];
+        byte[] record = [0, 0, 0, 0, .. own];
+        if (rules.IsUpgraded && AnswerNote.Of(_type, _bytes, _answerType, _json) is var note)
+        {
+            var written = new AnswerFormats(work.Schema, _json, _answerType).Downgrade(own, work.Rows, note.Versions);
+            record = [0, 0, 0, 0, .. written, 0, .. note.ToBytes()];
+        }
         BinaryPrimitives.WriteUInt32LittleEndian(record, Checksum);
         return new Row(record, ChecksumWith(_json.Stored.EnumsOf(own, _answerType, 0)));
     }
@@ -88,10 +89,10 @@ internal sealed class StoredCommand<TState> : IWork
                 : $" If {Name} has changed, another version of the application may have carried out this one.");
         }
         var stored = end < 0 ? content : content[..end];
-        // Without a note the format is unknown. The release 0.2.0 has written its own one, so that is tried first.
-        var json = note is null && _json.Stored.TryReadUnchanged(stored, _answerType, out _)
+        // Without a note the format is unknown, and an upgrade could convert the answer a second time.
+        var json = note is null
             ? stored
-            : new AnswerFormats(schema, _json, _answerType).Upgrade(stored, note?.Versions ?? [], What);
+            : new AnswerFormats(schema, _json, _answerType).Upgrade(stored, note.Versions, What);
         var (answer, enums, _) = _json.Stored.Read(
             new(json, 0), _answerType, [], What, Remedy, (_, absent) => note?.HasInAnswer(absent) == true);
         // The checksum has the paths of the enums, so it says nothing after a rename.

@@ -125,7 +125,7 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
     }
 
     /// <summary>A value that gives the stored JSON again has lost nothing. This saves the slow comparison.</summary>
-    public bool TryReadUnchanged(byte[] json, Type type, out object? value)
+    private bool TryReadUnchanged(byte[] json, Type type, out object? value)
     {
         try
         {

@@ -40,9 +40,14 @@ internal sealed class TransactionBuilder(
 
     public Transaction Transaction { get; } = new(writer, conflicts);
 
-    /// <summary>Runs a command. False if its changes fit only into another transaction.</summary>
+    /// <summary>Runs a command. False if it fits only into another transaction.</summary>
     public bool TryAdd(IWork command, out Attempt attempt)
     {
+        if (Transaction.Revision is null && _readsBytes > ReadsBytesMax / 2)
+        {
+            attempt = default;
+            return false; // Otherwise many small commands together would depend on the whole state.
+        }
         var work = new UnitOfWork(_rows, machine, isReadOnly: false);
         List<(RowKey Key, Row? Row)> changes;
         Rows after;

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
@@ -12,7 +13,8 @@ internal sealed record UnknownMembers(JsonPlace Place, JsonObject Members)
     public static UnknownMembers? TakeFrom(JsonPlace place)
     {
         if (place is not { Contract: { Kind: JsonTypeInfoKind.Object } contract, Node: JsonObject stored }
-            || contract.Options.ReferenceHandler is not null || contract.Properties.Any(static p => p.IsExtensionData))
+            || contract.Options.ReferenceHandler == ReferenceHandler.Preserve
+            || contract.Properties.Any(static p => p.IsExtensionData))
         {
             return null;
         }

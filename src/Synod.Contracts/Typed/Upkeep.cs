@@ -19,7 +19,7 @@ internal static class Upkeep
     /// <summary>Says what this version has, and draws the consequences from what all members have.</summary>
     /// <param name="members">The members.</param>
     /// <param name="bytesMax">The memory that this member gives the state.</param>
-    public static Step Register(UpkeepMembers members, long bytesMax) => new(nameof(Register), (work, rules) =>
+    public static Step Register(UpkeepMembers members, long bytesMax) => new(nameof(Register), (work, _) =>
     {
         var (schema, rows) = (work.Schema, work.Rows);
         var own = new InstanceShape(schema.Tables, [.. schema.Indexes.Select(static i => i.Definition.Name)], bytesMax);
@@ -36,8 +36,8 @@ internal static class Upkeep
         {
             work.Put(new(RowKey.Indexes, name), null);
         }
-        // The founders of a cluster register one after the other. Their first commands need not wait for that.
-        if ((rows.Bytes == 0 && rules.IsUpgraded) || !members.All.Except(all.Select(static each => each.Member)).Any())
+        // A member without a row has not started yet, or runs the release 0.2.0. It can have any version.
+        if (!members.All.Except(all.Select(static each => each.Member)).Any())
         {
             foreach (var format in schema.Formats)
             {

@@ -17,8 +17,10 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan FirstTick = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>A member whose disk is full announces nothing. The commands must not wait for it.</summary>
-    private static readonly TimeSpan AnnouncementsWithin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long the first commands wait for members that start together with this one.</summary>
+    private static readonly TimeSpan OthersWithin = TimeSpan.FromSeconds(1);
 
     /// <summary>Building an index can take long, so it has no timeout and does not hold up the commands.</summary>
     private readonly TypedWriter _writer = new(state, state.Requests.CommitAsync, Timeout.InfiniteTimeSpan);
@@ -28,7 +30,11 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     private readonly MemberView _view = new();
     private readonly RowCheck _rows = new();
     private readonly Lock _gate = new();
+    private StateWarnings? _warnings;
     private Task? _running;
+
+    /// <summary>All that the last registration has depended on. It is repeated only after a change.</summary>
+    private (RowTree, RowTree, string, long) _registered;
     private long _membersKnownAt;
     private volatile WriterRules _rules = new();
     private volatile string? _problem;
@@ -93,6 +99,14 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
             {
                 state.Log.UpkeepWaits(state.Requests.Name, e.Message); // The health check of the node has the cause.
             }
+#pragma warning disable CA1031 // The log and the health check get the exception, and the next pass tries again.
+            catch (Exception e)
+#pragma warning restore CA1031
+            {
+                _started.TrySetResult();
+                Report($"its upkeep has failed: {e.Message}", null);
+            }
+            pause = pause < PauseMax ? pause : PauseMax;
             state.Watches.Wake(); // A snapshot or a fault wakes no subscriber.
             await Task.Delay(pause + (Started.IsCompleted ? Tick : FirstTick), _stopping.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -105,31 +119,56 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
             .ReadAsync(static each => (TypedStateMachine)each, true, null, _stopping.Token).ConfigureAwait(false);
         await _view.RefreshAsync(host, replica.Rows, _stopping.Token).ConfigureAwait(false);
         _membersKnownAt = _membersKnownAt == 0 ? Stopwatch.GetTimestamp() : _membersKnownAt;
-        if (_view.IsAnnouncing && Stopwatch.GetElapsedTime(_membersKnownAt) < AnnouncementsWithin)
+        var mayWait = !Started.IsCompleted && Stopwatch.GetElapsedTime(_membersKnownAt) < OthersWithin;
+        if (mayWait && _view.IsAnnouncing)
         {
             return;
         }
-        var (members, indexes) = (_view.Members, replica.Schema.Indexes);
-        var others = InstanceShape.AllIn(replica.Rows).Where(each => each.Member != members.Self).ToList();
-        _rules = new(_view.IsUpgraded, others.Select(static each => each.Shape.BytesMax).Append(OwnBytesMax).Min());
+        var problem = await RegisterAsync(replica.Rows).ConfigureAwait(false);
+        foreach (var index in problem is null ? replica.Schema.Indexes : [])
+        {
+            problem = await FinishAsync(Upkeep.Build(index), index.Title).ConfigureAwait(false) ?? problem;
+        }
+        replica = state.Requests.Replica ?? replica;
         if (replica.NeedsIndexFormat)
         {
             host.Store.Membership.RequestFormat6();
         }
-        var problem = await FinishAsync(Upkeep.Register(members, OwnBytesMax), "its upkeep").ConfigureAwait(false);
-        foreach (var index in problem is null ? indexes : [])
+        if (mayWait && replica.Rows is var rows && _view.Members.All.Except(rows.Of(RowKey.Instances).Keys).Any()
+            && replica.Schema.Formats.Any(format => format.WrittenVersionIn(rows) < format.Version))
         {
-            problem = await FinishAsync(Upkeep.Build(index), index.Title).ConfigureAwait(false) ?? problem;
+            return; // In a new cluster, a value could otherwise be refused for a version that never ran.
         }
         _started.TrySetResult();
-        replica = state.Requests.Replica ?? replica;
         problem = _rows.Run(replica, _stopping.Token) ?? problem;
-        Report(problem, problem is null ? StateWarnings.FirstOf(replica, Rules, _view) : null);
-        await FinishAsync(Upkeep.ReportTime(members, node.Options.Time.GetUtcNow()), "its clock").ConfigureAwait(false);
-        foreach (var index in indexes.Where(static each => each.Definition.Kind == IndexKind.Expiry))
+        Report(problem, problem is null ? (_warnings ??= new(_view)).FirstOf(replica, Rules) : null);
+        await ExpireAsync(replica.Schema).ConfigureAwait(false);
+    }
+
+    private async Task<string?> RegisterAsync(Rows rows)
+    {
+        var (members, bytesMax) = (_view.Members, OwnBytesMax);
+        _rules = new(_view.IsUpgraded, InstanceShape.AllIn(rows).Where(each => each.Member != members.Self)
+            .Select(static each => each.Shape.BytesMax).Append(bytesMax).Min());
+        var inputs = (rows.Of(RowKey.Instances), rows.Of(RowKey.Indexes), string.Join(' ', members.All), bytesMax);
+        var problem = inputs == _registered
+            ? null
+            : await FinishAsync(Upkeep.Register(members, bytesMax), "its registration").ConfigureAwait(false);
+        _registered = problem is null ? inputs : default;
+        return problem;
+    }
+
+    /// <summary>It fails only for reasons that the problem or the warning of the state already has.</summary>
+    private async Task ExpireAsync(StateSchema schema)
+    {
+        var removals = schema.Indexes.Where(static index => index.Definition.Kind == IndexKind.Expiry)
+            .Select(index => Upkeep.Expire(index, _view.Members));
+        foreach (var step in removals.Prepend(Upkeep.ReportTime(_view.Members, node.Options.Time.GetUtcNow())))
         {
-            // It fails only for the reasons that Build and the warnings have found.
-            await FinishAsync(Upkeep.Expire(index, members), index.Title).ConfigureAwait(false);
+            if (await FinishAsync(step, "the expiry of rows").ConfigureAwait(false) is { } reason)
+            {
+                state.Log.UpkeepWaits(state.Requests.Name, reason);
+            }
         }
     }
 
@@ -140,7 +179,8 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     {
         try
         {
-            while (state.Requests.Replica is { } replica && step.IsDue(replica, replica.Rows, Rules))
+            while ((state.Requests.Replica ?? throw new SynodException("it has stopped")) is var replica
+                && step.IsDue(replica, replica.Rows, Rules))
             {
                 await _writer.ExecuteAsync(step, null, _stopping.Token).ConfigureAwait(false);
             }

@@ -7,12 +7,15 @@ namespace Synod.Typed;
 /// What makes a typed state degraded. None of it is unhealthy, because a deployment must go on to end most of it, and
 /// a full state still serves reads and removals.
 /// </summary>
-internal static class StateWarnings
+internal sealed class StateWarnings(MemberView members)
 {
     private const int FullPercent = 80;
 
+    /// <summary>The comparison with the other members' versions, for the rows that describe those.</summary>
+    private (RowTree? Instances, string? Conflict) _compared;
+
     /// <returns>The text, and a kind that does not change with its numbers; null if all is well.</returns>
-    public static (string Kind, string Text)? FirstOf(TypedStateMachine replica, WriterRules rules, MemberView members)
+    public (string Kind, string Text)? FirstOf(TypedStateMachine replica, WriterRules rules)
     {
         var rows = replica.Rows;
         if (rows.Bytes > rules.BytesMax / 100 * FullPercent)
@@ -21,12 +24,17 @@ internal static class StateWarnings
                 CultureInfo.InvariantCulture,
                 $"it takes {rows.Bytes} of {rules.BytesMax} bytes of memory, and refuses to grow above that"));
         }
-        var own = new StateShape(replica.Schema.Tables);
-        var text = replica.Schema.Indexes.Select(index => ProblemOf(index, rows, rules)).OfType<string>().Concat(
-            from other in InstanceShape.AllIn(rows)
-            where other.Member != members.Members.Self
-            from conflict in own.ConflictsWith(new(other.Shape.Tables))
-            select $"{members.NameOf(other.Member)} runs another version: {conflict}").FirstOrDefault();
+        if (_compared.Instances != rows.Of(RowKey.Instances))
+        {
+            var conflicts =
+                from other in InstanceShape.AllIn(rows)
+                where other.Member != members.Members.Self
+                from conflict in new StateShape(replica.Schema.Tables).ConflictsWith(new(other.Shape.Tables))
+                select $"{members.NameOf(other.Member)} runs another version: {conflict}";
+            _compared = (rows.Of(RowKey.Instances), conflicts.FirstOrDefault());
+        }
+        var text = replica.Schema.Indexes.Select(index => ProblemOf(index, rows, rules))
+            .FirstOrDefault(static problem => problem is not null) ?? _compared.Conflict;
         return text is null ? null : (text, text);
     }
 
