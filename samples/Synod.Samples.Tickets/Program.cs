@@ -1,0 +1,20 @@
+// A ticket shop in two versions. See the folders First and Second, and docs/tables.md.
+//
+//     dotnet run --project samples/Synod.Samples.Tickets --urls http://127.0.0.1:5101 --environment Development
+//     curl -N http://127.0.0.1:5101/shows/hamlet/live
+//     curl -X POST 'http://127.0.0.1:5101/shows/hamlet/A1/hold?customer=ann'
+//     curl -X POST 'http://127.0.0.1:5101/shows/hamlet/A1/buy?customer=ann&payment=p1'
+//     curl http://127.0.0.1:5101/customers/ann
+//
+// Add "--Version 2" for the second version, also on a part of the instances; docs/embedding.md starts three.
+// The console is at http://127.0.0.1:5101/synod/#tables. This program also works trimmed, and with Native AOT.
+var builder = WebApplication.CreateSlimBuilder(args);
+var app = builder.Configuration["Version"] == "2"
+    ? Synod.Samples.Tickets.Second.Routes.Build(builder)
+    : Synod.Samples.Tickets.First.Routes.Build(builder);
+app.MapHealthChecks("/health");
+if (app.Environment.IsDevelopment())
+{
+    app.MapSynodConsole().AllowAnonymous(); // In production: RequireAuthorization("administrators").
+}
+app.Run();

@@ -1,0 +1,38 @@
+using System.Text.Json.Serialization;
+using Synod.Contracts.Typed;
+
+namespace Synod.Samples.Tickets.Second;
+
+// Customer has become Email, and Price is new. The first version keeps a price when it sells a seat.
+internal sealed record Seat(string Email, DateTimeOffset? HeldUntil = null, string? Code = null, decimal Price = 25);
+
+internal sealed class BoxOffice() : TypedStateMachine(SecondJson.Default)
+{
+    // The rows have Customer until all instances run this version.
+    public Table<Seat> Seats => Table<Seat>("seats", RowUpgrade.Rename("Customer", nameof(Seat.Email)));
+    public TableIndex<Seat> ByEmail => Seats.Index(nameof(Seat.Email));
+    public TableIndex<Seat> ByCode => Seats.UniqueIndex(nameof(Seat.Code));
+    public TableIndex<Seat> ByPrice => Seats.Index(nameof(Seat.Price));
+    public TableIndex<Seat> Holds => Seats.ExpiryIndex(nameof(Seat.HeldUntil));
+}
+
+// The later seats of a show cost more. Commands for other shows do not conflict with that count.
+internal sealed record Hold(string Show, string Number, string Email) : ICommand<BoxOffice, bool>
+{
+    public bool Apply(BoxOffice state) => state.ByEmail.Find(Email).Count < 6 && state.Seats.TryAdd(
+        $"{Show}/{Number}",
+        new Seat(Email, DateTimeOffset.UtcNow.AddMinutes(10), Price: 25 + state.Seats.WithPrefix($"{Show}/").Count));
+}
+
+// It was Buy(Key, Customer). A repeated payment still gets its first answer, from either version.
+internal sealed record Purchase(string Key, string Email) : ICommand<BoxOffice, Seat?>
+{
+    public Seat? Apply(BoxOffice state) =>
+        state.Seats.TryGetValue(Key, out var seat) && seat is { Code: null } && seat.Email == Email
+            ? state.Seats[Key] = seat with { HeldUntil = null, Code = Guid.NewGuid().ToString("N") }
+            : null;
+}
+
+[JsonSerializable(typeof(Hold)), JsonSerializable(typeof(Purchase)), JsonSerializable(typeof(Seat))]
+[JsonSerializable(typeof(string[])), JsonSerializable(typeof(bool))]
+internal sealed partial class SecondJson : JsonSerializerContext;

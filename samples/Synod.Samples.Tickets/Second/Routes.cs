@@ -1,0 +1,51 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Synod.Contracts.Typed;
+
+namespace Synod.Samples.Tickets.Second;
+
+internal static class Routes
+{
+    public static WebApplication Build(WebApplicationBuilder builder)
+    {
+        builder.Services.AddSynodNode().AddStateMachine<BoxOffice>("tickets");
+        builder.Services.ConfigureHttpJsonOptions(
+            json => json.SerializerOptions.TypeInfoResolverChain.Add(SecondJson.Default));
+        var app = builder.Build();
+        var office = app.Services.GetRequiredService<Replicated<BoxOffice>>();
+
+        app.MapPost("/shows/{show}/{seat}/hold", (string show, string seat, string customer) =>
+            office.ExecuteAsync(new Hold(show, seat, customer)));
+        // With its request id, a payment counts once, however often the provider reports it.
+        app.MapPost("/shows/{show}/{seat}/buy", async (string show, string seat, string customer, string payment) =>
+        {
+            try
+            {
+                var sold = await office.ExecuteAsync(new Purchase($"{show}/{seat}", customer), requestId: payment);
+                return sold is not null
+                    ? Results.Text(sold.Code)
+                    : Results.Text("Hold the seat first.", statusCode: StatusCodes.Status409Conflict);
+            }
+            catch (RequestIdReusedException)
+            {
+                return Results.Text("The payment is for another seat.", statusCode: StatusCodes.Status409Conflict);
+            }
+        });
+        app.MapGet("/customers/{customer}", (string customer) =>
+            office.ReadAsync(state => state.ByEmail.Find(customer).Keys.ToArray()));
+        app.MapGet("/dearest", () =>
+            office.ReadAsync(state => state.ByPrice.Range(null, null).Descending().Keys.Take(10).ToArray()));
+        // The door admits guests also while this instance is cut off.
+        app.MapGet("/codes/{code}", (string code) =>
+            office.ReadLocalAsync(state => state.ByCode.Find(code).Keys.ToArray()));
+        // The taken seats, and then each change. A browser connects again by itself.
+        app.MapGet("/shows/{show}/live", (string show, CancellationToken ended) => TypedResults.ServerSentEvents(
+            office.WatchAsync(state => state.Seats.WithPrefix($"{show}/"), ended)
+                .Select(changes => string.Join(", ", changes.Select(Describe)))));
+        return app;
+    }
+
+    private static string Describe(RowChange<Seat> change) =>
+        $"{change.Key} {(change.New is null ? "free" : change.New.Code is null ? "held" : "sold")}";
+}
