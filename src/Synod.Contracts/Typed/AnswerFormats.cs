@@ -24,7 +24,7 @@ internal readonly struct AnswerFormats(StateSchema schema, StateJson json, Type 
             var older = version == format.Version ? null : format.Downgrade(part.DeepClone(), version);
             return older is null || JsonNode.DeepEquals(format.Upgrade(older.DeepClone(), version), part)
                 ? older
-                : throw format.NeedsNewVersion($"The answer {format.Type.Name}");
+                : throw RowFormat.NeedsNewVersion($"The answer {format.Type.Name}");
         });
 
     /// <summary>The answer in the own formats; the same array if it has them.</summary>

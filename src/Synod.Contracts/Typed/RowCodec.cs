@@ -63,7 +63,7 @@ internal sealed class RowCodec(Rows rows, StateJson json, Func<RowKey, Row?>? de
         var row = new Row(StoredJson.BytesOf(format.Downgrade(json.Stored.Parse(whole)!, version)), version);
         var again = Read(key, row, format);
         again.Enums.ForEach(value => Enums.Add(key, value)); // The older version must see a new member of an enum.
-        return json.Stored.IsSame(again.Value, own, format.Type) ? row : throw format.NeedsNewVersion(key);
+        return json.Stored.IsSame(again.Value, own, format.Type) ? row : throw RowFormat.NeedsNewVersion(key);
     }
 
     private static Row Known(RowKey key, Row row, RowFormat format) =>

@@ -99,7 +99,8 @@ public abstract class TypedStateMachine : IStateMachine
     /// <typeparam name="T">An answer, or a part of one.</typeparam>
     /// <param name="name">The stored name.</param>
     /// <param name="upgrades">As for a table.</param>
-    protected static AnswerUpgrades UpgradeAnswers<T>(string name, params Func<JsonNode, JsonNode>[] upgrades) =>
+    [SuppressMessage("Performance", "CA1822", Justification = "Only the properties of an instance are found.")]
+    protected AnswerUpgrades UpgradeAnswers<T>(string name, params Func<JsonNode, JsonNode>[] upgrades) =>
         new(new(RowKey.Answers, CheckName(name), typeof(T), upgrades));
 
     private static string CheckName(string name) => name is [not RowKey.Reserved, ..]

@@ -42,9 +42,10 @@ internal sealed class MemberView
         Members = new(
             KeyOf(self), all, [.. _members.Where(static member => !member.IsLearner).Select(static m => KeyOf(m.Id))],
             unknown.Except(all).ToList().Contains);
-        // A member without an announcement counts as new. One that runs announces its version soon.
-        IsAnnouncing = _members.Any(m => m is { Level: >= FeatureLevel.Horizons, ProductVersion: "" }
-            && m.Id != self && host.IsConnectedTo(m.Id));
+        // A member without an announcement counts as new, so one that runs must announce its version first.
+        IsAnnouncing = _members.Any(m => m.Id == self
+            ? m.Level < FeatureLevel.Horizons
+            : m is { Level: >= FeatureLevel.Horizons, ProductVersion: "" } && host.IsConnectedTo(m.Id));
         IsUpgraded = _members.All(static m => m.Level >= FeatureLevel.Horizons) && (IsUpgraded || !IsAnnouncing);
     }
 

@@ -98,6 +98,8 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
             catch (Exception e) when (e is SynodException or OperationCanceledException)
             {
                 state.Log.UpkeepWaits(state.Requests.Name, e.Message); // The health check of the node has the cause.
+                // A cluster can serve reads and refuse writes, so the requests must not wait for a step.
+                _ = _membersKnownAt != 0 && _started.TrySetResult();
             }
 #pragma warning disable CA1031 // The log and the health check get the exception, and the next pass tries again.
             catch (Exception e)
@@ -150,7 +152,8 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         var (members, bytesMax) = (_view.Members, OwnBytesMax);
         _rules = new(_view.IsUpgraded, InstanceShape.AllIn(rows).Where(each => each.Member != members.Self)
             .Select(static each => each.Shape.BytesMax).Append(bytesMax).Min());
-        var inputs = (rows.Of(RowKey.Instances), rows.Of(RowKey.Indexes), string.Join(' ', members.All), bytesMax);
+        var names = $"{string.Join(' ', members.All)}, {rows.Of(RowKey.Instances).Keys.Any(members.HasLeft)}";
+        var inputs = (rows.Of(RowKey.Instances), rows.Of(RowKey.Indexes), names, bytesMax);
         var problem = inputs == _registered
             ? null
             : await FinishAsync(Upkeep.Register(members, bytesMax), "its registration").ConfigureAwait(false);
