@@ -17,6 +17,7 @@ internal sealed class SynodBookings(SynodNode node) : IBookings
     public static async Task<SynodBookings> StartAsync(int number, string directory, int members = Instances.Count)
     {
         var options = new SynodNodeOptions { Name = $"n{number}", DataDirectory = directory };
+        options.RequestTimeout = TimeSpan.FromSeconds(30); // As in Npgsql.
         for (var member = 1; member <= members; member++)
         {
             options.Members[$"n{member}"] = $"http://127.0.0.1:{FirstPort + member}";

@@ -18,7 +18,7 @@ internal static partial class EmbeddingLog
     [LoggerMessage(LogLevel.Error, "this version cannot use the state machine {Name}: {Problem}")]
     public static partial void StateHasProblem(this ILogger log, string name, string problem);
 
-    [LoggerMessage(LogLevel.Warning, "the state machine {Name} needs attention: {Warning}")]
+    [LoggerMessage(LogLevel.Warning, "a typed state needs attention: {Name}: {Warning}")]
     public static partial void StateNeedsAttention(this ILogger log, string name, string warning);
 
     [LoggerMessage(LogLevel.Debug, "the upkeep of the state machine {Name} waits: {Reason}")]
@@ -27,7 +27,7 @@ internal static partial class EmbeddingLog
     [LoggerMessage(LogLevel.Warning, "{Command}.Apply took {Milliseconds} ms, and all other commands waited for it")]
     public static partial void ApplyWasSlow(this ILogger log, string command, long milliseconds);
 
-    [LoggerMessage(LogLevel.Warning, "restored {Backup} into {Directory}. {Warning}")]
+    [LoggerMessage(LogLevel.Warning, "the start has restored the backup {Backup} into {Directory}. {Warning}")]
     public static partial void Restored(this ILogger log, string backup, string directory, string? warning);
 
     [LoggerMessage(

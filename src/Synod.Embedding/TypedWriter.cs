@@ -76,6 +76,8 @@ internal sealed class TypedWriter(
             try
             {
                 await AttemptAsync(calls).ConfigureAwait(false);
+                // The answered callers run first. Otherwise their next commands would wait for two transactions.
+                await Task.Yield();
             }
 #pragma warning disable CA1031 // The callers get the exception, and the loop must serve later ones.
             catch (Exception e)

@@ -191,7 +191,7 @@ public sealed class TypedClusterTests : IAsyncLifetime
         Assert.Equal(
             [("command Act", 2, ActivityStatusCode.Unset), ("read OldTicket", 1, ActivityStatusCode.Error)],
             spans.Where(span => span.Parent == caller)
-                .Select(static span => (span.DisplayName, (int)span.GetTagItem("synod.attempts")!, span.Status)));
+                .Select(static span => (span.DisplayName, (int)span.GetTagItem("attempts")!, span.Status)));
         var figures = Measure();
         Assert.Equal([1], figures["synod_table_conflicts_total"]);
         Assert.Equal(1, figures["synod_table_rows"].Max());

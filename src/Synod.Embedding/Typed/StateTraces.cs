@@ -6,7 +6,7 @@ namespace Synod.Typed;
 internal static class StateTraces
 {
     public const string Name = "Synod.State";
-    public const string Attempts = "synod.attempts";
+    public const string Attempts = "attempts";
 
     private static readonly ActivitySource s_source = new(Name);
 
@@ -15,8 +15,8 @@ internal static class StateTraces
     /// <param name="state">The name of the state machine.</param>
     /// <param name="type">The command, or the result of the read.</param>
     public static Activity? Start(string operation, string state, Type type) => !s_source.HasListeners() ? null
-        : s_source.StartActivity($"{operation} {type.Name}")?.SetTag("synod.operation", operation)
-            .SetTag("synod.state", state).SetTag("synod.type", type.ToString()).SetTag(Attempts, 0);
+        : s_source.StartActivity($"{operation} {type.Name}")?.SetTag("operation", operation)
+            .SetTag("state", state).SetTag("type", type.ToString()).SetTag(Attempts, 0);
 
     /// <summary>For an exception filter, so it returns false. It omits the message, which can contain data.</summary>
     public static bool Fail(this Activity? span, Exception error)

@@ -82,6 +82,9 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         _stopping.Dispose();
     }
 
+    private static bool WritesOlderFormat(TypedStateMachine replica) =>
+        replica.Schema.Formats.Any(format => format.WrittenVersionIn(replica.Rows) < format.Version);
+
     private async Task RunAsync()
     {
         while (!_stopping.IsCancellationRequested)
@@ -126,6 +129,11 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         {
             return;
         }
+        _rules = new(_view.IsUpgraded, InstanceShape.AllIn(replica.Rows).Where(i => i.Member != _view.Members.Self)
+            .Select(static each => each.Shape.BytesMax).Append(OwnBytesMax).Min());
+        // Only indexes and formats depend on the registration, which takes further rounds.
+        _ = replica is { Schema.Indexes: [], Rows.HasIndexes: false } && !WritesOlderFormat(replica)
+            && _started.TrySetResult();
         var problem = await RegisterAsync(replica.Rows).ConfigureAwait(false);
         foreach (var index in problem is null ? replica.Schema.Indexes : [])
         {
@@ -136,8 +144,8 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         {
             host.Store.Membership.RequestFormat6();
         }
-        if (mayWait && replica.Rows is var rows && _view.Members.All.Except(rows.Of(RowKey.Instances).Keys).Any()
-            && replica.Schema.Formats.Any(format => format.WrittenVersionIn(rows) < format.Version))
+        if (mayWait && WritesOlderFormat(replica)
+            && _view.Members.All.Except(replica.Rows.Of(RowKey.Instances).Keys).Any())
         {
             return; // In a new cluster, a value could otherwise be refused for a version that never ran.
         }
@@ -150,8 +158,6 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     private async Task<string?> RegisterAsync(Rows rows)
     {
         var (members, bytesMax) = (_view.Members, OwnBytesMax);
-        _rules = new(_view.IsUpgraded, InstanceShape.AllIn(rows).Where(each => each.Member != members.Self)
-            .Select(static each => each.Shape.BytesMax).Append(bytesMax).Min());
         var names = $"{string.Join(' ', members.All)}, {rows.Of(RowKey.Instances).Keys.Any(members.HasLeft)}";
         var inputs = (rows.Of(RowKey.Instances), rows.Of(RowKey.Indexes), names, bytesMax);
         var problem = inputs == _registered
