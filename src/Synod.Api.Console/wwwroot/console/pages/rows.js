@@ -27,7 +27,8 @@ export function tables() {
   const list = pagedList(async (from = '') => {
     if (!selected) {
       const all = (await read('tables')).tables.map(tableRow);
-      return { content: table('Tables', ['State machine', 'Table', 'Rows', 'Memory', 'Indexes'], all, 'No tables yet.') };
+      const columns = ['State machine', 'Table', 'Rows', 'Memory', 'Indexes'];
+      return { content: table('Tables', columns, all, 'No tables yet.') };
     }
     const { state, name } = selected;
     const { rows, next } = await read('tables', { state, table: name, prefix: form.submitted, from }).catch(error => {
@@ -35,10 +36,13 @@ export function tables() {
       return { rows: [] };
     });
     const title = h('p', {}, button('All tables', () => select(null), { class: 'link' }), ` / ${state} / `, code(name));
-    return { next, content: [title, table('Rows', ['Key', 'Value', 'Size', 'Revision'], rows.map(row), 'No rows here.')] };
+    const columns = ['Key', 'Value', 'Size', 'Revision'];
+    return { next, content: [title, table('Rows', columns, rows.map(row), 'No rows here.')] };
   });
   return {
-    content: [heading('Tables', 'The typed state of your application, as this node has it.'), card(null, form, list.element)],
+    content: [
+      heading('Tables', 'The typed state of your application, as this node has it.'), card(null, form, list.element),
+    ],
     update: report => list.follow(report.groups.slice(1).map(group => group.applied).join()),
   };
 }
