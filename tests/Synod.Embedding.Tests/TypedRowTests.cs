@@ -124,7 +124,8 @@ public sealed class TypedRowTests
         Change(state => state.Of<CartWithOwner>("rows", AddOwner)["new"] = new([], null, "bob"));
         Assert.Equal("unknown", View.Of<CartWithOwner>("rows", AddOwner)["old"].Owner);
         Assert.Throws<StateFormatException>(() => View.Of<CartWithOwner>()["old"]);
-        Assert.Throws<StateFormatException>(() => Change(state => state.Of<Cart>()["careless"].Items.Add("ink")));
+        Change(state => state.Of<Cart>()["careless"].Items.Add("ink"));
+        Assert.Equal("ann", View.Of<CartWithOwner>()["careless"].Owner);
         Assert.Throws<StateFormatException>(() => Change(state => state.Of<Cart>()["new"] = new([])));
         // A read inside a command does not convert the row, so the older instances can still use it.
         Change(state => _ = state.Of<CartWithOwner>("rows", AddOwner)["old"]);
@@ -180,12 +181,24 @@ public sealed class TypedRowTests
     }
 
     [Fact]
+    public void Each_step_of_a_transaction_gives_the_checksum_of_its_last_writes_as_in_the_release()
+    {
+        RowKey a = new("rows", "a"), b = new("rows", "b");
+        Row one = new("1"u8.ToArray(), 0), two = new("2"u8.ToArray(), 0);
+        Assert.True(Commit(new(1, 0) { Writes = { (b, one), (a, one), (b, null), (a, two) } }));
+        var sum = Machine.EffectSum;
+        _replica = new();
+        Assert.True(Commit(new(1, 0) { Writes = { (a, two), (b, null) } }));
+        Assert.Equal(sum, Machine.EffectSum);
+    }
+
+    [Fact]
     public void The_oldest_answers_are_forgotten_alike_after_a_snapshot()
     {
         void Remember(int i)
         {
             var next = new Transaction(1, 0);
-            next.Writes[new(RowKey.Answers, $"{100 - i}")] = new(new byte[1_000_000], 0);
+            next.Writes.Add((new(RowKey.Answers, $"{100 - i}"), new(new byte[1_000_000], 0)));
             Assert.True(Commit(next));
         }
         for (var i = 0; i < 40; i++)

@@ -1,0 +1,218 @@
+using System.Diagnostics;
+using Synod.Client;
+using Synod.Contracts.Typed;
+using Synod.Hosting;
+using Synod.Hosting.Limits;
+
+namespace Synod.Typed;
+
+/// <summary>Runs the steps of the <see cref="Upkeep"/> when they are due, and knows the health of the state.</summary>
+internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisposable
+{
+    public const string UntilUpgraded = "until all members run a version of Synod after 0.2.0";
+
+    /// <summary>An index that cannot be built takes at most this part of the time.</summary>
+    private const int PausePerFailure = 10;
+
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan FirstTick = TimeSpan.FromMilliseconds(5);
+
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long the first commands wait for members that start together with this one.</summary>
+    private static readonly TimeSpan OthersWithin = TimeSpan.FromSeconds(1);
+
+    /// <summary>Building an index can take long, so it has no timeout and does not hold up the commands.</summary>
+    private readonly TypedWriter _writer = new(state, state.Requests.CommitAsync, Timeout.InfiniteTimeSpan);
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _checked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly MemberView _view = new();
+    private readonly RowCheck _rows = new();
+    private readonly Lock _gate = new();
+    private StateWarnings? _warnings;
+    private Task? _running;
+
+    /// <summary>All that the last registration has depended on. It is repeated only after a change.</summary>
+    private (RowTree, RowTree, string, long) _registered;
+    private long _membersKnownAt;
+    private volatile WriterRules _rules = new();
+    private volatile string? _problem;
+    private volatile string? _warning;
+    private string? _warningKind;
+
+    /// <summary>Completes when the members are known, and the indexes are built or cannot be.</summary>
+    public Task Started => _started.Task;
+
+    /// <summary>Completes when all rows were checked once.</summary>
+    public Task Checked => _checked.Task;
+
+    public WriterRules Rules => _rules;
+
+    /// <summary>Why this version cannot use the rows; null if it can.</summary>
+    public string? Problem => _problem;
+
+    /// <summary>What will cause errors soon, or does so for a part of the requests.</summary>
+    public string? Warning => _warning;
+
+    /// <summary>The share of the node's memory; null before the start.</summary>
+    public MemoryShare? Share { get; set; }
+
+    private long OwnBytesMax => node.Options.StateBytesMax is > 0 and var set ? set : Share?.BytesMax ?? long.MaxValue;
+
+    public void Start()
+    {
+        using var suppressed = ExecutionContext.SuppressFlow();
+        lock (_gate)
+        {
+            _running ??= Task.Run(RunAsync);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        lock (_gate)
+        {
+            _running ??= Task.CompletedTask;
+        }
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _running.ConfigureAwait(false);
+        _started.TrySetResult();
+        state.Watches.Wake();
+        _stopping.Dispose();
+    }
+
+    private static bool WritesOlderFormat(TypedStateMachine replica) =>
+        replica.Schema.Formats.Any(format => format.WrittenVersionIn(replica.Rows) < format.Version);
+
+    private async Task RunAsync()
+    {
+        while (!_stopping.IsCancellationRequested)
+        {
+            var (began, pause) = (Stopwatch.GetTimestamp(), TimeSpan.Zero);
+            try
+            {
+                if (node.Host is { } host && state.Requests.Replica is not null)
+                {
+                    await PassAsync(host).ConfigureAwait(false);
+                    pause = Problem is null ? pause : PausePerFailure * Stopwatch.GetElapsedTime(began);
+                }
+            }
+            catch (Exception e) when (e is SynodException or OperationCanceledException)
+            {
+                state.Log.UpkeepWaits(state.Requests.Name, e.Message); // The health check of the node has the cause.
+                // A cluster can serve reads and refuse writes, so the requests must not wait for a step.
+                _ = _membersKnownAt != 0 && _started.TrySetResult();
+            }
+#pragma warning disable CA1031 // The log and the health check get the exception, and the next pass tries again.
+            catch (Exception e)
+#pragma warning restore CA1031
+            {
+                _started.TrySetResult();
+                Report($"its upkeep has failed: {e.Message}", null);
+            }
+            pause = pause < PauseMax ? pause : PauseMax;
+            state.Watches.Wake(); // A snapshot or a fault wakes no subscriber.
+            await Task.Delay(pause + (Started.IsCompleted ? Tick : FirstTick), _stopping.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task PassAsync(NodeHost host)
+    {
+        var replica = Started.IsCompleted && state.Requests.Replica is { } own ? own : await state.Requests
+            .ReadAsync(static each => (TypedStateMachine)each, true, null, _stopping.Token).ConfigureAwait(false);
+        await _view.RefreshAsync(host, replica.Rows, _stopping.Token).ConfigureAwait(false);
+        _membersKnownAt = _membersKnownAt == 0 ? Stopwatch.GetTimestamp() : _membersKnownAt;
+        var mayWait = !Started.IsCompleted && Stopwatch.GetElapsedTime(_membersKnownAt) < OthersWithin;
+        if (mayWait && _view.IsAnnouncing)
+        {
+            return;
+        }
+        _rules = new(_view.IsUpgraded, InstanceShape.AllIn(replica.Rows).Where(i => i.Member != _view.Members.Self)
+            .Select(static each => each.Shape.BytesMax).Append(OwnBytesMax).Min());
+        // Only indexes and formats depend on the registration, which takes further rounds.
+        _ = replica is { Schema.Indexes: [], Rows.HasIndexes: false } && !WritesOlderFormat(replica)
+            && _started.TrySetResult();
+        var problem = await RegisterAsync(replica.Rows).ConfigureAwait(false);
+        foreach (var index in problem is null ? replica.Schema.Indexes : [])
+        {
+            problem = await FinishAsync(Upkeep.Build(index), index.Title).ConfigureAwait(false) ?? problem;
+        }
+        replica = state.Requests.Replica ?? replica;
+        if (replica.NeedsIndexFormat)
+        {
+            host.Store.Membership.RequestFormat6();
+        }
+        if (mayWait && WritesOlderFormat(replica)
+            && _view.Members.All.Except(replica.Rows.Of(RowKey.Instances).Keys).Any())
+        {
+            return; // In a new cluster, a value could otherwise be refused for a version that never ran.
+        }
+        _started.TrySetResult();
+        problem = _rows.Run(replica, _stopping.Token) ?? problem;
+        Report(problem, problem is null ? (_warnings ??= new(_view)).FirstOf(replica, Rules) : null);
+        await ExpireAsync(replica.Schema).ConfigureAwait(false);
+    }
+
+    private async Task<string?> RegisterAsync(Rows rows)
+    {
+        var (members, bytesMax) = (_view.Members, OwnBytesMax);
+        var names = $"{string.Join(' ', members.All)}, {rows.Of(RowKey.Instances).Keys.Any(members.HasLeft)}";
+        var inputs = (rows.Of(RowKey.Instances), rows.Of(RowKey.Indexes), names, bytesMax);
+        var problem = inputs == _registered
+            ? null
+            : await FinishAsync(Upkeep.Register(members, bytesMax), "its registration").ConfigureAwait(false);
+        _registered = problem is null ? inputs : default;
+        return problem;
+    }
+
+    /// <summary>It fails only for reasons that the problem or the warning of the state already has.</summary>
+    private async Task ExpireAsync(StateSchema schema)
+    {
+        var removals = schema.Indexes.Where(static index => index.Definition.Kind == IndexKind.Expiry)
+            .Select(index => Upkeep.Expire(index, _view.Members));
+        foreach (var step in removals.Prepend(Upkeep.ReportTime(_view.Members, node.Options.Time.GetUtcNow())))
+        {
+            if (await FinishAsync(step, "the expiry of rows").ConfigureAwait(false) is { } reason)
+            {
+                state.Log.UpkeepWaits(state.Requests.Name, reason);
+            }
+        }
+    }
+
+    /// <summary>Repeats a step while it is due.</summary>
+    /// <returns>Why the rows do not allow it; null if it is done.</returns>
+    /// <exception cref="SynodException">The cluster does not answer.</exception>
+    private async Task<string?> FinishAsync(Upkeep.Step step, string title)
+    {
+        try
+        {
+            while ((state.Requests.Replica ?? throw new SynodException("it has stopped")) is var replica
+                && step.IsDue(replica, replica.Rows, Rules))
+            {
+                await _writer.ExecuteAsync(step, null, _stopping.Token).ConfigureAwait(false);
+            }
+            return null;
+        }
+        catch (Exception e) when (e is not (SynodException or OperationCanceledException)
+            || e.InnerException is StateFullException || state.Requests.Group?.Status.NoSpace is not null)
+        {
+            return $"{title} has failed: {e.Message}";
+        }
+    }
+
+    private void Report(string? problem, (string Kind, string Text)? warning)
+    {
+        if (problem is not null && problem != _problem)
+        {
+            state.Log.StateHasProblem(state.Requests.Name, problem);
+        }
+        if (warning is var (kind, text) && kind != _warningKind)
+        {
+            state.Log.StateNeedsAttention(state.Requests.Name, text);
+        }
+        (_problem, _warning, _warningKind) = (problem, warning?.Text, warning?.Kind);
+        _checked.TrySetResult();
+    }
+}

@@ -1,0 +1,56 @@
+using System.Globalization;
+using Synod.Contracts.Typed;
+
+namespace Synod.Typed;
+
+/// <summary>
+/// What makes a typed state degraded. None of it is unhealthy, because a deployment must go on to end most of it, and
+/// a full state still serves reads and removals.
+/// </summary>
+internal sealed class StateWarnings(MemberView members)
+{
+    private const int FullPercent = 80;
+
+    /// <summary>The comparison with the other members' versions, for the rows that describe those.</summary>
+    private (RowTree? Instances, string? Conflict) _compared;
+
+    /// <returns>The text, and a kind that does not change with its numbers; null if all is well.</returns>
+    public (string Kind, string Text)? FirstOf(TypedStateMachine replica, WriterRules rules)
+    {
+        var rows = replica.Rows;
+        if (rows.Bytes > rules.BytesMax / 100 * FullPercent)
+        {
+            return ("memory", string.Create(
+                CultureInfo.InvariantCulture,
+                $"it takes {rows.Bytes} of {rules.BytesMax} bytes of memory, and refuses to grow above that"));
+        }
+        if (_compared.Instances != rows.Of(RowKey.Instances))
+        {
+            var conflicts =
+                from other in InstanceShape.AllIn(rows)
+                where other.Member != members.Members.Self
+                from conflict in new StateShape(replica.Schema.Tables).ConflictsWith(new(other.Shape.Tables))
+                select $"{members.NameOf(other.Member)} runs another version: {conflict}";
+            _compared = (rows.Of(RowKey.Instances), conflicts.FirstOrDefault());
+        }
+        var text = replica.Schema.Indexes.Select(index => ProblemOf(index, rows, rules))
+            .FirstOrDefault(static problem => problem is not null) ?? _compared.Conflict;
+        return text is null ? null : (text, text);
+    }
+
+    private static string? ProblemOf(DeclaredIndex index, Rows rows, WriterRules rules)
+    {
+        try
+        {
+            return !rules.IsUpgraded && !index.ExistsIn(rows) ? $"{index.Title} waits {StateUpkeep.UntilUpgraded}"
+                : index.MisfitsIn(rows).Any() ? $"{index.Title} waits until all members have its table's upgrades"
+                : null;
+        }
+#pragma warning disable CA1031 // A row has changed since its check. Upgrades and constructors can throw anything.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            return e.Message;
+        }
+    }
+}
