@@ -28,7 +28,7 @@ internal static class RestoreAtStart
         }
         try
         {
-            if (!IsEmpty(host.DataDirectory))
+            if (HasNode(host.DataDirectory))
             {
                 log.RestoreIsStillSet();
             }
@@ -50,6 +50,15 @@ internal static class RestoreAtStart
         string path, SynodNodeOptions options, NodeHostOptions host, CancellationToken cancellationToken)
     {
         using var backup = File.OpenRead(path);
+        // A setting that is still there confirms nothing, unlike the argument of a restore by hand.
+        if (RestoreHistory.Of(backup)?.BumpOf(host.Name) is { } bump
+            && bump >= (options.RestoreSkippedRevisions ?? BackupFile.SkippedRevisionsDefault))
+        {
+            throw new BackupException(
+                $"this backup was restored for {host.Name} before (see {path}.restored). If that cluster still runs, "
+                + "remove the setting. For a new cluster, give all members --bump-revision "
+                + $"{bump + BackupFile.SkippedRevisionsDefault}");
+        }
         if (options.Discovers)
         {
             // Only that note keeps this instance from founding a second cluster after it has lost its disk.
@@ -58,9 +67,9 @@ internal static class RestoreAtStart
         return BackupFile.Restore(backup, host, options.RestoreSkippedRevisions, null, null, cancellationToken);
     }
 
-    /// <summary>A file system that is mounted for the node has the one entry.</summary>
-    private static bool IsEmpty(string directory) => !Directory.Exists(directory)
-        || Directory.EnumerateFileSystemEntries(directory).All(static entry => Path.GetFileName(entry) == "lost+found");
+    /// <summary>Other files make the restore fail. Otherwise the node would start without the backup.</summary>
+    private static bool HasNode(string directory) =>
+        Directory.Exists(directory) && Directory.EnumerateFiles(directory, "identity*").Any();
 
     private static string Reworded(string text) => text.Replace(
         "--bump-revision", $"{nameof(SynodNodeOptions.RestoreSkippedRevisions)} =", StringComparison.Ordinal);

@@ -61,6 +61,29 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task The_setting_neither_ignores_its_backup_nor_repeats_it_with_the_same_bump()
+    {
+        var options = Options("new", "first", "second");
+        (options.RestoreFrom, options.RestoreSkippedRevisions) = (Path.Combine(_directory.FullName, "backup"), 5);
+        await File.WriteAllBytesAsync(options.RestoreFrom, await SaveAsync());
+        await (await SynodNode.StartAsync(options)).DisposeAsync();
+        Directory.Delete(options.DataDirectory!, recursive: true);
+        var repeated = await RefusalAsync();
+        options.RestoreSkippedRevisions = 6;
+        Directory.Delete(Directory.CreateDirectory(options.DataDirectory!).FullName, recursive: true);
+        var stray = Directory.CreateDirectory(Path.Combine(options.DataDirectory!, ".snapshot"));
+        var crowded = await RefusalAsync();
+
+        Assert.Multiple(
+            () => Assert.Contains("was restored for", repeated), () => Assert.Contains("is not empty", crowded));
+        stray.Delete();
+        Assert.Equal("", await RefusalAsync());
+
+        async Task<string> RefusalAsync() => (await Record.ExceptionAsync(
+            async () => await (await SynodNode.StartAsync(options)).DisposeAsync()))?.Message ?? "";
+    }
+
+    [Fact]
     public async Task A_restore_can_give_up_a_state_machine()
     {
         var options = Options("new", "first");

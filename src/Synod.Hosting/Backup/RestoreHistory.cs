@@ -27,16 +27,15 @@ internal sealed class RestoreHistory
     public static RestoreHistory? Of(Stream backup) =>
         backup is FileStream file && File.Exists(file.Name) ? new RestoreHistory(file) : null;
 
+    /// <summary>The highest bump with which a member has restored the backup; null if it never has.</summary>
+    public long? BumpOf(string member) =>
+        Read().Where(restore => restore.Member == member).Max(static restore => (long?)restore.Bump);
+
     /// <exception cref="BackupException">The default bump could repeat the numbers of another restore.</exception>
     public void RefuseRepetition(string member)
     {
         const long Default = BackupFile.SkippedRevisionsDefault;
-        var restores = (File.Exists(_path) ? File.ReadAllLines(_path) : []).Select(static line => line.Split(' ', 3))
-            .Where(words => words.Length == 3 && words[0] == _fingerprint)
-            .Select(static words => (
-                Bump: long.TryParse(words[1], CultureInfo.InvariantCulture, out var bump) ? bump : Default,
-                Member: words[2]))
-            .ToList();
+        var restores = Read();
         if (restores.Exists(restore => restore.Member == member || restore.Bump != Default))
         {
             var bump = restores.Max(static restore => restore.Bump);
@@ -61,4 +60,15 @@ internal sealed class RestoreHistory
                 + $"served clients, give all members --bump-revision {bump + BackupFile.SkippedRevisionsDefault}";
         }
     }
+
+    private List<(long Bump, string Member)> Read() =>
+    [
+        .. (File.Exists(_path) ? File.ReadAllLines(_path) : []).Select(static line => line.Split(' ', 3))
+            .Where(words => words.Length == 3 && words[0] == _fingerprint)
+            .Select(static words => (
+                long.TryParse(words[1], CultureInfo.InvariantCulture, out var bump)
+                    ? bump
+                    : BackupFile.SkippedRevisionsDefault,
+                words[2])),
+    ];
 }
