@@ -40,6 +40,24 @@ public sealed partial class TypedVersionTests
     }
 
     [Fact]
+    public void A_command_fails_if_a_copy_and_the_place_of_an_object_disagree()
+    {
+        Func<OldTheatre, object?>[] commands =
+        [
+            s => (s.Tickets["c"], s.Tickets["b"]) =
+                (s.Tickets["b"] with { Seat = 1 }, s.Tickets["c"] with { Seat = 2 }),
+            s => s.Tickets.Remove("b", out var moved) ? s.Tickets["c"] = moved with { Seat = 1 } : null,
+            s => (s.Archive["x"], s.Tickets["b"]) = (s.Tickets["b"] with { Seat = 1 }, new("free")),
+        ];
+        _new.Run(s => s.Tickets["c"] = new("cy", Price: 3));
+
+        Assert.All(commands, command => Assert.Throws<StateFormatException>(() => _old.Run(command)));
+
+        _old.Run(s => s.Tickets.Remove("b", out var it) ? s.Tickets["c"] = new("di", Show: it.Holder) : null);
+        Assert.Equal(3m, _new.State.Tickets["c"].Price);
+    }
+
+    [Fact]
     public void Items_of_a_list_keep_their_own_unknown_properties()
     {
         Change(static extras => extras.Reverse());

@@ -14,7 +14,7 @@ internal readonly struct AnswerFormats(StateSchema schema, StateJson json, Type 
     /// <param name="versions">Gets the versions in the result.</param>
     /// <exception cref="StateFormatException">The answer does not survive a downgrade.</exception>
     public byte[] Downgrade(byte[] own, Rows rows, List<(string Format, uint Version)> versions) =>
-        Convert(own, (format, part) =>
+        Convert(own, [], (format, part) =>
         {
             var version = format.WrittenVersionIn(rows);
             if (version > 0 && !versions.Contains((format.Name, version)))
@@ -37,12 +37,16 @@ internal readonly struct AnswerFormats(StateSchema schema, StateJson json, Type 
             throw new StateFormatException(
                 $"A newer version of the application has carried out the command, and has written {what}.");
         }
-        return Convert(stored, (format, part) => versions.Find(kept => kept.Format == format.Name).Version is var from
-            && from < format.Version ? format.Upgrade(part.DeepClone(), from) : null);
+        return Convert(stored, versions, (format, part) =>
+            versions.Find(kept => kept.Format == format.Name).Version is var from && from < format.Version
+                ? format.Upgrade(part.DeepClone(), from)
+                : null);
     }
 
     /// <summary>The upgrade of an object also converts what is inside, so only the outermost parts count.</summary>
-    private byte[] Convert(byte[] answer, Func<RowFormat, JsonNode, JsonNode?> convert)
+    /// <remarks>Among the formats of a type, the kept one comes first. Another would repeat its upgrades.</remarks>
+    private byte[] Convert(
+        byte[] answer, List<(string Format, uint Version)> kept, Func<RowFormat, JsonNode, JsonNode?> convert)
     {
         var (formats, types) = (schema.Formats, json);
         if (!Array.Exists(formats, static format => format.Version > 0))
@@ -55,7 +59,8 @@ internal readonly struct AnswerFormats(StateSchema schema, StateJson json, Type 
         {
             var format = formats.Where(each => each.Version > 0 && each.Type == place.Declared.Type
                     && (each.Table == RowKey.Answers || types.Shapes.Of(each.Type)[0].Type == ValueShape.Object))
-                .OrderBy(static each => each.Table != RowKey.Answers).FirstOrDefault();
+                .OrderBy(each => !kept.Exists(version => version.Format == each.Name))
+                .ThenBy(static each => each.Table != RowKey.Answers).FirstOrDefault();
             if (format is null || (done is [.., var outer] && IsInside(place.Node, outer)))
             {
                 continue;

@@ -82,9 +82,9 @@ internal sealed class DeclaredIndex
         bool IsPresent((string Key, Row Row) entry) => ReferenceEquals(table.Find(entry.Key), entry.Row);
     }
 
-    /// <summary>Whether a member runs a version that can write a misfit now.</summary>
-    public bool MayGetMisfits(Rows rows) =>
-        InstanceShape.AllIn(rows).Any(each => each.Shape.Find(Format.Name) is { } shape && MayMisfit(shape));
+    /// <summary>Whether a member can write a misfit now. This version can, while it writes an older format.</summary>
+    public bool MayGetMisfits(Rows rows) => !OnlyRenamesFollow((int)Format.WrittenVersionIn(rows))
+        || InstanceShape.AllIn(rows).Any(each => each.Shape.Find(Format.Name) is { } shape && MayMisfit(shape));
 
     private bool Fits(string key, Row row, Rows rows)
     {

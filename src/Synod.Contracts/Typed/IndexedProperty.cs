@@ -25,7 +25,9 @@ internal sealed class IndexedProperty
             each => ((each.AttributeProvider as MemberInfo)?.Name ?? each.Name) == name)
             ?? throw new StateFormatException($"An index of {format.Name} names {_title}, which is not stored.");
         Type = Nullable.GetUnderlyingType(_property.PropertyType) ?? _property.PropertyType;
+        var isTime = Type == typeof(DateTime) || Type == typeof(DateTimeOffset);
         if (!JsonPlace.IsRead(_property, contract) || _property.CustomConverter is not null
+            || (isTime && (IsConverted(Type) || IsConverted(_property.PropertyType)))
             || json.ContractOf(Type).Kind != JsonTypeInfoKind.None
             || (_property.NumberHandling ?? contract.NumberHandling)?.HasFlag(JsonNumberHandling.WriteAsString) == true)
         {
@@ -34,11 +36,12 @@ internal sealed class IndexedProperty
                 + "property must not be calculated, or have a converter or a format of its own.");
         }
         _shape = TableShape.Of(format, json).Find($"$.{_property.Name}");
-        var isTime = Type == typeof(DateTime) || Type == typeof(DateTimeOffset);
         (var absent, _hasFixedDefault) = DefaultIn(contract);
         Column = new(
             NamesOf(format), isTime,
             absent is null ? IndexValue.Null : IndexValue.Of(json.Write(absent, Type), isTime));
+
+        bool IsConverted(Type type) => !JsonPlace.IsBuiltIn(json.ContractOf(type).Converter);
     }
 
     public Type Type { get; }

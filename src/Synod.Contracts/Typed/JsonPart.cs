@@ -12,12 +12,15 @@ namespace Synod.Contracts.Typed;
 /// <param name="IsInSet">Whether a collection around it can have another order at the next read.</param>
 internal sealed record JsonPart(object Value, JsonObject Json, JsonTypeInfo Contract, bool IsInSet)
 {
-    /// <summary>The instances of its texts. A copy by <c>with</c> shares those that it does not change.</summary>
-    public string[] Texts() =>
+    /// <summary>
+    /// The instances of its texts by property; null for one that any object can have. A copy by <c>with</c> shares
+    /// those that it does not change.
+    /// </summary>
+    public string?[] Texts => field ??=
     [
         .. Contract.Properties.Where(static property => property.PropertyType == typeof(string))
-            .Select(property => property.Get?.Invoke(Value)).OfType<string>()
-            .Where(static text => text.Length > 0 && !ReferenceEquals(string.IsInterned(text), text)),
+            .Select(property => property.Get?.Invoke(Value) is string { Length: > 0 } text
+                && !ReferenceEquals(string.IsInterned(text), text) ? text : null),
     ];
 
     /// <param name="value">A value.</param>

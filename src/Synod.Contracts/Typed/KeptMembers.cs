@@ -6,7 +6,8 @@ namespace Synod.Contracts.Typed;
 /// <summary>
 /// Gives the <see cref="UnknownMembers"/> that one command has read to the objects that it writes. The heir of an
 /// object is that object wherever it has moved; or the one in its place; or its only copy by <c>with</c>. The command
-/// fails if an object has no heir although a new one of its type appears, because that could be either.
+/// fails if an object has no heir although a new one of its type appears, because that could be either. It also
+/// fails if the place and a copy lead to different heirs.
 /// </summary>
 internal sealed class KeptMembers(StateJson json)
 {
@@ -27,7 +28,7 @@ internal sealed class KeptMembers(StateJson json)
             var own = rest.GetValueOrDefault(part.Json.GetPath());
             own = part.IsInSet && !JsonNode.DeepEquals(own?.Place.Node, part.Json) ? null : own;
             _ = own is not null && rest.Remove(part.Json.GetPath());
-            _origins.Add(new(key, part.Json, part.Contract.Type, own?.Members ?? [], part.Texts()));
+            _origins.Add(new(key, part.Json, part.Contract.Type, own?.Members ?? [], part.Texts));
             _byObject.AddOrUpdate(part.Value, _origins[^1]);
         }
         _origins.AddRange(rest.Values.Select(each =>
@@ -43,6 +44,7 @@ internal sealed class KeptMembers(StateJson json)
         complete.ForEach(value => _byObject.TryAdd(value, new(default, new JsonObject(), value.GetType(), [], [])));
         var byPlace = _origins.ToLookup(static origin => (origin.Key, origin.Path));
         List<(JsonPart Part, Origin Origin)> heirs = [];
+        List<(JsonPart Part, Origin Origin)> placed = []; // Only the place speaks for these heirs.
         List<JsonPart> others = [];
         foreach (var (key, type, value, node) in written)
         {
@@ -51,8 +53,9 @@ internal sealed class KeptMembers(StateJson json)
                 if ((_byObject.TryGetValue(part.Value, out var same) ? same
                     : byPlace[(key, part.Json.GetPath())].FirstOrDefault(each => each.HasPlaceOf(part))) is { } origin)
                 {
-                    heirs.Add((part, origin));
-                    origin.HasHeir = true;
+                    var isCertain = same is not null || origin.IsCopiedBy(part);
+                    (isCertain ? heirs : placed).Add((part, origin));
+                    origin.HasHeir |= isCertain;
                 }
                 else
                 {
@@ -62,6 +65,14 @@ internal sealed class KeptMembers(StateJson json)
         }
         var changed = written.ToLookup(static row => row.Key);
         var orphans = _origins.FindAll(origin => !origin.HasHeir && changed.Contains(origin.Key));
+        var replaced = placed.ToLookup(static heir => heir.Origin);
+        if (orphans.Find(origin => origin.Members.Count > 0 && (placed.Exists(heir => origin.IsCopiedBy(heir.Part))
+            || (replaced.Contains(origin) && others.Exists(origin.IsCopiedBy)))) is { } moved)
+        {
+            throw Uncertain(moved);
+        }
+        heirs.AddRange(placed);
+        orphans.RemoveAll(replaced.Contains);
         var copies = others.SelectMany(part => orphans.Where(o => o.IsCopiedBy(part)), static (part, o) => (part, o))
             .ToList();
         foreach (var (part, origin) in copies)
@@ -76,10 +87,7 @@ internal sealed class KeptMembers(StateJson json)
         if (orphans.Find(origin => origin.Members.Count > 0 && (others.Exists(p => p.Contract.Type == origin.Type)
             || (origin.IsHidden && changed[origin.Key].First().Value is not null))) is { } lost)
         {
-            throw new StateFormatException(
-                $"{lost.Key} has {lost.Path}.{lost.Members.First().Key}, which this version of {lost.Type.Name} lacks. "
-                + "The command replaces that object, and it is not certain with which. Run it on the newer version of "
-                + "the application, or remove and add in two commands.");
+            throw Uncertain(lost);
         }
         foreach (var (part, origin) in heirs)
         {
@@ -90,11 +98,16 @@ internal sealed class KeptMembers(StateJson json)
         }
     }
 
+    private static StateFormatException Uncertain(Origin lost) => new(
+        $"{lost.Key} has {lost.Path}.{lost.Members.First().Key}, which this version of {lost.Type.Name} lacks. "
+        + "The command replaces that object, and it is not certain with which. Run it on the newer version of "
+        + "the application, or remove and add in two commands.");
+
     private IEnumerable<JsonPart> PartsOf(object? value, JsonNode? written, Type type) =>
         value is null ? [] : JsonPart.AllIn(value, written, type, json.ContractOf(type).Options);
 
     /// <summary>An object as it was read.</summary>
-    private sealed class Origin(RowKey key, JsonNode json, Type type, JsonObject members, string[] texts)
+    private sealed class Origin(RowKey key, JsonNode json, Type type, JsonObject members, string?[] texts)
     {
         private readonly JsonArray? _list = OuterListOf(json);
 
@@ -116,8 +129,8 @@ internal sealed class KeptMembers(StateJson json)
             || (OuterListOf(part.Json) is { } now && now.Count >= _list.Count
                 && _list.Zip(now).All(static pair => JsonNode.DeepEquals(pair.First, pair.Second))));
 
-        public bool IsCopiedBy(JsonPart part) => part.Contract.Type == type
-            && Array.Exists(part.Texts(), text => Array.Exists(texts, own => ReferenceEquals(own, text)));
+        public bool IsCopiedBy(JsonPart part) => texts.Length > 0 && part.Contract.Type == type
+            && texts.Zip(part.Texts).Any(static pair => pair.First != null && ReferenceEquals(pair.First, pair.Second));
 
         private static JsonArray? OuterListOf(JsonNode node) =>
             node.Parent is { } parent ? OuterListOf(parent) ?? parent as JsonArray : null;

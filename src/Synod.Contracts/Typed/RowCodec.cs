@@ -60,6 +60,8 @@ internal sealed class RowCodec(Rows rows, StateJson json, Func<RowKey, Row?>? de
         {
             return new(whole, version);
         }
+        // A late row of the old format would be a misfit that searches and unique indexes no longer expect.
+        depend?.Invoke(new(RowKey.Formats, format.Name));
         var row = new Row(StoredJson.BytesOf(format.Downgrade(json.Stored.Parse(whole)!, version)), version);
         var again = Read(key, row, format);
         again.Enums.ForEach(value => Enums.Add(key, value)); // The older version must see a new member of an enum.

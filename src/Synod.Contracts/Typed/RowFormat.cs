@@ -34,7 +34,7 @@ internal sealed record RowFormat(string Table, string? Part, Type Type, Func<Jso
         return version;
     }
 
-    /// <summary>It only grows. So a command need not depend on it: an older version is always readable.</summary>
+    /// <summary>It only grows. So only a command that writes an older version must depend on it.</summary>
     public uint AgreedVersionIn(Rows rows) =>
         rows.Find(new(RowKey.Formats, Name)) is { } agreed ? (uint)ShapeJson.ReadNumber(agreed) : 0;
 

@@ -16,10 +16,13 @@ internal static class Upkeep
     /// <summary>The most rows that one step converts or removes.</summary>
     private const int RowsMax = 256;
 
+    /// <summary>A step takes no further row after this many bytes, so that it fits into a transaction.</summary>
+    private const int BytesMax = TransactionBuilder.WritesBytesMax / 4;
+
     /// <summary>Says what this version has, and draws the consequences from what all members have.</summary>
     /// <param name="members">The members.</param>
     /// <param name="bytesMax">The memory that this member gives the state.</param>
-    public static Step Register(UpkeepMembers members, long bytesMax) => new(nameof(Register), (work, _) =>
+    public static Step Register(UpkeepMembers members, long bytesMax) => new(nameof(Register), (work, rules) =>
     {
         var (schema, rows) = (work.Schema, work.Rows);
         var own = new InstanceShape(schema.Tables, [.. schema.Indexes.Select(static i => i.Definition.Name)], bytesMax);
@@ -36,8 +39,8 @@ internal static class Upkeep
         {
             work.Put(new(RowKey.Indexes, name), null);
         }
-        // A member without a row has not started yet, or runs the release 0.2.0. It can have any version.
-        if (!members.All.Except(all.Select(static each => each.Member)).Any())
+        // A member without a row can have any version. So can one with 0.2.0, whose row is from before a rollback.
+        if (rules.IsUpgraded && !members.All.Except(all.Select(static each => each.Member)).Any())
         {
             foreach (var format in schema.Formats)
             {
@@ -58,11 +61,11 @@ internal static class Upkeep
         var bytes = 0;
         foreach (var key in format.WrittenVersionIn(work.Rows) == format.Version ? misfits : [])
         {
-            if (bytes < TransactionBuilder.WritesBytesMax / 4
-                && work.TryGet<object>(new(format.Table, key), format, out var value))
+            var place = new RowKey(format.Table, key);
+            if (bytes < BytesMax && work.TryGet<object>(place, format, out var value))
             {
-                work.Set(new(format.Table, key), value, format);
-                bytes += work.Rows.Find(new(format.Table, key))!.Bytes;
+                work.Set(place, value, format);
+                bytes += place.Bytes + work.Rows.Find(place)!.Bytes;
             }
         }
         var definition = new RowKey(RowKey.Indexes, index.Definition.Name);
@@ -94,9 +97,12 @@ internal static class Upkeep
         var time = members.Voters.Select(voter => TimeOf(voter, work.Rows)).OrderDescending()
             .ElementAtOrDefault(members.Voters.Length / 2);
         var due = index.EntriesIn(work.Rows).Between(IndexValue.OfTime(0), IndexValue.OfTime(time));
-        foreach (var (entry, _) in due.Take(RowsMax))
+        var bytes = 0;
+        foreach (var (entry, _) in due.Take(RowsMax).TakeWhile(_ => bytes < BytesMax))
         {
-            work.Remove(new(index.Format.Table, index.Definition.KeyOf(entry)));
+            var place = new RowKey(index.Format.Table, index.Definition.KeyOf(entry));
+            work.Remove(place);
+            bytes += place.Bytes;
         }
     });
 

@@ -34,7 +34,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     private Task? _running;
 
     /// <summary>All that the last registration has depended on. It is repeated only after a change.</summary>
-    private (RowTree, RowTree, string, long) _registered;
+    private (RowTree, RowTree, string, long, bool) _registered;
     private long _membersKnownAt;
     private volatile WriterRules _rules = new();
     private volatile string? _problem;
@@ -159,7 +159,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     {
         var (members, bytesMax) = (_view.Members, OwnBytesMax);
         var names = $"{string.Join(' ', members.All)}, {rows.Of(RowKey.Instances).Keys.Any(members.HasLeft)}";
-        var inputs = (rows.Of(RowKey.Instances), rows.Of(RowKey.Indexes), names, bytesMax);
+        var inputs = (rows.Of(RowKey.Instances), rows.Of(RowKey.Indexes), names, bytesMax, Rules.IsUpgraded);
         var problem = inputs == _registered
             ? null
             : await FinishAsync(Upkeep.Register(members, bytesMax), "its registration").ConfigureAwait(false);
