@@ -149,6 +149,9 @@ public sealed class TypedStateMachineTests : IAsyncLifetime
         string sends, string answer, long total)
     {
         var (shop, rest) = (ShopAt(0), new Queue<char>(sends));
+        // A registration can have priority, and the conflict would take a further send.
+        await Task.WhenAll(_cluster.Nodes.Select(static node => node.States["shop"].Upkeep.Checked))
+            .WaitAsync(Waiting.Deadline);
         var typed = _cluster.Nodes[0].States["shop"];
         var writer = new TypedWriter(typed, SendAsync, Timeout.InfiniteTimeSpan);
         try
