@@ -39,7 +39,7 @@ internal sealed class LeaderQueryExchange(
 
         public Instant Since { get; } = since;
 
-        /// <summary>When each attempt was sent. On a long link the answer to the first arrives after the second.</summary>
+        /// <summary>When each attempt was sent. On a long link, an earlier one gets the answer.</summary>
         public List<Instant> SentAt { get; } = [];
 
         public Ballot SentUnder { get; set; }

@@ -40,7 +40,7 @@ internal sealed class LaneDelay(SendWindow window)
         }
     }
 
-    /// <summary>Takes a piece of the peer. It shows a late frame one round trip before the peer's report does.</summary>
+    /// <summary>Takes a piece of the peer. It shows a late frame a round trip before the peer's report.</summary>
     public void TakePiece(Instant now, bool isLast) =>
         _incomplete = isLast ? default : (now < _incomplete.Until ? _incomplete.Since : now, now + HoldsFor);
 
