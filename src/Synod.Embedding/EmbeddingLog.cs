@@ -28,9 +28,11 @@ internal static partial class EmbeddingLog
     public static partial void ApplyWasSlow(this ILogger log, string command, long milliseconds);
 
     [LoggerMessage(LogLevel.Warning, "the start has restored the backup {Backup} into {Directory}. {Warning}")]
-    public static partial void Restored(this ILogger log, string backup, string directory, string? warning);
+    public static partial void Restored(this ILogger log, string backup, string directory, string warning);
 
     [LoggerMessage(
-        LogLevel.Warning, "RestoreFrom is still set. Remove it, because a lost disk would get the backup again")]
+        LogLevel.Warning,
+        "RestoreFrom is still set, and has restored nothing, because the data directory has data. Remove the setting; "
+        + "otherwise a lost disk would get the backup. To restore, move the directory away")]
     public static partial void RestoreIsStillSet(this ILogger log);
 }

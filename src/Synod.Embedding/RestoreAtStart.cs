@@ -35,7 +35,7 @@ internal static class RestoreAtStart
             else if (!options.Join)
             {
                 var summary = Restore(UserPath.Resolve(file), options, host, cancellationToken);
-                log.Restored(file, host.DataDirectory, summary.Warning is { } warning ? Reworded(warning) : null);
+                log.Restored(file, host.DataDirectory, summary.Warning is { } warning ? Reworded(warning) : "");
             }
             return host;
         }

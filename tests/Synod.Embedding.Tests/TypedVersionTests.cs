@@ -80,6 +80,36 @@ public sealed partial class TypedVersionTests
     }
 
     [Fact]
+    public void A_changed_copy_beside_its_original_is_refused() => Assert.Contains(
+        "$.Price",
+        Assert.Throws<StateFormatException>(
+            () => _old.Run(s => s.Archive["b"] = s.Tickets["b"] with { Seat = 7 })).Message);
+
+    [Fact]
+    public void Another_inner_object_gets_no_property_of_the_one_that_it_replaces()
+    {
+        var old = new TestState<Sparse<Parent<Named>>>();
+        var next = old.StartBeside<Sparse<Parent<Titled>>>();
+        next.Run(s => s.All["a"] = new(1, new("ann", "Dr")));
+
+        Assert.Throws<StateFormatException>(() => old.Run(s => s.All["a"] = s.All["a"] with { Child = new("bob") }));
+        Assert.Throws<StateFormatException>(() => old.Run(s => s.All["a"] = new(1, new("bob"))));
+        old.Run(s => s.All["a"] = new(2, new("ann")));
+        Assert.Equal(new(2, new("ann", "Dr")), next.State.All["a"]);
+    }
+
+    [Fact]
+    public void The_check_of_two_versions_finds_a_renamed_table_and_a_renamed_inner_property()
+    {
+        Assert.Equal(
+            ["one version has the table rows, and the other tickets; a renamed table would be empty"],
+            StateShape.Of<Sparse<Named>>().ConflictsWith(StateShape.Of<CarelessTheatre>()));
+        Assert.EndsWith("needs RowUpgrade.TwoWay", Assert.Single(
+            StateShape.Of<Sparse<Parent<Called>>>().ConflictsWith(StateShape.Of<Sparse<Parent<Named>>>())));
+        Assert.Throws<StateFormatException>(() => RowUpgrade.Rename("Child.Name", "Child.Call"));
+    }
+
+    [Fact]
     public void A_rename_without_an_upgrade_is_no_new_property() => Assert.Contains(
         "tickets[a]: It has $.Holder and lacks $.Guest",
         Assert.Throws<StateFormatException>(() => _old.StartBeside<CarelessTheatre>().State.Tickets["a"]).Message);
@@ -230,6 +260,8 @@ public sealed partial class TypedVersionTests
 
     internal sealed record Called(string? Call = null);
 
+    internal sealed record Parent<T>(int Number, T Child);
+
     internal sealed record Numbered(int Name, int Age);
 
     internal sealed record Greet : ICommand<Sparse<Named>, Named>
@@ -248,6 +280,9 @@ public sealed partial class TypedVersionTests
     [JsonSerializable(typeof(Titled))]
     [JsonSerializable(typeof(Called))]
     [JsonSerializable(typeof(Numbered))]
+    [JsonSerializable(typeof(Parent<Named>))]
+    [JsonSerializable(typeof(Parent<Titled>))]
+    [JsonSerializable(typeof(Parent<Called>))]
     [JsonSerializable(typeof(Greet))]
     [JsonSerializable(typeof(GreetAgain))]
     internal sealed partial class SparseJson : JsonSerializerContext;

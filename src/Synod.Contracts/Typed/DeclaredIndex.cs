@@ -23,8 +23,9 @@ internal sealed class DeclaredIndex
             || Definition.Columns[0].Absent != IndexValue.Null))
         {
             throw new StateFormatException(
-                $"{format.Type.Name}.{properties[0]} must be a DateTimeOffset? or a parameter without a default. "
-                + "Otherwise a row that lacks it would expire at once.");
+                $"{format.Type.Name}.{properties[0]} must be a DateTimeOffset for an ExpiryIndex. It must be "
+                + "nullable or a parameter without a default, because otherwise a row that lacks it would expire "
+                + "at once.");
         }
     }
 

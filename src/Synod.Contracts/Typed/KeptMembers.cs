@@ -7,7 +7,8 @@ namespace Synod.Contracts.Typed;
 /// Gives the <see cref="UnknownMembers"/> that one command has read to the objects that it writes. The heir of an
 /// object is that object wherever it has moved; or the one in its place; or its only copy by <c>with</c>. The command
 /// fails if an object has no heir although a new one of its type appears, because that could be either. It also
-/// fails if the place and a copy lead to different heirs.
+/// fails if the place and a copy lead to different heirs, if an object has a second copy, and if an inner object has
+/// nothing in common with the one in its place.
 /// </summary>
 internal sealed class KeptMembers(StateJson json)
 {
@@ -32,7 +33,11 @@ internal sealed class KeptMembers(StateJson json)
             _byObject.AddOrUpdate(part.Value, _origins[^1]);
         }
         _origins.AddRange(rest.Values.Select(each =>
-            new Origin(key, each.Place.Node, each.Place.Contract.Type, each.Members, []) { IsHidden = value != null }));
+            new Origin(key, each.Place.Node, each.Place.Contract.Type, each.Members, [])
+            {
+                IsHidden = value != null,
+                IsUnread = true,
+            }));
     }
 
     /// <summary>Adds the unknown properties to the JSON of the written rows.</summary>
@@ -67,7 +72,8 @@ internal sealed class KeptMembers(StateJson json)
         var orphans = _origins.FindAll(origin => !origin.HasHeir && changed.Contains(origin.Key));
         var replaced = placed.ToLookup(static heir => heir.Origin);
         if (orphans.Find(origin => origin.Members.Count > 0 && (placed.Exists(heir => origin.IsCopiedBy(heir.Part))
-            || (replaced.Contains(origin) && others.Exists(origin.IsCopiedBy)))) is { } moved)
+            || (replaced.Contains(origin) && others.Exists(origin.IsCopiedBy))
+            || replaced[origin].Any(heir => origin.IsUnlike(heir.Part)))) is { } moved)
         {
             throw Uncertain(moved);
         }
@@ -89,6 +95,10 @@ internal sealed class KeptMembers(StateJson json)
         {
             throw Uncertain(lost);
         }
+        if (_origins.Find(origin => origin.Members.Count > 0 && others.Exists(origin.IsCopiedBy)) is { } copied)
+        {
+            throw Uncertain(copied);
+        }
         foreach (var (part, origin) in heirs)
         {
             foreach (var (name, value) in origin.Members)
@@ -100,8 +110,8 @@ internal sealed class KeptMembers(StateJson json)
 
     private static StateFormatException Uncertain(Origin lost) => new(
         $"{lost.Key} has {lost.Path}.{lost.Members.First().Key}, which this version of {lost.Type.Name} lacks. "
-        + "The command replaces that object, and it is not certain with which. Run it on the newer version of "
-        + "the application, or remove and add in two commands.");
+        + "The command copies or replaces that object, and it is not certain where the property belongs. Run it on "
+        + "the newer version of the application, or remove and add in two commands.");
 
     private IEnumerable<JsonPart> PartsOf(object? value, JsonNode? written, Type type) =>
         value is null ? [] : JsonPart.AllIn(value, written, type, json.ContractOf(type).Options);
@@ -110,6 +120,7 @@ internal sealed class KeptMembers(StateJson json)
     private sealed class Origin(RowKey key, JsonNode json, Type type, JsonObject members, string?[] texts)
     {
         private readonly JsonArray? _list = OuterListOf(json);
+        private readonly JsonNode _json = json;
 
         public RowKey Key => key;
 
@@ -123,6 +134,17 @@ internal sealed class KeptMembers(StateJson json)
 
         /// <summary>Whether its collection does not show which object it has become.</summary>
         public bool IsHidden { get; init; }
+
+        /// <summary>Whether its texts are unknown.</summary>
+        public bool IsUnread { get; init; }
+
+        /// <summary>
+        /// Whether an inner object that is no copy may be another thing, such as a new address. A row is identified by
+        /// its key, and an object without texts by its place.
+        /// </summary>
+        public bool IsUnlike(JsonPart part) => _json.Parent is not null
+            && (IsUnread || Array.Exists(texts, static text => text is not null))
+            && !JsonNode.DeepEquals(_json, part.Json);
 
         /// <summary>An index identifies an item only if the list is unchanged, or has only grown.</summary>
         public bool HasPlaceOf(JsonPart part) => part.Contract.Type == type && (_list is null

@@ -23,12 +23,21 @@ public static class RowUpgrade
     /// <summary>Renames a property of the row itself. Its indexes cover the rows of both formats.</summary>
     /// <param name="from">The old name in the JSON.</param>
     /// <param name="to">The new name in the JSON.</param>
+    /// <exception cref="StateFormatException">A name is a path. Use <see cref="TwoWay"/> for that.</exception>
     public static Func<JsonNode, JsonNode> Rename(string from, string to)
     {
         ArgumentException.ThrowIfNullOrEmpty(from);
         ArgumentException.ThrowIfNullOrEmpty(to);
+        if ($"{from}{to}".AsSpan().ContainsAny('.', '['))
+        {
+            throw new StateFormatException(
+                $"Rename(\"{from}\", \"{to}\") takes only properties of the row itself. Use RowUpgrade.TwoWay.");
+        }
         return new Reversible(row => Move(row, from, to), row => Move(row, to, from), new(true, from, to)).Upgrade;
     }
+
+    /// <summary>The method that renames a property of the object with this path.</summary>
+    internal static string RenamerIn(string path) => $"RowUpgrade.{(path == "$" ? nameof(Rename) : nameof(TwoWay))}";
 
     /// <summary>Null for a plain function.</summary>
     internal static Func<JsonNode, JsonNode>? DowngradeOf(Func<JsonNode, JsonNode> upgrade) =>
@@ -42,7 +51,8 @@ public static class RowUpgrade
         if (row is not JsonObject members || members.ContainsKey(to))
         {
             throw new StateFormatException(
-                $"{from} cannot be renamed to {to} in a value that is no object, or already has {to}.");
+                $"{from} cannot be renamed to {to} in a value that is no object, or already has {to}. "
+                + "The old name is the first argument of Rename.");
         }
         if (members.IndexOf(from) is >= 0 and var at)
         {

@@ -49,6 +49,9 @@ public sealed class StateShape
         [
             .. _tables.Join(other._tables, NameOf, NameOf, static (one, same) => one.ConflictsWith(same))
                 .SelectMany(static conflicts => conflicts),
+            .. from own in _tables.Select(NameOf).Except(other._tables.Select(NameOf))
+               from lacked in other._tables.Select(NameOf).Except(_tables.Select(NameOf))
+               select $"one version has the table {own}, and the other {lacked}; a renamed table would be empty",
         ];
 
         static string NameOf(TableShape table) => table.Name;

@@ -70,7 +70,8 @@ internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueSha
             .Where(static pair => pair.one.Type != ValueShape.Subtype).ToList();
         foreach (var (one, another) in renamed)
         {
-            yield return $"one version has {one.Path}, and the other {another.Path}; a rename needs RowUpgrade.Rename";
+            yield return $"one version has {one.Path}, and the other {another.Path}; "
+                + $"a rename needs {RowUpgrade.RenamerIn(ParentOf(one))}";
         }
         foreach (var value in own.Concat(others).Except(renamed.SelectMany(static p => new[] { p.one, p.another })))
         {

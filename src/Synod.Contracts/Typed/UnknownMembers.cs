@@ -48,5 +48,5 @@ internal sealed record UnknownMembers(JsonPlace Place, JsonObject Members)
         from unknown in Members
         where areDistinct?.Invoke($"{Place.Path}.{unknown.Key}", $"{Place.Path}.{absent.Name}") != true
         select $"It has {Place.Path}.{unknown.Key} and lacks {Place.Path}.{absent.Name}. A renamed property needs "
-            + "RowUpgrade.Rename, and a removed one an upgrade that removes it.").FirstOrDefault();
+            + $"{RowUpgrade.RenamerIn(Place.Path)}, and a removed one an upgrade that removes it.").FirstOrDefault();
 }
