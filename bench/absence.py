@@ -24,12 +24,15 @@ KINDS = "client", "peer", "redis", "s3", "zookeeper"
 MEMORY_BYTES = 512 << 20
 PATIENCE_SECONDS = 120
 GROWTH_MAX = 1.1
+
+# The journal of S3's metadata needs hours to fill, and grows by whole segments until then.
+STEP_MEGABYTES = {"memory": 0, "disk": 64}
 LATE_SECONDS_MAX = 10
 
 # The bounds of the manual. The leader changes in every deployment, so the lease can take twice its time.
 LIFE_MAX = {"key": 1.01, "lease": 2}
 
-# With values of these lengths, each journal fills and is trimmed within the first third of an hour.
+# With values of these lengths, the other journals fill and are trimmed within the first third of an hour.
 VALUE_BYTES = 16 << 10
 TREE_VALUE_BYTES = 128 << 10
 
@@ -162,7 +165,7 @@ def stay_down(nodes: list[Node], minutes: float) -> list[str]:
         print(f"up to minute {minutes * (third + 1) / 3:.0f}: at most {thirds[-1][0]} MB of memory and "
               f"{thirds[-1][1]} MB of disk; {len(clients.errors)} failed writes", flush=True)
     return clients.errors[:5] + [f"the {what} grows" for what, before, after in zip(("memory", "disk"), *thirds[1:])
-                                 if after > before * GROWTH_MAX]
+                                 if after > before * GROWTH_MAX + STEP_MEGABYTES[what]]
 
 
 def deploy(nodes: list[Node], deployments: int, seconds: int) -> list[str]:
