@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Serialization;
+using Synod.Contracts;
 using Synod.Contracts.Typed;
 
 namespace Synod.Embedding.Tests;
@@ -106,7 +107,20 @@ public sealed partial class TypedVersionTests
             StateShape.Of<Sparse<Named>>().ConflictsWith(StateShape.Of<CarelessTheatre>()));
         Assert.EndsWith("needs RowUpgrade.TwoWay", Assert.Single(
             StateShape.Of<Sparse<Parent<Called>>>().ConflictsWith(StateShape.Of<Sparse<Parent<Named>>>())));
-        Assert.Throws<StateFormatException>(() => RowUpgrade.Rename("Child.Name", "Child.Call"));
+        Assert.Contains("TwoWay", Assert.Throws<StateFormatException>(StateShape.Of<InnerRename>).Message);
+    }
+
+    [Fact]
+    public void A_table_with_two_types_of_rows_is_healthy()
+    {
+        var machine = new Mixed();
+        var builder = new TransactionBuilder(machine, machine.Rows, 1, 0, new(IsUpgraded: true));
+        var add = Act.On<Mixed>(static s => s.Names.TryAdd("a", new("ann")) && s.Numbers.TryAdd("b", new(1, 2)));
+        builder.TryAdd(new StoredCommand<Mixed>(machine.Json, add, null), out _);
+        ((IStateMachine)machine).Apply(default, builder.Transaction.ToBytes(), wantOutcome: false);
+
+        Assert.Equal(2, machine.Rows.Of("rows").Count);
+        Assert.Null(new Synod.Typed.RowCheck().Run(machine, default));
     }
 
     [Fact]
@@ -247,6 +261,19 @@ public sealed partial class TypedVersionTests
         where T : notnull
     {
         public Table<T> All => Table<T>("rows");
+    }
+
+    internal sealed class InnerRename() : TypedStateMachine(SparseJson.Default)
+    {
+        public Table<Parent<Called>> All =>
+            Table<Parent<Called>>("rows", RowUpgrade.Rename("Child.Name", "Child.Call"));
+    }
+
+    internal sealed class Mixed() : TypedStateMachine(SparseJson.Default)
+    {
+        public Table<Named> Names => Table<Named>("rows");
+
+        public Table<Numbered> Numbers => Table<Numbered>("rows");
     }
 
     internal sealed class Answering() : TypedStateMachine(SparseJson.Default)

@@ -23,16 +23,10 @@ public static class RowUpgrade
     /// <summary>Renames a property of the row itself. Its indexes cover the rows of both formats.</summary>
     /// <param name="from">The old name in the JSON.</param>
     /// <param name="to">The new name in the JSON.</param>
-    /// <exception cref="StateFormatException">A name is a path. Use <see cref="TwoWay"/> for that.</exception>
     public static Func<JsonNode, JsonNode> Rename(string from, string to)
     {
         ArgumentException.ThrowIfNullOrEmpty(from);
         ArgumentException.ThrowIfNullOrEmpty(to);
-        if ($"{from}{to}".AsSpan().ContainsAny('.', '['))
-        {
-            throw new StateFormatException(
-                $"Rename(\"{from}\", \"{to}\") takes only properties of the row itself. Use RowUpgrade.TwoWay.");
-        }
         return new Reversible(row => Move(row, from, to), row => Move(row, to, from), new(true, from, to)).Upgrade;
     }
 

@@ -10,7 +10,7 @@ internal sealed class StateSchema
         DynamicallyAccessedMemberTypes.AllFields | DynamicallyAccessedMemberTypes.AllProperties;
 
     /// <param name="view">A state without rows.</param>
-    /// <exception cref="StateFormatException">An index has a mistake.</exception>
+    /// <exception cref="StateFormatException">An index or a rename has a mistake.</exception>
     public StateSchema(TypedStateMachine view)
     {
         var declared = PropertiesOf(view.GetType()).Select(property => TryGet(property, view))
@@ -21,6 +21,9 @@ internal sealed class StateSchema
                 .OrderBy(static format => format.Name, StringComparer.Ordinal),
         ];
         Tables = Array.ConvertAll(Formats, format => TableShape.Of(format, view.Json));
+        Array.ForEach(Tables, RefuseInnerRenames);
+        OfOneType = Array.FindAll(
+            Formats, one => declared.TrueForAll(each => each.Format.Name != one.Name || each.Format.Type == one.Type));
         Indexes =
         [
             .. from each in declared
@@ -31,6 +34,9 @@ internal sealed class StateSchema
 
     public RowFormat[] Formats { get; }
 
+    /// <summary>Without the tables that are declared with several types, each for its own rows.</summary>
+    public RowFormat[] OfOneType { get; }
+
     public TableShape[] Tables { get; }
 
     public DeclaredIndex[] Indexes { get; }
@@ -40,6 +46,16 @@ internal sealed class StateSchema
         Array.Find(Indexes, index => index.Is(table, kind, properties)) ?? throw new StateFormatException(
             $"Declare the index of {table} on {string.Join(", ", properties)} as a property of the state. Otherwise "
             + "the cluster cannot build it at the start.");
+
+    private static void RefuseInnerRenames(TableShape table)
+    {
+        if (Array.Find(table.Upgrades, static u => $"{u.From}{u.To}".AsSpan().ContainsAny('.', '[')) is { } rename)
+        {
+            throw new StateFormatException(
+                $"{table.Name} renames {rename.From} to {rename.To}, but RowUpgrade.Rename takes only properties of "
+                + "the row itself. Use RowUpgrade.TwoWay.");
+        }
+    }
 
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "AllProperties covers the base classes.")]
     private static List<PropertyInfo> PropertiesOf([DynamicallyAccessedMembers(Members)] Type type)

@@ -27,7 +27,7 @@ internal sealed class RowCheck
             return known.Problem;
         }
         var (codec, after) = (RowCodec.ForReading(rows, machine.Json), _checkedUpTo > rows.Revision ? 0 : _checkedUpTo);
-        foreach (var format in machine.Schema.Formats.Where(static format => format.Table != RowKey.Answers))
+        foreach (var format in machine.Schema.OfOneType.Where(static format => format.Table != RowKey.Answers))
         {
             var enums = EnumsOf(machine.Json.Shapes.Of(format.Type));
             foreach (var (key, row) in rows.Of(format.Table).WrittenAfter(after))
