@@ -195,7 +195,7 @@ public sealed class TypedClusterTests : IAsyncLifetime
         var figures = Measure();
         Assert.Equal([1], figures["synod_table_conflicts_total"]);
         Assert.Equal(1, figures["synod_table_rows"].Max());
-        Assert.InRange(figures["synod_table_bytes"].Max(), 200, 300);
+        Assert.InRange(figures["synod_table_bytes"].Max(), 150, 200);
     }
 
     [Fact]

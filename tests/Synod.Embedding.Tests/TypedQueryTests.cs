@@ -19,13 +19,20 @@ public sealed partial class TypedQueryTests
     [Fact]
     public void The_tree_agrees_with_a_sorted_dictionary_and_stays_shallow()
     {
-        var (random, tree) = (new Random(1), RowTree.Empty);
-        var model = new SortedDictionary<string, Row>(StringComparer.Ordinal);
-        for (var stamp = 1u; stamp < 3000; stamp++)
+        var random = new Random(1);
+        var model = new SortedList<string, Row>(
+            Enumerable.Range(0, 1000).ToDictionary(static i => $"{i}", static _ => new Row([], 1)),
+            StringComparer.Ordinal);
+        var tree = RowTree.Of([.. model.Select(static e => (e.Key, e.Value))]);
+        for (var stamp = 1u; stamp < 3000 || model.Count > 0; stamp++) // It grows to three levels, and shrinks to none.
         {
-            var (key, before, row) = ($"{random.Next(300)}", tree, random.Next(3) == 0 ? null : new Row([], 0, stamp));
+            var row = random.Next(8) < (stamp < 1000 ? 1 : 7) ? null : new Row([], stamp % 100 / 99, stamp);
+            var key = row is null && model.Count > 0 ? model.Keys[random.Next(model.Count)] : $"{random.Next(3000)}";
+            var before = tree;
             tree = tree.With(key, row);
             _ = model.Remove(key) | (row is not null && model.TryAdd(key, row));
+            Assert.Same(row, tree.Find(key));
+            Assert.Equal(model.Values.Select(static each => each.Upgrades).DefaultIfEmpty().Max(), tree.UpgradesMax);
             var span = new RowSpan("", null, Bound(), Bound());
             var expected = model.Where(e => span.Contains(e.Key)).Select(static e => (e.Key, Row: e.Value)).ToList();
             Assert.True(expected.SequenceEqual(tree.Between(span.From, span.To)));
@@ -41,7 +48,7 @@ public sealed partial class TypedQueryTests
         ascending.With("99999", null);
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocated, 1, 32 * 64);
 
-        string? Bound() => random.Next(4) == 0 ? null : $"{random.Next(300)}";
+        string? Bound() => random.Next(4) == 0 ? null : $"{random.Next(3000)}";
     }
 
     [Theory]
@@ -255,7 +262,7 @@ public sealed partial class TypedQueryTests
         var before = GC.GetAllocatedBytesForCurrentThread();
         var table = StoredTable.Of([.. Enumerable.Range(0, 1000).Select(
             i => (i.ToString("D12", CultureInfo.InvariantCulture), new Row([.. json], 0)))]);
-        var list = 1000 * 16;
+        var list = 2 * 1000 * 16; // The argument, and its keys and rows before they are split.
         Assert.InRange((double)table.Bytes / (GC.GetAllocatedBytesForCurrentThread() - before - list), 0.9, 1.1);
     }
 

@@ -6,8 +6,8 @@ namespace Synod.Contracts.Typed;
 /// <param name="Indexes">Each has one entry for each row.</param>
 internal sealed record StoredTable(RowTree Rows, long RowsBytes, StoredIndex[] Indexes)
 {
-    /// <summary>A node of a tree and the header of its key, in a process with 64 bits.</summary>
-    private const int EntryBytes = 64 + 26;
+    /// <summary>A place in a tree and the header of its key, in a process with 64 bits.</summary>
+    private const int EntryBytes = 24 + 26;
 
     /// <summary>A <see cref="Row"/> and the header of its array.</summary>
     private const int ValueBytes = 40 + 28;
@@ -42,9 +42,10 @@ internal sealed record StoredTable(RowTree Rows, long RowsBytes, StoredIndex[] I
         return this with { Indexes = [.. exists ? others.Append(StoredIndex.Of(definition, Rows)) : others] };
     }
 
-    public UniqueIndexException? ViolationBy(string key) => Indexes.Length == 0 || Rows.Find(key) is not { } row
-        ? null
-        : Indexes.Select(index => index.FindViolation((key, row))).FirstOrDefault(static found => found is not null);
+    public UniqueIndexException? ViolationBy(string key) =>
+        Array.Exists(Indexes, static index => index.Definition.Kind == IndexKind.Unique) && Rows.Find(key) is { } row
+            ? Indexes.Select(index => index.FindViolation((key, row))).FirstOrDefault(static found => found is not null)
+            : null;
 }
 
 /// <summary>An index, as every replica derives it from the rows. It is in no snapshot and no checksum.</summary>
