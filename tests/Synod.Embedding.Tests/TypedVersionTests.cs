@@ -86,6 +86,22 @@ public sealed partial class TypedVersionTests
         Assert.Throws<StateFormatException>(
             () => _old.Run(s => s.Archive["b"] = s.Tickets["b"] with { Seat = 7 })).Message);
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_swap_of_rows_without_texts_is_refused_and_a_transfer_is_not(bool bothAreNew)
+    {
+        var old = new TestState<Sparse<Counted>>();
+        var next = old.StartBeside<Sparse<Rated>>();
+        next.Run(s => s.All["a"] = new(10, Rate: 1));
+        _ = bothAreNew ? next.Run(s => s.All["b"] = new(20, Rate: 2)) : old.Run(s => s.All["b"] = new(20));
+
+        Assert.Throws<StateFormatException>(() => old.Run(s => (s.All["a"], s.All["b"]) = (s.All["b"], s.All["a"])));
+
+        old.Run(s => (s.All["a"], s.All["b"]) = (new(s.All["a"].Count - 3), new(s.All["b"].Count + 3)));
+        Assert.Equal([new(7, 1), new(23, bothAreNew ? 2 : 0)], next.State.All.Values);
+    }
+
     [Fact]
     public void Another_inner_object_gets_no_property_of_the_one_that_it_replaces()
     {
@@ -291,6 +307,10 @@ public sealed partial class TypedVersionTests
 
     internal sealed record Numbered(int Name, int Age);
 
+    internal record struct Counted(int Count);
+
+    internal sealed record Rated(int Count, int Rate = 0);
+
     internal sealed record Greet : ICommand<Sparse<Named>, Named>
     {
         public Named Apply(Sparse<Named> state) => new("ann");
@@ -307,6 +327,8 @@ public sealed partial class TypedVersionTests
     [JsonSerializable(typeof(Titled))]
     [JsonSerializable(typeof(Called))]
     [JsonSerializable(typeof(Numbered))]
+    [JsonSerializable(typeof(Counted))]
+    [JsonSerializable(typeof(Rated))]
     [JsonSerializable(typeof(Parent<Named>))]
     [JsonSerializable(typeof(Parent<Titled>))]
     [JsonSerializable(typeof(Parent<Called>))]

@@ -7,8 +7,8 @@ namespace Synod.Contracts.Typed;
 /// Gives the <see cref="UnknownMembers"/> that one command has read to the objects that it writes. The heir of an
 /// object is that object wherever it has moved; or the one in its place; or its only copy by <c>with</c>. The command
 /// fails if an object has no heir although a new one of its type appears, because that could be either. It also
-/// fails if the place and a copy lead to different heirs, if an object has a second copy, and if an inner object has
-/// nothing in common with the one in its place.
+/// fails if the place and a copy lead to different heirs, if an object has a second copy, if an inner object has
+/// nothing in common with the one in its place, and if a value moves from one object without a copy to another.
 /// </summary>
 internal sealed class KeptMembers(StateJson json)
 {
@@ -33,7 +33,7 @@ internal sealed class KeptMembers(StateJson json)
             _byObject.AddOrUpdate(part.Value, _origins[^1]);
         }
         _origins.AddRange(rest.Values.Select(each =>
-            new Origin(key, each.Place.Node, each.Place.Contract.Type, each.Members, [])
+            new Origin(key, each.Place.Node.AsObject(), each.Place.Contract.Type, each.Members, [])
             {
                 IsHidden = value != null,
                 IsUnread = true,
@@ -99,6 +99,10 @@ internal sealed class KeptMembers(StateJson json)
         {
             throw Uncertain(copied);
         }
+        if (SourceOfMovedValue([.. orphans, .. replaced.Select(static each => each.Key)], placed, others) is { } source)
+        {
+            throw Uncertain(source);
+        }
         foreach (var (part, origin) in heirs)
         {
             foreach (var (name, value) in origin.Members)
@@ -106,6 +110,27 @@ internal sealed class KeptMembers(StateJson json)
                 part.Json.TryAdd(name, value?.DeepClone());
             }
         }
+    }
+
+    /// <summary>An object that shares no text can still be a copy, as in a swap of two rows of numbers.</summary>
+    /// <param name="orphans">The objects without a certain heir.</param>
+    /// <param name="placed">The objects in their places.</param>
+    /// <param name="others">The objects that seem to be new.</param>
+    private static Origin? SourceOfMovedValue(
+        List<Origin> orphans, List<(JsonPart Part, Origin Origin)> placed, List<JsonPart> others)
+    {
+        var inPlace = placed.ToLookup(static heir => heir.Origin, static heir => heir.Part.Json);
+        var arrivals = placed.Select(static heir => (heir.Part, Before: heir.Origin.Json, heir.Origin.Members))
+            .Concat(others.Select(static part => (Part: part, Before: new JsonObject(), Members: new JsonObject())))
+            .SelectMany(static each => ValuesOf(each.Part.Json).Except(ValuesOf(each.Before))
+                .Select(value => (Key: (each.Part.Contract.Type, value), each.Members)))
+            .ToLookup(static each => each.Key, static each => each.Members);
+        return orphans.Find(origin => origin.Members.Count > 0
+            && ValuesOf(origin.Json).Except(inPlace[origin].SelectMany(ValuesOf))
+                .Any(left => arrivals[(origin.Type, left)].Any(other => !JsonNode.DeepEquals(other, origin.Members))));
+
+        static IEnumerable<(string, string?)> ValuesOf(JsonObject json) =>
+            json.Select(static property => (property.Key, property.Value?.ToJsonString()));
     }
 
     private static StateFormatException Uncertain(Origin lost) => new(
@@ -117,12 +142,13 @@ internal sealed class KeptMembers(StateJson json)
         value is null ? [] : JsonPart.AllIn(value, written, type, json.ContractOf(type).Options);
 
     /// <summary>An object as it was read.</summary>
-    private sealed class Origin(RowKey key, JsonNode json, Type type, JsonObject members, string?[] texts)
+    private sealed class Origin(RowKey key, JsonObject json, Type type, JsonObject members, string?[] texts)
     {
         private readonly JsonArray? _list = OuterListOf(json);
-        private readonly JsonNode _json = json;
 
         public RowKey Key => key;
+
+        public JsonObject Json { get; } = json;
 
         public string Path { get; } = json.GetPath();
 
@@ -142,9 +168,9 @@ internal sealed class KeptMembers(StateJson json)
         /// Whether an inner object that is no copy may be another thing, such as a new address. A row is identified by
         /// its key, and an object without texts by its place.
         /// </summary>
-        public bool IsUnlike(JsonPart part) => _json.Parent is not null
+        public bool IsUnlike(JsonPart part) => Json.Parent is not null
             && (IsUnread || Array.Exists(texts, static text => text is not null))
-            && !JsonNode.DeepEquals(_json, part.Json);
+            && !JsonNode.DeepEquals(Json, part.Json);
 
         /// <summary>An index identifies an item only if the list is unchanged, or has only grown.</summary>
         public bool HasPlaceOf(JsonPart part) => part.Contract.Type == type && (_list is null
