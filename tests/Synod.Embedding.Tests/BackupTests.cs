@@ -84,6 +84,51 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task A_member_that_restores_again_after_it_has_lost_its_disk_and_its_note_is_refused()
+    {
+        var file = Path.Combine(_directory.FullName, "backup");
+        await File.WriteAllBytesAsync(file, await SaveAsync());
+        var urls = Enumerable.Range(0, 3).Select(static _ => $"http://127.0.0.1:{TestPorts.Take()}").ToList();
+        var nodes = await Task.WhenAll(Enumerable.Range(0, 3).Select(StartAsync));
+        try
+        {
+            (await nodes[2].Keys.PutAsync("key", "later")).EnsureDone();
+            await nodes[2].DisposeAsync();
+            Directory.Delete(Path.Combine(_directory.FullName, "n2"), recursive: true);
+            File.Delete($"{file}.restored");
+
+            var refusal = await Assert.ThrowsAsync<NodeStartException>(() => StartAsync(2));
+
+            Assert.Contains("another data directory on record", refusal.Message);
+        }
+        finally
+        {
+            await Task.WhenAll(nodes.Select(static node => node.DisposeAsync().AsTask()));
+        }
+
+        Task<SynodNode> StartAsync(int number)
+        {
+            var options = Options($"n{number}", "first", "second");
+            (options.Name, options.RestoreFrom, options.RequestTimeout) = ($"n{number}", file, TimeSpan.FromMinutes(1));
+            options.HeartbeatInterval = TimeSpan.FromMilliseconds(20);
+            urls.ForEach(url => options.Members[$"n{options.Members.Count}"] = url);
+            return SynodNode.StartAsync(options);
+        }
+    }
+
+    [Fact]
+    public async Task A_start_deletes_what_a_crash_has_left_of_a_removed_state_machine()
+    {
+        await SaveAsync();
+        var groups = Path.Combine(Options("old").DataDirectory!, "groups");
+        Directory.Move(Path.Combine(groups, "second"), Path.Combine(groups, ".removed"));
+
+        await using var node = await SynodNode.StartAsync(Options("old", "first").RemoveStateMachine("second"));
+
+        Assert.False(Directory.Exists(Path.Combine(groups, ".removed")));
+    }
+
+    [Fact]
     public async Task A_restore_can_give_up_a_state_machine()
     {
         var options = Options("new", "first");

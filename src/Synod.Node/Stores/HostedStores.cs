@@ -56,6 +56,10 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
     public async Task OpenAsync(CancellationToken cancellation)
     {
         await context.Keys.RecoverAsync(cancellation);
+        foreach (var kind in StoreKinds.All)
+        {
+            kind.FinishRemoval(context.Machine.Files, context.Settings.DataDirectory);
+        }
         _onDisk = [.. context.Setup.StoresOnDisk.Where(static store => !store.HasLog)];
         foreach (var plan in context.Setup.Stores)
         {

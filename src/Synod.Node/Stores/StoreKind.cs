@@ -26,6 +26,11 @@ internal abstract class StoreKind
     /// <summary>All such directories that exist, also those of stores that the node does not run.</summary>
     public virtual IEnumerable<string> OwnDirectories(IFileSystem files, string root) => [];
 
+    /// <summary>Deletes what a crash has left of a removed store.</summary>
+    public virtual void FinishRemoval(IFileSystem files, string root)
+    {
+    }
+
     /// <summary>Writes a store into a new directory. The archive is at its first record.</summary>
     public abstract void Restore(StoreName store, ArchiveReader archive, NewDirectory directory);
 

@@ -19,6 +19,9 @@ internal sealed class GroupKind : StoreKind
     private const string FolderName = "groups";
     private const string StateName = "state";
 
+    /// <summary>The directory of a group while it is deleted. No group can have this name.</summary>
+    private const string RemovedName = ".removed";
+
     public override IEnumerable<string> Entries => [StateName];
 
     public static string DirectoryOf(string root, StoreName group) => Path.Combine(root, FolderName, group.Text);
@@ -41,13 +44,21 @@ internal sealed class GroupKind : StoreKind
         new NodeDirectory(directory.Machine, files).Save(record);
     }
 
-    /// <summary>The number goes first, because a start would open the remains of a group that has one.</summary>
+    /// <summary>The name goes first. Otherwise a later group of that name would open what a crash has left.</summary>
     public static void Delete(IFileSystem files, string root, StoreName group)
     {
-        var directory = DirectoryOf(root, group);
-        files.Delete(Path.Combine(directory, GroupOrder.FileName));
-        files.SyncDirectory(directory);
-        files.DeleteDirectory(directory);
+        var removed = Path.Combine(root, FolderName, RemovedName);
+        files.Move(DirectoryOf(root, group), removed);
+        files.SyncDirectory(Path.Combine(root, FolderName));
+        files.DeleteDirectory(removed);
+    }
+
+    public override void FinishRemoval(IFileSystem files, string root)
+    {
+        if (Path.Combine(root, FolderName, RemovedName) is var removed && files.DirectoryExists(removed))
+        {
+            files.DeleteDirectory(removed);
+        }
     }
 
     public override bool Includes(StoreName store) =>
@@ -62,7 +73,8 @@ internal sealed class GroupKind : StoreKind
     public override string OwnDirectory(string root, StoreName store) => DirectoryOf(root, store);
 
     public override IEnumerable<string> OwnDirectories(IFileSystem files, string root) =>
-        files.DirectoriesIn(Path.Combine(root, FolderName)).Select(name => Path.Combine(root, FolderName, name));
+        files.DirectoriesIn(Path.Combine(root, FolderName)).Where(static name => name != RemovedName)
+            .Select(name => Path.Combine(root, FolderName, name));
 
     /// <summary>This needs no code of the state machine.</summary>
     public override void Restore(StoreName store, ArchiveReader archive, NewDirectory directory)
