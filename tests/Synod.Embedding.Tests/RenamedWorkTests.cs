@@ -1,8 +1,13 @@
 using System.Collections.Concurrent;
+using Google.Protobuf;
+using Grpc.Net.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Synod.Client;
+using Synod.Engine.Requests;
+using Synod.Hosting;
+using Synod.Protocol.Etcd;
 
 namespace Synod.Embedding.Tests;
 
@@ -34,6 +39,47 @@ public sealed class RenamedWorkTests
             $"{typeof(Renamed)}\n{assembly}\n{typeof(Renamed)}",
             (await client.Groups.ListAsync("synod/elected/shop")).Select(static member => $"{member.Value}"));
         await application.StopAsync();
+    }
+
+    [Fact]
+    public async Task Work_runs_with_a_warning_if_its_user_may_only_hold_the_election()
+    {
+        await using var cluster = await SynodTestCluster.StartAsync(1);
+        var (began, logged) = (new TaskCompletionSource(), new LoggedLines());
+        var host = cluster.Nodes[0].Host!;
+        await AllowOnlyElectionsAsync(host, "ann");
+        await using var client = new SynodClient(new SynodClientOptions
+        {
+            Connections = host.CreateInProcessHandler(new Caller("ann")),
+        });
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddSingleton(client).AddSingleton(began).AddLeaderElected<Renamed>()
+            .AddSingleton<ILoggerProvider>(logged);
+        using var application = builder.Build();
+
+        await application.StartAsync();
+
+        await began.Task.WaitAsync(Waiting.Deadline);
+        Assert.Contains("would run it twice", Assert.Single(logged));
+        await application.StopAsync();
+    }
+
+    /// <summary>The names of the elections begin with the namespace.</summary>
+    private static async Task AllowOnlyElectionsAsync(NodeHost host, string user)
+    {
+        using var channel = GrpcChannel.ForAddress(
+            "http://127.0.0.1", new() { HttpHandler = host.CreateInProcessHandler(InProcessConnections.Owner) });
+        var auth = new Auth.AuthClient(channel);
+        foreach (var name in new[] { "root", user })
+        {
+            await auth.UserAddAsync(new() { Name = name, Options = new() { NoPassword = true } });
+            await auth.RoleAddAsync(new() { Name = name });
+            await auth.UserGrantRoleAsync(new() { User = name, Role = name });
+        }
+        var (first, end) = (ByteString.CopyFromUtf8("Synod."), ByteString.CopyFromUtf8("Synod/"));
+        Permission elections = new() { Key = first, RangeEnd = end, PermType = Permission.Types.Type.Readwrite };
+        await auth.RoleGrantPermissionAsync(new() { Name = user, Perm = elections });
+        await auth.AuthEnableAsync(new());
     }
 
     private sealed class Renamed(TaskCompletionSource began) : ILeaderElected
