@@ -53,7 +53,7 @@ internal sealed class ChangeForwarding(
         }
         context.Counters.Forwarded += count;
         (key.Stage, key.InRound) = (Stage.Forwarding, 0);
-        (key.ForwardedTo, key.ForwardedAt) = (preferred, context.Now);
+        (key.ForwardedTo, key.WaitsSince) = (preferred, context.Now);
         return true;
     }
 
@@ -61,17 +61,21 @@ internal sealed class ChangeForwarding(
     /// Whether to wait longer for outcomes. A node that processes this key sends messages, so a silent node has
     /// probably stopped. If this node took the changes back from a slow node, the two nodes would outbid each other.
     /// </summary>
-    public bool IsWorthWaiting(KeyProposer key)
-    {
-        // The change needs one round trip, and the round of the other node a second one.
-        var delay = context.Links.DelayOf(key.ForwardedTo, Contracts.PeerLane.Data);
-        var waited = context.Now - key.ForwardedAt - (delay.RoundTrip * 2) - delay.Progress;
-        if (delay.Progress > TimeSpan.Zero && waited < context.Options.RequestTimeout / 2)
-        {
-            return true; // A long value can cross the link in both phases of that round, and the node is silent then.
-        }
-        return waited < context.Options.ForwardPatience || (waited < context.Options.ForwardPatienceMax
+    public bool IsWorthWaiting(KeyProposer key) =>
+        MayMoveLongValue(key, key.ForwardedTo, out var waited) || waited < context.Options.ForwardPatience
+        || (waited < context.Options.ForwardPatienceMax
             && context.Now - context.Peers.HeardAt(key.ForwardedTo) < context.Options.ForwardPatience);
+
+    /// <summary>
+    /// Whether a refused node lets the round of its rival end first. On a slow link a round takes far longer than a
+    /// back-off, so two nodes that cannot forward their changes would outbid each other until both time out.
+    /// </summary>
+    public bool YieldsToRival(KeyProposer key, in RegisterState state)
+    {
+        var rival = Ballot.Max(state.Promised, key.Proposer.HighestRefusal).Node;
+        return key.Lane == Contracts.PeerLane.Data && state.AcceptedBallot <= key.Proposer.Ballot
+            && context.Peers.IsUp(rival) && context.Peers.IsPreferredToSelf(rival, key.Hash)
+            && MayMoveLongValue(key, rival, out _);
     }
 
     /// <summary>Takes the outcome of a forwarded change.</summary>
@@ -99,6 +103,15 @@ internal sealed class ChangeForwarding(
             break;
         }
         return !key.AwaitsOutcomes;
+    }
+
+    /// <summary>A long value can cross the link in both phases of a round, and the peer is silent then.</summary>
+    private bool MayMoveLongValue(KeyProposer key, NodeId peer, out TimeSpan waited)
+    {
+        // A message to the peer needs one round trip, and its round a second one.
+        var delay = context.Links.DelayOf(peer, Contracts.PeerLane.Data);
+        waited = context.Now - key.WaitsSince - (delay.RoundTrip * 2) - delay.Progress;
+        return delay.Progress > TimeSpan.Zero && waited < context.Options.RequestTimeout / 2;
     }
 
     /// <summary>If conditional Accepts are allowed, only a recent change counts, because they are faster.</summary>

@@ -217,6 +217,11 @@ internal sealed class ChangeRounds
         {
             _attempts.SetDue(key, _context.Now + _context.Options.ForwardPatience);
         }
+        else if (key.WasRefused && _forwarding.YieldsToRival(key, state))
+        {
+            key.Stage = Stage.BackingOff;
+            _attempts.SetDue(key, _context.Now + _context.Options.RefusalPatience);
+        }
         else if (_application.NeedsAges(key, state.AcceptedValue))
         {
             Prepare(key, state, persistedUpTo, mayBeConditional: false);
@@ -382,7 +387,7 @@ internal sealed class ChangeRounds
         _context.Counters.Refusals++;
         key.WasRefused = true;
         key.Proposer.Abandon();
-        key.Stage = Stage.BackingOff;
+        (key.Stage, key.WaitsSince) = (Stage.BackingOff, _context.Now);
         var draw = _context.Draws.Next();
         _attempts.SetDue(key, _context.Now + key.Backoff.Next(draw) + _sender.YieldOf(key, draw));
     }

@@ -108,8 +108,8 @@ internal sealed class KeyProposer(
     /// <summary>The node to which changes were forwarded.</summary>
     public NodeId ForwardedTo { get; set; }
 
-    /// <summary>When the changes were forwarded.</summary>
-    public Instant ForwardedAt { get; set; }
+    /// <summary>When the changes were forwarded, or the ballot was given up.</summary>
+    public Instant WaitsSince { get; set; }
 
     /// <summary>Whether a pending change still waits for the answer of the other node.</summary>
     public bool AwaitsOutcomes => _pending.Exists(static change => change.AwaitsOutcome);

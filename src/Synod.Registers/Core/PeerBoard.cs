@@ -137,7 +137,7 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
         for (var place = 0; place < _isUp.Length; place++)
         {
             var node = configuration.Voters[place];
-            var weight = SplitMix64.Mix(hash ^ node.Number);
+            var weight = WeightOf(node, hash);
             if ((node == self || (_isUp[place] && !_isSilent[place])) && weight >= highest && members.IsVoter(node))
             {
                 (preferred, highest) = (node, weight);
@@ -145,4 +145,9 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
         }
         return preferred;
     }
+
+    /// <summary>Two nodes agree about this, whatever they know of the others.</summary>
+    public bool IsPreferredToSelf(NodeId peer, ulong hash) => WeightOf(peer, hash) > WeightOf(self, hash);
+
+    private static ulong WeightOf(NodeId node, ulong hash) => SplitMix64.Mix(hash ^ node.Number);
 }

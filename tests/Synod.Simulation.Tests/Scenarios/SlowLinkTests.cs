@@ -46,17 +46,22 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
         });
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Two_members_write_long_values_to_one_register(bool isThirdDown) => Run("registers", async cluster =>
+    [InlineData("runs")]
+    [InlineData("has stopped")]
+    [InlineData("has lost power")]
+    public void Two_members_write_long_values_to_one_register(string fate) => Run("registers", async cluster =>
     {
         await cluster.SlowDownAsync(mbit: 10, roundTrip: 150);
         var third = cluster.Follower;
         var writers = cluster.Members.Where(member => member != third)
             .Select(static member => member.Process!.Find(StoreName.Registers)!).ToList();
-        if (isThirdDown)
+        if (fate == "has stopped")
         {
             await third.TerminateAsync();
+        }
+        else if (fate == "has lost power")
+        {
+            third.Stop();
         }
         for (byte turn = 1; turn <= 9; turn++)
         {
