@@ -213,9 +213,13 @@ internal sealed class Election(
         CampaignIfNeeded(draw);
     }
 
-    /// <summary>A configuration begins. The previous leader campaigns first, so that it usually stays leader.</summary>
+    /// <summary>
+    /// A configuration begins. The previous leader campaigns first, so that it usually stays leader. It does not wait
+    /// for heartbeats, which would delay every write by a round trip.
+    /// </summary>
     public void Prefer(NodeId leader)
     {
+        _transferRequested = leader == context.Self && connectivity.Electable;
         if (leader != context.Self && context.Configuration.IsVoter(leader))
         {
             _rivalHasUntil = context.Now + context.Options.HeartbeatInterval * 2;
