@@ -7,13 +7,17 @@ public sealed class ExplorerTests(Site site) : BrowserTest(site)
 {
     [Fact]
     [Trait("Category", "Long")]
-    public async Task The_hints_solve_the_three_tasks_and_lead_to_a_shortest_counter_example()
+    public async Task The_hints_solve_all_tasks_and_lead_to_a_shortest_counter_example()
     {
         await Page.GotoAsync("/learn");
+        await Page.GetByRole(AriaRole.Link, new() { Name = "Next" }).ClickAsync(new() { Timeout = 120_000 });
+        List<int> ranks = [];
         foreach (var (title, steps, answer) in new[]
         {
             ("Two rivals", 8, "have promised to refuse"), ("A forgotten promise", 5, "relies on it"),
-            ("A dead leader", 9, "has red on disk"),
+            ("A dead leader", 9, "has red on disk"), ("A race for a register", 10, "had to read again"),
+            ("A lost tombstone", 8, "a3 has the tombstone"), ("A change of members", 3, "of the old members"),
+            ("Split this transaction", 8, "before t1 had locked"),
         })
         {
             await SeeAsync(title, "h1");
@@ -21,11 +25,14 @@ public sealed class ExplorerTests(Site site) : BrowserTest(site)
             {
                 await MoveAsync("Show me a step");
             }
+            var answers = await Page.Locator(".quiz button").AllTextContentsAsync();
+            ranks.Add(answers.OrderBy(static text => text.Length).ToList().FindIndex(text => text.Contains(answer)));
             await Page.Locator(".quiz").GetByText(answer).ClickAsync();
             await AssertAccessibleAsync();
             await Page.GetByRole(AriaRole.Link, new() { Name = "Next" }).ClickAsync();
         }
         await SeeAsync("a shortest counter-example has 10 steps");
+        Assert.Equal([0, 1, 2], ranks.Distinct().Order()); // The length of an answer gives no hint.
         await AssertAccessibleAsync();
     }
 
@@ -38,6 +45,10 @@ public sealed class ExplorerTests(Site site) : BrowserTest(site)
         await Expect(Page.Locator("main")).Not.ToContainTextAsync("that is final");
         await Page.GotoAsync(BlueFirst + ",crash:a2,restart:a2,deliver:Accept-1.p1-a2");
         await SeeAsync("Solved");
+        await Page.GotoAsync("/learn/#members?moves=n2-campaigns,n2-n1-Accept-2.2.1-in-slot-2-no-op-old-members");
+        await Button("Do at n3: Accept 1.1.1 in slot 2 = new members").ClickAsync();
+        await Page.GetByText("See the same moves without the bug").ClickAsync();
+        await SeeAsync("Only the first 2 moves are possible");
     }
 
     [Fact]
@@ -100,7 +111,7 @@ public sealed class ExplorerTests(Site site) : BrowserTest(site)
             Path = Path.Combine(directory, route.Request.Url[Home.Length..]),
         }));
         await Page.GotoAsync(Home + "index.html");
-        await SeeAsync("Two rivals", "h1");
+        await SeeAsync("a1 promises to refuse", ".diagram"); // The first screen plays by itself.
         await Page.GotoAsync(Home + "index.html#scenario?name=waltz");
         await SeeAsync("There is no such scenario");
         Directory.Delete(directory, recursive: true);

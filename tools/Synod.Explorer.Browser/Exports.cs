@@ -58,6 +58,33 @@ internal static partial class Exports
         }.ToJsonString();
     }
 
+    /// <summary>Like <see cref="Play"/>, for a <see cref="Puzzle"/>. Without its bug, it has no first moves.</summary>
+    [JSExport]
+    public static string Solve(string name, bool hasBug, string moves)
+    {
+        var puzzle = Puzzle.All.FirstOrDefault(each => each.Name == name)
+            ?? throw new ArgumentException("There is no such task.");
+        var (board, start) = (puzzle.Create(hasBug), hasBug ? puzzle.Start : []);
+        var run = new PuzzleRun(board);
+        var made = start.Concat(moves.Split(',')).TakeWhile(run.TryMove).ToList();
+        return new JsonObject
+        {
+            ["start"] = ArrayOf(start, move => move),
+            ["moves"] = ArrayOf(made.Skip(start.Length), move => move),
+            ["solution"] = ArrayOf(puzzle.Solution, move => move),
+            ["isSolved"] = board.IsSolved(),
+            ["lanes"] = ArrayOf(board.World.Lanes, lane => lane),
+            ["states"] = ArrayOf(Enumerable.Range(0, board.World.Lanes.Count), lane => board.StateOf(lane)),
+            ["lines"] = ArrayOf(run.Lines, line => JsonOf(line, -1)),
+            ["next"] = ArrayOf(run.Moves(), move =>
+            {
+                var line = JsonOf(StoryLine.Event(move.Event), -1);
+                line["name"] = move.Name;
+                return line;
+            }),
+        }.ToJsonString();
+    }
+
     private static void Main()
     {
         // The SDK needs an entry point. The page calls only the exports.

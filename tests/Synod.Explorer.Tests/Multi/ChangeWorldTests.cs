@@ -1,4 +1,5 @@
 using Synod.Explorer.Multi;
+using Synod.Explorer.Stories.Wrong;
 using Synod.Paxos;
 
 namespace Synod.Explorer.Tests.Multi;

@@ -1,4 +1,5 @@
 using Synod.Explorer.Registers;
+using Synod.Explorer.Stories.Wrong;
 using Synod.Paxos;
 
 namespace Synod.Explorer.Tests.Registers;

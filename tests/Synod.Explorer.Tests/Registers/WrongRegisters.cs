@@ -105,13 +105,6 @@ internal sealed class LowFloorAcceptor(NodeId self) : RegisterAcceptor(self)
         new(removed.AcceptedBallot.Round);
 }
 
-/// <summary>Removes a register although some acceptors do not hold the tombstone.</summary>
-internal sealed class HastyCollector(Configuration configuration, IReadOnlyList<NodeId> proposers)
-    : RegisterCollector(configuration, proposers)
-{
-    public override void Step(in Report report) => base.Step(report with { AcceptedBallot = Tombstone });
-}
-
 /// <summary>Removes a register although a node can still repeat an older change.</summary>
 internal sealed class ImpatientCollector(Configuration configuration, IReadOnlyList<NodeId> proposers)
     : RegisterCollector(configuration, proposers)

@@ -126,6 +126,16 @@ public sealed class ChangeWorld : IWorld
         (_happened, _crashes) = (reader.ReadByte(), reader.ReadByte());
     }
 
+    /// <summary>The memory of a process, for a reader.</summary>
+    internal string StateOf(int lane)
+    {
+        var replica = _processes[lane].Replica;
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{(replica.IsLeading ? "leads" : replica.IsIdle ? "follows" : "campaigns")} among the "
+            + $"{(replica.Configuration.Number == 1 ? "old" : "new")} members, knows slot {replica.ChosenUpTo.Number}");
+    }
+
     private ReplicaProcess Start(NodeId node, uint incarnation)
     {
         var role = _options.MakeReplica(node, _options.Before);

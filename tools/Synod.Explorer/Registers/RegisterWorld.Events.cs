@@ -70,6 +70,34 @@ public sealed partial class RegisterWorld
         }
     }
 
+    /// <summary>Whether a chosen value has every one of some letters.</summary>
+    internal bool HasChosen(string letters) => Array.Exists(_acceptors, each =>
+        each.State.AcceptedValue is { } value && _history.IsChosenAt(each.State.AcceptedBallot)
+        && letters.All(value.ToString().Contains));
+
+    internal bool IsRefused(WorldAction action) =>
+        action.Kind == DeliverToAcceptor && RegisterCodes.Kind(action.Argument) != RegisterCodes.Collect
+        && _acceptors[action.Process].State.Promised > _codes.BallotOf(action.Argument);
+
+    /// <summary>The memory of a process, for a reader.</summary>
+    internal string StateOf(int lane)
+    {
+        if (lane < _proposers.Length)
+        {
+            var (node, letter) = (_proposers[lane], _clients[lane].Pending);
+            return letter == 0 ? "idle" : $"{(char.IsUpper(letter) ? "deletes" : $"appends {letter}")}, "
+                + $"phase {(node.Phase == ProposerPhase.Proposing ? 2 : 1)} of {_codes.Name(node.Ballot)}";
+        }
+        if (lane >= ReaderLane)
+        {
+            return _collector.Tombstone.IsNone ? "idle"
+                : $"asks the {(_collector.Phase == CollectionPhase.Settling ? "proposers" : "acceptors")}";
+        }
+        var promised = _acceptors[lane - _proposers.Length].State.Promised;
+        return DescribeState(lane - _proposers.Length)
+            + (_nodes.Contains(promised.Node) ? $", promised {_codes.Name(promised)}" : "");
+    }
+
     private int ReaderLane => _proposers.Length + _acceptors.Length;
 
     private string DescribeAttempt(int proposer) => _proposers[proposer].Phase == ProposerPhase.Prepared

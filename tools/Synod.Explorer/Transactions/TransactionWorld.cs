@@ -247,6 +247,24 @@ public sealed class TransactionWorld : IWorld
     internal static WorldAction Recovery(int transaction, char register, bool begins = false) =>
         ActionOf(begins ? Find : Recover, 0, transaction, register - 'a');
 
+    /// <summary>The memory of a process, for a reader.</summary>
+    internal string StateOf(int lane)
+    {
+        if (lane < _coordinators.Length)
+        {
+            return HasCommitted(lane) ? "has committed"
+                : OutcomeOf(lane) == TransactionOutcome.Aborted ? "has aborted" : "has not committed";
+        }
+        var r = lane - _coordinators.Length - _nodes.Length;
+        if (r < 0)
+        {
+            return _nodes[lane - _coordinators.Length].Transaction is >= 0 and var t ? $"ends {Lanes[t]}" : "idle";
+        }
+        var state = _registers.States[r];
+        return (_registers.Contents[r] == 0 ? "old value" : "new value") + (state.Intent is null ? "" : ", locked")
+            + (state.Records.IsEmpty ? "" : ", commit record");
+    }
+
     private static WorldAction ActionOf(int kind, int n, int t, int r) => new(kind, t, (ulong)((n << 8) | r));
 
     private void Send(int t)
@@ -270,7 +288,7 @@ public sealed class TransactionWorld : IWorld
     }
 
     /// <summary>A write that is not applied yet needs its intent, and the record and list that name it.</summary>
-    private bool IsAtomic(int t)
+    internal bool IsAtomic(int t)
     {
         var (states, used, id) = (_registers.States, _registers.Used[t], IdOf(t));
         return _registers.Keys[t].All(r => (_registers.Contents[r] & (1 << t)) != 0

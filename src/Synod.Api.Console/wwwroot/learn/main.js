@@ -1,20 +1,22 @@
 // Shows what the address describes. Every control only changes the address.
 import { byId, fill, markNavigation, route, say, startHeader } from './shared/dom.js';
+import { intro } from './intro.js';
 import { scenario, search } from './player.js';
+import { puzzle } from './puzzle.js';
 import { sandbox } from './sandbox.js';
 import { tasks } from './tasks.js';
 
-const pages = { play: sandbox, scenario, search };
+const pages = { intro, play: sandbox, scenario, search };
 let leaving;
 
 async function show() {
   const { page, parameters } = route();
-  const name = Object.hasOwn({ ...pages, ...tasks }, page) ? page : 'rivals';
+  const name = Object.hasOwn({ ...pages, ...tasks }, page) ? page : 'intro';
   leaving?.abort();
   const { signal } = leaving = new AbortController();
   markNavigation(name);
   say(byId('share'), 'Copy link');
-  const [content, problem] = await (pages[name] ?? sandbox)(parameters, signal, tasks[name])
+  const [content, problem] = await (pages[name] ?? (tasks[name].world ? puzzle : sandbox))(parameters, signal, tasks[name])
     .then(built => [built, ''], error => [[], `This page cannot be shown. ${error.message}`]);
   if (signal.aborted) return;
   say(byId('problem'), problem);

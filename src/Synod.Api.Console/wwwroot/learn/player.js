@@ -8,12 +8,12 @@ const EVENT_MS = 800;
 const REMARK_MS = 2200;
 const SEED_MAX = 100000;
 
-function player({ lanes, lines, closing }, parameters, signal, { firstStep, choice, onward }) {
+export function player({ lanes, lines, closing }, parameters, signal, { firstStep, choice, onward }) {
   const step = Math.max(1, Math.min(lines.length, parseInt(parameters.get('step')) || firstStep));
   const [last, isAtEnd] = [lines[step - 1], step === lines.length];
   const isPlaying = parameters.has('playing') && !isAtEnd;
   const stepTo = to => () => go({ step: to, playing: null });
-  if (isPlaying) setTimeout(() => signal.aborted || go({ step: step + 1 }), last.lane < 0 ? REMARK_MS : EVENT_MS);
+  if (isPlaying) setTimeout(() => signal.aborted || go({ step: step + 1, playing: 1 }), last.lane < 0 ? REMARK_MS : EVENT_MS);
   say(byId('latest'), last.text);
   return [
     h('div', { class: 'row' }, choice,

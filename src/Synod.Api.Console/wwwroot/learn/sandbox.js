@@ -1,29 +1,13 @@
 // The tasks and free play: the user makes the moves.
-import { badge, button, byId, fill, h, say } from './shared/dom.js';
+import { badge, button, byId, h, say } from './shared/dom.js';
 import { BACK, FORWARD, go, heading, picker } from './controls.js';
 import { diagram, withColours } from './diagram.js';
 import { ask, catalog } from './engine.js';
+import { hintButton, quiz } from './quiz.js';
 
 const ROLES = { p: 'proposer', a: 'acceptor', l: 'learner' };
 const FREE_PLAY = 'You are the network, and you cause the crashes. Try to get both red and blue chosen. '
   + 'With the real classes you cannot; with a planted bug you can.';
-
-function quiz(task, run) {
-  const response = h('p', { role: 'status' });
-  const respond = (text, isRight) => fill(response,
-    isRight ? badge('Right', 'good') : badge('Not quite', 'bad'), ` ${text} `,
-    isRight && h('a', { href: task.next[0] }, task.next[1]));
-  return h('section', { class: 'card stack quiz' }, h('h2', {}, badge('Solved', 'good'), ' ', task.question),
-    h('div', { class: 'row' }, task.answers.map(([text, ...rest]) => button(text, () => respond(...rest)))), response,
-    task.bug !== 'none' && h('a', { href: `#play?moves=${run.moves}` }, 'See the same moves with promises on disk'));
-}
-
-function hintButton(task, own) {
-  const isOnPath = own.every((move, i) => move === task.solution[i]);
-  return button(isOnPath ? 'Show me a step' : 'Show me from the start',
-    () => go({ moves: task.solution.slice(0, isOnPath ? own.length + 1 : 1) }),
-    { disabled: isOnPath && own.length === task.solution.length });
-}
 
 export async function sandbox(parameters, signal, task) {
   const [bug, start] = [task?.bug ?? parameters.get('bug') ?? 'none', task?.start ?? []];
@@ -56,13 +40,13 @@ export async function sandbox(parameters, signal, task) {
     heading(task?.title ?? 'Free play', task?.text ?? FREE_PLAY),
     own.length < wanted.length && h('p', { class: 'notice' }, `Only the first ${own.length} moves are possible here.`),
     run.isOver && run.chosen.length < 2 && h('p', { class: 'notice' }, 'This run has reached its limit. Start again.'),
-    task?.isSolved(run) ? quiz(task, run) : task?.notice?.(run) && h('p', { class: 'notice' }, task.notice(run)),
+    task?.isSolved(run) ? quiz(task, `#play?moves=${run.moves}`) : task?.notice?.(run) && h('p', { class: 'notice' }, task.notice(run)),
     h('div', { class: 'processes' }, processes),
     h('div', { class: 'row' },
       button('Step back', () => go({ moves: own.slice(0, -1) }), { ...BACK, disabled: !own.length }),
       move('Deliver next', `deliver:${run.network[0]?.name}`, { ...FORWARD, disabled: run.isOver || !run.network.length }),
       button('Start again', () => go({ moves: null }), { disabled: !own.length }),
-      task ? hintButton(task, own) : picker('Planted bug', (await catalog).bugs, bug, name => go({ bug: name })),
+      task ? hintButton(task.solution, own) : picker('Planted bug', (await catalog).bugs, bug, name => go({ bug: name })),
       h('span', { class: 'grow' }), badge(...verdict[run.chosen.length])),
     diagram(run.lanes, [...run.lines, ...waiting], signal),
   ];

@@ -1,4 +1,5 @@
 // Each task has a goal, one solution that gives the hints, and a question. An answer is [text, response, isRight].
+// A task with a world has its moves and its goal in the class Puzzle.
 
 const phase1 = (proposer, ...acceptors) => [`begin:${proposer}`,
   ...['Prepare', 'Promise'].flatMap(kind => acceptors.map(acceptor => `deliver:${kind}-1.${proposer}-${acceptor}`))];
@@ -17,8 +18,8 @@ export const tasks = {
     notice: run => run.chosen[0] === 'red' && 'Now red is chosen, and that is final. Step back and try another order.',
     question: 'Blue is chosen. Why can a late Accept of p1 not make red chosen too?',
     answers: [
-      ['p2 has told p1 to stop.', 'Proposers never talk to each other. Look at the state of a2.'],
-      ['a2 and a3 have promised to refuse lower ballots.', 'Every quorum contains one of them, so 1.p1 cannot win.', true],
+      ['p2 has told p1 about its higher ballot, and p1 has stopped.', 'Proposers never talk to each other. Look at the state of a2.'],
+      ['a2 and a3 have promised to refuse it.', 'Every quorum contains one of them, so 1.p1 cannot win.', true],
       ['Late messages expire.', 'Paxos has no clock. A message can arrive at any time.'],
     ],
     next: ['#forgotten', 'Next task: a forgotten promise'],
@@ -36,8 +37,8 @@ export const tasks = {
     question: 'Two values are chosen. Why must a promise be on disk before it is sent?',
     answers: [
       ['So that the acceptor restarts faster.', 'Speed did not matter here. What did a2 do after its restart?'],
-      ['So that the Promise message cannot be lost.', 'The Promise did arrive. A lost one would only cost time.'],
-      ['The proposer relies on it, also after the acceptor has crashed.',
+      ['So that the acceptor can send a lost Promise again.', 'The Promise did arrive. A lost one would only cost time.'],
+      ['The proposer relies on it after a crash.',
         'p2 proposed blue because a2 had promised to refuse red. Only the disk keeps that true after a crash.', true],
     ],
     next: ['#dead-leader', 'Next task: a dead leader'],
@@ -52,10 +53,75 @@ export const tasks = {
     isSolved: run => run.lines.some(line => line.text.endsWith(': learned')),
     question: 'The learner has learned red. Why did p2 not propose blue?',
     answers: [
-      ['Any two acceptors include one that has red on disk and reports it.',
+      ['Each quorum includes an acceptor that has red on disk.',
         'Promises on disk stop old leaders, and accepted values on disk bind new ones.', true],
-      ['p2 happened to ask the wrong acceptors.', 'Step back and try any other two.'],
+      ['p2 asked a2 and a3. With a1 and a3, it could have proposed blue.', 'Step back and try any other two.'],
       ['The first proposer always wins.', 'In the first task p2 won. What did its promises report this time?'],
+    ],
+    next: ['#race', 'Next task: a race for a register'],
+  },
+  race: {
+    world: 'race',
+    title: 'A race for a register',
+    text: 'CASPaxos changes a value again and again: phase 1 reads it, and phase 2 writes the changed one. p1 appends '
+      + 'the letter a, and p2 appends b. Both have read the empty register. Get both letters chosen.',
+    bug: 'none',
+    roles: ['proposer', 'proposer', 'acceptor', 'acceptor', 'acceptor'],
+    question: 'Both had read the empty register. Why did neither write erase the other?',
+    answers: [
+      ['The acceptors merge the values that they get.', 'An acceptor never looks into a value. Who computed it?'],
+      ['The later ballot fenced the earlier one, which had to read again.',
+        'A write counts only if no higher ballot has read from its quorum in between.', true],
+      ['p1 and p2 took turns through a lock.', 'There is no lock, and no leader. Look at the promise of a2.'],
+    ],
+    next: ['#tombstone', 'Next task: a lost tombstone'],
+  },
+  tombstone: {
+    world: 'tombstone',
+    title: 'A lost tombstone',
+    text: 'The register had the value a, and p2 has deleted it by writing a tombstone. a3 has missed that. This collector '
+      + 'has a bug: it removes the tombstone anyway. Let p2 append c, so that the deleted a returns.',
+    bug: 'hasty-collector',
+    roles: ['proposer', 'proposer', 'acceptor', 'acceptor', 'acceptor', 'collector'],
+    words: [['aB', 'tombstone'], ['collector', 'gc']],
+    question: 'The deleted value is back. What should the collector have waited for?',
+    answers: [
+      ['Until a3 has the tombstone too.', 'Then no acceptor holds an older value that could win.', true],
+      ['Until a quorum of the acceptors has the tombstone.', 'a1 and a2 had it. Which value did a1 and a3 report later?'],
+      ['For a fixed time, such as ten seconds.', 'a3 can be away for longer than any time that you choose.'],
+    ],
+    next: ['#members', 'Next task: a change of members'],
+  },
+  members: {
+    world: 'members',
+    title: 'A change of members',
+    text: 'Three nodes keep a log. The leader n1 proposes in slot 2 that only n2 shall vote from then on. n2 has a bug: it '
+      + 'campaigns as if it were a quorum already. Get two different entries chosen in slot 2. A ballot is round.node.disk.',
+    bug: 'forgets-old-quorum',
+    roles: ['node', 'node', 'node'],
+    words: [[' (old members)', ''], [' (new members)', '']],
+    question: 'Slot 2 has two chosen entries. Whose promises did n2 need?',
+    answers: [
+      ['Those of all three nodes, old and new.', 'Then one dead node would stop every change. Who votes in slot 2?'],
+      ['Only its own, but written to its disk first.', 'Its own promise was on its disk. What did n2 never ask?'],
+      ['Those of a quorum of the old members, such as n2 and n3.', 'The old members decide every slot up to the change itself.', true],
+    ],
+    next: ['#split', 'Next task: split this transaction'],
+  },
+  split: {
+    world: 'split',
+    title: 'Split this transaction',
+    text: 't1 locks the registers a and b, and then commits at the first one. A node r can see a lock as soon as it is '
+      + 'sent, and end the transaction: its Release at the first register aborts t1, or reports the commit. This r has a '
+      + 'bug: it uses one answer also for locks that it finds later. Let only the first register get its new value.',
+    bug: 'reuses-answer',
+    roles: ['transaction', 'recovery', 'register', 'register'],
+    question: 'The transaction is split. Why was the first answer no proof of an abort?',
+    answers: [
+      ['A single register cannot know the outcome of a transaction.', 'The first one can: the commit is one step there.'],
+      ['It was given before t1 had locked anything.',
+        'It removed no lock, so t1 could still commit. An answer covers only what was found before its question.', true],
+      ['It was late, and late answers must be ignored.', 'Any answer can be late. When was this one given?'],
     ],
     next: ['#search', 'Next: let the computer find such bugs'],
   },
