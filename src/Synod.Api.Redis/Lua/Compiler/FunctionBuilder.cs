@@ -1,0 +1,185 @@
+namespace Synod.Api.Redis.Lua.Compiler;
+
+/// <summary>The start of a block: the numbers of local variables, labels and unresolved jumps before it.</summary>
+internal readonly record struct Scope(int Locals, int Labels, int Jumps);
+
+/// <summary>Collects the instructions of one function, and resolves its variables and jumps.</summary>
+internal sealed class FunctionBuilder(TokenReader tokens, Chunk chunk, FunctionBuilder? outer = null)
+{
+    /// <summary>The label behind a loop. No label of a script has this name.</summary>
+    public const string Break = "break";
+
+    /// <summary>The most local variables in scope, beside the slot for <c>arg</c>.</summary>
+    private const int LocalsMax = 200;
+
+    /// <summary>Comparing this many labels or jumps counts as one token.</summary>
+    private const int ComparisonsPerToken = 32;
+
+    private readonly List<Instruction> _code = [];
+    private readonly List<Variable> _locals = [];
+    private readonly List<(bool IsLocal, int Index)> _captures = [];
+    private readonly Dictionary<Variable, int> _upvalues = [];
+    private readonly List<(string Name, int At, int Locals)> _labels = [];
+    private readonly List<(string Name, int At)> _jumps = [];
+
+    /// <summary>The variables in scope, also those of the enclosing functions.</summary>
+    private readonly Dictionary<string, Variable> _visible = outer?._visible ?? new(StringComparer.Ordinal);
+
+    /// <summary>The number of slots in use. A call or <c>...</c> with all its values counts as one.</summary>
+    public int Depth { get; set; }
+
+    /// <summary>The index of the next instruction.</summary>
+    public int Here => _code.Count;
+
+    public int Loops { get; set; }
+
+    public bool HasVarargs { get; set; }
+
+    public bool HasArgTable { get; set; }
+
+    public Scope Scope => new(_locals.Count, _labels.Count, _jumps.Count);
+
+    public Instruction this[int index]
+    {
+        get => _code[index];
+        set => _code[index] = value;
+    }
+
+    public FunctionBuilder BeginInner() => new(tokens, chunk, this);
+
+    /// <summary>Adds an instruction, which changes the depth by <paramref name="pushed"/>. Returns its index.</summary>
+    public int Emit(Op op, int pushed, int a = 0, int b = 0, LuaValue constant = default, string?[]? names = null)
+    {
+        _code.Add(new Instruction(op, a, b, tokens.Line, constant, names));
+        Depth += pushed;
+        return _code.Count - 1;
+    }
+
+    public Instruction RemoveLast()
+    {
+        var last = _code[^1];
+        _code.RemoveAt(_code.Count - 1);
+        return last;
+    }
+
+    public void SetTop(int depth)
+    {
+        if (Depth != depth)
+        {
+            Emit(Op.SetTop, depth - Depth, depth);
+        }
+    }
+
+    /// <summary>Lets a jump go to the next instruction.</summary>
+    public void Land(int jump) => _code[jump] = _code[jump] with { A = Here };
+
+    /// <summary>Names the next slot that has no name.</summary>
+    public void Declare(string name)
+    {
+        if (_locals.Count > LocalsMax)
+        {
+            throw tokens.Error($"function has more than {LocalsMax} local variables", near: false);
+        }
+        _locals.Add(_visible[name] = new Variable(name, this, _locals.Count, _visible.GetValueOrDefault(name)));
+    }
+
+    /// <summary>Pushes a variable, and returns its description.</summary>
+    public string Load(string name)
+    {
+        if (!_visible.TryGetValue(name, out var variable))
+        {
+            Emit(Op.Global, 1, constant: name);
+            return $"global '{name}'";
+        }
+        var isLocal = variable.Owner == this;
+        Emit(isLocal ? Op.Local : Op.Upvalue, 1, isLocal ? variable.Slot : UpvalueOf(variable));
+        return isLocal ? $"local '{name}'" : $"upvalue '{name}'";
+    }
+
+    /// <summary>Ends the variables and labels of a block. The caller removes its values from the stack.</summary>
+    public void End(Scope scope)
+    {
+        for (; _locals.Count > scope.Locals; _locals.RemoveAt(_locals.Count - 1))
+        {
+            _visible.Remove(_locals[^1].Name);
+            if (_locals[^1].Hidden is { } hidden)
+            {
+                _visible.Add(hidden.Name, hidden);
+            }
+        }
+        _labels.RemoveRange(scope.Labels, _labels.Count - scope.Labels);
+        tokens.AddSize((_jumps.Count - scope.Jumps) / ComparisonsPerToken);
+        foreach (var (_, at) in _jumps.Skip(scope.Jumps))
+        {
+            _code[at] = _code[at] with { B = Math.Min(_code[at].B, scope.Locals) };
+        }
+    }
+
+    public void GoTo(string label)
+    {
+        tokens.AddSize(_labels.Count / ComparisonsPerToken);
+        if (_labels.FindLastIndex(known => known.Name == label) is >= 0 and var index)
+        {
+            Emit(Op.JumpOut, 0, _labels[index].At, _labels[index].Locals);
+        }
+        else
+        {
+            _jumps.Add((label, Emit(Op.JumpOut, 0, b: Depth)));
+        }
+    }
+
+    /// <summary>Lets the jumps to a label since the start of a block go to the next instruction.</summary>
+    public void Label(Scope scope, string label)
+    {
+        tokens.AddSize((_jumps.Count - scope.Jumps) / ComparisonsPerToken);
+        var kept = scope.Jumps;
+        foreach (var (name, at) in _jumps[kept..])
+        {
+            if (name != label)
+            {
+                _jumps[kept++] = (name, at);
+            }
+            else if (_code[at].B < Depth && !(tokens.IsAtBlockEnd && tokens.Next.Kind != "until"))
+            {
+                throw tokens.Error($"<goto {label}> jumps into the scope of a local variable", near: false);
+            }
+            else
+            {
+                Land(at);
+            }
+        }
+        _jumps.RemoveRange(kept, _jumps.Count - kept);
+        _labels.AddRange(label == Break ? [] : [(label, Here, Depth)]);
+    }
+
+    public Prototype Finish(int parameters)
+    {
+        Emit(Op.Return, 0, Depth);
+        End(default);
+        return _jumps is [var (label, _), ..] ? throw tokens.Error($"no visible label '{label}' for goto", near: false)
+            : new Prototype(chunk, [.. _code], parameters, HasVarargs, HasArgTable, [.. _captures]);
+    }
+
+    private int UpvalueOf(Variable variable)
+    {
+        if (!_upvalues.TryGetValue(variable, out var index))
+        {
+            tokens.AddSize(1);
+            _captures.Add(variable.Owner == outer ? (true, variable.Slot) : (false, outer!.UpvalueOf(variable)));
+            index = _upvalues[variable] = _captures.Count - 1;
+        }
+        return index;
+    }
+
+    /// <summary>A local variable, and the one with the same name that it hides.</summary>
+    private sealed class Variable(string name, FunctionBuilder owner, int slot, Variable? hidden)
+    {
+        public string Name => name;
+
+        public FunctionBuilder Owner => owner;
+
+        public int Slot => slot;
+
+        public Variable? Hidden => hidden;
+    }
+}

@@ -1,0 +1,198 @@
+using System.Globalization;
+
+namespace Synod.Api.Redis.Lua.Libraries;
+
+/// <summary>The library <c>string</c>.</summary>
+internal static class StringLibrary
+{
+    private const int ConversionSteps = 24;
+
+    public static (string, LuaValue)[] All => BaseLibrary.Functions(
+        ("len", static call => call.Return(call.Text(1).Length)),
+        ("sub", static call =>
+            call.Return(call.Lua.Memory.Count(Slice(call, call.Integer(2), call.Integer(3, -1)).ToString()))),
+        ("lower", Mapping(static (text, i) => char.IsAsciiLetterUpper(text[i]) ? (char)(text[i] + ' ') : text[i])),
+        ("upper", Mapping(static (text, i) => char.IsAsciiLetterLower(text[i]) ? (char)(text[i] - ' ') : text[i])),
+        ("reverse", Mapping(static (text, i) => text[^(i + 1)])),
+        ("byte", Bytes), ("char", Characters), ("rep", Repeat), ("format", Format),
+        ("find", static call => PatternFunctions.Find(call, returnsPlace: true)),
+        ("match", static call => PatternFunctions.Find(call, returnsPlace: false)),
+        ("gmatch", PatternFunctions.Iterate), ("gfind", PatternFunctions.Iterate), ("gsub", PatternFunctions.Replace),
+        ("pack", static call => new BinaryFormat(call, isStruct: false).Pack()),
+        ("unpack", static call => new BinaryFormat(call, isStruct: false).Unpack()),
+        ("packsize", static call => new BinaryFormat(call, isStruct: false).Measure()));
+
+    /// <summary>Resolves a position that can count from the end. The result can be outside the text.</summary>
+    public static long PositionOf(long position, int length) =>
+        position < 0 ? Math.Max(0, position + length + 1) : position;
+
+    private static ReadOnlySpan<char> Slice(LuaCall call, long first, long last)
+    {
+        var text = call.Text(1);
+        (first, last) =
+            (Math.Max(PositionOf(first, text.Length), 1), Math.Min(PositionOf(last, text.Length), text.Length));
+        return first > last ? default : text.AsSpan((int)first - 1, (int)(last - first + 1));
+    }
+
+    private static NativeBody Mapping(Func<string, int, char> characterAt) => call =>
+    {
+        var text = call.Text(1);
+        call.Lua.Work.Spend(text.Length / 2);
+        call.Lua.Memory.Count(LuaMemory.StringBytes + text.Length);
+        return call.Return(string.Create(text.Length, (text, characterAt), static (result, source) =>
+        {
+            for (var i = 0; i < result.Length; i++)
+            {
+                result[i] = source.characterAt(source.text, i);
+            }
+        }));
+    };
+
+    private static int Bytes(LuaCall call)
+    {
+        var first = call.Integer(2, 1);
+        var bytes = Slice(call, first, call.Integer(3, first));
+        foreach (var next in bytes)
+        {
+            call.Lua.Push((long)next);
+        }
+        return bytes.Length;
+    }
+
+    private static int Characters(LuaCall call)
+    {
+        var text = new LuaText(call.Lua);
+        for (var i = 1; i <= call.Count; i++)
+        {
+            text.Add(call.Integer(i) is >= 0 and <= byte.MaxValue and var code
+                ? (char)code : throw call.Wrong(i, "invalid value"));
+        }
+        return call.Return(text.Finish());
+    }
+
+    private static int Repeat(LuaCall call)
+    {
+        var (text, count, separator) = (call.Text(1), Math.Clamp(call.Integer(2), 0, int.MaxValue), call.Text(3, ""));
+        var length = Math.Max(0, (count * (text.Length + separator.Length)) - separator.Length);
+        call.Lua.Memory.Count(LuaMemory.StringBytes + length);
+        return call.Return(string.Create((int)length, (text, separator), static (result, parts) =>
+        {
+            parts.text.CopyTo(result);
+            var filled = Math.Min(parts.text.Length + parts.separator.Length, result.Length);
+            parts.separator.AsSpan(0, filled - parts.text.Length).CopyTo(result[parts.text.Length..]);
+            for (; filled < result.Length; filled *= 2)
+            {
+                result[..Math.Min(filled, result.Length - filled)].CopyTo(result[filled..]);
+            }
+        }));
+    }
+
+    private static int Format(LuaCall call)
+    {
+        var (rest, result, number) = (call.Text(1).AsMemory(), new LuaText(call.Lua), 1);
+        while (rest.Span.IndexOf('%') is >= 0 and var start)
+        {
+            call.Lua.Work.Spend(ConversionSteps);
+            result.Add(rest.Span[..start]);
+            var form = rest.Span[(start + 1)..];
+            if (form is ['%', ..])
+            {
+                result.Add('%');
+                rest = rest[(start + 2)..];
+                continue;
+            }
+            if (++number > call.Count)
+            {
+                throw call.Wrong(number, "no value");
+            }
+            var flags = form[..(form.IndexOfAnyExcept("-+ #0") is >= 0 and var end ? end : form.Length)];
+            form = flags.Length <= 5 ? form[flags.Length..] : throw call.Error("invalid format (repeated flags)");
+            var (width, precision) = (ReadDigits(call, ref form), -1);
+            if (form is ['.', ..])
+            {
+                form = form[1..];
+                precision = ReadDigits(call, ref form);
+            }
+            var conversion = form.IsEmpty ? '\0' : form[0];
+            var (prefix, text) = Convert(call, number, conversion, flags, precision, result);
+            var padding = conversion == 'q' ? 0 : Math.Max(0, width - prefix.Length - text.Length);
+            var hasZeros = flags.Contains('0') && !flags.Contains('-') && conversion is not ('s' or 'c')
+                && ((conversion | ' ') is 'e' or 'f' or 'g' ? char.IsAsciiDigit(text[0]) : precision < 0);
+            result.Add(' ', hasZeros || flags.Contains('-') ? 0 : padding);
+            result.Add(prefix);
+            result.Add('0', hasZeros ? padding : 0);
+            result.Add(text);
+            result.Add(' ', flags.Contains('-') ? padding : 0);
+            rest = rest[^(form.Length - 1)..];
+        }
+        result.Add(rest.Span);
+        return call.Return(result.Finish());
+    }
+
+    private static int ReadDigits(LuaCall call, ref ReadOnlySpan<char> form)
+    {
+        var value = 0;
+        for (var count = 0; form is [>= '0' and <= '9', ..]; count++, form = form[1..])
+        {
+            value = count < 2
+                ? (10 * value) + form[0] - '0' : throw call.Error("invalid format (width or precision too long)");
+        }
+        return value;
+    }
+
+    /// <summary>Returns the sign or other prefix of one conversion, and its text.</summary>
+    private static (string Prefix, string Text) Convert(
+        LuaCall call, int number, char conversion, ReadOnlySpan<char> flags, int precision, LuaText result)
+    {
+        string text;
+        switch (conversion)
+        {
+            case 'c':
+                return ("", ((char)(byte)call.Integer(number)).ToString());
+            case 's':
+                text = BaseLibrary.Show(call.Lua, call[number]).String ?? throw call.WrongType(number, "string");
+                return ("", precision >= 0 && precision < text.Length ? text[..precision] : text);
+            case 'q' when call[number].Kind <= LuaKind.True || (call[number].IsInteger && call.Lua.HasIntegers):
+                return ("", BaseLibrary.Show(call.Lua, call[number]).String!);
+            case 'q':
+                Quote(call.Text(number), result);
+                return ("", "");
+            case 'o' or 'u' or 'x' or 'X':
+                var value = call.Numeric(number);
+                var bits = !value.IsInteger && value.Number >= long.MaxValue
+                    ? (long)(ulong)value.Number : LuaNumbers.Truncate(value);
+                text = Pad(conversion == 'o' ? System.Convert.ToString(bits, 8)
+                    : ((ulong)bits).ToString(conversion == 'u' ? "d" : $"{conversion}", CultureInfo.InvariantCulture),
+                    precision);
+                return (!flags.Contains('#') || bits == 0 || conversion == 'u' ? ""
+                    : conversion != 'o' ? $"0{conversion}" : text[0] == '0' ? "" : "0", text);
+            case 'd' or 'i':
+                text = call.Integer(number).ToString(CultureInfo.InvariantCulture);
+                break;
+            case 'e' or 'E' or 'f' or 'g' or 'G':
+                text = LuaNumbers.Format(
+                    call.Lua, call.Number(number), (char)(conversion | ' '), precision < 0 ? 6 : precision,
+                        flags.Contains('#'));
+                (text, precision) = (conversion is 'E' or 'G' ? text.ToUpperInvariant() : text, -1);
+                break;
+            default:
+                throw call.Error($"invalid option '%{(conversion == '\0' ? "" : conversion)}' to 'format'");
+        }
+        return (text[0] == '-' ? "-" : flags.Contains('+') ? "+" : flags.Contains(' ') ? " " : "",
+            Pad(text.TrimStart('-'), precision));
+    }
+
+    private static string Pad(string digits, int precision) =>
+        precision < 0 ? digits : digits.TrimStart('0').PadLeft(precision, '0');
+
+    private static void Quote(string text, LuaText result)
+    {
+        result.Add('"');
+        foreach (var next in text)
+        {
+            result.Add('\\', next is '"' or '\\' or '\n' or '\r' or '\0' ? 1 : 0);
+            result.Add(next == '\r' ? "r" : next == '\0' ? "000" : new ReadOnlySpan<char>(in next));
+        }
+        result.Add('"');
+    }
+}

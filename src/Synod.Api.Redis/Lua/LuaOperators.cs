@@ -1,0 +1,224 @@
+using Synod.Api.Redis.Lua.Compiler;
+
+namespace Synod.Api.Redis.Lua;
+
+/// <summary>The operators of Lua, with their conversions, metamethods and errors.</summary>
+internal static class LuaOperators
+{
+    /// <summary>The longest chain of <c>__index</c> or <c>__newindex</c>.</summary>
+    private const int ChainMax = 100;
+
+    /// <summary>The steps of a division with a remainder, or of a power.</summary>
+    private const int SlowSteps = 4;
+
+    public static LuaValue MetamethodOf(LuaState lua, in LuaValue value, string name) =>
+        (value.String is null ? value.Table?.Metatable : lua.StringMetatable)?.Get(lua, name) ?? default;
+
+    /// <summary>The error names the variable, if the value is that operand of the running instruction.</summary>
+    public static LuaException TypeError(LuaState lua, string action, in LuaValue value, int operand) =>
+        lua.Error(lua.FrameAt(0)?.Running?.Names?.ElementAtOrDefault(operand) is { } name
+            ? $"attempt to {action} {name} (a {value.TypeName} value)"
+                : $"attempt to {action} a {value.TypeName} value");
+
+    public static LuaValue Index(LuaState lua, LuaValue target, LuaValue key)
+    {
+        for (var i = 0; i < ChainMax; i++)
+        {
+            if (target.Table is { } table && table.Get(lua, key) is var value
+                && (!value.IsNil || table.Metatable is null))
+            {
+                return value;
+            }
+            var handler = MetamethodOf(lua, target, "__index");
+            if (handler.Kind is LuaKind.Nil or LuaKind.Function)
+            {
+                return !handler.IsNil ? lua.Call(handler, target, key)
+                    : target.Table is not null ? default : throw TypeError(lua, "index", target, -i);
+            }
+            target = handler;
+        }
+        throw lua.Error("loop in gettable");
+    }
+
+    public static void SetIndex(LuaState lua, LuaValue target, LuaValue key, LuaValue value)
+    {
+        for (var i = 0; i < ChainMax; i++)
+        {
+            var handler = target.Table is { } table && (table.Metatable is null || !table.Get(lua, key).IsNil)
+                ? default : MetamethodOf(lua, target, "__newindex");
+            if (handler.IsNil)
+            {
+                (target.Table ?? throw TypeError(lua, "index", target, -i)).Set(lua, key, value);
+                return;
+            }
+            if (handler.Kind == LuaKind.Function)
+            {
+                lua.Call(handler, target, key, value);
+                return;
+            }
+            target = handler;
+        }
+        throw lua.Error("loop in settable");
+    }
+
+    public static LuaValue Apply(LuaState lua, Op op, LuaValue operand) => op switch
+    {
+        Op.Not => !operand.IsTrue,
+        Op.Length => operand.String?.Length
+            ?? operand.Table?.Length(lua) ?? throw TypeError(lua, "get length of", operand, 0),
+        Op.BitNot => Apply(lua, Op.BitXor, operand, -1),
+        _ when LuaNumbers.Of(lua, operand) is { } number =>
+            number.IsInteger && lua.HasIntegers ? (LuaValue)unchecked(-number.Integer) : -number.Number,
+        _ => CallArithmetic(lua, "__unm", operand, operand),
+    };
+
+    public static LuaValue Apply(LuaState lua, Op op, LuaValue left, LuaValue right)
+    {
+        if (!left.IsNumber || !right.IsNumber)
+        {
+            return ApplyToOthers(lua, op, left, right);
+        }
+        if (op >= Op.BitAnd || (left.IsInteger && right.IsInteger && (lua.HasIntegers || op is >= Op.Equal)
+            && op is not (Op.Divide or Op.Power)))
+        {
+            return ApplyToIntegers(lua, op, WholeOf(lua, left), WholeOf(lua, right));
+        }
+        var (x, y) = (left.Number, right.Number);
+        return op switch
+        {
+            Op.Add => x + y,
+            Op.Subtract => x - y,
+            Op.Multiply => x * y,
+            Op.Divide => x / y,
+            Op.Less => x < y,
+            Op.LessOrEqual => x <= y,
+            Op.Greater => x > y,
+            Op.GreaterOrEqual => x >= y,
+            Op.Equal => x == y,
+            Op.NotEqual => x != y,
+            _ => ApplySlow(lua, op, x, y),
+        };
+    }
+
+    /// <summary>Joins the values from a place to the top of the stack, beginning at the right.</summary>
+    public static LuaValue Concat(LuaState lua, int first)
+    {
+        var last = lua.Top - 1;
+        while (last > first)
+        {
+            var (start, length) = (last + 1, 0L);
+            for (; start > first && lua[start - 1].Kind is LuaKind.String or LuaKind.Number; start--)
+            {
+                length += lua[start - 1].String?.Length ?? 0;
+            }
+            if (start < last)
+            {
+                lua.Memory.Count(LuaMemory.StringBytes + length + (sizeof(double) * (last - start)));
+                var parts = new string[last - start + 1];
+                for (var i = 0; i < parts.Length; i++)
+                {
+                    parts[i] = lua[start + i].String
+                        ?? LuaNumbers.TextOf(lua, lua[start + i], showsKind: lua.HasIntegers);
+                }
+                lua[last = start] = string.Concat(parts);
+                continue;
+            }
+            var wrong = lua[last - 1].Kind is LuaKind.String or LuaKind.Number ? last : last - 1;
+            var result = HandlerOf(lua, "__concat", lua[last - 1], lua[last]) is { IsNil: false } handler
+                ? lua.Call(handler, lua[last - 1], lua[last])
+                    : throw TypeError(lua, "concatenate", lua[wrong], wrong - first);
+            lua[--last] = result;
+        }
+        return lua[first];
+    }
+
+    private static long WholeOf(LuaState lua, in LuaValue number) =>
+        number.TryGetWhole(out var whole) ? whole : throw lua.Error("number has no integer representation");
+
+    private static double ApplySlow(LuaState lua, Op op, double x, double y)
+    {
+        lua.Work.Spend(SlowSteps);
+        if (op == Op.Modulo && lua.HasIntegers)
+        {
+            var rest = LuaNumbers.Remainder(lua, x, y);
+            return rest != 0 && (rest < 0) != (y < 0) ? rest + y : rest;
+        }
+        return op == Op.Power ? Math.Pow(x, y) : op == Op.Modulo ? x - (Math.Floor(x / y) * y) : Math.Floor(x / y);
+    }
+
+    private static LuaValue ApplyToIntegers(LuaState lua, Op op, long x, long y) => unchecked(op switch
+    {
+        Op.Add => x + y,
+        Op.Subtract => x - y,
+        Op.Multiply => x * y,
+        Op.Modulo or Op.FloorDivide when y == 0 =>
+            throw lua.Error($"attempt to perform 'n{(op == Op.Modulo ? "%%" : "//")}0'"),
+        Op.Modulo => y == -1 ? 0 : (x % y) + (x % y != 0 && (x ^ y) < 0 ? y : 0),
+        Op.FloorDivide => y == -1 ? -x : (x / y) - (x % y != 0 && (x ^ y) < 0 ? 1 : 0),
+        Op.BitAnd => x & y,
+        Op.BitOr => x | y,
+        Op.BitXor => x ^ y,
+        Op.ShiftLeft or Op.ShiftRight =>
+            y is >= 64 or <= -64
+                ? 0 : (y < 0) == (op == Op.ShiftRight) ? x << (int)Math.Abs(y) : x >>> (int)Math.Abs(y),
+        _ => Holds(op, x.CompareTo(y)),
+    });
+
+    private static LuaValue Holds(Op op, int order) => op switch
+    {
+        Op.Equal => order == 0,
+        Op.NotEqual => order != 0,
+        Op.Less => order < 0,
+        Op.LessOrEqual => order <= 0,
+        Op.Greater => order > 0,
+        _ => order >= 0,
+    };
+
+    private static LuaValue ApplyToOthers(LuaState lua, Op op, LuaValue left, LuaValue right)
+    {
+        if (op is < Op.Equal or >= Op.BitAnd)
+        {
+            return (LuaNumbers.Of(lua, left), LuaNumbers.Of(lua, right)) is ({ } x, { } y) ? Apply(lua, op, x, y)
+                : CallArithmetic(lua, op switch
+                {
+                    Op.Add => "__add",
+                    Op.Subtract => "__sub",
+                    Op.Multiply => "__mul",
+                    Op.Divide => "__div",
+                    Op.Modulo => "__mod",
+                    Op.Power => "__pow",
+                    _ => "",
+                }, left, right);
+        }
+        if (left.String is { } text && right.String is { } other)
+        {
+            lua.Work.Spend(1 + (Math.Min(text.Length, other.Length) / 16));
+            return Holds(op, string.CompareOrdinal(text, other));
+        }
+        if (op is Op.Equal or Op.NotEqual)
+        {
+            return (left.IsSame(right) || Compare(lua, "__eq", left, right) == true) == (op == Op.Equal);
+        }
+        (left, right) = op is Op.Greater or Op.GreaterOrEqual ? (right, left) : (left, right);
+        return (op is Op.Less or Op.Greater
+            ? Compare(lua, "__lt", left, right) : Compare(lua, "__le", left, right)
+                ?? !Compare(lua, "__lt", right, left))
+            ?? throw lua.Error(left.TypeName == right.TypeName
+                ? $"attempt to compare two {left.TypeName} values"
+                : $"attempt to compare {left.TypeName} with {right.TypeName}");
+    }
+
+    /// <summary>Returns null unless both values are tables with the same metamethod.</summary>
+    private static bool? Compare(LuaState lua, string name, in LuaValue left, in LuaValue right) =>
+        left.Table is not null && right.Table is not null && MetamethodOf(lua, left, name) is { IsNil: false } handler
+            && handler.Reference == MetamethodOf(lua, right, name).Reference
+            ? lua.Call(handler, left, right).IsTrue : null;
+
+    private static LuaValue HandlerOf(LuaState lua, string name, in LuaValue left, in LuaValue right) =>
+        MetamethodOf(lua, left, name) is { IsNil: false } handler ? handler : MetamethodOf(lua, right, name);
+
+    private static LuaValue CallArithmetic(LuaState lua, string name, in LuaValue left, in LuaValue right) =>
+        name != "" && HandlerOf(lua, name, left, right) is { IsNil: false } handler ? lua.Call(handler, left, right)
+        : LuaNumbers.Of(lua, left) is null ? throw TypeError(lua, "perform arithmetic on", left, 0)
+        : throw TypeError(lua, "perform arithmetic on", right, 1);
+}

@@ -1,0 +1,107 @@
+using System.Runtime.CompilerServices;
+
+namespace Synod.Api.Redis.Lua;
+
+internal enum LuaKind
+{
+    Nil,
+    False,
+    True,
+    Number,
+    String,
+    Table,
+    Function,
+
+    /// <summary><c>cjson.null</c>, and objects that a library keeps on the stack.</summary>
+    UserData,
+}
+
+/// <summary>
+/// A value of Lua. Each character of a string is one byte. A number is a double or an integer; only a script for
+/// Lua 5.4 computes with integers, see <see cref="LuaState.HasIntegers"/>.
+/// </summary>
+internal readonly struct LuaValue
+{
+    private static readonly object DoubleTag = new();
+    private static readonly object IntegerTag = new();
+
+    private readonly object? _reference;
+
+    /// <summary>The bits of a number, or the kind of any other value.</summary>
+    private readonly long _bits;
+
+    private LuaValue(object? reference, long bits) => (_reference, _bits) = (reference, bits);
+
+    public LuaKind Kind => IsNumber ? LuaKind.Number : (LuaKind)_bits;
+
+    public bool IsNil => _reference is null && _bits == 0;
+
+    /// <summary>Whether a condition with this value holds.</summary>
+    public bool IsTrue => _reference is not null || _bits == (long)LuaKind.True;
+
+    public bool IsNumber => _reference == DoubleTag || IsInteger;
+
+    public bool IsInteger => _reference == IntegerTag;
+
+    /// <summary>The value of a number.</summary>
+    public double Number => IsInteger ? _bits : BitConverter.Int64BitsToDouble(_bits);
+
+    /// <summary>The value of an integer.</summary>
+    public long Integer => _bits;
+
+    public string? String => _reference as string;
+
+    public LuaTable? Table => _reference as LuaTable;
+
+    /// <summary>The string, table, function or user data; null for all other values.</summary>
+    public object? Reference => IsNumber ? null : _reference;
+
+    public string TypeName => Kind switch
+    {
+        LuaKind.Nil => "nil",
+        LuaKind.False or LuaKind.True => "boolean",
+        LuaKind.Number => "number",
+        LuaKind.String => "string",
+        LuaKind.Table => "table",
+        LuaKind.Function => "function",
+        _ => "userdata",
+    };
+
+    /// <summary>It differs between processes, so that a script cannot choose keys that collide.</summary>
+    public int Hash => _reference is string text ? text.GetHashCode(StringComparison.Ordinal)
+        : !IsNumber ? RuntimeHelpers.GetHashCode(_reference)
+        : HashOf(TryGetWhole(out var whole) ? whole : _bits);
+
+    public static implicit operator LuaValue(double number) => new(DoubleTag, BitConverter.DoubleToInt64Bits(number));
+
+    public static implicit operator LuaValue(long integer) => new(IntegerTag, integer);
+
+    public static implicit operator LuaValue(bool truth) => new(null, (long)(truth ? LuaKind.True : LuaKind.False));
+
+    /// <summary>The caller counts the memory of a new string; see <see cref="LuaMemory.Count(string)"/>.</summary>
+    public static implicit operator LuaValue(string? text) => text is null ? default : new(text, (long)LuaKind.String);
+
+    public static implicit operator LuaValue(LuaTable? table) =>
+        table is null ? default : new(table, (long)LuaKind.Table);
+
+    public static implicit operator LuaValue(LuaFunction function) => new(function, (long)LuaKind.Function);
+
+    public static LuaValue OfUserData(object data) => new(data, (long)LuaKind.UserData);
+
+    /// <summary>Whether this is a number without a fraction that fits an integer.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public bool TryGetWhole(out long whole)
+    {
+        var number = BitConverter.Int64BitsToDouble(_bits);
+        whole = IsInteger ? _bits : (long)number;
+        return IsInteger || (_reference == DoubleTag && whole == number && whole != long.MaxValue);
+    }
+
+    /// <summary>Equality without metamethods.</summary>
+    public bool IsSame(in LuaValue other) =>
+        _reference == other._reference ? _reference == DoubleTag ? Number == other.Number : _bits == other._bits
+        : _reference is string text ? text == other.String
+        : TryGetWhole(out var whole) && other.TryGetWhole(out var otherWhole) && whole == otherWhole;
+
+    private static int HashOf(long bits) => HashCode.Combine((int)bits, (int)(bits >> 32));
+}
