@@ -1,35 +1,51 @@
 using System.Collections.Frozen;
+using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Collections;
+using Synod.Api.Redis.Keys;
 using Synod.Api.Redis.Locks;
+using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Scripts;
+using Synod.Api.Redis.Sessions;
 using Synod.Api.Redis.Strings;
 using Synod.Api.Redis.Transactions;
 
 namespace Synod.Api.Redis.Changes;
 
-/// <summary>All commands on one key, by name.</summary>
+/// <summary>All commands, by name. The rows stand beside their implementations.</summary>
 internal static class CommandTable
 {
-    /// <summary>The maximum length of a command name.</summary>
     private const int NameBytesMax = 32;
 
-    private static readonly FrozenDictionary<string, KeyCommand> Commands = new[]
+    private static readonly FrozenDictionary<string, CommandSpec> Commands = new[]
     {
-        StringCommands.All, RangeCommands.All, CounterCommands.All, ExpiryCommands.All, KeyCommands.All,
-        HashCommands.All, SetCommands.All, ListCommands.All, ListSearches.All, SortedSetCommands.All, SortedSetRanges.All,
-        CompareCommands.All, LockCommands.All, TransactionChange.All, ScriptChange.All, PipelineChange.All,
-        PartChange.All,
-    }.SelectMany(commands => commands).ToFrozenDictionary(command => command.Name, StringComparer.OrdinalIgnoreCase);
+        StringCommands.All, RangeCommands.All, CounterCommands.All, BitCommands.All, BitFields.All,
+        CommonSubsequence.All, ExpiryCommands.All, KeyspaceCommands.All, CompareCommands.All, LockCommands.All,
+        CollectionCommands.All, HashCommands.All, SetCommands.All, SetCombinations.All, ListCommands.All,
+        ListSearches.All, SortedSetCommands.All, SortedSetRanges.All, SortedSetCombinations.All,
+        ScanCommands.All, ExportCommand.All, ScriptCommands.All, TransactionCommands.All, ChannelCommands.All,
+        ConnectionCommands.All, ClientCommands.All, ServerInfo.All, CommandList.All, SentinelCommands.All,
+        ClusterCommands.All, TransactionChange.All, ScriptChange.All, PipelineChange.All, PartChange.All,
+        Unsupported.All,
+    }.SelectMany(static rows => rows).ToDictionary(static command => command.Name) // This refuses a repeated name.
+        .ToFrozenDictionary(StringComparer.OrdinalIgnoreCase);
 
-    private static readonly FrozenDictionary<string, KeyCommand>.AlternateLookup<ReadOnlySpan<char>> ByName =
+    private static readonly FrozenDictionary<string, CommandSpec>.AlternateLookup<ReadOnlySpan<char>> ByName =
         Commands.GetAlternateLookup<ReadOnlySpan<char>>();
 
-    /// <summary>All commands.</summary>
-    public static IEnumerable<KeyCommand> All => Commands.Values;
+    /// <summary>The commands that clients can use.</summary>
+    public static IEnumerable<CommandSpec> All =>
+        Commands.Values.Where(static command => command is { IsInternal: false, IsUnsupported: false });
 
-    /// <summary>Finds a command.</summary>
+    /// <summary>Finds a command of a client or script.</summary>
     /// <param name="name">The name, in upper or lower case.</param>
-    public static KeyCommand? Find(ReadOnlySpan<byte> name)
+    public static CommandSpec? Find(ReadOnlySpan<byte> name) =>
+        FindRow(name) is { IsInternal: false } command ? command : null;
+
+    /// <summary>Finds the command of a change, which can be internal.</summary>
+    public static CommandSpec? FindChange(ReadOnlySpan<byte> name) =>
+        FindRow(name) is { } command ? command.Function is null ? command.ChangeOfSameName : command : null;
+
+    private static CommandSpec? FindRow(ReadOnlySpan<byte> name)
     {
         if (name.Length > NameBytesMax)
         {

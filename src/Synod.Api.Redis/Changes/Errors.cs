@@ -14,7 +14,8 @@ internal static class Errors
     public const string NotPositive = "ERR value is out of range, must be positive";
     public const string OutOfRange =
         "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807";
-    public const string NoFloatRange = "ERR min or max is not a float";
+    public const string NegativeLimit = "ERR LIMIT can't be negative";
+    public const string NoWeight = "ERR weight value is not a float";
 
     /// <summary>The number of arguments is wrong.</summary>
     /// <param name="name">The name of the command in lower case.</param>

@@ -13,10 +13,23 @@ internal static class PipelineChange
     /// <summary>The name of the change. Its arguments are the key and the commands.</summary>
     public static readonly byte[] Name = "pipeline"u8.ToArray();
 
-    public static readonly KeyCommand[] All =
-        [new("pipeline", -3, false, Execute) { IsInternal = true, FirstCommand = FirstCommand }];
+    public static CommandSpec[] All =>
+        [new("pipeline", -3, false, Execute, KeyPlaces.None) { IsInternal = true, FirstCommand = FirstCommand }];
 
     private static void Execute(RegisterEdit register, Arguments arguments, ReplyWriter reply)
+    {
+        try
+        {
+            ExecuteEach(register, arguments, reply);
+        }
+        catch (LimitException)
+        {
+            // After this outcome, the connection repeats the commands one by one. So the limit fails only its cause.
+            throw new AnswerTooLongException();
+        }
+    }
+
+    private static void ExecuteEach(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
         var answer = new AnswerBuffer(RespLimits.OutcomeBytesMax);
         for (var i = FirstCommand; i < arguments.Count; i++)

@@ -55,6 +55,10 @@ public sealed class RedisChanges : IChangeFunction
             outcome = AnswerTooLong;
             return false;
         }
+        catch (LimitException limit)
+        {
+            register.Refusal = limit.Message;
+        }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // The node stops if a change function throws. A defect in one command must not have that effect.
@@ -107,20 +111,15 @@ public sealed class RedisChanges : IChangeFunction
     }
 
     /// <inheritdoc/>
-    public bool TakesSpace(ReadOnlySpan<byte> change) => !Arguments.AreValid(change)
-        || CommandTable.Find(new Arguments(change)[0])?.Name is not ("del" or "unlink" or "unlock");
+    public bool TakesSpace(ReadOnlySpan<byte> change) => Find(change) is not { TakesNoSpace: true };
 
     /// <summary>Executes one command on a register, or on the registers of its keys.</summary>
+    /// <exception cref="LimitException">The edits must be discarded.</exception>
     internal static void Execute(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
-        if (CommandTable.Find(arguments[0]) is { } command && command.Accepts(arguments.Count))
+        if (CommandTable.FindChange(arguments[0]) is { } command && command.Accepts(arguments.Count))
         {
-            command.Function(
-                command.IsInternal ? register : register.Of(arguments[command.KeyIndex]), arguments, reply);
-        }
-        else if (KeysCommand.Find(arguments.Name) is { } several && several.Accepts(arguments.Count))
-        {
-            several.Function(register, arguments, reply);
+            command.Function!(command.Keys.IsOne ? register.Of(arguments[1]) : register, arguments, reply);
         }
         else
         {
@@ -129,10 +128,9 @@ public sealed class RedisChanges : IChangeFunction
         }
     }
 
-    private static bool ReadsTimeToLive(KeyCommand? command, ReadOnlySpan<byte> bytes) =>
-        command?.ReadsTimeToLive(new Arguments(bytes).Count)
-        ?? (Arguments.AreValid(bytes) && KeysCommand.Find(new Arguments(bytes).Name) is { ReadsTimeToLive: true });
+    private static bool ReadsTimeToLive(CommandSpec? command, ReadOnlySpan<byte> bytes) =>
+        command?.ReadsTimeToLive(new Arguments(bytes).Count) == true;
 
-    private static KeyCommand? Find(ReadOnlySpan<byte> bytes) =>
-        Arguments.AreValid(bytes) ? CommandTable.Find(new Arguments(bytes)[0]) : null;
+    private static CommandSpec? Find(ReadOnlySpan<byte> bytes) =>
+        Arguments.AreValid(bytes) ? CommandTable.FindChange(new Arguments(bytes)[0]) : null;
 }

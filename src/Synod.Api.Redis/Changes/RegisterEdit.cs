@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Synod.Api.Redis.Channels;
+using Synod.Api.Redis.Collections;
 using Synod.Api.Redis.Protocol;
 using Synod.Registers;
 
@@ -25,6 +26,11 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
 {
     private const ulong SeedStep = 0x9E3779B97F4A7C15;
     private const int PublicationsMax = 1024;
+    private const int EncodeSteps = 4;
+    private const int CopySteps = 16;
+
+    /// <summary>A shorter value costs no work, so a plain SET needs no <see cref="WorkBudget"/>.</summary>
+    private const int FreeCopyBytesMax = 1024;
 
     /// <summary>Redis's answer to a command that does not fit the content.</summary>
     public const string WrongType = "WRONGTYPE Operation against a key holding the wrong kind of value";
@@ -32,6 +38,9 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     private ReadOnlyMemory<byte>? _payload = view.Payload;
     private ExpiryChange _expiry = view.Payload is null ? ExpiryChange.Clear : ExpiryChange.Keep;
     private bool _writes;
+
+    /// <summary>Whether <see cref="Decoded"/> has changes that the payload lacks.</summary>
+    private bool _isStale;
     private long _publishedBytes;
     private RegisterEdit[]? _copiesOfKeys;
 
@@ -46,6 +55,12 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
 
     /// <summary>If this edit is one of several: the edit that stands for all of them.</summary>
     public RegisterEdit? Whole { get; init; }
+
+    /// <summary>The work that the whole change may still do.</summary>
+    public WorkBudget Work => Whole?.Work ?? (field ??= new WorkBudget());
+
+    /// <summary>The content, if a command has decoded it as a collection.</summary>
+    public Collection? Decoded { get; set; }
 
     /// <summary>The edit of a key that the command, script or transaction has named.</summary>
     public RegisterEdit Of(ReadOnlySpan<byte> key) => Keys?.Find(key) ?? this;
@@ -63,13 +78,14 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     public TimeSpan? TimeToLive { get; private set; } = view.Payload is null ? null : view.TimeToLive;
 
     /// <summary>The type of the content.</summary>
-    public ValueKind Kind => _payload is { Length: > 0 } payload ? (ValueKind)payload.Span[0] : ValueKind.None;
+    public ValueKind Kind =>
+        _isStale ? Decoded!.Kind : _payload is { Length: > 0 } payload ? (ValueKind)payload.Span[0] : ValueKind.None;
 
     /// <summary>Whether the register has content.</summary>
     public bool Exists => Kind != ValueKind.None;
 
     /// <summary>The content without its type; empty if there is none.</summary>
-    public ReadOnlySpan<byte> Value => Exists ? _payload!.Value.Span[1..] : default;
+    public ReadOnlySpan<byte> Value => Exists ? Encode()!.Value.Span[1..] : default;
 
     /// <summary>
     /// Whether the content has this type or is absent. Otherwise the method writes an error as the answer.
@@ -123,17 +139,44 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     /// <summary>Replaces the content with new memory, which the caller must fill immediately.</summary>
     public void Allocate(ValueKind kind, int length, out Span<byte> value)
     {
-        var payload = GC.AllocateUninitializedArray<byte>(1 + length);
-        payload[0] = (byte)kind;
-        value = payload.AsSpan(1);
-        _payload = payload;
-        _writes = true;
+        if (length > FreeCopyBytesMax)
+        {
+            Work.SpendCopy(length);
+        }
+        value = NewPayload(kind, length);
+        (Decoded, _writes) = (null, true);
+    }
+
+    /// <summary>
+    /// Replaces the content with a collection, or removes it for an empty one. The time to live stays. The collection
+    /// is encoded when its bytes are needed, which is usually once at the end of the change.
+    /// </summary>
+    /// <exception cref="LimitException">The collection is too large.</exception>
+    public void Save(Collection collection, bool hasChanged = true)
+    {
+        if (!hasChanged)
+        {
+            return;
+        }
+        if (collection.Count == 0)
+        {
+            Delete();
+            return;
+        }
+        if (collection.Bytes > Collection.BytesMax)
+        {
+            throw new LimitException(
+                $"ERR a hash, set, sorted set or list of Synod can have {Collection.BytesMax} bytes");
+        }
+        Work.Spend(_isStale
+            ? 0 : (EncodeSteps * collection.Count) + (collection.Bytes / WorkBudget.CopiedBytesPerStep));
+        (Decoded, _isStale, _writes) = (collection, true, true);
     }
 
     /// <summary>Removes the content and the time to live.</summary>
     public void Delete()
     {
-        _payload = null;
+        (_payload, Decoded, _isStale) = (null, null, false);
         Persist();
     }
 
@@ -167,6 +210,8 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     /// <summary>Copies the state of this edit, so that it can be restored later.</summary>
     public RegisterEdit Copy()
     {
+        Work.Spend(CopySteps);
+        Encode();
         var copy = (RegisterEdit)MemberwiseClone();
         copy._copiesOfKeys = Keys is null ? null : Array.ConvertAll(Keys.All, static edit => edit.Copy());
         return copy;
@@ -177,6 +222,7 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     {
         (_payload, _expiry, _writes, TimeToLive, Publications) =
             (copy._payload, copy._expiry, copy._writes, copy.TimeToLive, copy.Publications);
+        (Decoded, _isStale) = (null, false);
         for (var i = 0; i < copy._copiesOfKeys?.Length; i++)
         {
             Keys!.All[i].Restore(copy._copiesOfKeys[i]);
@@ -187,9 +233,26 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     public ChangeResult Result(ReadOnlyMemory<byte> outcome) => new()
     {
         Writes = _writes,
-        Payload = _payload,
+        Payload = Encode(),
         Expiry = _payload is null ? ExpiryChange.Clear : _expiry,
         TimeToLive = _expiry == ExpiryChange.Set && _payload is not null ? TimeToLive!.Value : default,
         Outcome = outcome,
     };
+
+    private ReadOnlyMemory<byte>? Encode()
+    {
+        if (_isStale)
+        {
+            Decoded!.Encode(NewPayload(Decoded.Kind, (int)Decoded.Bytes));
+        }
+        return _payload;
+    }
+
+    private Span<byte> NewPayload(ValueKind kind, int length)
+    {
+        var payload = GC.AllocateUninitializedArray<byte>(1 + length);
+        payload[0] = (byte)kind;
+        (_payload, _isStale) = (payload, false);
+        return payload.AsSpan(1);
+    }
 }

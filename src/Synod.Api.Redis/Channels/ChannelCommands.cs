@@ -10,27 +10,74 @@ namespace Synod.Api.Redis.Channels;
 /// <summary>Publish and subscribe.</summary>
 internal sealed class ChannelCommands(MemberMessages members, Subscriptions subscriptions, Publisher publisher)
 {
-    private static readonly (string Prefix, ChannelKind Kind)[] Kinds =
-        [("", ChannelKind.Plain), ("p", ChannelKind.Pattern), ("s", ChannelKind.Shard)];
-
-    public SessionCommand[] All =>
+    /// <summary>A channel has the permissions of the key with its name.</summary>
+    public static CommandSpec[] All =>
     [
-        .. Kinds.Select(each => new SessionCommand(
-            each.Prefix + "subscribe", -2, (session, command, reply) =>
-                SubscribeAsync(each.Kind, session, command, reply))),
-        .. Kinds.Select(each => new SessionCommand(
-            each.Prefix + "unsubscribe", -1, (session, command, reply) =>
-                UnsubscribeAsync(each.Kind, session, command, reply))),
-        new("publish", 3, PublishAsync),
-        new("spublish", 3, PublishAsync),
-        new("pubsub", -2, InspectAsync),
+        Subscribing("subscribe", ChannelKind.Plain) with
+        {
+            UsesNoData = AreLocal,
+            Rule = static (rights, arguments, _) => AreLocal(arguments) || CommandRights.MayReadEach(rights, arguments),
+        },
+        Subscribing("ssubscribe", ChannelKind.Shard) with
+        {
+            Rule = static (rights, arguments, _) => CommandRights.MayReadEach(rights, arguments),
+        },
+        Subscribing("psubscribe", ChannelKind.Pattern) with
+        {
+            Rule = static (rights, arguments, _) => CommandRights.MayListEach(rights, arguments),
+        },
+        Unsubscribing("unsubscribe", ChannelKind.Plain),
+        Unsubscribing("sunsubscribe", ChannelKind.Shard),
+        Unsubscribing("punsubscribe", ChannelKind.Pattern),
+        Publishing("publish", ChannelKind.Plain),
+        Publishing("spublish", ChannelKind.Shard),
+        new("pubsub", -2, static (s, command, reply) => s.Handlers.Channels.InspectAsync(command, reply))
+        {
+            Rule = static (rights, arguments, _) => rights.MayReadAll
+                || (arguments.Count > 2 && (arguments.Is(1, "NUMSUB"u8) || arguments.Is(1, "SHARDNUMSUB"u8)
+                ? CommandRights.MayReadEach(rights, arguments, first: 2)
+                : CommandRights.MayListEach(rights, arguments, first: 2))),
+        },
     ];
 
     /// <summary>In version 2 of the protocol, a subscriber could not tell other answers from messages.</summary>
-    public static string? RefusalWhileSubscribed(string name) =>
-        name is "ping" or "quit" or "reset" || name.EndsWith("subscribe", StringComparison.Ordinal) ? null
-        : $"ERR Can't execute '{name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in "
-            + "this context";
+    public static string? RefusalWhileSubscribed(Arguments arguments) =>
+        CommandTable.Find(arguments[0]) is { IsForSubscribers: true } ? null
+        : $"ERR Can't execute '{arguments.Name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
+            + "allowed in this context";
+
+    private static CommandSpec Subscribing(string name, ChannelKind kind) =>
+        new(name, -2, (s, command, reply) => s.Handlers.Channels.SubscribeAsync(kind, s, command, reply))
+        {
+            IsForSubscribers = true,
+        };
+
+    private static CommandSpec Unsubscribing(string name, ChannelKind kind) =>
+        new CommandSpec(name, -1, (s, command, reply) => s.Handlers.Channels.UnsubscribeAsync(kind, s, command, reply))
+        {
+            IsForSubscribers = true,
+        }.WithoutData();
+
+    private static CommandSpec Publishing(string name, ChannelKind kind) =>
+        new(name, 3, (s, command, reply) => s.Handlers.Channels.PublishAsync(kind, command, reply))
+        {
+            Publishes = kind,
+            IsRead = true,
+            InMulti = InMulti.Queued,
+            Rule = static (rights, arguments, _) => arguments.Count < 2 || rights.MayWrite(arguments[1]),
+            Function = (register, arguments, reply) =>
+                register.Publish(new Publication(kind, arguments[1].ToArray(), arguments[2].ToArray()), reply),
+        };
+
+    private static bool AreLocal(Arguments arguments)
+    {
+        var areLocal = arguments.Count > 1;
+        for (var index = 1; areLocal && index < arguments.Count; index++)
+        {
+            areLocal = Topic.Of(ChannelKind.Plain, arguments[index]).IsLocal;
+        }
+        return areLocal;
+    }
 
     private static List<Topic> TopicsOf(ChannelKind kind, Command command) =>
         [.. Enumerable.Range(1, command.Arguments.Count - 1).Select(index => Topic.Of(kind, command.Arguments[index]))];
@@ -102,10 +149,9 @@ internal sealed class ChannelCommands(MemberMessages members, Subscriptions subs
         }
     }
 
-    private async ValueTask PublishAsync(ClientSession session, Command command, ReplyWriter reply)
+    private async ValueTask PublishAsync(ChannelKind kind, Command command, ReplyWriter reply)
     {
-        var message =
-            new Publication(Publication.KindOf(command.Arguments[0])!.Value, command.Memory(1), command.Memory(2));
+        var message = new Publication(kind, command.Memory(1), command.Memory(2));
         if (message.IsTooLong || !await publisher.WaitForMajorityAsync(isTimeShared: true).ConfigureAwait(false))
         {
             reply.Error(message.IsTooLong ? Publication.TooLong : Publisher.NoMajority);
@@ -114,7 +160,7 @@ internal sealed class ChannelCommands(MemberMessages members, Subscriptions subs
         Publisher.WriteCount(await publisher.SendAsync(message).ConfigureAwait(false), reply);
     }
 
-    private ValueTask InspectAsync(ClientSession session, Command command, ReplyWriter reply)
+    private ValueTask InspectAsync(Command command, ReplyWriter reply)
     {
         var (name, count) = (command.Arguments.TextOf(1).ToUpperInvariant(), command.Arguments.Count);
         var kind = name.StartsWith("SHARD", StringComparison.Ordinal) ? ChannelKind.Shard : ChannelKind.Plain;
@@ -168,7 +214,8 @@ internal sealed class ChannelCommands(MemberMessages members, Subscriptions subs
             || result.Answers.Any(static answer => answer.Span.SequenceEqual(Subscriptions.TooManyNames)))
         {
             reply.Error(result.HasMajority
-                ? "ERR the names have more than 1 MiB; use a narrower pattern" : Publisher.NoMajority);
+                ? "ERR the names have more than 1 MiB, or take too long to compare; use a narrower pattern"
+                : Publisher.NoMajority);
             return;
         }
         var names = result.Answers.SelectMany(MemberMessages.Split).Distinct(KeyComparer.Instance).ToList();

@@ -30,12 +30,6 @@ internal sealed record Publication(
 
     public bool IsTooLong => Channel.Length > ChannelBytesMax || Payload.Length > PayloadBytesMax;
 
-    /// <summary>The kind for PUBLISH or SPUBLISH; null for other commands.</summary>
-    public static ChannelKind? KindOf(ReadOnlySpan<byte> command) =>
-        System.Text.Ascii.EqualsIgnoreCase(command, "publish"u8) ? ChannelKind.Plain
-        : System.Text.Ascii.EqualsIgnoreCase(command, "spublish"u8) ? ChannelKind.Shard
-        : null;
-
     /// <summary>
     /// The outcome of a change with its messages. The node of the client sends them when the change is chosen.
     /// </summary>

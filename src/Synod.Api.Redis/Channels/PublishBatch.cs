@@ -1,3 +1,4 @@
+using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 using Synod.Hosting.Relay;
 
@@ -17,7 +18,7 @@ internal sealed class PublishBatch(Publisher publisher)
     /// <summary>Returns false if the command is no message, or must run alone.</summary>
     public bool TryAdd(Command command)
     {
-        if (command.Arguments.Count != 3 || Publication.KindOf(command.Arguments[0]) is not { } kind
+        if (command.Arguments.Count != 3 || CommandTable.Find(command.Arguments[0])?.Publishes is not { } kind
             || _sent.Count == MessagesMax || _bytes + command.Bytes.Length > BytesMax
             || !publisher.HasMajority || publisher.IsBusy
             || new Publication(kind, command.Memory(1), command.Memory(2)) is not { IsTooLong: false } message)

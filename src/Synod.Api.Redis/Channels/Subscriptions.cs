@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Protocol;
 using Synod.Hosting.Limits;
@@ -119,7 +120,7 @@ internal sealed class Subscriptions
     {
         lock (_gate)
         {
-            var patterns = _patterns.Keys.Where(topic => GlobPattern.Matches(_patterns[topic], channel.Span));
+            var patterns = PatternsOf(channel.Span);
             var deliveries =
                 from topic in patterns.Prepend(Topic.Of(ChannelKind.Plain, channel.Span))
                 from subscriber in _subscribers.GetValueOrDefault(topic) ?? []
@@ -162,12 +163,9 @@ internal sealed class Subscriptions
         lock (_gate)
         {
             DeliverTo(named);
-            foreach (var (topic, pattern) in _patterns)
+            if ((ChannelKind)kind == ChannelKind.Plain && _patterns.Count > 0)
             {
-                if ((ChannelKind)kind == ChannelKind.Plain && GlobPattern.Matches(pattern, channel.Span))
-                {
-                    DeliverTo(topic);
-                }
+                PatternsOf(channel.Span).ForEach(DeliverTo);
             }
         }
         return Encode([count]);
@@ -181,6 +179,31 @@ internal sealed class Subscriptions
                 count += subscriber.TryAdd(new Delivery(topic, message)) ? 1 : 0;
             }
         }
+    }
+
+    /// <summary>
+    /// The patterns that match a channel. Each gets an equal share of the work for one message, so that no pattern
+    /// takes that of others. The subscribers of a pattern that needs more are dropped, because it may match.
+    /// </summary>
+    private List<Topic> PatternsOf(ReadOnlySpan<byte> channel)
+    {
+        var matching = new List<Topic>();
+        foreach (var (topic, pattern) in _patterns)
+        {
+            long steps = WorkBudget.StepsMax / _patterns.Count;
+            if (GlobPattern.Matches(pattern, channel, ref steps))
+            {
+                matching.Add(topic);
+            }
+            else if (steps < 0)
+            {
+                foreach (var subscriber in _subscribers.GetValueOrDefault(topic) ?? [])
+                {
+                    subscriber.Drop("its pattern takes too long to compare with a channel");
+                }
+            }
+        }
+        return matching;
     }
 
     /// <summary>The fields: kind, channels. The answer has a number for each channel.</summary>
@@ -202,9 +225,11 @@ internal sealed class Subscriptions
         }
         lock (_gate)
         {
+            long steps = WorkBudget.StepsMax;
             var names = MemberMessages.Join([.. _subscribers.Keys.Where(topic => topic.Kind == (ChannelKind)kind)
-                .Select(static topic => topic.Bytes).Where(name => GlobPattern.Matches(pattern.Span, name))]);
-            return names.Length <= RelayLimits.MessageBytesMax ? names : TooManyNames.ToArray();
+                .Select(static topic => topic.Bytes).Where(name =>
+                    GlobPattern.Matches(pattern.Span, name, ref steps))]);
+            return steps >= 0 && names.Length <= RelayLimits.MessageBytesMax ? names : TooManyNames.ToArray();
         }
     }
 

@@ -5,61 +5,61 @@ using Synod.Api.Redis.Protocol;
 
 namespace Synod.Api.Redis.Collections;
 
-/// <summary>Commands on hashes. The entries are names and values in turn, in the order in which they were added.</summary>
+/// <summary>Commands on hashes.</summary>
 internal static class HashCommands
 {
-    public static readonly KeyCommand[] All =
+    public static CommandSpec[] All =>
     [
         new("hset", -4, false, Set),
         new("hmset", -4, false, Set),
         new("hsetnx", 4, false, SetIfAbsent),
-        new("hget", 3, true, Get),
-        new("hmget", -3, true, GetSeveral),
-        new("hgetall", 2, true, GetAll),
-        new("hdel", -3, false, Delete),
-        new("hexists", 3, true, (register, arguments, reply) =>
-            Read(register, reply, entries => reply.Integer(entries.Count > 0), arguments[2])),
-        new("hlen", 2, true, (register, _, reply) =>
-            Read(register, reply, entries => reply.Integer(entries.Count / 2))),
-        new("hkeys", 2, true, (register, _, reply) =>
-            Read(register, reply, entries => Entries.WriteArray(EverySecond(entries, 0), reply))),
-        new("hvals", 2, true, (register, _, reply) =>
-            Read(register, reply, entries => Entries.WriteArray(EverySecond(entries, 1), reply))),
-        new("hstrlen", 3, true, (register, arguments, reply) =>
-            Read(register, reply, entries => reply.Integer(entries.Count > 0 ? entries[1].Length : 0), arguments[2])),
         new("hincrby", 4, false, IncrementBy),
         new("hincrbyfloat", 4, false, IncrementByFloat),
-        new("hscan", -3, true, (register, arguments, reply) =>
+        Reading("hget", 3, WriteValues),
+        Reading("hmget", -3, static (hash, arguments, reply) =>
         {
-            if (register.Allows(ValueKind.Hash, reply))
-            {
-                Entries.Scan(Entries.Read(register), 2, arguments, reply);
-            }
+            reply.Array(arguments.Count - 2);
+            WriteValues(hash, arguments, reply);
         }),
+        Reading("hgetall", 2, static (hash, _, reply) =>
+        {
+            reply.Map(hash.Count);
+            hash.WriteElements(Enumerable.Range(0, hash.Count), reply, withValues: true);
+        }),
+        Reading("hkeys", 2, static (hash, _, reply) => hash.WriteArray(hash.PlacesOf(0, hash.Count), reply)),
+        Reading("hvals", 2, static (hash, _, reply) =>
+        {
+            reply.Array(hash.Count);
+            Array.ForEach(hash.PlacesOf(0, hash.Count), place => hash.WriteValue(place, reply));
+        }),
+        Reading("hexists", 3, static (hash, arguments, reply) => reply.Integer(hash.Contains(arguments[2]))),
+        Reading("hstrlen", 3, static (hash, arguments, reply) =>
+            reply.Integer(hash.ValueOf(arguments[2])?.Length ?? 0)),
     ];
 
-    private static void Read(RegisterEdit register, ReplyWriter reply, Action<List<byte[]>> write)
-    {
-        if (register.Allows(ValueKind.Hash, reply))
+    private static CommandSpec Reading(string name, int arity, Action<FieldMap, Arguments, ReplyWriter> write) =>
+        new(name, arity, true, (register, arguments, reply) =>
         {
-            write(Entries.Read(register));
+            if (FieldMap.OpenHash(register, reply) is { } hash)
+            {
+                write(hash, arguments, reply);
+            }
+        });
+
+    private static void WriteValues(FieldMap hash, Arguments arguments, ReplyWriter reply)
+    {
+        for (var i = 2; i < arguments.Count; i++)
+        {
+            if (hash.ValueOf(arguments[i]) is { } value)
+            {
+                reply.Bulk(value);
+            }
+            else
+            {
+                reply.Null();
+            }
         }
     }
-
-    /// <summary>Reads one name and its value, or nothing.</summary>
-    private static void Read(
-        RegisterEdit register, ReplyWriter reply, Action<List<byte[]>> write, ReadOnlySpan<byte> name)
-    {
-        if (register.Allows(ValueKind.Hash, reply))
-        {
-            var entries = Entries.Read(register);
-            var index = Entries.IndexOf(entries, name, 2);
-            write(index < 0 ? [] : entries.GetRange(index, 2));
-        }
-    }
-
-    private static List<byte[]> EverySecond(List<byte[]> entries, int first) =>
-        [.. entries.Where((_, index) => index % 2 == first)];
 
     private static void Set(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
@@ -68,126 +68,33 @@ internal static class HashCommands
             reply.Error(Errors.Arity(arguments.Name));
             return;
         }
-        if (!register.Allows(ValueKind.Hash, reply))
+        if (FieldMap.OpenHash(register, reply) is not { } hash)
         {
             return;
         }
-        var entries = Entries.Read(register);
-        var before = entries.Count;
-        var index = new EntryIndex(entries, 2, arguments.Count / 2);
+        var before = hash.Count;
         for (var i = 2; i < arguments.Count; i += 2)
         {
-            Put(entries, index, arguments[i], arguments[i + 1].ToArray());
+            hash.Put(arguments[i], arguments[i + 1]);
         }
-        if (!Entries.TryWrite(register, ValueKind.Hash, entries, reply))
-        {
-            return;
-        }
+        register.Save(hash);
         if (arguments.Is(0, "HMSET"u8))
         {
             reply.Ok();
         }
         else
         {
-            reply.Integer((entries.Count - before) / 2);
+            reply.Integer(hash.Count - before);
         }
     }
-
-    private static void Put(List<byte[]> entries, EntryIndex index, ReadOnlySpan<byte> name, byte[] value)
-    {
-        if (index.Find(name) is var place and >= 0)
-        {
-            entries[place + 1] = value;
-        }
-        else
-        {
-            index.Add(name.ToArray(), value);
-        }
-    }
-
-    private static void Put(List<byte[]> entries, ReadOnlySpan<byte> name, byte[] value) =>
-        Put(entries, new EntryIndex(entries, 2, lookups: 1), name, value);
 
     private static void SetIfAbsent(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
-        if (!register.Allows(ValueKind.Hash, reply))
+        if (FieldMap.OpenHash(register, reply) is { } hash)
         {
-            return;
-        }
-        var entries = Entries.Read(register);
-        if (Entries.IndexOf(entries, arguments[2], 2) >= 0)
-        {
-            reply.Integer(0);
-            return;
-        }
-        Put(entries, arguments[2], arguments[3].ToArray());
-        if (Entries.TryWrite(register, ValueKind.Hash, entries, reply))
-        {
-            reply.Integer(1);
-        }
-    }
-
-    private static void Get(RegisterEdit register, Arguments arguments, ReplyWriter reply)
-    {
-        if (register.Allows(ValueKind.Hash, reply))
-        {
-            var entries = Entries.Read(register);
-            WriteValue(entries, new EntryIndex(entries, 2, lookups: 1), arguments[2], reply);
-        }
-    }
-
-    private static void GetSeveral(RegisterEdit register, Arguments arguments, ReplyWriter reply)
-    {
-        if (!register.Allows(ValueKind.Hash, reply))
-        {
-            return;
-        }
-        var entries = Entries.Read(register);
-        var index = new EntryIndex(entries, 2, arguments.Count - 2);
-        reply.Array(arguments.Count - 2);
-        for (var i = 2; i < arguments.Count; i++)
-        {
-            WriteValue(entries, index, arguments[i], reply);
-        }
-    }
-
-    private static void WriteValue(
-        List<byte[]> entries, EntryIndex index, ReadOnlySpan<byte> name, ReplyWriter reply)
-    {
-        if (index.Find(name) is var place and >= 0)
-        {
-            reply.Bulk(entries[place + 1]);
-        }
-        else
-        {
-            reply.Null();
-        }
-    }
-
-    private static void GetAll(RegisterEdit register, Arguments arguments, ReplyWriter reply) =>
-        Read(register, reply, entries =>
-        {
-            reply.Map(entries.Count / 2);
-            foreach (var entry in entries)
-            {
-                reply.Bulk(entry);
-            }
-        });
-
-    private static void Delete(RegisterEdit register, Arguments arguments, ReplyWriter reply)
-    {
-        if (!register.Allows(ValueKind.Hash, reply))
-        {
-            return;
-        }
-        var index = new EntryIndex(Entries.Read(register), 2, arguments.Count - 2);
-        for (var i = 2; i < arguments.Count; i++)
-        {
-            index.Remove(arguments[i]);
-        }
-        if (index.Removed == 0 || Entries.TryWrite(register, ValueKind.Hash, index.Rest(), reply))
-        {
-            reply.Integer(index.Removed);
+            var isAdded = !hash.Contains(arguments[2]) && hash.Put(arguments[2], arguments[3]);
+            register.Save(hash, isAdded);
+            reply.Integer(isAdded);
         }
     }
 
@@ -198,14 +105,11 @@ internal static class HashCommands
             reply.Error(Errors.NoInteger);
             return;
         }
-        if (!register.Allows(ValueKind.Hash, reply))
+        if (FieldMap.OpenHash(register, reply) is not { } hash)
         {
             return;
         }
-        var entries = Entries.Read(register);
-        var index = Entries.IndexOf(entries, arguments[2], 2);
-        var value = 0L;
-        if (index >= 0 && !Numbers.TryRead(entries[index + 1], out value))
+        if (!Numbers.TryRead(hash.ValueOf(arguments[2]) ?? "0"u8, out long value))
         {
             reply.Error("ERR hash value is not an integer");
             return;
@@ -216,27 +120,24 @@ internal static class HashCommands
             reply.Error(Errors.Overflow);
             return;
         }
-        Put(entries, arguments[2], Encoding.ASCII.GetBytes(sum.ToString(CultureInfo.InvariantCulture)));
-        if (Entries.TryWrite(register, ValueKind.Hash, entries, reply))
-        {
-            reply.Integer(sum);
-        }
+        hash.Put(arguments[2], Encoding.ASCII.GetBytes(sum.ToString(CultureInfo.InvariantCulture)));
+        register.Save(hash);
+        reply.Integer(sum);
     }
 
     private static void IncrementByFloat(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
-        if (!Numbers.TryRead(arguments[3], out double _))
+        if (!Numbers.TryRead(arguments[3], out double change) || double.IsInfinity(change))
         {
-            reply.Error(Errors.NoFloat);
+            reply.Error(double.IsInfinity(change) ? "ERR value is NaN or Infinity" : Errors.NoFloat);
             return;
         }
-        if (!register.Allows(ValueKind.Hash, reply))
+        if (FieldMap.OpenHash(register, reply) is not { } hash)
         {
             return;
         }
-        var entries = Entries.Read(register);
-        var index = Entries.IndexOf(entries, arguments[2], 2);
-        var value = index < 0 ? "0"u8 : entries[index + 1];
+        var value = hash.ValueOf(arguments[2]) ?? "0"u8;
+        register.Work.Spend(DecimalSum.Steps + value.Length);
         if (!Numbers.TryRead(value, out double _))
         {
             reply.Error("ERR hash value is not a float");
@@ -247,10 +148,8 @@ internal static class HashCommands
             reply.Error(Errors.NotFinite);
             return;
         }
-        Put(entries, arguments[2], Encoding.ASCII.GetBytes(sum));
-        if (Entries.TryWrite(register, ValueKind.Hash, entries, reply))
-        {
-            reply.Bulk(sum);
-        }
+        hash.Put(arguments[2], Encoding.ASCII.GetBytes(sum));
+        register.Save(hash);
+        reply.Bulk(sum);
     }
 }

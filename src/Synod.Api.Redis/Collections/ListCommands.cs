@@ -4,10 +4,10 @@ using Synod.Api.Redis.Strings;
 
 namespace Synod.Api.Redis.Collections;
 
-/// <summary>Commands on lists.</summary>
+/// <summary>Commands on the ends and places of lists.</summary>
 internal static class ListCommands
 {
-    public static readonly KeyCommand[] All =
+    public static CommandSpec[] All =>
     [
         new("lpush", -3, false, Push),
         new("rpush", -3, false, Push),
@@ -15,92 +15,62 @@ internal static class ListCommands
         new("rpushx", -3, false, Push),
         new("lpop", -2, false, Pop),
         new("rpop", -2, false, Pop),
-        new("llen", 2, true, Length),
         new("lrange", 4, true, Range),
+        new("ltrim", 4, false, Range),
         new("lindex", 3, true, Index),
         new("lset", 4, false, Set),
-        new("lrem", 4, false, Remove),
-        new("ltrim", 4, false, Trim),
+        new("rpoplpush", 3, false, Move, KeyPlaces.Two),
+        new("lmove", 5, false, Move, KeyPlaces.Two),
     ];
 
     private static bool IsLeft(Arguments arguments) => arguments[0][0] is (byte)'l' or (byte)'L';
 
+    private static bool? IsLeft(Arguments arguments, int index) =>
+        arguments.Is(index, "LEFT"u8) ? true : arguments.Is(index, "RIGHT"u8) ? false : null;
+
     private static void Push(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
-        if (!register.Allows(ValueKind.List, reply))
+        if (ItemList.Open(register, reply) is not { } list)
         {
             return;
         }
         var needsList = arguments[0].Length > "LPUSH"u8.Length;
-        if (needsList && !register.Exists)
+        if (!needsList || register.Exists)
         {
-            reply.Integer(0);
-            return;
+            var items = new byte[arguments.Count - 2][];
+            for (var i = 0; i < items.Length; i++)
+            {
+                items[IsLeft(arguments) ? ^(i + 1) : i] = arguments[2 + i].ToArray();
+            }
+            list.Insert(IsLeft(arguments) ? 0 : list.Count, items);
+            register.Save(list);
         }
-        var items = Entries.Read(register);
-        for (var i = 2; i < arguments.Count; i++)
-        {
-            items.Insert(IsLeft(arguments) ? 0 : items.Count, arguments[i].ToArray());
-        }
-        if (Entries.TryWrite(register, ValueKind.List, items, reply))
-        {
-            reply.Integer(items.Count);
-        }
+        reply.Integer(list.Count);
     }
 
     private static void Pop(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
-        var count = 1L;
+        var (count, hasCount) = (1L, arguments.Count == 3);
         if (arguments.Count > 3)
         {
             reply.Error(Errors.Arity(arguments.Name));
-            return;
         }
-        if (arguments.Count == 3 && (!Numbers.TryRead(arguments[2], out count) || count < 0))
+        else if (hasCount && (!Numbers.TryRead(arguments[2], out count) || count < 0))
         {
             reply.Error(Errors.NotPositive);
-            return;
         }
-        if (!register.Allows(ValueKind.List, reply))
+        else if (!register.Exists)
         {
-            return;
+            (hasCount ? reply.NullArray : (Action)reply.Null)();
         }
-        if (!register.Exists)
+        else if (ItemList.Open(register, reply) is { } list)
         {
-            if (arguments.Count == 3)
-            {
-                reply.NullArray();
-            }
-            else
-            {
-                reply.Null();
-            }
-            return;
-        }
-        var items = Entries.Read(register);
-        var result = ListMoves.Take(items, IsLeft(arguments), count);
-        if (result.Count > 0 && !Entries.TryWrite(register, ValueKind.List, items, reply))
-        {
-            return;
-        }
-        if (arguments.Count == 3)
-        {
-            Entries.WriteArray(result, reply);
-        }
-        else
-        {
-            reply.Bulk(result[0]);
+            list.Pop(IsLeft(arguments), hasCount ? count : null, reply);
+            register.Save(list, hasChanged: count > 0);
         }
     }
 
-    private static void Length(RegisterEdit register, Arguments arguments, ReplyWriter reply)
-    {
-        if (register.Allows(ValueKind.List, reply))
-        {
-            reply.Integer(Entries.Read(register).Count);
-        }
-    }
-
+    /// <summary>LRANGE writes a range, and LTRIM keeps it.</summary>
     private static void Range(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
         if (!Numbers.TryRead(arguments[2], out long start) || !Numbers.TryRead(arguments[3], out long end))
@@ -108,127 +78,98 @@ internal static class ListCommands
             reply.Error(Errors.NoInteger);
             return;
         }
-        if (register.Allows(ValueKind.List, reply))
-        {
-            var items = Entries.Read(register);
-            var (from, count) = RangeCommands.Clip(start, end, items.Count);
-            Entries.WriteArray(items.GetRange(from, count), reply);
-        }
-    }
-
-    private static void Trim(RegisterEdit register, Arguments arguments, ReplyWriter reply)
-    {
-        if (!Numbers.TryRead(arguments[2], out long start) || !Numbers.TryRead(arguments[3], out long end))
-        {
-            reply.Error(Errors.NoInteger);
-            return;
-        }
-        if (!register.Allows(ValueKind.List, reply))
+        if (ItemList.Open(register, reply) is not { } list)
         {
             return;
         }
-        var items = Entries.Read(register);
-        var (from, count) = RangeCommands.Clip(start, end, items.Count);
-        if (count == items.Count || Entries.TryWrite(register, ValueKind.List, items.GetRange(from, count), reply))
+        var (from, count) = RangeCommands.Clip(start, end, list.Count);
+        if (arguments.Is(0, "LRANGE"u8))
         {
-            reply.Ok();
+            list.WriteArray(list.PlacesOf(from, count), reply);
+            return;
         }
+        if (count < list.Count)
+        {
+            list.RemoveRange(from + count, list.Count - from - count);
+            list.RemoveRange(0, from);
+            register.Save(list);
+        }
+        reply.Ok();
     }
 
     private static void Index(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
-        if (!register.Exists)
+        var place = -1;
+        if (register.Exists && !TryFind(register, arguments, reply, out place))
+        {
+            return;
+        }
+        if (place < 0)
         {
             reply.Null();
-            return;
-        }
-        if (!register.Allows(ValueKind.List, reply))
-        {
-            return;
-        }
-        if (!Numbers.TryRead(arguments[2], out long index))
-        {
-            reply.Error(Errors.NoInteger);
-            return;
-        }
-        var items = Entries.Read(register);
-        if (TryFind(items, index, out var place))
-        {
-            reply.Bulk(items[place]);
         }
         else
         {
-            reply.Null();
+            reply.Bulk(Collection.Of(register).NameAt(place));
         }
     }
 
     private static void Set(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
-        if (!register.Exists)
+        var place = -1;
+        if (register.Exists && !TryFind(register, arguments, reply, out place))
         {
-            reply.Error("ERR no such key");
             return;
         }
-        if (!register.Allows(ValueKind.List, reply))
+        if (place < 0)
         {
+            reply.Error(register.Exists ? "ERR index out of range" : "ERR no such key");
             return;
+        }
+        var list = (ItemList)Collection.Of(register);
+        list.Set(place, arguments[3].ToArray());
+        register.Save(list);
+        reply.Ok();
+    }
+
+    /// <summary>Resolves the index after the key. The place is negative if it is outside the list.</summary>
+    /// <returns>False if the answer is an error.</returns>
+    private static bool TryFind(RegisterEdit register, Arguments arguments, ReplyWriter reply, out int place)
+    {
+        place = -1;
+        if (ItemList.Open(register, reply) is not { } list)
+        {
+            return false;
         }
         if (!Numbers.TryRead(arguments[2], out long index))
         {
             reply.Error(Errors.NoInteger);
-            return;
+            return false;
         }
-        var items = Entries.Read(register);
-        if (!TryFind(items, index, out var place))
-        {
-            reply.Error("ERR index out of range");
-            return;
-        }
-        items[place] = arguments[3].ToArray();
-        if (Entries.TryWrite(register, ValueKind.List, items, reply))
-        {
-            reply.Ok();
-        }
+        index += index < 0 ? list.Count : 0;
+        place = index >= 0 && index < list.Count ? (int)index : -1;
+        return true;
     }
 
-    private static bool TryFind(List<byte[]> items, long index, out int place)
+    private static void Move(RegisterEdit keys, Arguments arguments, ReplyWriter reply)
     {
-        var found = index < 0 ? index + items.Count : index;
-        place = found >= 0 && found < items.Count ? (int)found : -1;
-        return place >= 0;
-    }
-
-    private static void Remove(RegisterEdit register, Arguments arguments, ReplyWriter reply)
-    {
-        if (!Numbers.TryRead(arguments[2], out long count))
+        var (fromLeft, toLeft) = arguments.Count == 3 ? (false, true) : (IsLeft(arguments, 3), IsLeft(arguments, 4));
+        var (source, target) = (keys.Of(arguments[1]), keys.Of(arguments[2]));
+        if (fromLeft is null || toLeft is null)
         {
-            reply.Error(Errors.NoInteger);
-            return;
+            reply.Error(Errors.Syntax);
         }
-        if (!register.Allows(ValueKind.List, reply))
+        else if (!source.Exists)
         {
-            return;
+            reply.Null();
         }
-        var items = Entries.Read(register);
-        var before = items.Count;
-        // A negative number removes from the end, and 0 removes all.
-        var most = count == 0 ? before : Math.Min(Math.Abs((decimal)count), before);
-        var (place, step) = count < 0 ? (before - 1, -1) : (0, 1);
-        while (place >= 0 && place < items.Count && before - items.Count < most)
+        else if (ItemList.Open(source, reply) is { } items && ItemList.Open(target, reply) is { } others)
         {
-            if (arguments[3].SequenceEqual(items[place]))
-            {
-                items.RemoveAt(place);
-                place += step < 0 ? -1 : 0;
-            }
-            else
-            {
-                place += step;
-            }
-        }
-        if (items.Count == before || Entries.TryWrite(register, ValueKind.List, items, reply))
-        {
-            reply.Integer(before - items.Count);
+            var item = items.NameAt(fromLeft.Value ? 0 : items.Count - 1);
+            items.Pop(fromLeft.Value, countMax: null, reply);
+            others.Insert(toLeft.Value ? 0 : others.Count, item);
+            source.Save(items);
+            target.Save(others);
         }
     }
 }

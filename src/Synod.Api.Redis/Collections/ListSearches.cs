@@ -6,108 +6,57 @@ namespace Synod.Api.Redis.Collections;
 /// <summary>Commands that search a list for an element.</summary>
 internal static class ListSearches
 {
-    public static readonly KeyCommand[] All =
+    private const string ZeroRank =
+        "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start "
+        + "from the end of the list";
+
+    public static CommandSpec[] All =>
     [
         new("lpos", -3, true, Find),
         new("linsert", 5, false, Insert),
+        new("lrem", 4, false, Remove),
     ];
 
-    private struct SearchOptions
-    {
-        /// <summary>The first match to return, counted from the end if it is negative.</summary>
-        public long Rank;
-
-        /// <summary>How many matches to return; null for one without an array, 0 for all.</summary>
-        public long? Count;
-
-        /// <summary>How many elements to compare; 0 for all.</summary>
-        public long LengthMax;
-    }
+    /// <summary>A count or length of 0 means all.</summary>
+    private static long LimitOf(long count) => count is > 0 and < int.MaxValue ? count : int.MaxValue;
 
     /// <summary>LPOS key element [RANK rank] [COUNT count] [MAXLEN length].</summary>
     private static void Find(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
-        if (ReadOptions(arguments, out var options) is { } error)
+        var (rank, count, length) = (1L, default(long?), 0L);
+        for (var i = 3; i < arguments.Count; i += 2)
         {
-            reply.Error(error);
+            var (option, value) = (arguments.TextOf(i).ToUpperInvariant(), 0L);
+            var error = i + 1 == arguments.Count || option is not ("RANK" or "COUNT" or "MAXLEN") ? Errors.Syntax
+                : !Numbers.TryRead(arguments[i + 1], out value) && option == "RANK" ? Errors.NoInteger
+                : option == "RANK" ? value == 0 ? ZeroRank : value == long.MinValue ? Errors.OutOfRange : null
+                : !Numbers.TryRead(arguments[i + 1], out value) || value < 0 ? $"ERR {option} can't be negative" : null;
+            if (error is not null)
+            {
+                reply.Error(error);
+                return;
+            }
+            (rank, count, length) =
+                (option == "RANK" ? value : rank, option == "COUNT" ? value : count,
+                    option == "MAXLEN" ? value : length);
+        }
+        if (ItemList.Open(register, reply) is not { } list)
+        {
             return;
         }
-        if (!register.Allows(ValueKind.List, reply))
-        {
-            return;
-        }
-        var places = FindAll(Entries.Read(register), arguments[2], options);
-        if (options.Count is not null)
+        var skipped = (int)LimitOf(Math.Abs(rank)) - 1;
+        var places = list.Find(arguments[2], rank > 0, skipped + LimitOf(count ?? 1), LimitOf(length));
+        places.RemoveRange(0, Math.Min(skipped, places.Count));
+        register.Work.Spend(WorkBudget.ElementSteps * (long)places.Count);
+        if (count is not null)
         {
             reply.Array(places.Count);
-            places.ForEach(place => reply.Integer(place));
         }
-        else if (places.Count > 0)
-        {
-            reply.Integer(places[0]);
-        }
-        else
+        else if (places.Count == 0)
         {
             reply.Null();
         }
-    }
-
-    private static List<long> FindAll(List<byte[]> items, ReadOnlySpan<byte> element, in SearchOptions options)
-    {
-        var places = new List<long>();
-        var most = options.Count switch { null => 1, 0 => long.MaxValue, var count => count };
-        var compared = options.LengthMax == 0 ? items.Count : Math.Min(options.LengthMax, items.Count);
-        var skipped = Math.Abs(options.Rank) - 1;
-        for (var i = 0; i < compared && places.Count < most; i++)
-        {
-            var place = options.Rank > 0 ? i : items.Count - 1 - i;
-            if (element.SequenceEqual(items[place]) && skipped-- <= 0)
-            {
-                places.Add(place);
-            }
-        }
-        return places;
-    }
-
-    private static string? ReadOptions(Arguments arguments, out SearchOptions options)
-    {
-        options = new SearchOptions { Rank = 1 };
-        for (var i = 3; i < arguments.Count; i += 2)
-        {
-            if (i + 1 == arguments.Count
-                || !(arguments.Is(i, "RANK"u8) || arguments.Is(i, "COUNT"u8) || arguments.Is(i, "MAXLEN"u8)))
-            {
-                return Errors.Syntax;
-            }
-            if (!Numbers.TryRead(arguments[i + 1], out long value))
-            {
-                return Errors.NoInteger;
-            }
-            if (arguments.Is(i, "RANK"u8))
-            {
-                if (value is 0 or long.MinValue)
-                {
-                    return value == 0
-                        ? "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use"
-                            + " negative to start from the end of the list"
-                        : Errors.OutOfRange;
-                }
-                options.Rank = value;
-            }
-            else if (arguments.Is(i, "COUNT"u8))
-            {
-                options.Count = value;
-            }
-            else
-            {
-                options.LengthMax = value;
-            }
-            if (value < 0 && !arguments.Is(i, "RANK"u8))
-            {
-                return $"ERR {arguments.TextOf(i).ToUpperInvariant()} can't be negative";
-            }
-        }
-        return null;
+        places.ForEach(place => reply.Integer(place));
     }
 
     /// <summary>LINSERT key BEFORE|AFTER pivot element.</summary>
@@ -119,26 +68,33 @@ internal static class ListSearches
             reply.Error(Errors.Syntax);
             return;
         }
-        if (!register.Allows(ValueKind.List, reply))
+        if (ItemList.Open(register, reply) is not { } list)
         {
             return;
         }
-        if (!register.Exists)
+        if (list.Find(arguments[3], fromLeft: true, foundMax: 1) is not [var place])
         {
-            reply.Integer(0);
+            reply.Integer(register.Exists ? -1 : 0);
             return;
         }
-        var items = Entries.Read(register);
-        var place = Entries.IndexOf(items, arguments[3]);
-        if (place < 0)
+        list.Insert(place + (isAfter ? 1 : 0), arguments[4].ToArray());
+        register.Save(list);
+        reply.Integer(list.Count);
+    }
+
+    /// <summary>LREM key count element. A negative count removes from the end.</summary>
+    private static void Remove(RegisterEdit register, Arguments arguments, ReplyWriter reply)
+    {
+        if (!Numbers.TryRead(arguments[2], out long count))
         {
-            reply.Integer(-1);
-            return;
+            reply.Error(Errors.NoInteger);
         }
-        items.Insert(place + (isAfter ? 1 : 0), arguments[4].ToArray());
-        if (Entries.TryWrite(register, ValueKind.List, items, reply))
+        else if (ItemList.Open(register, reply) is { } list)
         {
-            reply.Integer(items.Count);
+            var places = list.Find(arguments[3], count >= 0, LimitOf(count < 0 ? unchecked(-count) : count));
+            list.RemoveAt(places);
+            register.Save(list, hasChanged: places.Count > 0);
+            reply.Integer(places.Count);
         }
     }
 }

@@ -1,85 +1,66 @@
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
-using Synod.Api.Redis.Strings;
 
 namespace Synod.Api.Redis.Collections;
+
+internal enum SetOperation
+{
+    Intersection,
+    Union,
+    Difference,
+}
 
 /// <summary>Commands on several sets.</summary>
 internal static class SetCombinations
 {
-    private enum Operation
-    {
-        Intersection,
-        Union,
-        Difference,
-    }
-
-    public static readonly KeysCommand[] All =
+    public static CommandSpec[] All =>
     [
-        new("smove", 4, false, Move, LastKey: 2),
-        new("sintercard", -3, true, CountCommon, LastKey: 0),
-        .. Commands("sinter", Operation.Intersection),
-        .. Commands("sunion", Operation.Union),
-        .. Commands("sdiff", Operation.Difference),
+        new("smove", 4, false, Move, KeyPlaces.Two),
+        new("sintercard", -3, true, CountCommon, KeyPlaces.Counted(1)),
+        .. Rows("sinter", SetOperation.Intersection),
+        .. Rows("sunion", SetOperation.Union),
+        .. Rows("sdiff", SetOperation.Difference),
     ];
 
-    private static KeysCommand[] Commands(string name, Operation operation) =>
+    private static CommandSpec[] Rows(string name, SetOperation operation) =>
     [
         new(name, -2, true, (keys, arguments, reply) =>
-        {
-            if (Combine(operation, keys, arguments, 1, arguments.Count, reply) is { } members)
-            {
-                SetCommands.WriteSet(members, reply);
-            }
-        }),
+            SetCommands.WriteSet(Combine(operation, keys, arguments, 1, arguments.Count, reply), reply), KeyPlaces.All),
         new(name + "store", -3, false, (keys, arguments, reply) =>
         {
             if (Combine(operation, keys, arguments, 2, arguments.Count, reply) is { } members)
             {
-                Store(keys.Of(arguments[1]), members, reply);
+                CollectionCommands.Store(keys.Of(arguments[1]), members, reply);
             }
-        }),
+        }, KeyPlaces.All),
     ];
 
     /// <returns>Null if a key has another type. Then the answer is an error.</returns>
-    private static List<byte[]>? Combine(
-        Operation operation, RegisterEdit keys, Arguments arguments, int first, int end, ReplyWriter reply)
+    private static FieldMap? Combine(
+        SetOperation operation, RegisterEdit keys, Arguments arguments, int first, int end, ReplyWriter reply)
     {
-        var (members, united) = (new List<byte[]>(), new HashSet<byte[]>(BytesComparer.Instance));
-
         // A command can name one large set many times. Only the first set of a difference counts twice.
-        var used = new HashSet<RegisterEdit>();
+        var (sets, used) = (new List<FieldMap>(), new HashSet<RegisterEdit>());
         for (var i = first; i < end; i++)
         {
             var register = keys.Of(arguments[i]);
-            if (!register.Allows(ValueKind.Set, reply))
+            if (FieldMap.OpenSet(register, reply) is not { } set)
             {
                 return null;
             }
-            if (i == first || (operation == Operation.Union && used.Add(register)))
-            {
-                members.AddRange(Entries.Read(register).Where(united.Add));
-            }
-            else if (operation != Operation.Union && members.Count > 0 && used.Add(register))
-            {
-                var other = Entries.Read(register).ToHashSet(BytesComparer.Instance);
-                members.RemoveAll(member => other.Contains(member) == (operation == Operation.Difference));
-            }
+            sets.AddRange(i == first || used.Add(register) ? [set] : []);
         }
-        return members;
-    }
-
-    private static void Store(RegisterEdit target, List<byte[]> members, ReplyWriter reply)
-    {
-        if (members.Count == 0 && !target.Exists)
+        var result = new FieldMap(ValueKind.Set, [], keys.Work);
+        var (sources, filters) = operation == SetOperation.Union ? (sets, []) : (sets[..1], sets[1..]);
+        foreach (var member in sources.SelectMany(static set => set.Entries))
         {
-            reply.Integer(0);
+            if (filters.TrueForAll(set => set.Contains(member) == (operation == SetOperation.Intersection)))
+            {
+                result.Put(member);
+            }
+            keys.Work.Spend(WorkBudget.ElementSteps);
         }
-        else if (!StringCommands.IsLock(target, reply) && Entries.TryWrite(target, ValueKind.Set, members, reply))
-        {
-            target.Persist();
-            reply.Integer(members.Count);
-        }
+        return result;
     }
 
     private static void CountCommon(RegisterEdit keys, Arguments arguments, ReplyWriter reply)
@@ -90,13 +71,13 @@ internal static class SetCombinations
         for (var i = 2 + (int)count; error is null && i < arguments.Count; i += 2)
         {
             error = !arguments.Is(i, "LIMIT"u8) || i + 1 == arguments.Count ? Errors.Syntax
-                : !Numbers.TryRead(arguments[i + 1], out limit) || limit < 0 ? "ERR LIMIT can't be negative" : null;
+                : !Numbers.TryRead(arguments[i + 1], out limit) || limit < 0 ? Errors.NegativeLimit : null;
         }
         if (error is not null)
         {
             reply.Error(error);
         }
-        else if (Combine(Operation.Intersection, keys, arguments, 2, 2 + (int)count, reply) is { } members)
+        else if (Combine(SetOperation.Intersection, keys, arguments, 2, 2 + (int)count, reply) is { } members)
         {
             reply.Integer(limit == 0 ? members.Count : Math.Min(limit, members.Count));
         }
@@ -105,24 +86,18 @@ internal static class SetCombinations
     private static void Move(RegisterEdit keys, Arguments arguments, ReplyWriter reply)
     {
         var (source, target) = (keys.Of(arguments[1]), keys.Of(arguments[2]));
-        if (source.Exists && !(source.Allows(ValueKind.Set, reply) && target.Allows(ValueKind.Set, reply)))
+        if (!source.Exists)
         {
-            return;
+            reply.Integer(0);
         }
-        var members = Entries.Read(source);
-        var index = Entries.IndexOf(members, arguments[3]);
-        if (index < 0 || source == target)
+        else if (FieldMap.OpenSet(source, reply) is { } members && FieldMap.OpenSet(target, reply) is { } others)
         {
-            reply.Integer(index >= 0);
-            return;
-        }
-        var (member, others) = (members[index], Entries.Read(target));
-        members.RemoveAt(index);
-        if (Entries.TryWrite(source, ValueKind.Set, members, reply)
-            && (Entries.IndexOf(others, member) >= 0
-                || Entries.TryWrite(target, ValueKind.Set, [.. others, member], reply)))
-        {
-            reply.Integer(1);
+            reply.Integer(members.Contains(arguments[3]));
+            if (source != target && members.Remove(arguments[3]))
+            {
+                source.Save(members);
+                target.Save(others, hasChanged: others.Put(arguments[3]));
+            }
         }
     }
 }

@@ -5,18 +5,32 @@ using Synod.Api.Redis.Protocol;
 namespace Synod.Api.Redis.Collections;
 
 /// <summary>The members of a sorted set, ordered by score and then by their bytes.</summary>
-internal sealed class SortedSet
+internal sealed class SortedSet : Collection
 {
+    /// <summary>After this many changes without a read of the order, one sort is faster than insertions.</summary>
+    private const int InsertionsMax = 64;
+
+    /// <summary>The steps of a sort for each member, and of writing a score as text.</summary>
+    private const int SortSteps = 64;
+    private const int ScoreSteps = 32;
+
+    private const int ScoreBytes = 1 + sizeof(double);
+
+    private static readonly Comparer<(byte[] Member, double Score)> Order =
+        Comparer<(byte[] Member, double Score)>.Create(static (x, y) =>
+            x.Score != y.Score ? x.Score.CompareTo(y.Score) : x.Member.AsSpan().SequenceCompareTo(y.Member));
+
     /// <summary>The members in order; null while only <see cref="_scores"/> is up to date.</summary>
     private List<(byte[] Member, double Score)>? _members;
 
-    /// <summary>The score of each member; null while only <see cref="_members"/> is up to date.</summary>
+    /// <summary>The score of each member; null until there have been some searches.</summary>
     private Dictionary<byte[], double>? _scores;
+    private int _searches;
+    private int _insertions;
 
-    /// <summary>Reads the set of a register.</summary>
-    public SortedSet(RegisterEdit register)
+    public SortedSet(List<byte[]> entries, WorkBudget work)
+        : base(ValueKind.SortedSet, work)
     {
-        var entries = Entries.Read(register);
         _members = new List<(byte[], double)>(entries.Count / 2);
         for (var i = 0; i < entries.Count; i += 2)
         {
@@ -24,81 +38,156 @@ internal sealed class SortedSet
         }
     }
 
-    /// <summary>The number of members.</summary>
-    public int Count => _members?.Count ?? _scores!.Count;
+    public override int Count => _members?.Count ?? _scores!.Count;
 
     /// <summary>The members in order.</summary>
-    public IReadOnlyList<(byte[] Member, double Score)> Members => Ordered;
-
-    private List<(byte[] Member, double Score)> Ordered
+    public List<(byte[] Member, double Score)> Members
     {
         get
         {
             if (_members is null)
             {
                 _members = [.. _scores!.Select(static pair => (pair.Key, pair.Value))];
-                _members.Sort(static (x, y) => x.Score != y.Score
-                    ? x.Score.CompareTo(y.Score) : x.Member.AsSpan().SequenceCompareTo(y.Member));
+                _members.Sort(Order);
             }
+            _insertions = 0;
             return _members;
         }
     }
 
-    private Dictionary<byte[], double> Scores =>
-        _scores ??= _members!.ToDictionary(static pair => pair.Member, static pair => pair.Score, BytesComparer.Instance);
-
-    /// <summary>Returns the place of a member in the order, or -1.</summary>
-    public int IndexOf(ReadOnlySpan<byte> member)
+    /// <summary>All scores use the same array.</summary>
+    public override IEnumerable<byte[]> Entries
     {
-        for (var i = 0; i < Ordered.Count; i++)
+        get
         {
-            if (member.SequenceEqual(Ordered[i].Member))
+            var bytes = new byte[sizeof(double)];
+            foreach (var (member, score) in Members)
             {
-                return i;
+                yield return member;
+                BinaryPrimitives.WriteDoubleLittleEndian(bytes, score);
+                yield return bytes;
             }
         }
-        return -1;
     }
 
-    /// <summary>Returns the score of a member, or null.</summary>
-    public double? ScoreOf(ReadOnlySpan<byte> member) =>
-        Scores.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(member, out var score) ? score : null;
+    /// <inheritdoc cref="Collection.Open"/>
+    public static SortedSet? Open(RegisterEdit register, ReplyWriter reply) =>
+        (SortedSet?)Open(register, ValueKind.SortedSet, reply);
+
+    public override byte[] NameAt(int place) => Members[place].Member;
+
+    public override void WriteValue(int place, ReplyWriter reply)
+    {
+        Work.Spend(ScoreSteps);
+        reply.Double(Members[place].Score);
+    }
+
+    /// <summary>Returns the place of a member in the order, or -1.</summary>
+    public int PlaceOf(ReadOnlySpan<byte> member) =>
+        ScoreOf(member) is { } score ? Members.BinarySearch((member.ToArray(), score), Order) : -1;
+
+    /// <summary>The number of members at the start that fulfil a condition, which no later one fulfils.</summary>
+    public int CountWhile(Func<byte[], double, bool> condition)
+    {
+        var (low, high) = (0, Count);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = condition(Members[middle].Member, Members[middle].Score) ? (middle + 1, high) : (low, middle);
+        }
+        return low;
+    }
+
+    public double? ScoreOf(ReadOnlySpan<byte> member)
+    {
+        if (_scores is null && ++_searches <= SearchesMax)
+        {
+            SpendSearch();
+            foreach (var (other, found) in _members!)
+            {
+                if (member.SequenceEqual(other))
+                {
+                    return found;
+                }
+            }
+            return null;
+        }
+        Work.SpendLookup(member.Length);
+        return Index().GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(member, out var score) ? score : null;
+    }
 
     /// <summary>Sets the score of a member.</summary>
     public void Put(ReadOnlySpan<byte> member, double score)
     {
-        Scores.GetAlternateLookup<ReadOnlySpan<byte>>()[member] = score;
-        _members = null;
+        Remove(member);
+        var added = (Member: member.ToArray(), score);
+        if (KeepsOrder(member))
+        {
+            _members!.Insert(~_members.BinarySearch(added, Order), added);
+        }
+        _scores?.Add(added.Member, score);
+        Bytes += SizeOf(member) + ScoreBytes;
     }
 
-    /// <summary>Removes a member, if it exists.</summary>
-    public void Remove(ReadOnlySpan<byte> member)
+    public override bool Remove(ReadOnlySpan<byte> member)
     {
-        if (Scores.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(member))
+        if (ScoreOf(member) is not { } score)
         {
-            _members = null;
+            return false;
         }
+        if (KeepsOrder(member))
+        {
+            _members!.RemoveAt(_members.BinarySearch((member.ToArray(), score), Order));
+        }
+        _scores?.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(member);
+        Bytes -= SizeOf(member) + ScoreBytes;
+        return true;
     }
 
     /// <summary>Removes members by their places.</summary>
-    public void RemoveRange(int index, int count)
+    public void RemoveRange(int start, int count)
     {
-        Ordered.RemoveRange(index, count);
-        _scores = null;
+        SpendShift(Count - start);
+        for (var i = start; i < start + count; i++)
+        {
+            Work.SpendLookup(NameAt(i).Length);
+            _scores?.Remove(NameAt(i));
+            Bytes -= SizeOf(NameAt(i)) + ScoreBytes;
+        }
+        Members.RemoveRange(start, count);
     }
 
-    /// <summary>Writes the set to its register.</summary>
-    /// <returns>False if the set is too large. Then the answer is an error.</returns>
-    public bool TryWrite(RegisterEdit register, ReplyWriter reply)
+    /// <summary>Removes the lowest or highest members, and writes them with their scores.</summary>
+    public void Pop(bool isLowest, long countMax, bool inPairs, ReplyWriter reply)
     {
-        var entries = new List<byte[]>(2 * Count);
-        foreach (var (member, score) in Ordered)
+        var count = (int)Math.Min(countMax, Count);
+        var start = isLowest ? 0 : Count - count;
+        WriteArray(PlacesOf(start, count, isReverse: !isLowest), reply, withValues: true, inPairs);
+        RemoveRange(start, count);
+    }
+
+    /// <summary>Prepares a change. It counts the work of a later sort now, because that must not fail.</summary>
+    private bool KeepsOrder(ReadOnlySpan<byte> member)
+    {
+        if (_members is not null && ++_insertions > InsertionsMax)
         {
-            var bytes = new byte[sizeof(double)];
-            BinaryPrimitives.WriteDoubleLittleEndian(bytes, score);
-            entries.Add(member);
-            entries.Add(bytes);
+            Work.Spend((SortSteps * (long)Count) + (Bytes / WorkBudget.HashedBytesPerStep));
+            Index();
+            _members = null;
         }
-        return Entries.TryWrite(register, ValueKind.SortedSet, entries, reply);
+        Work.Spend(SortSteps + (member.Length / WorkBudget.HashedBytesPerStep));
+        SpendShift(_members?.Count ?? 0);
+        return _members is not null;
+    }
+
+    private Dictionary<byte[], double> Index()
+    {
+        if (_scores is null)
+        {
+            Work.Spend((WorkBudget.LookupSteps * (long)Count) + (Bytes / WorkBudget.HashedBytesPerStep));
+            _scores =
+                _members!.ToDictionary(static pair => pair.Member, static pair => pair.Score, BytesComparer.Instance);
+        }
+        return _scores;
     }
 }

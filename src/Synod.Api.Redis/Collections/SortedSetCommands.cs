@@ -8,20 +8,12 @@ namespace Synod.Api.Redis.Collections;
 /// </summary>
 internal static class SortedSetCommands
 {
-    public static readonly KeyCommand[] All =
+    public static CommandSpec[] All =>
     [
         new("zadd", -4, false, Add),
         new("zincrby", 4, false, IncrementBy),
-        new("zrem", -3, false, Remove),
         new("zscore", 3, true, Score),
         new("zmscore", -3, true, Score),
-        new("zcard", 2, true, (register, _, reply) =>
-        {
-            if (register.Allows(ValueKind.SortedSet, reply))
-            {
-                reply.Integer(new SortedSet(register).Count);
-            }
-        }),
         new("zrank", 3, true, Rank),
         new("zrevrank", 3, true, Rank),
         new("zpopmin", -2, false, Pop),
@@ -35,11 +27,10 @@ internal static class SortedSetCommands
             reply.Error(error);
             return;
         }
-        if (!register.Allows(ValueKind.SortedSet, reply))
+        if (SortedSet.Open(register, reply) is not { } set)
         {
             return;
         }
-        var set = new SortedSet(register);
         var (added, changed) = (0, 0);
         double? result = null;
         for (var i = options.First; i < arguments.Count; i += 2)
@@ -67,10 +58,7 @@ internal static class SortedSetCommands
                 set.Put(arguments[i + 1], score);
             }
         }
-        if (changed > 0 && !set.TryWrite(register, reply))
-        {
-            return;
-        }
+        register.Save(set, hasChanged: changed > 0);
         if (!options.Increments)
         {
             reply.Integer(options.CountsChanged ? changed : added);
@@ -92,11 +80,10 @@ internal static class SortedSetCommands
             reply.Error(Errors.NoFloat);
             return;
         }
-        if (!register.Allows(ValueKind.SortedSet, reply))
+        if (SortedSet.Open(register, reply) is not { } set)
         {
             return;
         }
-        var set = new SortedSet(register);
         var score = (set.ScoreOf(arguments[3]) ?? 0) + change;
         if (double.IsNaN(score))
         {
@@ -104,37 +91,16 @@ internal static class SortedSetCommands
             return;
         }
         set.Put(arguments[3], score);
-        if (set.TryWrite(register, reply))
-        {
-            reply.Double(score);
-        }
-    }
-
-    private static void Remove(RegisterEdit register, Arguments arguments, ReplyWriter reply)
-    {
-        if (!register.Allows(ValueKind.SortedSet, reply))
-        {
-            return;
-        }
-        var set = new SortedSet(register);
-        var before = set.Count;
-        for (var i = 2; i < arguments.Count; i++)
-        {
-            set.Remove(arguments[i]);
-        }
-        if (set.Count == before || set.TryWrite(register, reply))
-        {
-            reply.Integer(before - set.Count);
-        }
+        register.Save(set);
+        reply.Double(score);
     }
 
     private static void Score(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
-        if (!register.Allows(ValueKind.SortedSet, reply))
+        if (SortedSet.Open(register, reply) is not { } set)
         {
             return;
         }
-        var set = new SortedSet(register);
         if (arguments.Is(0, "ZMSCORE"u8))
         {
             reply.Array(arguments.Count - 2);
@@ -154,12 +120,11 @@ internal static class SortedSetCommands
 
     private static void Rank(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
-        if (!register.Allows(ValueKind.SortedSet, reply))
+        if (SortedSet.Open(register, reply) is not { } set)
         {
             return;
         }
-        var set = new SortedSet(register);
-        var index = set.IndexOf(arguments[2]);
+        var index = set.PlaceOf(arguments[2]);
         if (index < 0)
         {
             reply.Null();
@@ -181,24 +146,11 @@ internal static class SortedSetCommands
             reply.Error(Errors.NotPositive);
             return;
         }
-        if (!register.Allows(ValueKind.SortedSet, reply))
+        if (SortedSet.Open(register, reply) is { } set)
         {
-            return;
+            var hasChanged = count > 0 && set.Count > 0;
+            set.Pop(arguments.Is(0, "ZPOPMIN"u8), count, inPairs: arguments.Count == 3 && reply.Protocol == 3, reply);
+            register.Save(set, hasChanged);
         }
-        var set = new SortedSet(register);
-        var removed = (int)Math.Min(count, set.Count);
-        var isSmallest = arguments.Is(0, "ZPOPMIN"u8);
-        var start = isSmallest ? 0 : set.Count - removed;
-        var result = set.Members.Skip(start).Take(removed).ToList();
-        set.RemoveRange(start, removed);
-        if (removed > 0 && !set.TryWrite(register, reply))
-        {
-            return;
-        }
-        if (!isSmallest)
-        {
-            result.Reverse();
-        }
-        SortedSetRanges.Write(result, withScores: true, inPairs: arguments.Count == 3, reply);
     }
 }

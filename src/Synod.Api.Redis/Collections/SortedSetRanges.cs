@@ -7,230 +7,150 @@ namespace Synod.Api.Redis.Collections;
 /// <summary>Commands on ranges of sorted sets.</summary>
 internal static class SortedSetRanges
 {
-    private const string NoRangesByLex = "ERR Synod does not support ranges by BYLEX";
+    /// <summary>Whether a member is below the place that a limit of a range names.</summary>
+    private delegate bool Limit(byte[] member, double score);
 
-    public static readonly KeyCommand[] All =
+    private enum By
+    {
+        Rank,
+        Score,
+        Lex,
+    }
+
+    public static CommandSpec[] All =>
     [
-        new("zrange", -4, true, (register, arguments, reply) => Range(register, arguments, reply, default)),
-        new("zrevrange", -4, true, (register, arguments, reply) =>
-            Range(register, arguments, reply, new Options { IsReverse = true })),
-        new("zrangebyscore", -4, true, (register, arguments, reply) =>
-            Range(register, arguments, reply, new Options { IsByScore = true })),
-        new("zrevrangebyscore", -4, true, (register, arguments, reply) =>
-            Range(register, arguments, reply, new Options { IsByScore = true, IsReverse = true })),
-        new("zcount", 4, true, Count),
-        new("zremrangebyrank", 4, false, RemoveByRank),
-        new("zremrangebyscore", 4, false, RemoveByScore),
-        new("zscan", -3, true, Scan),
+        Listing("zrange", by: null, isReverse: null).UnknownToReleases(), // They refuse BYLEX.
+        Listing("zrevrange", By.Rank, isReverse: true),
+        Listing("zrangebyscore", By.Score, isReverse: false),
+        Listing("zrevrangebyscore", By.Score, isReverse: true),
+        Listing("zrangebylex", By.Lex, isReverse: false).UnknownToReleases(),
+        Listing("zrevrangebylex", By.Lex, isReverse: true).UnknownToReleases(),
+        new("zrangestore", -5, false, static (keys, arguments, reply) =>
+            List(keys.Of(arguments[2]), keys.Of(arguments[1]), arguments, null, null, reply), KeyPlaces.Two),
+        Counting("zcount", By.Score, removes: false),
+        Counting("zlexcount", By.Lex, removes: false).UnknownToReleases(),
+        Counting("zremrangebyrank", By.Rank, removes: true),
+        Counting("zremrangebyscore", By.Score, removes: true),
+        Counting("zremrangebylex", By.Lex, removes: true).UnknownToReleases(),
     ];
 
-    /// <summary>Writes members.</summary>
-    /// <param name="members">The members.</param>
-    /// <param name="withScores">Whether each is followed by its score.</param>
-    /// <param name="inPairs">Whether version 3 of the protocol shows a member and its score as an array.</param>
-    /// <param name="reply">Where the answer goes.</param>
-    public static void Write(
-        IReadOnlyCollection<(byte[] Member, double Score)> members, bool withScores, bool inPairs, ReplyWriter reply)
-    {
-        var isNested = withScores && inPairs && reply.Protocol == 3;
-        reply.Array(withScores && !isNested ? 2 * members.Count : members.Count);
-        foreach (var (member, score) in members)
+    /// <summary>Where the name leaves the kind or direction open, an option can set it.</summary>
+    private static CommandSpec Listing(string name, By? by, bool? isReverse) =>
+        new(name, -4, true, (register, arguments, reply) => List(register, null, arguments, by, isReverse, reply));
+
+    private static CommandSpec Counting(string name, By by, bool removes) =>
+        new(name, 4, !removes, (register, arguments, reply) =>
         {
-            if (isNested)
+            if (Find(register, by, isReverse: false, arguments[2], arguments[3], reply) is var (set, start, count))
             {
-                reply.Array(2);
+                if (removes && count > 0)
+                {
+                    set.RemoveRange(start, count);
+                    register.Save(set);
+                }
+                reply.Integer(count);
             }
-            reply.Bulk(member);
-            if (withScores)
+        });
+
+    /// <summary>Writes a range, or stores it if there is a target.</summary>
+    private static void List(
+        RegisterEdit source, RegisterEdit? target, Arguments arguments, By? by, bool? isReverse, ReplyWriter reply)
+    {
+        var (first, withScores, skipped, countMax, error) = (target is null ? 2 : 3, false, 0L, -1L, default(string));
+        for (var i = first + 2; i < arguments.Count && error is null; i++)
+        {
+            switch (arguments.TextOf(i).ToUpperInvariant())
             {
-                reply.Double(score);
+                case "WITHSCORES" when target is null:
+                    withScores = true;
+                    break;
+                case "REV" when isReverse is null:
+                    isReverse = true;
+                    break;
+                case ("BYSCORE" or "BYLEX") and var word when by is null:
+                    by = word == "BYLEX" ? By.Lex : By.Score;
+                    break;
+                case "LIMIT" when i + 2 < arguments.Count:
+                    error = Numbers.TryRead(arguments[++i], out skipped)
+                        && Numbers.TryRead(arguments[++i], out countMax)
+                        ? null : Errors.NoInteger;
+                    break;
+                default:
+                    error = Errors.Syntax;
+                    break;
             }
         }
-    }
-
-    private static void Range(RegisterEdit register, Arguments arguments, ReplyWriter reply, Options options)
-    {
-        if (options.TryRead(arguments) is { } error)
+        by ??= By.Rank;
+        error ??= by == By.Rank && countMax != -1
+            ? "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX"
+            : by == By.Lex && withScores
+            ? "ERR syntax error, WITHSCORES not supported in combination with BYLEX" : null;
+        if (error is not null)
         {
-            if (error == NoRangesByLex)
-            {
-                register.Refuse(error, reply);
-            }
-            else
-            {
-                reply.Error(error);
-            }
+            reply.Error(error);
             return;
         }
-        // A reversed range by score begins with the larger limit.
-        var (first, second) = options is { IsByScore: true, IsReverse: true } ? (3, 2) : (2, 3);
-        var range = default(ScoreRange);
-        var (start, end) = (0L, 0L);
-        if (options.IsByScore && !ScoreRange.TryRead(arguments[first], arguments[second], out range))
-        {
-            reply.Error(Errors.NoFloatRange);
-            return;
-        }
-        if (!options.IsByScore
-            && (!Numbers.TryRead(arguments[2], out start) || !Numbers.TryRead(arguments[3], out end)))
-        {
-            reply.Error(Errors.NoInteger);
-            return;
-        }
-        if (!register.Allows(ValueKind.SortedSet, reply))
+        if (Find(source, by.Value, isReverse == true, arguments[first], arguments[first + 1], reply)
+            is not var (set, start, all))
         {
             return;
         }
-        var members = new SortedSet(register).Members.ToList();
-        if (options.IsReverse)
+        var offset = by == By.Rank ? 0 : skipped < 0 ? all : (int)Math.Min(skipped, all);
+        var count = countMax < 0 ? all - offset : (int)Math.Min(countMax, all - offset);
+        var places = set.PlacesOf(
+            start + (isReverse == true ? all - offset - count : offset), count, isReverse == true);
+        if (target is null)
         {
-            members.Reverse();
-        }
-        if (options.IsByScore)
-        {
-            members.RemoveAll(member => !range.Contains(member.Score));
-        }
-        else
-        {
-            var (from, count) = RangeCommands.Clip(start, end, members.Count);
-            members = members.GetRange(from, count);
-        }
-        Write(options.Limit(members), options.WithScores, inPairs: true, reply);
-    }
-
-    private static void Count(RegisterEdit register, Arguments arguments, ReplyWriter reply)
-    {
-        if (!ScoreRange.TryRead(arguments[2], arguments[3], out var range))
-        {
-            reply.Error(Errors.NoFloatRange);
+            set.WriteArray(places, reply, withScores, inPairs: reply.Protocol == 3);
             return;
         }
-        if (register.Allows(ValueKind.SortedSet, reply))
-        {
-            reply.Integer(new SortedSet(register).Members.Count(member => range.Contains(member.Score)));
-        }
+        var result = new SortedSet([], target.Work);
+        Array.ForEach(places, place => result.Put(set.Members[place].Member, set.Members[place].Score));
+        CollectionCommands.Store(target, result, reply);
     }
 
-    private static void RemoveByRank(RegisterEdit register, Arguments arguments, ReplyWriter reply)
+    /// <summary>Returns the places of a range in ascending order; null if the answer is an error.</summary>
+    private static (SortedSet Set, int Start, int Count)? Find(
+        RegisterEdit register, By by, bool isReverse, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, ReplyWriter reply)
     {
-        if (!Numbers.TryRead(arguments[2], out long start) || !Numbers.TryRead(arguments[3], out long end))
+        var (first, last) = (0L, 0L);
+        var min = LimitOf(by, isReverse ? to : from, isMax: false);
+        var max = LimitOf(by, isReverse ? from : to, isMax: true);
+        if (by == By.Rank ? !Numbers.TryRead(from, out first) || !Numbers.TryRead(to, out last)
+            : min is null || max is null)
         {
-            reply.Error(Errors.NoInteger);
-            return;
+            reply.Error(by == By.Rank ? Errors.NoInteger
+                : by == By.Score ? "ERR min or max is not a float" : "ERR min or max not valid string range item");
+            return null;
         }
-        if (register.Allows(ValueKind.SortedSet, reply))
+        if (SortedSet.Open(register, reply) is not { } set)
         {
-            var set = new SortedSet(register);
-            var (from, count) = RangeCommands.Clip(start, end, set.Count);
-            Remove(register, set, from, count, reply);
+            return null;
         }
+        if (by == By.Rank)
+        {
+            var (rank, count) = RangeCommands.Clip(first, last, set.Count);
+            return (set, isReverse ? set.Count - rank - count : rank, count);
+        }
+        var start = set.CountWhile(min!.Invoke);
+        return (set, start, Math.Max(0, set.CountWhile(max!.Invoke) - start));
     }
 
-    private static void RemoveByScore(RegisterEdit register, Arguments arguments, ReplyWriter reply)
+    /// <summary>Reads a limit such as <c>5</c>, <c>(5</c>, <c>[a</c> or <c>+</c>; null if it is wrong.</summary>
+    private static Limit? LimitOf(By by, ReadOnlySpan<byte> text, bool isMax)
     {
-        if (!ScoreRange.TryRead(arguments[2], arguments[3], out var range))
+        var isOpen = text.StartsWith("("u8);
+        var isEqualBelow = isMax != isOpen;
+        if (by == By.Score)
         {
-            reply.Error(Errors.NoFloatRange);
-            return;
+            return ScoreRange.TryRead(text, text, out var range)
+                ? (_, score) => score < range.Min || (isEqualBelow && score == range.Min) : null;
         }
-        if (register.Allows(ValueKind.SortedSet, reply))
+        if (by == By.Lex && text is [(byte)'(' or (byte)'[', .. var rest])
         {
-            var set = new SortedSet(register);
-            var from = set.Members.TakeWhile(member => !range.Contains(member.Score)).Count();
-            Remove(register, set, from, set.Members.Count(member => range.Contains(member.Score)), reply);
+            var limit = rest.ToArray();
+            return (member, _) => member.AsSpan().SequenceCompareTo(limit) < (isEqualBelow ? 1 : 0);
         }
-    }
-
-    private static void Remove(RegisterEdit register, SortedSet set, int from, int count, ReplyWriter reply)
-    {
-        if (count > 0)
-        {
-            set.RemoveRange(from, count);
-            if (!set.TryWrite(register, reply))
-            {
-                return;
-            }
-        }
-        reply.Integer(count);
-    }
-
-    private static void Scan(RegisterEdit register, Arguments arguments, ReplyWriter reply)
-    {
-        if (register.Allows(ValueKind.SortedSet, reply))
-        {
-            Entries.Scan(
-                [.. new SortedSet(register).Members.SelectMany(member => new[]
-                {
-                    member.Member, System.Text.Encoding.ASCII.GetBytes(Numbers.TextOf(member.Score)),
-                })],
-                2, arguments, reply);
-        }
-    }
-
-    private struct Options
-    {
-        private long _offset;
-        private long _count;
-        private bool _isLimited;
-
-        public bool IsByScore { get; set; }
-
-        public bool IsReverse { get; set; }
-
-        public bool WithScores { get; private set; }
-
-        public string? TryRead(Arguments arguments)
-        {
-            var isRange = arguments.Is(0, "ZRANGE"u8);
-            for (var i = 4; i < arguments.Count; i++)
-            {
-                if (arguments.Is(i, "WITHSCORES"u8))
-                {
-                    WithScores = true;
-                }
-                else if (isRange && arguments.Is(i, "REV"u8))
-                {
-                    IsReverse = true;
-                }
-                else if (isRange && arguments.Is(i, "BYSCORE"u8))
-                {
-                    IsByScore = true;
-                }
-                else if (isRange && arguments.Is(i, "BYLEX"u8))
-                {
-                    return NoRangesByLex;
-                }
-                else if (!arguments.Is(i, "LIMIT"u8) || i + 2 >= arguments.Count)
-                {
-                    return Errors.Syntax;
-                }
-                else if (!Numbers.TryRead(arguments[++i], out _offset) || !Numbers.TryRead(arguments[++i], out _count))
-                {
-                    return Errors.NoInteger;
-                }
-                else
-                {
-                    _isLimited = true;
-                }
-            }
-            return _isLimited && !IsByScore
-                ? "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX"
-                : null;
-        }
-
-        /// <summary>Applies LIMIT. A negative count selects all members after the offset.</summary>
-        public readonly List<(byte[] Member, double Score)> Limit(List<(byte[] Member, double Score)> members)
-        {
-            if (!_isLimited)
-            {
-                return members;
-            }
-            if (_offset < 0 || _offset >= members.Count)
-            {
-                return [];
-            }
-            var rest = members.Count - (int)_offset;
-            return members.GetRange((int)_offset, _count < 0 ? rest : (int)Math.Min(_count, rest));
-        }
+        return text is [(byte)'-'] ? static (_, _) => false : text is [(byte)'+'] ? static (_, _) => true : null;
     }
 }

@@ -41,7 +41,7 @@ internal interface IKeyCall : IPendingReply
 }
 
 /// <summary>A command that may change one register.</summary>
-internal sealed class KeyChange(CommandBatch batch, ReadOnlyMemory<byte> key, Command command, KeyCommand function)
+internal sealed class KeyChange(CommandBatch batch, ReadOnlyMemory<byte> key, Command command, CommandSpec function)
     : ChangeRequest(key, command.Bytes), IKeyCall
 {
     /// <inheritdoc/>
@@ -125,7 +125,7 @@ internal sealed class AnswerSize
 /// <param name="function">Its function.</param>
 /// <param name="size">The size of the answer that contains this one, or null.</param>
 internal sealed class KeyRead(
-    CommandBatch batch, ReadOnlyMemory<byte> key, Command command, KeyCommand function, AnswerSize? size = null)
+    CommandBatch batch, ReadOnlyMemory<byte> key, Command command, CommandSpec function, AnswerSize? size = null)
     : ReadRequest(key), IKeyCall
 {
     [ThreadStatic]
@@ -222,7 +222,7 @@ internal sealed class KeyRead(
         register.SetSeed((ulong)Random.Shared.NextInt64());
         if (register.Kind is ValueKind.String)
         {
-            function.Function(register, command.Arguments, reply);
+            function.Function!(register, command.Arguments, reply);
         }
         else
         {
@@ -247,12 +247,16 @@ internal sealed class KeyRead(
         answer.Clear();
         try
         {
-            function.Function(register, command.Arguments, new ReplyWriter(answer) { Protocol = reply.Protocol });
+            function.Function!(register, command.Arguments, new ReplyWriter(answer) { Protocol = reply.Protocol });
             reply.Raw(answer.Written);
         }
         catch (AnswerTooLongException)
         {
             reply.Error(Errors.AnswerTooLong);
+        }
+        catch (LimitException limit)
+        {
+            reply.Error(limit.Message);
         }
     }
 }

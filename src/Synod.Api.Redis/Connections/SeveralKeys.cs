@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Frozen;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Keys;
 using Synod.Api.Redis.Protocol;
@@ -14,43 +13,27 @@ namespace Synod.Api.Redis.Connections;
 /// </summary>
 internal sealed class SeveralKeys : IPendingReply
 {
-    /// <summary>Maps each command whose arguments are all keys to the command that is executed for each key.</summary>
-    private static readonly FrozenDictionary<string, byte[]> ForEachKey = new Dictionary<string, byte[]>
-    {
-        ["mget"] = StringCommands.GetIfString,
-        ["del"] = "del"u8.ToArray(),
-        ["unlink"] = "unlink"u8.ToArray(),
-        ["exists"] = "exists"u8.ToArray(),
-        ["touch"] = "touch"u8.ToArray(),
-    }.ToFrozenDictionary(StringComparer.OrdinalIgnoreCase);
-
-    private static readonly byte[] Set = "set"u8.ToArray();
-
     private readonly List<KeyRead> _reads = [];
     private readonly List<KeyChange> _changes = [];
     private readonly AnswerSize _size = new();
     private readonly bool _isGet;
     private readonly bool _isSet;
 
-    private SeveralKeys(string name) => (_isGet, _isSet) = (name == "mget", name == "mset");
-
-    /// <summary>Whether the command can have several keys.</summary>
-    /// <param name="name">The name in lower case.</param>
-    private static bool Knows(string name) => name == "mset" || ForEachKey.ContainsKey(name);
+    private SeveralKeys(CommandSpec spec) =>
+        (_isGet, _isSet) = (spec.ForEachKey == StringCommands.GetIfString, spec.Keys.Step == 2);
 
     /// <summary>Adds a command to a batch.</summary>
-    /// <returns>False if the command is not one on several keys, or is malformed.</returns>
-    public static bool TryAdd(CommandBatch batch, int database, Command command)
+    /// <returns>False if the command cannot be split by its keys, or is malformed.</returns>
+    public static bool TryAdd(CommandBatch batch, int database, Command command, CommandSpec spec)
     {
         var arguments = command.Arguments;
-        var name = arguments.Name;
-        if (!Knows(name) || arguments.Count < 2 || (name == "mset" && arguments.Count % 2 == 0))
+        var (step, isRead) = (spec.Keys.Step, spec.IsRead);
+        if (spec.ForEachKey is not { } name || !spec.Accepts(arguments.Count) || (arguments.Count - 1) % step != 0)
         {
             return false;
         }
-        var several = new SeveralKeys(name);
+        var several = new SeveralKeys(spec);
         batch.Add(several);
-        var (step, isRead) = (several._isSet ? 2 : 1, KeysCommand.Find(name)!.IsRead);
 
         // A transaction has one change for each key. The last one counts.
         var last = new Dictionary<ReadOnlyMemory<byte>, int>(KeyComparer.Instance);
@@ -65,8 +48,8 @@ internal sealed class SeveralKeys : IPendingReply
                 continue;
             }
             several.Add(batch, database, several._isSet
-                ? Command.Of(arguments.Protocol, arguments.Now, Set, command.Memory(i), command.Memory(i + 1))
-                : Command.Of(arguments.Protocol, arguments.Now, ForEachKey[name], command.Memory(i)));
+                ? Command.Of(arguments.Protocol, arguments.Now, name, command.Memory(i), command.Memory(i + 1))
+                : Command.Of(arguments.Protocol, arguments.Now, name, command.Memory(i)));
         }
         return true;
     }
@@ -112,7 +95,7 @@ internal sealed class SeveralKeys : IPendingReply
 
     private void Add(CommandBatch batch, int database, Command command)
     {
-        var function = CommandTable.Find(command.Arguments[0])!;
+        var function = CommandTable.FindChange(command.Arguments[0])!;
         var (key, continues) = (Databases.RegisterOf(database, command.Memory(1)), _reads.Count + _changes.Count > 0);
         if (function.IsRead)
         {

@@ -113,7 +113,7 @@ internal sealed class AofReplay(DumpedKeys keys)
             case (_, [var key, ..]) when OnFirstKey.Contains(name):
                 keys.Refuse(Key(key), Changed(name));
                 break;
-            case (_, [var key, .. var rest]) when CommandTable.Find(command.Words[0]) is { IsInternal: false }:
+            case (_, [var key, .. var rest]) when CommandTable.Find(command.Words[0]) is { Keys.IsOne: true }:
                 keys.Run(Key(key), name, rest);
                 break;
             default:

@@ -1,3 +1,4 @@
+using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;
 using Synod.Hosting.Backup;
@@ -12,7 +13,14 @@ namespace Synod.Api.Redis.Keys;
 /// </summary>
 internal sealed class ExportCommand(IRegisterNode node)
 {
-    public SessionCommand[] All => [new("export", -2, ExecuteAsync)];
+    public static CommandSpec[] All =>
+    [
+        new("export", -2, static (s, command, reply) => s.Handlers.Export.ExecuteAsync(s, command, reply))
+        {
+            Rule = static (rights, arguments, _) =>
+                arguments.Count > 2 ? CommandRights.MayReadPrefix(rights, arguments[2]) : rights.MayReadAll,
+        },
+    ];
 
     private async ValueTask ExecuteAsync(ClientSession session, Command command, ReplyWriter reply)
     {

@@ -74,7 +74,7 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
             return new RedisChanges().Apply(default, change.Bytes).Outcome;
         }
         var batch = new CommandBatch(node, answers);
-        var request = new KeyChange(batch, key.Value, change, CommandTable.Find(change.Arguments[0])!);
+        var request = new KeyChange(batch, key.Value, change, CommandTable.FindChange(change.Arguments[0])!);
         batch.Add(request);
         batch.TryStart();
         await batch.WhenEnded().ConfigureAwait(false);

@@ -35,14 +35,15 @@ internal sealed class ScanCommands(RegisterCalls registers, MemberMessages membe
         members, (MemberMessage.KeepCursor, MemberMessage.FindCursor), CursorOf,
         clients.Claim("cursors", CursorBytesMax, CursorBytesMin));
 
-    public SessionCommand[] All =>
+    public static CommandSpec[] All =>
     [
-        new("scan", -2, ScanAsync),
-        new("keys", 2, KeysAsync),
-        new("dbsize", 1, CountAsync),
-        new("randomkey", 1, AnyAsync),
-        new("flushall", -1, DeleteAllAsync),
-        new("flushdb", -1, DeleteAllAsync),
+        Row("scan", -2, static scans => scans.ScanAsync, CommandRights.MayScan),
+        Row("keys", 2, static scans => scans.KeysAsync, static (rights, arguments, _) =>
+            arguments.Count < 2 || CommandRights.MayList(rights, arguments[1])),
+        Row("dbsize", 1, static scans => scans.CountAsync, static (rights, _, _) => rights.MayReadAll),
+        Row("randomkey", 1, static scans => scans.AnyAsync, static (rights, _, _) => rights.MayReadAll),
+        Row("flushall", -1, static scans => scans.DeleteAllAsync, static (rights, _, _) => rights.MayWriteAll),
+        Row("flushdb", -1, static scans => scans.DeleteAllAsync, static (rights, _, _) => rights.MayWriteAll),
     ];
 
     /// <summary>Counts the keys of one database, or of each. Without an error, there is a number for each.</summary>
@@ -70,8 +71,16 @@ internal sealed class ScanCommands(RegisterCalls registers, MemberMessages membe
         (1 + (BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(from)) >> (64 - CursorBits)))
             .ToString(CultureInfo.InvariantCulture);
 
-    private static bool Matches(ReadOnlyMemory<byte> pattern, ReadOnlyMemory<byte> register) =>
-        GlobPattern.Matches(pattern.Span, Databases.KeyOf(register).Key.Span);
+    private static CommandSpec Row(
+        string name, int arity, Func<ScanCommands, SessionFunction> functionOf, RightsRule rule) =>
+        new(name, arity, (s, command, reply) => functionOf(s.Handlers.Scans)(s, command, reply)) { Rule = rule };
+
+    /// <summary>Each page has a budget of its own, because the thread serves other clients between the pages.</summary>
+    private static List<ReadOnlyMemory<byte>> Matching(ReadOnlyMemory<byte> pattern, KeyPage page)
+    {
+        var work = new WorkBudget();
+        return [.. page.Keys.Where(key => GlobPattern.Matches(pattern.Span, Databases.KeyOf(key).Key.Span, work))];
+    }
 
     /// <summary>Deletes each key that exists when the scan reaches it. Keys that appear meanwhile can stay.</summary>
     private async ValueTask DeleteAllAsync(ClientSession session, Command command, ReplyWriter reply)
@@ -148,7 +157,7 @@ internal sealed class ScanCommands(RegisterCalls registers, MemberMessages membe
                 reply.Error(error);
                 return;
             }
-            found.AddRange(page.Keys.Where(key => Matches(pattern, key)));
+            found.AddRange(Matching(pattern, page));
             next = page.Next;
         }
         WriteKeys(found, reply);
@@ -177,7 +186,7 @@ internal sealed class ScanCommands(RegisterCalls registers, MemberMessages membe
             return;
         }
         var found = new List<ReadOnlyMemory<byte>>();
-        foreach (var key in page.Keys.Where(key => Matches(options.Pattern, key)))
+        foreach (var key in Matching(options.Pattern, page))
         {
             if (options.Type is { } type)
             {
@@ -187,7 +196,7 @@ internal sealed class ScanCommands(RegisterCalls registers, MemberMessages membe
                     reply.Error(problem);
                     return;
                 }
-                if (!KeyCommands.NameOf(new RegisterEdit(state, 0).Kind).SequenceEqual(type.Span))
+                if (!KeyspaceCommands.NameOf(new RegisterEdit(state, 0).Kind).SequenceEqual(type.Span))
                 {
                     continue;
                 }

@@ -11,7 +11,7 @@ namespace Synod.Api.Redis.Locks;
 /// </summary>
 internal static class CompareCommands
 {
-    public static readonly KeyCommand[] All =
+    public static CommandSpec[] All =>
     [
         new("cas", -4, false, CompareValue) { UsesVersion = true },
         new("casver", -4, false, CompareVersion) { UsesVersion = true },

@@ -15,11 +15,11 @@ internal static class LockCommands
     /// <summary>The length of the token. The content of a lock is its token, followed by its owner.</summary>
     private const int TokenBytes = sizeof(ulong);
 
-    public static readonly KeyCommand[] All =
+    public static CommandSpec[] All =>
     [
         new("lock", 4, false, Lock) { UsesVersion = true },
         new("extend", 4, false, Extend) { UsesVersion = true },
-        new("unlock", 3, false, Unlock) { UsesVersion = true },
+        new("unlock", 3, false, Unlock) { UsesVersion = true, Release = Release.Unlock, TakesNoSpace = true },
         new("lockinfo", 2, true, Describe) { UsesVersion = true, ReadsTimeToLiveFrom = 0 },
     ];
 

@@ -14,12 +14,13 @@ internal sealed class ClusterCommands(NodeAddresses addresses)
 {
     private const int Slots = 16_384;
 
-    public SessionCommand[] All =>
+    public static CommandSpec[] All =>
     [
-        new("cluster", -2, Execute),
-        new("readonly", 1, (_, _, reply) => reply.Ok()),
-        new("readwrite", 1, (_, _, reply) => reply.Ok()),
-        new("asking", 1, (_, _, reply) => reply.Ok()),
+        new CommandSpec("cluster", -2, static (s, command, reply) => s.Handlers.Cluster.Execute(s, command, reply))
+            .WithoutData(),
+        new CommandSpec("readonly", 1, static (_, _, reply) => reply.Ok()).WithoutData(),
+        new CommandSpec("readwrite", 1, static (_, _, reply) => reply.Ok()).WithoutData(),
+        new CommandSpec("asking", 1, static (_, _, reply) => reply.Ok()).WithoutData(),
     ];
 
     /// <summary>The CRC-16/XMODEM of the key, or of its first part between braces.</summary>

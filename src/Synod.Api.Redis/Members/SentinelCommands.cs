@@ -10,7 +10,11 @@ namespace Synod.Api.Redis.Members;
 /// <summary>SENTINEL. All nodes name the same master, under any name. See docs/decisions/0051.</summary>
 internal sealed class SentinelCommands(MemberMessages members, NodeAddresses addresses, MasterNames names)
 {
-    public SessionCommand[] All => [new("sentinel", -2, Execute)];
+    public static CommandSpec[] All =>
+    [
+        new CommandSpec("sentinel", -2, static (s, command, reply) => s.Handlers.Sentinel.Execute(s, command, reply))
+            .WithoutData(),
+    ];
 
     private static void WriteNode(ReplyWriter reply, string name, NodeAddress node, string flags, int others)
     {

@@ -75,7 +75,15 @@ internal struct CommandBuilder
     public void Add(ReadOnlySpan<byte> argument)
     {
         argument.CopyTo(_bytes.AsSpan(_end));
-        _end += argument.Length;
+        End(argument.Length);
+    }
+
+    /// <summary>Adds a text in which each character is a byte.</summary>
+    public void Add(string argument) => End(System.Text.Encoding.Latin1.GetBytes(argument, _bytes.AsSpan(_end)));
+
+    private void End(int length)
+    {
+        _end += length;
         BinaryPrimitives.WriteInt32LittleEndian(_bytes.AsSpan(Arguments.HeaderBytes + (4 * _index++)), _end);
     }
 }

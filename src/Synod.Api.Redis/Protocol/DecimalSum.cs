@@ -10,6 +10,9 @@ namespace Synod.Api.Redis.Protocol;
 /// </summary>
 internal static class DecimalSum
 {
+    /// <summary>The work of a sum, beside one step for each byte of the stored number.</summary>
+    public const int Steps = 500;
+
     private const int Places = 17;
 
     /// <summary>Further places of a summand are ignored.</summary>

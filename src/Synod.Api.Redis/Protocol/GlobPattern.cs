@@ -1,73 +1,87 @@
+using Synod.Api.Redis.Changes;
+
 namespace Synod.Api.Redis.Protocol;
 
 /// <summary>Patterns for keys, as in Redis: <c>*</c>, <c>?</c>, <c>[a-c]</c>, <c>[^a]</c> and <c>\</c>.</summary>
 internal static class GlobPattern
 {
+    private static ReadOnlySpan<byte> Special => "*?[\\"u8;
+
     /// <summary>The bytes that every matching text begins with.</summary>
     public static ReadOnlySpan<byte> PrefixOf(ReadOnlySpan<byte> pattern)
     {
-        var end = pattern.IndexOfAny("*?[\\"u8);
+        var end = pattern.IndexOfAny(Special);
         return end < 0 ? pattern : pattern[..end];
     }
 
+    /// <exception cref="LimitException">The comparison needs too much work.</exception>
+    public static bool Matches(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> text, WorkBudget work)
+    {
+        var left = work.Left;
+        var matches = Matches(pattern, text, ref left);
+        work.Spend(work.Left - left);
+        return matches;
+    }
+
     /// <summary>
-    /// Whether a text matches. The running time is at most proportional to the product of both lengths, because after a
-    /// mismatch only the last star matches one more byte.
+    /// Whether a text matches. The work is at most proportional to the product of both lengths, because after a
+    /// mismatch only the last star matches more bytes.
     /// </summary>
-    public static bool Matches(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> text)
+    /// <param name="pattern">The pattern.</param>
+    /// <param name="text">The text.</param>
+    /// <param name="steps">
+    /// The work that is left. If it becomes negative, the result is false and means nothing.
+    /// </param>
+    public static bool Matches(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> text, ref long steps)
     {
         var (p, t) = (0, 0);
-        var (star, starText) = (-1, 0);
-        while (t < text.Length)
+        var (afterStar, starText) = (-1, 0);
+        while (--steps >= 0)
         {
             if (p < pattern.Length && pattern[p] == (byte)'*')
             {
-                star = p++;
-                starText = t;
+                (afterStar, starText) = (++p, t);
             }
-            else if (p < pattern.Length && MatchesOne(pattern, ref p, text[t]))
+            else if (t == text.Length || afterStar == pattern.Length)
+            {
+                return p == pattern.Length;
+            }
+            else if (p < pattern.Length && MatchesOne(pattern, ref p, text[t], ref steps))
             {
                 t++;
             }
-            else if (star >= 0)
-            {
-                p = star + 1;
-                t = ++starText;
-            }
-            else
+            else if (afterStar < 0)
             {
                 return false;
             }
+            else
+            {
+                // The star takes at least one more byte, and all up to the next place of a plain byte behind it.
+                var rest = text[++starText..];
+                var skipped = Special.Contains(pattern[afterStar]) ? 0 : rest.IndexOf(pattern[afterStar]);
+                skipped = skipped < 0 ? rest.Length : skipped;
+                steps -= skipped / WorkBudget.CopiedBytesPerStep;
+                (p, t) = (afterStar, starText += skipped);
+            }
         }
-        return pattern[p..].IndexOfAnyExcept((byte)'*') < 0;
+        return false;
     }
 
     /// <summary>
     /// Compares one byte with the pattern. If they match, the position moves to the next element of the pattern.
     /// </summary>
-    private static bool MatchesOne(ReadOnlySpan<byte> pattern, ref int position, byte value)
+    private static bool MatchesOne(ReadOnlySpan<byte> pattern, ref int position, byte value, ref long steps)
     {
         var next = position + 1;
-        bool matches;
-        switch (pattern[position])
+        var matches = pattern[position] switch
         {
-            case (byte)'?':
-                matches = true;
-                break;
-            case (byte)'[':
-                matches = MatchesClass(pattern, ref next, value);
-                break;
-            case (byte)'\\' when next < pattern.Length:
-                matches = pattern[next++] == value;
-                break;
-            default:
-                matches = pattern[position] == value;
-                break;
-        }
-        if (matches)
-        {
-            position = next;
-        }
+            (byte)'?' => true,
+            (byte)'[' => MatchesClass(pattern, ref next, value),
+            (byte)'\\' when next < pattern.Length => pattern[next++] == value,
+            var plain => plain == value,
+        };
+        steps -= next - position - 1;
+        position = matches ? next : position;
         return matches;
     }
 

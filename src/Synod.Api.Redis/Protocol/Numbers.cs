@@ -7,11 +7,14 @@ namespace Synod.Api.Redis.Protocol;
 /// <summary>Numbers as Redis reads and writes them.</summary>
 internal static class Numbers
 {
+    private const int IntegerBytesMax = 20;
+
     /// <summary>Reads a whole number. Leading zeros, a plus sign and spaces are refused, as in Redis.</summary>
     public static bool TryRead(ReadOnlySpan<byte> text, out long value)
     {
         value = 0;
-        if (text.IsEmpty || !Utf8Parser.TryParse(text, out value, out var used) || used != text.Length)
+        if (text.Length is 0 or > IntegerBytesMax
+            || !Utf8Parser.TryParse(text, out value, out var used) || used != text.Length)
         {
             return false;
         }

@@ -1,158 +1,141 @@
-using System.Buffers;
 using System.Text;
-using KeraLua;
+using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Lua;
+using Synod.Api.Redis.Lua.Libraries;
 using Synod.Api.Redis.Protocol;
 
 namespace Synod.Api.Redis.Scripts;
 
-/// <summary>Converts the result of a script to an answer, as Redis does.</summary>
-internal readonly struct ScriptAnswer(Lua script, ReplyWriter reply, bool hasBooleans)
+/// <summary>Converts the result of a script to an answer, as Redis does. It calls no metamethod.</summary>
+internal sealed class ScriptAnswer(LuaState lua, bool hasBooleans, ReplyWriter reply)
 {
     /// <summary>The maximum depth of nested tables.</summary>
-    private const int DepthMax = 32;
+    private const int DepthMax = 128;
 
     /// <summary>
-    /// The maximum length of an answer. Even a small script can exceed it, because a table can contain another one many
-    /// times.
+    /// The most bytes of strings in an answer. Even a small script can exceed it, because a table can contain another
+    /// one many times.
     /// </summary>
-    private const int AnswerBytesMax = RespLimits.ArgumentBytesMax;
+    private const int TextBytesMax = RespLimits.ArgumentBytesMax;
 
-    /// <summary>Writes the value on top of the stack.</summary>
-    /// <param name="results">The number of values that the script returned.</param>
-    /// <returns>False if the value cannot be written. Then the answer is an error.</returns>
-    public bool TryWrite(int results)
+    private const int DoubleSteps = 64;
+
+    private const string TooLarge = "ERR the result of the script is too large or too deep; nothing was changed";
+
+    private long _textBytes;
+
+    /// <exception cref="LimitException">The value is too large.</exception>
+    public static void Write(LuaState lua, LuaValue result, bool hasBooleans, ReplyWriter reply) =>
+        new ScriptAnswer(lua, hasBooleans, reply).Write(result, depth: 0);
+
+    public static void WriteFailure(LuaState lua, LuaException error, string hash, ReplyWriter reply)
     {
-        if (results == 0)
-        {
-            reply.Null();
-            return true;
-        }
-        // The answer is the first value.
-        script.SetTop(script.GetTop() - results + 1);
-        var output = new ArrayBufferWriter<byte>();
-        if (!TryWrite(new ReplyWriter(output) { Protocol = reply.Protocol }, output, 0))
-        {
-            reply.Error("ERR the result of the script is too large or too deep; nothing was changed");
-            return false;
-        }
-        reply.Raw(output.WrittenSpan);
-        return true;
+        var text = error.Value.Table is { } table
+            ? table.Get(lua, "err").String ?? "ERR unknown error" : "ERR " + BaseLibrary.Show(lua, error.Value).String;
+        lua.Work.Spend(text.Length / WorkBudget.HashedBytesPerStep);
+        WriteError(error.Place is null ? text : $"{text} script: {hash}, on @{error.Place}.", reply);
     }
 
-    /// <summary>Writes the error on top of the stack.</summary>
-    public void WriteFailure()
+    /// <summary>Writes a text in which each character is a byte.</summary>
+    public static void WriteError(string text, ReplyWriter reply) =>
+        reply.Raw(Encoding.Latin1.GetBytes(
+            $"-{OneLine(text.Length <= TextBytesMax ? text : text[..TextBytesMax])}\r\n"));
+
+    private static string OneLine(string text) => text.Replace('\r', ' ').Replace('\n', ' ');
+
+    private string Count(string text)
     {
-        if (script.Type(-1) == LuaType.Table && TextOfField("err") is { } error)
-        {
-            reply.Error(error);
-            return;
-        }
-        reply.Error("ERR " + (script.Type(-1) == LuaType.String ? script.ToString(-1) : "the script failed"));
+        lua.Work.Spend(text.Length / WorkBudget.HashedBytesPerStep);
+        return (_textBytes += text.Length) <= TextBytesMax ? text : throw new LimitException(TooLarge);
     }
 
-    private bool TryWrite(ReplyWriter writer, ArrayBufferWriter<byte> output, int depth)
+    private void Write(LuaValue value, int depth)
     {
-        switch (script.Type(-1))
+        lua.Work.Spend(WorkBudget.ElementSteps);
+        switch (value.Kind)
         {
-            case LuaType.String:
-                writer.Bulk(script.ToBuffer(-1, false));
+            case LuaKind.String:
+                reply.Bulk(Encoding.Latin1.GetBytes(Count(value.String!)));
                 break;
-            case LuaType.Number:
-                writer.Integer(script.IsInteger(-1) ? script.ToInteger(-1) : (long)script.ToNumber(-1));
+            case LuaKind.Number:
+                reply.Integer(LuaNumbers.Truncate(value));
                 break;
-            case LuaType.Boolean when hasBooleans:
-                writer.Boolean(script.ToBoolean(-1));
+            case LuaKind.True or LuaKind.False when hasBooleans:
+                reply.Boolean(value.IsTrue);
                 break;
-            case LuaType.Boolean when script.ToBoolean(-1):
-                writer.Integer(1);
+            case LuaKind.True:
+                reply.Integer(1);
                 break;
-            case LuaType.Table when TextOfField("err") is { } error:
-                writer.Error(error);
+            case LuaKind.Table:
+                WriteTable(value.Table!, depth < DepthMax ? depth + 1 : throw new LimitException(TooLarge));
                 break;
-            case LuaType.Table when TextOfField("ok") is { } status:
-                writer.Simple(Encoding.UTF8.GetBytes(status));
-                break;
-            case LuaType.Table when TryPushField("double", LuaType.Number):
-                writer.Double(script.ToNumber(-1));
-                script.Pop(1);
-                break;
-            case LuaType.Table when TextOfField("big_number") is { } digits:
-                writer.Raw(Encoding.UTF8.GetBytes(writer.Protocol == 2
-                    ? $"${Encoding.UTF8.GetByteCount(digits)}\r\n{digits}\r\n" : $"({digits}\r\n"));
-                break;
-            case LuaType.Table when depth >= DepthMax || !script.CheckStack(8):
-                return false;
-            case LuaType.Table when TryPushField("map", LuaType.Table):
-                return TryWriteKeys(writer, output, depth, hasValues: true);
-            case LuaType.Table when TryPushField("set", LuaType.Table):
-                return TryWriteKeys(writer, output, depth, hasValues: false);
-            case LuaType.Table:
-                return TryWriteList(writer, output, depth);
             default:
-                writer.Null();
+                reply.Null();
                 break;
         }
-        return output.WrittenCount <= AnswerBytesMax;
     }
 
-    /// <summary>Writes the elements of a table from index 1 up to the first missing index.</summary>
-    private bool TryWriteList(ReplyWriter writer, ArrayBufferWriter<byte> output, int depth)
+    private void WriteTable(LuaTable table, int depth)
     {
-        var count = 0;
-        while (script.RawGetInteger(-1, count + 1) != LuaType.Nil)
+        if (table.Get(lua, "err").String is { } error)
         {
-            script.Pop(1);
-            count++;
+            WriteError(Count(error), reply);
         }
-        script.Pop(1);
-        writer.Array(count);
-        for (var i = 1; i <= count; i++)
+        else if (table.Get(lua, "ok").String is { } status)
         {
-            script.RawGetInteger(-1, i);
-            var fits = TryWrite(writer, output, depth + 1);
-            script.Pop(1);
-            if (!fits)
+            reply.Simple(Encoding.Latin1.GetBytes(OneLine(Count(status))));
+        }
+        else if (table.Get(lua, "double") is { IsNumber: true } number)
+        {
+            lua.Work.Spend(DoubleSteps);
+            reply.Double(number.Number);
+        }
+        else if (table.Get(lua, "big_number").String is { } digits)
+        {
+            digits = OneLine(Count(digits));
+            reply.Raw(Encoding.Latin1.GetBytes(
+                reply.Protocol == 2 ? $"${digits.Length}\r\n{digits}\r\n" : $"({digits}\r\n"));
+        }
+        else if (table.Get(lua, "verbatim_string").Table is { } verbatim
+            && (verbatim.Get(lua, "format").String, verbatim.Get(lua, "string").String) is ({ } format, { } text))
+        {
+            text = reply.Protocol == 2 ? Count(text) : $"{format.PadRight(3)[..3]}:{Count(text)}";
+            reply.Raw(Encoding.Latin1.GetBytes($"{(reply.Protocol == 2 ? '$' : '=')}{text.Length}\r\n{text}\r\n"));
+        }
+        else if ((table.Get(lua, "map").Table, table.Get(lua, "set").Table) is var (map, set)
+            && (map ?? set) is { } pairs)
+        {
+            WritePairs(pairs, hasValues: map is not null, depth);
+        }
+        else
+        {
+            var count = 0;
+            while (!table.Get(lua, count + 1).IsNil)
             {
-                return false;
+                count++;
+            }
+            lua.Work.Spend(count);
+            reply.Array(count);
+            for (var i = 1; i <= count; i++)
+            {
+                Write(table.Get(lua, i), depth);
             }
         }
-        return true;
     }
 
-    /// <summary>Writes the table on top of the stack as a map or a set, and removes it.</summary>
-    private bool TryWriteKeys(ReplyWriter writer, ArrayBufferWriter<byte> output, int depth, bool hasValues)
+    private void WritePairs(LuaTable table, bool hasValues, int depth)
     {
-        var (top, count) = (script.GetTop(), 0);
-        for (script.PushNil(); script.Next(-2); script.Pop(1))
+        (hasValues ? reply.Map : (Action<int>)reply.Set)(JsonEncoder.Survey(lua, table).Count);
+        for (var place = 0; place < table.Places; place++)
         {
-            count++;
+            if (table.PairAt(place) is (var key, { IsNil: false } value))
+            {
+                Write(key, depth);
+                if (hasValues)
+                {
+                    Write(value, depth);
+                }
+            }
         }
-        (hasValues ? writer.Map : (Action<int>)writer.Set)(count);
-        var fits = true;
-        for (script.PushNil(); fits && script.Next(-2); script.Pop(1))
-        {
-            script.PushCopy(-2);
-            fits = TryWrite(writer, output, depth + 1);
-            script.Pop(1);
-            fits = fits && (!hasValues || TryWrite(writer, output, depth + 1));
-        }
-        script.SetTop(top - 1);
-        return fits;
-    }
-
-    private bool TryPushField(string name, LuaType type)
-    {
-        script.PushString(name);
-        var isThere = script.RawGet(-2) == type;
-        script.Pop(isThere ? 0 : 1);
-        return isThere;
-    }
-
-    private string? TextOfField(string name)
-    {
-        script.PushString(name);
-        var text = script.RawGet(-2) == LuaType.String ? script.ToString(-1).ReplaceLineEndings(" ") : null;
-        script.Pop(1);
-        return text;
     }
 }

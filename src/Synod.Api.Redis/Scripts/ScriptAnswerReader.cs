@@ -1,87 +1,56 @@
 using System.Buffers.Text;
-using KeraLua;
+using System.Text;
+using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Lua;
 using Synod.Api.Redis.Protocol;
 
 namespace Synod.Api.Redis.Scripts;
 
-/// <summary>Converts an answer to a value of Lua, as Redis does.</summary>
-internal ref struct ScriptAnswerReader(Lua lua, ReadOnlySpan<byte> answer)
+/// <summary>Converts an answer to a value of Lua, as Redis does. The limit of an answer bounds its memory.</summary>
+internal ref struct ScriptAnswerReader(LuaState lua, ReadOnlySpan<byte> answer)
 {
     private ReadOnlySpan<byte> _rest = answer;
 
-    /// <summary>Pushes the next value.</summary>
-    public void Push()
+    /// <summary>A table with one field, whose name tells the type of the answer.</summary>
+    public static LuaTable Wrap(LuaState lua, string type, LuaValue value)
     {
-        var end = _rest.IndexOf("\r\n"u8);
-        var kind = _rest[0];
-        var line = _rest[1..end];
-        _rest = _rest[(end + 2)..];
-        if (kind is (byte)'+' or (byte)'-')
-        {
-            lua.NewTable();
-            lua.PushString(kind == (byte)'+' ? "ok" : "err");
-            lua.PushBuffer(line.ToArray());
-            lua.RawSet(-3);
-            return;
-        }
-        _ = Utf8Parser.TryParse(line, out long number, out _);
-        if (kind == (byte)'_')
-        {
-            lua.PushNil();
-        }
-        else if (kind is (byte)',' or (byte)'%' or (byte)'~')
-        {
-            PushWrapped(kind, line, number);
-        }
-        else if (kind == (byte)':')
-        {
-            lua.PushInteger(number);
-        }
-        else if (number < 0)
-        {
-            lua.PushBoolean(false);
-        }
-        else if (kind == (byte)'$')
-        {
-            lua.PushBuffer(_rest[..(int)number].ToArray());
-            _rest = _rest[((int)number + 2)..];
-        }
-        else
-        {
-            lua.CreateTable((int)number, 0);
-            for (var i = 1; i <= number; i++)
-            {
-                Push();
-                lua.RawSetInteger(-2, i);
-            }
-        }
+        var table = new LuaTable(lua, fields: 1);
+        table.Set(lua, type, value);
+        return table;
     }
 
-    /// <summary>Pushes a value of version 3 of the protocol as a table with one field, which names its type.</summary>
-    private void PushWrapped(byte kind, ReadOnlySpan<byte> line, long count)
+    public LuaValue Read()
     {
-        lua.NewTable();
-        if (kind == (byte)',')
+        lua.Work.Spend(WorkBudget.ElementSteps);
+        var end = _rest.IndexOf("\r\n"u8);
+        var kind = (char)_rest[0];
+        var line = _rest[1..end];
+        _rest = _rest[(end + 2)..];
+        _ = Utf8Parser.TryParse(line, out long number, out _);
+        switch (kind)
         {
-            _ = Numbers.TryRead(line, out double number);
-            lua.PushNumber(number);
-            lua.SetField(-2, "double");
-            return;
+            case '+' or '-':
+                return Wrap(lua, kind == '+' ? "ok" : "err", lua.Memory.Count(Encoding.Latin1.GetString(line)));
+            case '_':
+                return default;
+            case ':':
+                return number;
+            case ',':
+                _ = Numbers.TryRead(line, out double score);
+                return Wrap(lua, "double", score);
+            case var _ when number < 0:
+                return false;
+            case '$':
+                var text = Encoding.Latin1.GetString(_rest[..(int)number]);
+                _rest = _rest[((int)number + 2)..];
+                return lua.Memory.Count(text);
         }
-        lua.NewTable();
-        for (var i = 0; i < count; i++)
+        var table = new LuaTable(lua, items: kind == '*' ? (int)number : 0);
+        lua.Push(table);
+        for (var i = 1; i <= number; i++)
         {
-            Push();
-            if (kind == (byte)'%')
-            {
-                Push();
-            }
-            else
-            {
-                lua.PushBoolean(true);
-            }
-            lua.RawSet(-3);
+            table.Set(lua, kind == '*' ? i : Read(), kind == '~' ? true : Read());
         }
-        lua.SetField(-2, kind == (byte)'%' ? "map" : "set");
+        return kind == '*' ? lua.Pop() : Wrap(lua, kind == '%' ? "map" : "set", lua.Pop());
     }
 }

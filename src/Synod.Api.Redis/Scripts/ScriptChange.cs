@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
-using Synod.Contracts;
 
 namespace Synod.Api.Redis.Scripts;
 
@@ -15,71 +13,37 @@ internal static class ScriptChange
     /// </summary>
     public static readonly byte[] Name = "run"u8.ToArray();
 
-    /// <summary>Members of 0.1.0 forward their scripts as eval. These keep the numbers of Lua 5.4.</summary>
-    public static readonly KeyCommand[] All =
+    /// <summary>
+    /// A step compiles this many bytes of code. A known script costs as much, so results do not differ.
+    /// </summary>
+    private const int CompiledBytesPerStep = 4;
+
+    public static CommandSpec[] All =>
     [
-        new("run", -4, false, Execute, FirstKey)
-        {
-            IsInternal = true, ReadsTimeToLiveFrom = 0, LinkLevel = LinkLevel.LockExpiry,
-        },
-        new("eval", -3, false, Execute, FirstKey) { IsInternal = true, ReadsTimeToLiveFrom = 0 },
+        new CommandSpec("run", -4, false, Execute, KeyPlaces.None) { IsInternal = true, ReadsTimeToLiveFrom = 0 }
+            .UnknownToReleases(),
     ];
 
-    /// <summary>
-    /// Interpreters that are not in use. They live as long as the process or are disposed: if the garbage collector ended
-    /// one, Lua would call back into objects that no longer exist.
-    /// </summary>
-    private static readonly ConcurrentBag<ScriptSandbox> Idle = [];
+    /// <summary>Members of 0.1.0 forward their scripts as eval. These keep the numbers of Lua 5.4.</summary>
+    public static CommandSpec OfFirstRelease =>
+        new("eval", -3, false, Execute, KeyPlaces.None) { IsInternal = true, ReadsTimeToLiveFrom = 0 };
 
     public static bool HasPermissions(Arguments change) => change.Is(0, "RUN"u8);
 
-    /// <summary>Runs a script.</summary>
-    public static void Execute(RegisterEdit register, Arguments arguments, ReplyWriter reply)
+    private static void Execute(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
+        if (CompiledScript.Of(arguments[1], !HasPermissions(arguments), out var error) is not { } script)
+        {
+            // A transaction can repeat the script, and the compiler has read up to all of it.
+            register.Work.Spend(Math.Min(WorkBudget.StepsMax / 2, 1000L * arguments[1].Length));
+            ScriptAnswer.WriteError(error!, reply);
+            return;
+        }
+        register.Work.Spend(script.Chunk.Bytes / CompiledBytesPerStep);
         var before = register.Copy();
-        var (sandbox, isUsable) = (Take(), false);
-        try
+        if (!new ScriptRun(register, arguments, script).TryRun(arguments, reply))
         {
-            if (!sandbox.Run(register, arguments, reply))
-            {
-                register.Restore(before);
-            }
-            isUsable = !sandbox.IsBroken;
-        }
-        finally
-        {
-            GiveBack(sandbox, isUsable);
-        }
-    }
-
-    /// <summary>Checks the syntax of a script.</summary>
-    /// <returns>The error, or null.</returns>
-    public static string? Check(ReadOnlySpan<byte> script)
-    {
-        var (sandbox, isUsable) = (Take(), false);
-        try
-        {
-            var error = sandbox.Check(script);
-            isUsable = true;
-            return error;
-        }
-        finally
-        {
-            GiveBack(sandbox, isUsable);
-        }
-    }
-
-    private static ScriptSandbox Take() => Idle.TryTake(out var sandbox) ? sandbox : new ScriptSandbox();
-
-    private static void GiveBack(ScriptSandbox sandbox, bool isUsable)
-    {
-        if (isUsable)
-        {
-            Idle.Add(sandbox);
-        }
-        else
-        {
-            sandbox.Dispose();
+            register.Restore(before);
         }
     }
 }

@@ -22,8 +22,6 @@ internal sealed class ScriptCommands
 
     private const int HashLength = 40;
 
-    private static readonly string[] Names = ["eval", "evalsha", "eval_ro", "evalsha_ro"];
-
     private readonly RegisterCalls _registers;
     private readonly MemberMessages _members;
     private readonly Publisher _publisher;
@@ -42,30 +40,24 @@ internal sealed class ScriptCommands
         });
     }
 
-    public SessionCommand[] All =>
-        [.. Names.Select(name => new SessionCommand(name, -3, EvaluateAsync)), new("script", -2, ManageAsync)];
+    public static CommandSpec[] All =>
+    [
+        Evaluating("eval", isRead: false) with { ChangeOfSameName = ScriptChange.OfFirstRelease },
+        Evaluating("evalsha", isRead: false),
+        Evaluating("eval_ro", isRead: true),
+        Evaluating("evalsha_ro", isRead: true),
+        new CommandSpec("script", -2, static (s, command, reply) => s.Handlers.Scripts.ManageAsync(command, reply))
+        {
+            Rule = static (_, arguments, _) => arguments.Count < 2 || !arguments.Is(1, "FLUSH"u8),
+        }.WithoutData(),
+    ];
 
     /// <summary>The name of a script for EVALSHA.</summary>
     [SuppressMessage("Security", "CA5350", Justification = "Redis's protocol names scripts by their SHA-1.")]
     public static string HashOf(ReadOnlySpan<byte> script) => Convert.ToHexStringLower(SHA1.HashData(script));
 
-    public static bool IsScript(string name) => Names.Contains(name);
-
-    public static bool IsReadOnly(Arguments arguments) => arguments.Name.EndsWith("_ro", StringComparison.Ordinal);
-
-    /// <summary>Finds the indexes of the declared keys. Returns null, or why the script cannot run.</summary>
-    public static string? FindKeys(Arguments arguments, out int[] indexes)
-    {
-        var error = !Numbers.TryRead(arguments[2], out long keys) ? Errors.NoInteger
-            : keys < 0 ? "ERR Number of keys can't be negative"
-            : keys > arguments.Count - ScriptChange.FirstKey ? "ERR Number of keys can't be greater than number of args"
-            : null;
-        indexes = error is null ? [.. Enumerable.Range(ScriptChange.FirstKey, (int)keys)] : [];
-        return error;
-    }
-
     /// <summary>
-    /// The change for a command that <see cref="FindKeys"/> has accepted; null if its script is unknown.
+    /// The change for a command with a valid number of keys; null if its script is unknown.
     /// </summary>
     public async ValueTask<Command?> ChangeOfAsync(ClientSession session, Command command, long now)
     {
@@ -98,11 +90,30 @@ internal sealed class ScriptCommands
         && (text.Contains("publish'", StringComparison.OrdinalIgnoreCase)
             || text.Contains("publish\"", StringComparison.OrdinalIgnoreCase));
 
+    private static CommandSpec Evaluating(string name, bool isRead) =>
+        new(name, -3, static (s, command, reply) => s.Handlers.Scripts.EvaluateAsync(s, command, reply))
+        {
+            IsScript = true,
+            IsRead = isRead,
+            Keys = KeyPlaces.Counted(2),
+            InMulti = InMulti.Queued,
+            CheckQueued = static (_, command) => CheckKeyCount(command.Arguments),
+        };
+
+    private static bool IsReadOnly(Arguments arguments) => CommandTable.Find(arguments[0])!.IsRead;
+
+    /// <summary>Returns null, or why the script cannot run.</summary>
+    private static string? CheckKeyCount(Arguments arguments) =>
+        !Numbers.TryRead(arguments[2], out long keys) ? Errors.NoInteger
+        : keys < 0 ? "ERR Number of keys can't be negative"
+        : keys > arguments.Count - ScriptChange.FirstKey ? "ERR Number of keys can't be greater than number of args"
+        : null;
+
     private ValueTask<byte[]?> FindAsync(string name) => name.Length == HashLength ? _scripts.FindAsync(name) : default;
 
     private async ValueTask EvaluateAsync(ClientSession session, Command command, ReplyWriter reply)
     {
-        var error = FindKeys(command.Arguments, out var keys);
+        var (error, keys) = (CheckKeyCount(command.Arguments), KeyPlaces.Counted(2).IndexesIn(command.Arguments));
         if (error is not null
             || await ChangeOfAsync(session, command, command.Arguments.Now).ConfigureAwait(false) is not { } change)
         {
@@ -118,12 +129,12 @@ internal sealed class ScriptCommands
         await _publisher.CompleteAsync(outcome, reply).ConfigureAwait(false);
     }
 
-    private async ValueTask ManageAsync(ClientSession session, Command command, ReplyWriter reply)
+    private async ValueTask ManageAsync(Command command, ReplyWriter reply)
     {
         switch (command.Arguments.TextOf(1).ToUpperInvariant(), command.Arguments.Count)
         {
-            case ("LOAD", 3) when ScriptChange.Check(command.Arguments[2]) is { } error:
-                reply.Error("ERR Error compiling script (new function): " + error);
+            case ("LOAD", 3) when CompiledScript.Of(command.Arguments[2], false, out var error) is null:
+                ScriptAnswer.WriteError(error!, reply);
                 break;
             case ("LOAD", 3):
                 reply.Bulk(await _scripts.AddAsync(command.Memory(2)).ConfigureAwait(false));

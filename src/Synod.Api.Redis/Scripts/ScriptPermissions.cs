@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using Synod.Api.Redis.Channels;
+using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Protocol;
 using Synod.KeyValue.Access;
 
@@ -7,15 +9,16 @@ namespace Synod.Api.Redis.Scripts;
 /// <summary>
 /// What one run of a script may do. It is the last argument of the change, because the node that runs the script may
 /// not be that of the client: one byte of flags, then one byte for each key and argument, which is 1 if the client may
-/// publish on the channel with that name.
+/// publish on the channel with that name. Eight random bytes for <c>math.random</c> can follow.
 /// </summary>
 internal sealed class ScriptPermissions
 {
     private const byte ReadOnlyFlag = 1;
     private const byte MajorityFlag = 2;
     private const byte AnyChannelFlag = 4;
+    private const byte SeedFlag = 8;
 
-    private readonly List<byte[]> _channels = [];
+    private readonly HashSet<ReadOnlyMemory<byte>>? _channels;
     private readonly byte _flags;
 
     /// <summary>Reads the permissions of a change. One of a member of 0.1.0 has none, and must not publish.</summary>
@@ -23,32 +26,38 @@ internal sealed class ScriptPermissions
     {
         var bytes = ScriptChange.HasPermissions(change) ? change[change.Count - 1] : default;
         _flags = bytes.IsEmpty ? default : bytes[0];
+        if ((_flags & SeedFlag) != 0 && bytes.Length > sizeof(ulong))
+        {
+            Seed = BinaryPrimitives.ReadUInt64LittleEndian(bytes[^sizeof(ulong)..]);
+            bytes = bytes[..^sizeof(ulong)];
+        }
         for (var i = 1; i < bytes.Length && ScriptChange.FirstKey + i < change.Count; i++)
         {
             if (bytes[i] == 1)
             {
-                _channels.Add(change[ScriptChange.FirstKey + i - 1].ToArray());
+                (_channels ??= new(KeyComparer.Instance)).Add(change[ScriptChange.FirstKey + i - 1].ToArray());
             }
         }
-        var firstLine = change[1][..Math.Max(0, change[1].IndexOf((byte)'\n'))];
-        IsReadOnly = (_flags & ReadOnlyFlag) != 0
-            || (!bytes.IsEmpty && firstLine.StartsWith("#!lua"u8) && firstLine.IndexOf("no-writes"u8) >= 0);
     }
 
-    public bool IsReadOnly { get; }
+    public bool IsReadOnly => (_flags & ReadOnlyFlag) != 0;
+
+    public ulong Seed { get; }
 
     public static byte[] Encode(
         bool isReadOnly, bool hasMajority, Rights rights, IEnumerable<ReadOnlyMemory<byte>> arguments)
     {
-        var flags = (byte)((isReadOnly ? ReadOnlyFlag : 0) | (hasMajority ? MajorityFlag : 0));
+        var flags = (byte)(SeedFlag | (isReadOnly ? ReadOnlyFlag : 0) | (hasMajority ? MajorityFlag : 0));
+        Span<byte> seed = stackalloc byte[sizeof(ulong)];
+        Random.Shared.NextBytes(seed);
         return rights.MayWriteAll
-            ? [(byte)(flags | AnyChannelFlag)]
-            : [flags, .. arguments.Select(argument => rights.MayWrite(argument.Span) ? (byte)1 : (byte)0)];
+            ? [(byte)(flags | AnyChannelFlag), .. seed]
+            : [flags, .. arguments.Select(argument => rights.MayWrite(argument.Span) ? (byte)1 : (byte)0), .. seed];
     }
 
     /// <summary>Returns null, or why the script may not publish on a channel.</summary>
     public string? RefusalOf(ReadOnlyMemory<byte> channel) =>
         (_flags & MajorityFlag) == 0 ? Publisher.NoMajority
-        : (_flags & AnyChannelFlag) != 0 || _channels.Exists(allowed => channel.Span.SequenceEqual(allowed)) ? null
+        : (_flags & AnyChannelFlag) != 0 || _channels?.Contains(channel) == true ? null
         : "NOPERM a script of this user can publish only on a permitted channel that is its key or an argument";
 }

@@ -7,7 +7,13 @@ namespace Synod.Api.Redis.Sessions;
 /// <summary>CLIENT and its subcommands.</summary>
 internal sealed class ClientCommands(ConcurrentDictionary<long, ClientSession> sessions)
 {
-    public SessionCommand[] All => [new("client", -2, Execute)];
+    public static CommandSpec[] All =>
+    [
+        new CommandSpec("client", -2, static (s, command, reply) => s.Handlers.Clients.Execute(s, command, reply))
+        {
+            Rule = static (_, arguments, _) => arguments.Count < 2 || !arguments.Is(1, "LIST"u8),
+        }.WithoutData(),
+    ];
 
     private void Execute(ClientSession session, Command command, ReplyWriter reply)
     {

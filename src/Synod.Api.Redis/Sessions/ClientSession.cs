@@ -38,6 +38,8 @@ internal sealed class ClientSession(long id, EndPoint? remote, EndPoint? local, 
     /// <summary>The registers, for commands that run alone.</summary>
     public RegisterCalls Registers { get; init; } = null!;
 
+    public CommandHandlers Handlers { get; init; } = null!;
+
     /// <summary>The user.</summary>
     public required SessionLogin Login { get; init; }
 

@@ -4,47 +4,27 @@ using Synod.Api.Redis.Protocol;
 namespace Synod.Api.Redis.Sessions;
 
 /// <summary>COMMAND: clients ask which commands exist and where their keys are.</summary>
-internal sealed class CommandList(Func<IEnumerable<SessionCommand>> sessionCommands)
+internal static class CommandList
 {
-    public SessionCommand[] All => [new("command", -1, Execute)];
+    public static CommandSpec[] All => [new CommandSpec("command", -1, Execute).WithoutData()];
 
-    private void Execute(ClientSession session, Command command, ReplyWriter reply)
+    private static void Execute(ClientSession session, Command command, ReplyWriter reply)
     {
         var arguments = command.Arguments;
-        var entries = new SortedDictionary<string, Entry>(StringComparer.Ordinal);
-        foreach (var key in CommandTable.All.Where(key => !key.IsInternal))
-        {
-            entries[key.Name] = new Entry(key.Name, key.Arity, key.IsRead ? "readonly" : "write", key.KeyIndex);
-        }
-        foreach (var keys in KeysCommand.All)
-        {
-            entries[keys.Name] = new Entry(
-                keys.Name, keys.Arity, keys.IsRead ? "readonly" : "write", keys.LastKey == 0 ? 0 : 1, keys.LastKey,
-                keys.Step);
-        }
-        foreach (var other in sessionCommands())
-        {
-            entries[other.Name] = new Entry(other.Name, other.Arity, "noscript", 0);
-        }
+        var commands = CommandTable.All.OrderBy(static spec => spec.Name, StringComparer.Ordinal).ToList();
         if (arguments.Count == 1)
         {
-            reply.Array(entries.Count);
-            foreach (var entry in entries.Values)
-            {
-                entry.WriteTo(reply);
-            }
+            reply.Array(commands.Count);
+            commands.ForEach(spec => Describe(spec, reply));
         }
         else if (arguments.Is(1, "COUNT"u8))
         {
-            reply.Integer(entries.Count);
+            reply.Integer(commands.Count);
         }
         else if (arguments.Is(1, "LIST"u8))
         {
-            reply.Array(entries.Count);
-            foreach (var name in entries.Keys)
-            {
-                reply.Bulk(name);
-            }
+            reply.Array(commands.Count);
+            commands.ForEach(spec => reply.Bulk(spec.Name));
         }
         else if (arguments.Is(1, "DOCS"u8))
         {
@@ -55,14 +35,7 @@ internal sealed class CommandList(Func<IEnumerable<SessionCommand>> sessionComma
             reply.Array(arguments.Count - 2);
             for (var i = 2; i < arguments.Count; i++)
             {
-                if (entries.TryGetValue(arguments.TextOf(i).ToLowerInvariant(), out var entry))
-                {
-                    entry.WriteTo(reply);
-                }
-                else
-                {
-                    reply.NullArray();
-                }
+                Describe(CommandTable.Find(arguments[i]), reply);
             }
         }
         else
@@ -71,19 +44,21 @@ internal sealed class CommandList(Func<IEnumerable<SessionCommand>> sessionComma
         }
     }
 
-    private readonly record struct Entry(
-        string Name, int Arity, string Flag, int Key, int? LastKey = null, int Step = 1)
+    private static void Describe(CommandSpec? spec, ReplyWriter reply)
     {
-        public void WriteTo(ReplyWriter reply)
+        if (spec is not { IsUnsupported: false, Keys: var keys })
         {
-            reply.Array(6);
-            reply.Bulk(Name);
-            reply.Integer(Arity);
-            reply.Set(1);
-            reply.Simple(System.Text.Encoding.ASCII.GetBytes(Flag));
-            reply.Integer(Key);
-            reply.Integer(LastKey ?? Key);
-            reply.Integer(Key == 0 ? 0 : Step);
+            reply.NullArray();
+            return;
         }
+        reply.Array(6);
+        reply.Bulk(spec.Name);
+        reply.Integer(spec.Arity);
+        reply.Set(1);
+        reply.Simple(
+            spec.Function is null ? "noscript"u8 : keys.IsNone ? "fast"u8 : spec.IsRead ? "readonly"u8 : "write"u8);
+        reply.Integer(keys.First);
+        reply.Integer(keys.Last);
+        reply.Integer(keys.First == 0 ? 0 : keys.Step);
     }
 }

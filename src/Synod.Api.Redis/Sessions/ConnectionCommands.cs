@@ -4,6 +4,7 @@ using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Keys;
 using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Protocol;
+using Synod.Api.Redis.Transactions;
 
 namespace Synod.Api.Redis.Sessions;
 
@@ -14,39 +15,62 @@ internal sealed class ConnectionCommands(MemberMessages members, Subscriptions s
         "ERR AUTH <password> called without any password configured for the default user. "
         + "Are you sure your configuration is correct?";
 
-    public SessionCommand[] All =>
+    public static CommandSpec[] All =>
     [
-        new("ping", -1, Ping),
-        new("echo", 2, (_, command, reply) => reply.Bulk(command.Arguments[1])),
-        new("hello", -1, HelloAsync),
-        new("auth", -2, AuthenticateAsync),
-        new("select", 2, Select),
-        new("wait", 3, Wait),
-        new("quit", -1, Quit),
-        new("reset", 1, Reset),
+        new CommandSpec("ping", -1, PingAsSubscriber)
+        {
+            Function = static (_, arguments, reply) => Ping(arguments, reply),
+            IsRead = true,
+            InMulti = InMulti.Queued,
+            IsForSubscribers = true,
+        }.WithoutData(),
+        new CommandSpec("echo", 2, true, static (_, arguments, reply) => reply.Bulk(arguments[1]), KeyPlaces.None)
+            .WithoutData(),
+        new CommandSpec("select", 2, static (s, command, reply) => s.Handlers.Connection.Select(s, command, reply))
+        {
+            InMulti = InMulti.Queued,
+            CheckQueued = static (session, command) =>
+                Numbers.TryRead(command.Arguments[1], out long database) && database == session.Database
+                    ? null : TransactionCommands.NotAllowed("select"),
+        }.WithoutData(),
+        new CommandSpec("wait", 3, static (s, command, reply) => s.Handlers.Connection.Wait(command, reply))
+            .WithoutData(),
+        new("hello", -1, HelloAsync) { IsOpenToAll = true },
+        new("auth", -2, AuthenticateAsync) { IsOpenToAll = true },
+        new("quit", -1, Quit) { IsOpenToAll = true, InMulti = InMulti.RunsAtOnce, IsForSubscribers = true },
+        new("reset", 1, static (s, _, reply) => s.Handlers.Connection.Reset(s, reply))
+        {
+            IsOpenToAll = true, InMulti = InMulti.RunsAtOnce, IsForSubscribers = true,
+        },
     ];
 
-    private static void Ping(ClientSession session, Command command, ReplyWriter reply)
+    private static void PingAsSubscriber(ClientSession session, Command command, ReplyWriter reply)
     {
         var arguments = command.Arguments;
+        if (arguments.Count > 2 || session is not { Protocol: 2, Subscriber.Topics.Count: > 0 })
+        {
+            Ping(arguments, reply);
+            return;
+        }
+        reply.Array(2);
+        reply.Bulk("pong");
+        reply.Bulk(arguments.Count == 2 ? arguments[1] : default);
+    }
+
+    private static void Ping(Arguments arguments, ReplyWriter reply)
+    {
         if (arguments.Count > 2)
         {
             reply.Error(Errors.Arity("ping"));
-            return;
         }
-        if (session is { Protocol: 2, Subscriber.Topics.Count: > 0 })
-        {
-            reply.Array(2);
-            reply.Bulk("pong");
-            reply.Bulk(arguments.Count == 2 ? arguments[1] : default);
-            return;
-        }
-        if (arguments.Count == 2)
+        else if (arguments.Count == 2)
         {
             reply.Bulk(arguments[1]);
-            return;
         }
-        reply.Simple("PONG"u8);
+        else
+        {
+            reply.Simple("PONG"u8);
+        }
     }
 
     private static async ValueTask HelloAsync(ClientSession session, Command command, ReplyWriter reply)
@@ -149,7 +173,7 @@ internal sealed class ConnectionCommands(MemberMessages members, Subscriptions s
     }
 
     /// <summary>Each acknowledged change is on a majority. The answer is the rest of it beside one node.</summary>
-    private void Wait(ClientSession session, Command command, ReplyWriter reply)
+    private void Wait(Command command, ReplyWriter reply)
     {
         if (!Numbers.TryRead(command.Arguments[1], out long _))
         {
@@ -175,7 +199,7 @@ internal sealed class ConnectionCommands(MemberMessages members, Subscriptions s
         reply.Ok();
     }
 
-    private void Reset(ClientSession session, Command command, ReplyWriter reply)
+    private void Reset(ClientSession session, ReplyWriter reply)
     {
         session.Transaction.Discard();
         subscriptions.RemoveAll(session.Subscriber);

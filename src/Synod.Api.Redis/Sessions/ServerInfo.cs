@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Keys;
 using Synod.Api.Redis.Protocol;
 using Synod.Hosting;
@@ -33,12 +34,16 @@ internal sealed class ServerInfo(
 
     private readonly long _started = time.GetTimestamp();
 
-    public SessionCommand[] All =>
+    public static CommandSpec[] All =>
     [
-        new("info", -1, InfoAsync),
-        new("config", -2, Config),
-        new("time", 1, Time),
-        new("role", 1, Role),
+        new("info", -1, static (s, command, reply) => s.Handlers.Info.InfoAsync(command, reply))
+        {
+            UsesNoData = static arguments => !AsksForKeyspace(arguments),
+            Rule = static (rights, arguments, _) => !AsksForKeyspace(arguments) || rights.MayReadAll,
+        },
+        new CommandSpec("config", -2, Config).WithoutData(),
+        new CommandSpec("time", 1, true, Time, KeyPlaces.None).WithoutData(),
+        new CommandSpec("role", 1, Role).WithoutData(),
     ];
 
     private static void Config(ClientSession session, Command command, ReplyWriter reply)
@@ -49,11 +54,12 @@ internal sealed class ServerInfo(
             reply.Error("ERR Synod supports only CONFIG GET; settings are given to synod serve");
             return;
         }
-        var found = new SortedSet<string>(StringComparer.Ordinal);
+        var (found, work) = (new SortedSet<string>(StringComparer.Ordinal), new WorkBudget());
         for (var i = 2; i < arguments.Count; i++)
         {
             var pattern = Encoding.ASCII.GetBytes(arguments.TextOf(i).ToLowerInvariant());
-            found.UnionWith(Settings.Keys.Where(name => GlobPattern.Matches(pattern, Encoding.ASCII.GetBytes(name))));
+            found.UnionWith(
+                Settings.Keys.Where(name => GlobPattern.Matches(pattern, Encoding.ASCII.GetBytes(name), work)));
         }
         session.IsProbing |= found.Count == 1 && found.Min!.EndsWith("-read-only", StringComparison.Ordinal);
         reply.Map(found.Count);
@@ -64,14 +70,10 @@ internal sealed class ServerInfo(
         }
     }
 
-    private static void Time(ClientSession session, Command command, ReplyWriter reply) =>
-        WriteTime(command.Arguments.Now, reply);
-
-    /// <summary>Writes the answer to TIME.</summary>
-    /// <param name="now">The time, in Unix milliseconds.</param>
-    /// <param name="reply">Receives the answer.</param>
-    public static void WriteTime(long now, ReplyWriter reply)
+    /// <summary>A script or transaction gets the time of its arrival, so its result is the same in each run.</summary>
+    private static void Time(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
+        var now = register.Now;
         reply.Array(2);
         reply.Bulk((now / 1000).ToString(CultureInfo.InvariantCulture));
         reply.Bulk((now % 1000 * 1000).ToString(CultureInfo.InvariantCulture));
@@ -88,7 +90,7 @@ internal sealed class ServerInfo(
     /// <summary>
     /// That section lists all keys, so it is not part of the default that clients ask for on connecting.
     /// </summary>
-    public static bool AsksForKeyspace(Arguments arguments)
+    private static bool AsksForKeyspace(Arguments arguments)
     {
         var asks = false;
         for (var i = 1; i < arguments.Count; i++)
@@ -98,7 +100,7 @@ internal sealed class ServerInfo(
         return asks;
     }
 
-    private async ValueTask InfoAsync(ClientSession session, Command command, ReplyWriter reply)
+    private async ValueTask InfoAsync(Command command, ReplyWriter reply)
     {
         var (counts, error) = AsksForKeyspace(command.Arguments)
             ? await scans.CountAsync(database: null).ConfigureAwait(false) : (null, null);

@@ -8,7 +8,7 @@ namespace Synod.Api.Redis.Strings;
 /// <summary>Commands on strings that are numbers.</summary>
 internal static class CounterCommands
 {
-    public static readonly KeyCommand[] All =
+    public static CommandSpec[] All =>
     [
         new("incr", 2, false, (register, _, reply) => Add(register, 1, reply)),
         new("decr", 2, false, (register, _, reply) => Add(register, -1, reply)),
@@ -73,6 +73,7 @@ internal static class CounterCommands
             return;
         }
         var value = register.Exists ? register.Value : "0"u8;
+        register.Work.Spend(DecimalSum.Steps + value.Length);
         if (!Numbers.TryRead(value, out double _) || !Numbers.TryRead(arguments[2], out double _))
         {
             reply.Error(Errors.NoFloat);

@@ -16,7 +16,7 @@ internal static class ExpiryCommands
     /// <summary>The answer if the key does not expire.</summary>
     private const long NoExpiry = -1;
 
-    public static readonly KeyCommand[] All =
+    public static CommandSpec[] All =>
     [
         Setting("expire", ExpiryUnit.Seconds),
         Setting("pexpire", ExpiryUnit.Milliseconds),
@@ -29,7 +29,7 @@ internal static class ExpiryCommands
         Reading("pexpiretime", EndOf),
     ];
 
-    private static KeyCommand Setting(string name, ExpiryUnit unit) =>
+    private static CommandSpec Setting(string name, ExpiryUnit unit) =>
         new(name, -3, false, (register, arguments, reply) => Expire(register, arguments, reply, unit))
         {
             ReadsTimeToLiveFrom = 4, // GT and LT compare with it.
@@ -38,7 +38,7 @@ internal static class ExpiryCommands
 
     /// <param name="name">The name of the command.</param>
     /// <param name="answerOf">Takes the Unix time of the command and the time that remains, in milliseconds.</param>
-    private static KeyCommand Reading(string name, Func<long, double, long> answerOf) =>
+    private static CommandSpec Reading(string name, Func<long, double, long> answerOf) =>
         new(name, 2, true, (register, _, reply) => reply.Integer(
             !register.Exists ? NoKey
             : register.TimeToLive is { } time ? answerOf(register.Now, Math.Max(time.TotalMilliseconds, 0))

@@ -1,3 +1,4 @@
+using System.Text;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 
@@ -6,19 +7,39 @@ namespace Synod.Api.Redis.Strings;
 /// <summary>Commands that read, write, delete, rename or copy several whole values.</summary>
 internal static class KeyspaceCommands
 {
-    public static readonly KeysCommand[] All =
+    public static CommandSpec[] All =>
     [
-        new("del", -2, false, Delete),
-        new("unlink", -2, false, Delete),
-        new("exists", -2, true, Count),
-        new("touch", -2, true, Count),
-        new("mget", -2, true, Get),
-        new("mset", -3, false, Set, Step: 2),
-        new("msetnx", -3, false, Set, Step: 2),
-        new("rename", 3, false, Rename) { ReadsTimeToLive = true },
-        new("renamenx", 3, false, Rename) { ReadsTimeToLive = true },
-        new("copy", -3, false, Copy, LastKey: 2) { ReadsTimeToLive = true },
+        Deleting("del"),
+        Deleting("unlink"),
+        new("exists", -2, true, Count, KeyPlaces.All) { ForEachKey = "exists"u8.ToArray() },
+        new("touch", -2, true, Count, KeyPlaces.All) { ForEachKey = "touch"u8.ToArray() },
+        new("mget", -2, true, Get, KeyPlaces.All) { ForEachKey = StringCommands.GetIfString },
+        new("mset", -3, false, Set, KeyPlaces.All with { Step = 2 }) { ForEachKey = "set"u8.ToArray() },
+        new("msetnx", -3, false, Set, KeyPlaces.All with { Step = 2 }),
+        new("rename", 3, false, Rename, KeyPlaces.Two) { ReadsTimeToLiveFrom = 0 },
+        new("renamenx", 3, false, Rename, KeyPlaces.Two) { ReadsTimeToLiveFrom = 0 },
+        new("copy", -3, false, Copy, KeyPlaces.Two) { ReadsTimeToLiveFrom = 0 },
+        new("type", 2, true, static (register, _, reply) => reply.Simple(NameOf(register.Kind))),
     ];
+
+    /// <summary>The name of a type, as TYPE answers it.</summary>
+    public static ReadOnlySpan<byte> NameOf(ValueKind kind) => kind switch
+    {
+        ValueKind.None => "none"u8,
+        ValueKind.String => "string"u8,
+        ValueKind.Hash => "hash"u8,
+        ValueKind.List => "list"u8,
+        ValueKind.Set => "set"u8,
+        ValueKind.SortedSet => "zset"u8,
+        _ => "lock"u8,
+    };
+
+    private static CommandSpec Deleting(string name) => new(name, -2, false, Delete, KeyPlaces.All)
+    {
+        ForEachKey = Encoding.ASCII.GetBytes(name),
+        Release = Release.Deletion,
+        TakesNoSpace = true,
+    };
 
     private static void Delete(RegisterEdit keys, Arguments arguments, ReplyWriter reply)
     {
@@ -109,8 +130,13 @@ internal static class KeyspaceCommands
         var (source, target) = (keys.Of(arguments[1]), keys.Of(arguments[2]));
         for (var i = 3; i < arguments.Count; i++)
         {
-            if (arguments.Is(i, "DB"u8))
+            if (arguments.Is(i, "DB"u8) && i + 1 < arguments.Count)
             {
+                if (!Numbers.TryRead(arguments[i + 1], out long _))
+                {
+                    reply.Error(Errors.NoInteger);
+                    return;
+                }
                 keys.Refuse("ERR COPY of Synod has no option DB", reply);
                 return;
             }

@@ -6,7 +6,7 @@ namespace Synod.Api.Redis.Strings;
 /// <summary>Commands on parts of a string.</summary>
 internal static class RangeCommands
 {
-    public static readonly KeyCommand[] All =
+    public static CommandSpec[] All =>
     [
         new("append", 3, false, Append),
         new("strlen", 2, true, Length),
@@ -77,7 +77,7 @@ internal static class RangeCommands
     }
 
     /// <summary>Replaces a part of the string; a gap before it is filled with zeros.</summary>
-    private static bool TryWriteAt(RegisterEdit register, long offset, ReadOnlySpan<byte> part, ReplyWriter reply)
+    public static bool TryWriteAt(RegisterEdit register, long offset, ReadOnlySpan<byte> part, ReplyWriter reply)
     {
         if (offset > RespLimits.ArgumentBytesMax - part.Length)
         {

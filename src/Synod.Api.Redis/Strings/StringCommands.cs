@@ -9,7 +9,7 @@ internal static class StringCommands
     /// <summary>The name of the command that MGET executes for each key. Other types count as absent.</summary>
     public static readonly byte[] GetIfString = "get-if-string"u8.ToArray();
 
-    public static readonly KeyCommand[] All =
+    public static CommandSpec[] All =>
     [
         new("get", 2, true, Get),
         new("get-if-string", 2, true, ReadIfString) { IsInternal = true },
@@ -18,7 +18,7 @@ internal static class StringCommands
         new("setex", 4, false, SetWithExpiry),
         new("psetex", 4, false, SetWithExpiry),
         new("getset", 3, false, GetAndSet),
-        new("getdel", 2, false, GetAndDelete),
+        new("getdel", 2, false, GetAndDelete) { Release = Release.Deletion },
         new("getex", -2, false, GetAndExpire),
     ];
 

@@ -16,8 +16,8 @@ internal static class PartChange
 
     private static readonly byte[] Name = "exec-part"u8.ToArray();
 
-    public static readonly KeyCommand[] All =
-        [new("exec-part", -2, false, Execute) { IsInternal = true, FirstCommand = FirstCommand }];
+    public static CommandSpec[] All =>
+        [new("exec-part", -2, false, Execute, KeyPlaces.None) { IsInternal = true, FirstCommand = FirstCommand }];
 
     public static ReadOnlyMemory<byte> Encode(
         int protocol, long now, WatchedState? watched, IEnumerable<Command> commands) => Command.Of(

@@ -28,14 +28,16 @@ internal static class TransactionChange
     /// <summary>The name of a part whose arguments are a whole PUBLISH or SPUBLISH.</summary>
     public static readonly byte[] PublishName = "exec-publish"u8.ToArray();
 
-    public static readonly KeyCommand[] All =
+    public static CommandSpec Whole =>
+        new("exec", -3, false, Execute, KeyPlaces.None) { IsInternal = true, FirstCommand = FirstCommand };
+
+    public static CommandSpec[] All =>
     [
-        new("exec", -3, false, Execute) { IsInternal = true, FirstCommand = FirstCommand },
-        new("exec-answer", 2, false, static (_, arguments, reply) => reply.Raw(arguments[1]))
+        new("exec-answer", 2, false, static (_, arguments, reply) => reply.Raw(arguments[1]), KeyPlaces.None)
         {
             IsInternal = true, LinkLevel = LinkLevel.Relay,
         },
-        new("exec-publish", 4, false, Publish) { IsInternal = true, LinkLevel = LinkLevel.Relay },
+        new("exec-publish", 4, false, Publish, KeyPlaces.None) { IsInternal = true, LinkLevel = LinkLevel.Relay },
     ];
 
     /// <summary>The argument for the watched version.</summary>
@@ -63,8 +65,8 @@ internal static class TransactionChange
 
     private static void Publish(RegisterEdit register, Arguments arguments, ReplyWriter reply) => register.Publish(
         new Publication(
-            Publication.KindOf(arguments[1]) ?? ChannelKind.Plain, arguments[2].ToArray(), arguments[3].ToArray(),
-            CountAt: reply.Position + ":".Length),
+            CommandTable.Find(arguments[1])?.Publishes ?? ChannelKind.Plain, arguments[2].ToArray(),
+            arguments[3].ToArray(), CountAt: reply.Position + ":".Length),
         reply);
 
     private static void Execute(RegisterEdit register, Arguments arguments, ReplyWriter reply)
@@ -75,9 +77,16 @@ internal static class TransactionChange
             return;
         }
         reply.Array(arguments.Count - FirstCommand);
-        for (var i = FirstCommand; i < arguments.Count && register.Refusal is null; i++)
+        try
         {
-            ExecutePart(register, arguments[i], reply);
+            for (var i = FirstCommand; i < arguments.Count && register.Refusal is null; i++)
+            {
+                ExecutePart(register, arguments[i], reply);
+            }
+        }
+        catch (LimitException limit)
+        {
+            register.Refusal = limit.Message;
         }
         if (register.Refusal is { } refusal)
         {

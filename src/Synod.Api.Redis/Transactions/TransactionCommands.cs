@@ -9,29 +9,37 @@ using Synod.Api.Redis.Sessions;
 namespace Synod.Api.Redis.Transactions;
 
 /// <summary>MULTI, EXEC and WATCH. A transaction on one key is one change of its register.</summary>
-internal sealed class TransactionCommands(
-    RegisterCalls registers, ScriptCommands scripts, Publisher publisher, Func<string, SessionCommand> commandOf)
+internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommands scripts, Publisher publisher)
 {
-    public SessionCommand[] All =>
+    public static CommandSpec[] All =>
     [
-        new("multi", 1, Begin),
-        new("exec", 1, ExecuteAsync),
-        new("discard", 1, Discard),
-        new("watch", -2, WatchAsync),
-        new("unwatch", 1, Unwatch),
+        new CommandSpec("multi", 1, Begin) { InMulti = InMulti.RunsAtOnce }.WithoutData(),
+        new CommandSpec("discard", 1, Discard) { InMulti = InMulti.RunsAtOnce }.WithoutData(),
+        new CommandSpec("unwatch", 1, Unwatch) { InMulti = InMulti.Queued }.WithoutData(),
+        new("watch", -2, static (s, command, reply) => s.Handlers.Transactions.WatchAsync(s, command, reply))
+        {
+            InMulti = InMulti.RunsAtOnce, Keys = KeyPlaces.All, IsRead = true,
+        },
+        new("exec", 1, static (s, command, reply) => s.Handlers.Transactions.ExecuteAsync(s, command, reply))
+        {
+            InMulti = InMulti.RunsAtOnce,
+            ChangeOfSameName = TransactionChange.Whole,
+
+            // The rights can have changed since the commands were queued.
+            Rule = static (rights, _, session) =>
+                session.Transaction.Queued.All(queued => CommandRights.Allows(rights, queued.Arguments, session)),
+        },
     ];
 
-    /// <summary>Adds a command to the open transaction, or refuses it.</summary>
-    /// <param name="session">The connection.</param>
-    /// <param name="command">The command.</param>
-    /// <param name="alone">Its description, if it is not a command on one key.</param>
-    /// <param name="reply">Receives the answer.</param>
-    public static void Queue(ClientSession session, Command command, SessionCommand? alone, ReplyWriter reply)
+    /// <summary>Adds a command with a valid number of arguments to the open transaction, or refuses it.</summary>
+    public static void Queue(ClientSession session, Command command, CommandSpec spec, ReplyWriter reply)
     {
         var transaction = session.Transaction;
-        if ((Check(session, command, alone) ?? Refuse(transaction, command)) is { } refusal)
+        var refusal = spec.InMulti == InMulti.Refused ? NotAllowed(spec.Name)
+            : spec.CheckQueued?.Invoke(session, command) ?? Refuse(transaction, command);
+        if (refusal is not null)
         {
-            transaction.Refused(command.Arguments.Name, refusal);
+            transaction.Refused(spec.Name, refusal);
             reply.Error(refusal);
             return;
         }
@@ -39,47 +47,10 @@ internal sealed class TransactionCommands(
         reply.Simple("QUEUED"u8);
     }
 
-    /// <summary>The command's description if it uses one key; otherwise null.</summary>
-    private static KeyCommand? OnOneKey(Arguments arguments) =>
-        CommandTable.Find(arguments[0]) is { IsInternal: false } function && function.Accepts(arguments.Count)
-            ? function : null;
+    public static string NotAllowed(string name) =>
+        $"ERR Command not allowed inside a transaction: '{name}'. Use commands that name their keys";
 
-    /// <summary>Returns null, or why the command cannot be queued.</summary>
-    private static string? Check(ClientSession session, Command command, SessionCommand? alone)
-    {
-        var arguments = command.Arguments;
-        if (OnOneKey(arguments) is not null)
-        {
-            return null;
-        }
-        var name = arguments.Name;
-        return name switch
-        {
-            _ when KeysCommand.Find(name) is { } several =>
-                several.Accepts(arguments.Count) ? null : Errors.Arity(name),
-            _ when alone?.Accepts(arguments.Count) == false
-                || CommandTable.Find(arguments[0]) is { IsInternal: false } =>
-                Errors.Arity(name),
-            "ping" or "echo" or "time" or "unwatch" or "publish" or "spublish" => null,
-            "select" when Numbers.TryRead(arguments[1], out long database) && database == session.Database => null,
-            _ when ScriptCommands.IsScript(name) => ScriptCommands.FindKeys(arguments, out _),
-            _ => $"ERR '{name}' cannot be part of a transaction: only commands that name their keys can",
-        };
-    }
-
-    /// <summary>The indexes of the keys of a queued command that is not <see cref="OnOneKey"/>.</summary>
-    private static int[] KeysOf(Arguments arguments, out bool isRead)
-    {
-        if (KeysCommand.Find(arguments.Name) is { } several)
-        {
-            isRead = several.IsRead;
-            return several.KeyIndexes(arguments);
-        }
-        int[] keys = [];
-        isRead = !ScriptCommands.IsScript(arguments.Name)
-            || (ScriptCommands.FindKeys(arguments, out keys) is null && ScriptCommands.IsReadOnly(arguments));
-        return keys;
-    }
+    private static CommandSpec SpecOf(Command queued) => CommandTable.Find(queued.Arguments[0])!;
 
     private static string? Refuse(Transaction transaction, Command command) =>
         transaction.QueuedCount >= Transaction.CommandsMax
@@ -181,7 +152,7 @@ internal sealed class TransactionCommands(
             reply.Array(0);
             return;
         }
-        if (transaction.Queued.Any(static queued => Publication.KindOf(queued.Arguments[0]) is not null)
+        if (transaction.Queued.Any(static queued => SpecOf(queued).Publishes is not null)
             && !await publisher.WaitForMajorityAsync(isTimeShared: true).ConfigureAwait(false))
         {
             transaction.Discard();
@@ -200,19 +171,20 @@ internal sealed class TransactionCommands(
         var (registerOf, isReadOnly, needsTransaction) = (new List<int>(), true, false);
         foreach (var command in queued)
         {
-            if (OnOneKey(command.Arguments) is { } function)
+            var spec = SpecOf(command);
+            if (spec.IsOnOneKey(command.Arguments.Count))
             {
-                registerOf.Add(list.Add(Databases.RegisterOf(session.Database, command.Memory(function.KeyIndex))));
-                isReadOnly &= function.IsRead;
+                registerOf.Add(list.Add(Databases.RegisterOf(session.Database, command.Memory(1))));
+                isReadOnly &= spec.IsRead;
                 continue;
             }
-            foreach (var index in KeysOf(command.Arguments, out var isRead))
+            foreach (var index in spec.Keys.IndexesIn(command.Arguments))
             {
                 list.Add(Databases.RegisterOf(session.Database, command.Memory(index)));
-                isReadOnly &= isRead;
+                isReadOnly &= spec.IsRead;
 
                 // A change of one register can be forwarded to a member that does not know such a command.
-                needsTransaction |= !ScriptCommands.IsScript(command.Arguments.Name);
+                needsTransaction |= !spec.IsScript;
             }
         }
         needsTransaction |= list.Registers.Count > 1;
@@ -227,9 +199,15 @@ internal sealed class TransactionCommands(
         var key = needsTransaction || list.Registers.Count == 0 ? default(ReadOnlyMemory<byte>?) : list.Registers[0];
         List<ReadOnlyMemory<byte>> arguments =
             [TransactionChange.Name, key ?? default, TransactionChange.Encode(key is null ? null : list.Watched[0])];
+        var bytes = 0;
         foreach (var command in queued)
         {
             arguments.Add((await PartOfAsync(session, command, now).ConfigureAwait(false)).Bytes);
+            if ((bytes += arguments[^1].Length) > RespLimits.CommandBytesMax)
+            {
+                return ComputeCall.ErrorOf(TransactionChange.Aborted
+                    + $"ERR a transaction with the texts of its scripts can have {RespLimits.CommandBytesMax} bytes");
+            }
         }
         var change = Command.Of(session.Protocol, now, arguments);
         return needsTransaction
@@ -241,25 +219,22 @@ internal sealed class TransactionCommands(
     /// <summary>Turns a queued command into a part of the change. This node answers those without an effect.</summary>
     private async ValueTask<Command> PartOfAsync(ClientSession session, Command queued, long now)
     {
-        if (OnOneKey(queued.Arguments) is not null || KeysCommand.Find(queued.Arguments.Name) is not null)
+        var spec = SpecOf(queued);
+        if (spec is { Function: not null, Keys.IsNone: false })
         {
             return queued;
         }
-        var (name, answer) = (queued.Arguments.Name, new ArrayBufferWriter<byte>());
-        var reply = new ReplyWriter(answer) { Protocol = session.Protocol };
-        if (name is "publish" or "spublish")
+        if (spec.Publishes is not null)
         {
             return Command.Of(
                 session.Protocol, now, TransactionChange.PublishName, queued.Memory(0), queued.Memory(1),
                     queued.Memory(2));
         }
-        if (name == "time")
+        var answer = new ArrayBufferWriter<byte>();
+        var reply = new ReplyWriter(answer) { Protocol = session.Protocol };
+        if (!spec.IsScript)
         {
-            ServerInfo.WriteTime(now, reply);
-        }
-        else if (!ScriptCommands.IsScript(name))
-        {
-            await commandOf(name).Function(session, queued, reply).ConfigureAwait(false);
+            await CommandDispatch.AnswerAsync(spec, session, queued, now, reply).ConfigureAwait(false);
         }
         else if (await scripts.ChangeOfAsync(session, queued, now).ConfigureAwait(false) is { } change)
         {

@@ -12,11 +12,6 @@ internal static partial class ServerLog
         LogLevel.Warning, "{Variable} was ignored; its name must begin with DOTNET_, and its number not with 0x")]
     public static partial void RuntimeVariableIgnored(this ILogger log, string variable);
 
-    [LoggerMessage(
-        LogLevel.Warning,
-        "Redis scripts will fail, because lua54 cannot be loaded; copy the whole folder, and on Linux use glibc")]
-    public static partial void LuaMissing(this ILogger log);
-
     [LoggerMessage(LogLevel.Warning, "the service manager cannot be notified; check NOTIFY_SOCKET: {Trouble}")]
     public static partial void ServiceManagerUnreachable(this ILogger log, string trouble);
 

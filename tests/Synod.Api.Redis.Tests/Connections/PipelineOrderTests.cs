@@ -41,7 +41,7 @@ public sealed class PipelineOrderTests : IRegisterNode
         {
             var command = Command.Of(2, 0, [.. words.Split(' ').Select(Encoding.ASCII.GetBytes)]);
             var function = CommandTable.Find(command.Arguments[0])!;
-            if (!SeveralKeys.TryAdd(batch, 0, command))
+            if (!SeveralKeys.TryAdd(batch, 0, command, function))
             {
                 batch.Add(function.IsRead
                     ? new KeyRead(batch, command.Memory(1), command, function)

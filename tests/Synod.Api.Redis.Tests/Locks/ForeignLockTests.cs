@@ -8,7 +8,7 @@ using Synod.Contracts;
 
 namespace Synod.Api.Redis.Tests.Locks;
 
-/// <summary>Runs every command of the tables against the lock of another owner.</summary>
+/// <summary>Runs every command of the table against the lock of another owner.</summary>
 public sealed class ForeignLockTests(RedisUnderTest server) : IClassFixture<RedisUnderTest>
 {
     /// <summary>
@@ -19,6 +19,7 @@ public sealed class ForeignLockTests(RedisUnderTest server) : IClassFixture<Redi
         "K", "K 1", "K 0", "K -1", "K 99999999999999", "K 1 1", "K 1 2", "K 0 0", "K 0 -1", "K 1 LT", "K 1 XX",
         "K 2 XX GET", "K 2 KEEPTTL", "K PERSIST", "K PX 1", "K BEFORE 1 2", "K O", "O K", "K O O", "O K 1", "K O 1",
         "O K REPLACE", "K O REPLACE", "O 1 K 1", "K O LEFT LEFT", "O K LEFT LEFT", "1 K LEFT", "K none",
+        "K - +", "K 1 O", "K O 0 -1", "1 K MIN", "K SET u8 0 7", "NOT K O",
     ];
 
     /// <summary>They create each type of value.</summary>
@@ -27,8 +28,10 @@ public sealed class ForeignLockTests(RedisUnderTest server) : IClassFixture<Redi
 
     public static TheoryData<string> Ways => ["alone", "pipeline", "one key", "two keys", "script", "script in MULTI"];
 
-    private static IEnumerable<string> Writing => CommandTable.All.Where(static c => !c.IsInternal && !c.IsRead)
-        .Select(static c => c.Name).Union(KeysCommand.All.Where(static c => !c.IsRead).Select(static c => c.Name));
+    private static IEnumerable<CommandSpec> OnKeys =>
+        CommandTable.All.Where(static command => command is { Function: not null, Keys.IsNone: false });
+
+    private static IEnumerable<string> Writing => OnKeys.Where(static c => !c.IsRead).Select(static c => c.Name);
 
     [Theory]
     [MemberData(nameof(Ways))]
@@ -36,14 +39,13 @@ public sealed class ForeignLockTests(RedisUnderTest server) : IClassFixture<Redi
     {
         using var client = new RespClient(server.Port);
         server.Registers.StopClock();
-        var names = CommandTable.All.Select(static c => c.Name).Union(KeysCommand.All.Select(static c => c.Name));
+        var names = OnKeys.Select(static command => command.Name);
         var changing = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var name in names)
         {
             var trials =
                 from form in Forms
                 where CommandTable.Find(Encoding.ASCII.GetBytes(name))?.Accepts(form.Split(' ').Length + 1) == true
-                    || KeysCommand.Find(name)?.Accepts(form.Split(' ').Length + 1) == true
                 from filling in form.Contains('O', StringComparison.Ordinal) ? Fillings : Fillings[..1]
                 select Wrap(way, $"{name} {form}").Prepend(filling.Replace('@', 'O')).Prepend("DEL O");
             var held = Ask(client, ["DEL K", "LOCK K holder 60000", "LOCKINFO K"]);

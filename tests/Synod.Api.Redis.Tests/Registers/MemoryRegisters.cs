@@ -80,18 +80,11 @@ internal sealed class MemoryRegisters(IChangeFunction function, TimeProvider tim
             var result = function.Apply(current, request.Change.Span);
             // A node can call the function again; the result must be the same.
             var again = function.Apply(current, request.Change.Span);
-            Assert.Equal(WithoutLimit(result.Outcome.Span), WithoutLimit(again.Outcome.Span));
+            Assert.Equal(result.Outcome.ToArray(), again.Outcome.ToArray());
             Assert.Equal(result.Payload?.ToArray(), again.Payload?.ToArray());
             Write(key, result, current.NextVersion);
             return result.Outcome;
         }
-    }
-
-    /// <summary>The machine's speed decides whether a script first reaches its limit of time or of memory.</summary>
-    private static byte[] WithoutLimit(ReadOnlySpan<byte> outcome)
-    {
-        var stopped = "-ERR the script was stopped"u8;
-        return (outcome.StartsWith(stopped) ? stopped : outcome).ToArray();
     }
 
     private (List<ReadOnlyMemory<byte>> Outcomes, bool Commits) Change(ChangesRequest request)

@@ -29,6 +29,10 @@ public sealed class ConversionTests(RedisUnderTest synod, RealRedis redis)
         ("math.abs math.acos math.asin math.atan math.ceil math.cos math.deg math.exp math.floor math.log math.log10 "
             + "math.modf math.rad math.sin math.sqrt math.tan math.max math.min tonumber tostring type", "n"),
         ("math.max math.min math.pow math.fmod math.mod math.atan2 rawequal", "n n"),
+        ("math.cosh math.sinh math.tanh math.frexp", "n"),
+        ("math.ldexp", "n i"),
+        ("table.foreach table.foreachi", "t tostring|t s"),
+        ("table.setn", "t"),
         ("math.max math.min", "5 n '7'"),
         ("math.random", "i X"),
         ("tonumber", "u b"),
@@ -112,7 +116,7 @@ public sealed class ConversionTests(RedisUnderTest synod, RealRedis redis)
     public void The_arguments_of_a_script_count_as_numbers(string script, string answer)
     {
         using var client = new RespClient(synod.Port);
-        Assert.Equal(answer, client.Ask("EVAL", script, "0", "99", "100"));
+        Assert.Equal(answer, client.Ask("EVAL", script, "0", "99", "100").Split(" script: ")[0]);
     }
 
     [Fact]

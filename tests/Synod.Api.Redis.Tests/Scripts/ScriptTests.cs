@@ -1,4 +1,3 @@
-using Synod.Api.Redis.Scripts;
 using Synod.Api.Redis.Tests.Servers;
 
 namespace Synod.Api.Redis.Tests.Scripts;
@@ -29,7 +28,7 @@ public sealed class ScriptTests(RedisUnderTest server) : IClassFixture<RedisUnde
     [InlineData("return table.move({1, 2}, 1, 2, 3, {7, 8})", "[7, 8, 1, 2]")]
     [InlineData("local t = {1, 2} table.insert(t, 1, 0) table.insert(t, 4, 4) table.insert(t, 5) return t", "[0, 1, 2, 4, 5]")]
     [InlineData("local t = {1, 2, 3} return {table.remove(t, 1), table.remove(t), #t, t[1]}", "[1, 3, 1, 2]")]
-    [InlineData("return tostring(6 / 2) .. #ARGV .. type(os) .. type(io) .. type(load)", "\"32nilnilnil\"")]
+    [InlineData("return tostring(6 / 2) .. #ARGV .. type(rawget(_G, 'os')) .. type(load)", "\"32nilnil\"")]
     public void Results_are_converted_as_in_Redis(string script, string answer)
     {
         using var client = new RespClient(server.Port);
@@ -65,13 +64,15 @@ public sealed class ScriptTests(RedisUnderTest server) : IClassFixture<RedisUnde
     [Theory]
     [InlineData("redis.call('incr', KEYS[1])", "-ERR value is not an integer or out of range")]
     [InlineData("error('stop')", "-ERR user_script:1: stop")]
-    [InlineData("x = 1", "-ERR user_script:1: Script attempted to access nonexistent global variable 'x'")]
+    [InlineData("return x", "-ERR user_script:1: Script attempted to access nonexistent global variable 'x'")]
     [InlineData("string.x = 1", "-ERR user_script:1: Attempt to modify a readonly table")]
     public void A_script_that_fails_changes_nothing(string script, string error)
     {
         using var client = new RespClient(server.Port);
         client.Ask("SET failing old");
-        Assert.Equal(error, client.Ask("EVAL", $"redis.call('set', KEYS[1], 'new') {script}", "1", "failing"));
+        Assert.StartsWith(
+            error + " script: ", client.Ask("EVAL", $"redis.call('set', KEYS[1], 'new') {script}", "1", "failing"),
+            StringComparison.Ordinal);
         Assert.Equal("\"old\"", client.Ask("GET failing"));
     }
 
@@ -100,22 +101,12 @@ public sealed class ScriptTests(RedisUnderTest server) : IClassFixture<RedisUnde
         Assert.InRange(Enumerable.Range(0, 30).Select(_ => client.Read()).Distinct().Count(), 5, 10);
     }
 
-    /// <summary>
-    /// Interpreters of threads that had ended were collected, and then the process ended, because Lua called back into
-    /// objects that did not exist any more.
-    /// </summary>
     [Fact]
-    public void Interpreters_outlive_the_threads_that_have_used_them()
+    public void Each_run_of_a_script_has_other_random_numbers()
     {
-        for (var round = 0; round < 3; round++)
-        {
-            var threads = Enumerable.Range(0, 8).Select(static _ => new Thread(static () =>
-                Assert.Null(ScriptChange.Check("return 1"u8)))).ToList();
-            threads.ForEach(static thread => thread.Start());
-            threads.ForEach(static thread => thread.Join());
-            GC.Collect();
-            GC.WaitForPendingFinalizers();
-        }
+        using var client = new RespClient(server.Port);
+        var numbers = Enumerable.Range(0, 20).Select(_ => client.Ask("EVAL", "return math.random(2^30)", "0"));
+        Assert.InRange(numbers.Distinct().Count(), 19, 20);
     }
 
     [Fact]

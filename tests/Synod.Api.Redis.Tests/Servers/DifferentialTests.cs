@@ -369,6 +369,40 @@ public sealed class DifferentialTests(RedisUnderTest synod, RealRedis redis)
         Compare(lines, together);
     }
 
+    [Theory]
+    [InlineData("2", 1)]
+    [InlineData("3", 100)]
+    public void Random_commands_on_bits_and_several_sorted_sets_answer_as_Redis_does(string protocol, int together)
+    {
+        var forms = (
+            "ZADD z n m n m n m|ZADD z n m n m|ZADD y 0 m 0 m 0 m|SADD s m m|ZREM z m|DEL k|ZRANGE k 0 -1 WITHSCORES|"
+            + "ZUNION 2 k k WITHSCORES|ZINTER 2 z k WEIGHTS n n AGGREGATE a WITHSCORES|ZDIFF 3 k k k o|ZUNION w k o o|"
+            + "ZUNIONSTORE z 3 z k k WEIGHTS n n w AGGREGATE a|ZINTERSTORE z 2 z k o|ZDIFFSTORE z w k k|"
+            + "ZINTERCARD 2 k k LIMIT w|ZINTERCARD w k o|ZMPOP 2 k k a|ZMPOP w k a COUNT w|ZRANGESTORE z k w w|"
+            + "ZRANGESTORE z z n n BYSCORE o|ZRANGE z n n BYSCORE REV LIMIT w w|ZRANGE k w w o o|ZRANK z m|"
+            + "ZRANGE y x x BYLEX o|ZRANGEBYLEX y x x LIMIT w w|ZREVRANGEBYLEX y x x|ZLEXCOUNT y x x|ZCOUNT k n n|"
+            + "ZREMRANGEBYLEX y x x|ZREMRANGEBYSCORE z n n|ZREMRANGEBYRANK z w w|ZREVRANGE z w w|ZPOPMAX z w|"
+            + "ZRANDMEMBER none w o|HRANDFIELD none w WITHVALUES|HRANDFIELD k|SET b m|APPEND b m|GET b|SETBIT b i w|"
+            + "GETBIT k i|BITCOUNT k|BITCOUNT b i i u|BITCOUNT b w w|BITPOS b w|BITPOS b w w|BITPOS b w i i u|"
+            + "BITOP p b b k|BITOP p b b|BITFIELD b OVERFLOW f INCRBY t i v SET t i v GET t #2|BITFIELD_RO k GET t i|"
+            + "BITFIELD_RO b SET t i v|LCS b b|LCS b k LEN|LCS b b IDX MINMATCHLEN w WITHMATCHLEN").Split('|');
+        var words = new Dictionary<string, string>
+        {
+            ["m"] = "a b c d ab \u00ff\u00ff", ["n"] = "0 1 2 -3 1.5 inf (1 -inf", ["w"] = "-1 0 1 1 2 3",
+            ["a"] = "MIN MAX sum", ["o"] = "WITHSCORES REV BYLEX", ["x"] = "- + [a (a [c (d [ b",
+            ["i"] = "0 1 7 8 13 30 -1 -9", ["u"] = "BIT byte BIT x", ["p"] = "AND or XOR NOT x",
+            ["f"] = "WRAP SAT FAIL", ["t"] = "i1 u1 i5 u8 i16 u63 i64 u64", ["k"] = "z0 z1 z2 y0 s0 b0 none",
+            ["v"] = "0 1 -1 100 -200 4611686018427387904", ["z"] = "z0 z1 z2", ["y"] = "y0", ["s"] = "s0", ["b"] =
+                "b0 b1",
+        };
+        var random = new Random(together);
+        string Draw(string word) => (word is "k" or "z" or "y" or "s" or "b" ? $"bits{together}:" : "")
+            + random.GetItems(words.GetValueOrDefault(word, word).Split(' '), 1)[0];
+        var lines = Enumerable.Range(0, 6000).Select(_ =>
+            forms[random.Next(forms.Length)].Split(' ').Select(Draw).ToArray());
+        Compare(lines, together, protocol);
+    }
+
     private void CompareRandom(int seed, string prefix, string[] names)
     {
         var random = new Random(seed);
@@ -390,10 +424,12 @@ public sealed class DifferentialTests(RedisUnderTest synod, RealRedis redis)
 
     /// <param name="commands">The commands.</param>
     /// <param name="together">How many are sent at once.</param>
-    private void Compare(IEnumerable<string[]> commands, int together = 1)
+    /// <param name="protocol">The version of the protocol.</param>
+    private void Compare(IEnumerable<string[]> commands, int together = 1, string protocol = "2")
     {
         using var ours = new RespClient(synod.Port);
         using var theirs = new RespClient(redis.Port);
+        _ = (ours.Ask("HELLO", protocol), theirs.Ask("HELLO", protocol));
         var differences = new List<string>();
         foreach (var (command, expected, actual) in commands.Chunk(together).SelectMany(AskBoth))
         {
@@ -402,6 +438,8 @@ public sealed class DifferentialTests(RedisUnderTest synod, RealRedis redis)
                 "SMEMBERS" or "SPOP" or "SINTER" or "SUNION" or "SDIFF" => Sort(expected) == Sort(actual),
                 // Redis reads options of ZADD here, so some faulty numbers get another error.
                 "ZINCRBY" when expected[0] == '-' => actual[0] == '-',
+                // Redis shows the sign of a zero in some of its encodings.
+                ['Z', ..] => expected.Replace("-0d", "0d").Replace("\"-0\"", "\"0\"") == actual,
                 // The limits have different names.
                 "SETRANGE" when expected.Contains("maximum allowed size", StringComparison.Ordinal) =>
                     actual.Contains("maximum allowed size", StringComparison.Ordinal),

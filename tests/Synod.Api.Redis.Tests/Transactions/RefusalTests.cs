@@ -42,7 +42,7 @@ public sealed class RefusalTests(RedisUnderTest server) : IClassFixture<RedisUnd
     [InlineData("SADD full a{0}", "SADD full b{0}")]
     [InlineData("RPUSH full {0}", "RPUSH full {0}")]
     [InlineData("SET full {0}", "SETRANGE full 5000000 {0}")]
-    [InlineData("ZADD full 1 a", "ZRANGE full - + BYLEX")]
+    [InlineData("SET full a", "SETBIT full 4000000000 1")]
     [InlineData("SADD full a", "SRANDMEMBER full -1000000")]
     public void A_refusal_inside_a_transaction_or_a_script_fails_all_of_it(string setup, string refused)
     {
@@ -73,13 +73,13 @@ public sealed class RefusalTests(RedisUnderTest server) : IClassFixture<RedisUnd
     [Theory]
     [InlineData("redis.pcall('get', 'other')", "-CROSSSLOT")]
     [InlineData("redis.pcall('exists', KEYS[1], 'other')", "-CROSSSLOT")]
-    [InlineData("pcall(redis.call, 'xlen', KEYS[1])", "-ERR Unknown Redis command called from script: 'xlen'")]
+    [InlineData("pcall(redis.call, 'xlen', KEYS[1])", "-ERR This Redis command is not allowed from script: 'xlen'")]
     [InlineData("pcall(string.rep, 'x', 1e8)", "-ERR the script was stopped")]
-    [InlineData("pcall(function() return os.clock() end)", "-ERR scripts of Synod cannot use os")]
-    [InlineData("pcall(setmetatable, {}, {})", "-ERR scripts of Synod cannot use setmetatable")]
+    [InlineData("pcall(redis.call, 'nosuch')", "-ERR Unknown Redis command called from script: 'nosuch'")]
+    [InlineData("pcall(function() return coroutine.wrap end)", "-ERR scripts of Synod cannot use coroutine")]
+    [InlineData("xpcall(getfenv, tostring)", "-ERR scripts of Synod cannot use getfenv")]
     [InlineData("pcall(redis.acl_check_cmd, 'x')", "-ERR scripts of Synod cannot use redis.acl_check_cmd")]
-    [InlineData("local t = {[string.rep('x', 1e6)] = 1} t.a = t pcall(cjson.encode, t)", "-ERR a library of scripts")]
-    [InlineData("pcall(cjson.decode, string.rep(' ', 3e6))", "-ERR a library of scripts")]
+    [InlineData("local t = {[string.rep('x', 1e6)] = 1} t.a = t pcall(cjson.encode, t)", "-ERR the command, script")]
     public void A_script_cannot_catch_a_refusal(string call, string error)
     {
         Assert.StartsWith(
@@ -89,11 +89,11 @@ public sealed class RefusalTests(RedisUnderTest server) : IClassFixture<RedisUnd
     }
 
     [Theory]
-    [InlineData("local system = os or {} return pcall(error, 'own') or 1")]
+    [InlineData("local system = coroutine or {} return pcall(error, 'own') or 1")]
     [InlineData("return pcall(function() return ({}).a.b end) or 1")]
     public void A_script_can_test_for_a_library_and_catch_its_own_errors(string script)
     {
-        _client.Ask("EVAL", "return os", "0");
+        _client.Ask("EVAL", "return coroutine", "0");
         Assert.Equal("1", _client.Ask("EVAL", script, "0"));
     }
 

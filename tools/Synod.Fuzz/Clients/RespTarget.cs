@@ -21,6 +21,8 @@ internal sealed class RespTarget : FuzzTarget
         "rpush k a b c a|linsert k before b x|lpos k a rank -1 count 2 maxlen 9|lrem k -1 a|ltrim k 1 -1|lpop k 2",
         "sadd k a b c|srandmember k -5|smismember k a z|sscan k 0 match ?\\\\*|spop k 2",
         "zadd k gt ch 1 a 2 b 3 c|zrange k (1 +inf byscore limit 0 2 withscores|zrangebylex k [a (c|zpopmin k 1",
+        "setbit k 9 1|bitcount k 1 -1 bit|bitpos k 0 1|bitfield k overflow sat incrby i5 #2 -99|lcs k k",
+        "zadd k 1 a 2 b|zunionstore k 2 k k weights 2 inf|zrangestore k k + - bylex rev|zmpop 1 k max count 2",
     ];
 
     public override string Name => "resp";
@@ -29,7 +31,7 @@ internal sealed class RespTarget : FuzzTarget
 
     public override IEnumerable<string> Words =>
     [
-        .. CommandTable.All.Where(static each => !each.IsInternal).Select(static each => $"\n{each.Name} k "),
+        .. CommandTable.All.Where(static each => each.Function is not null).Select(static each => $"\n{each.Name} k "),
         " 9223372036854775807", " -9223372036854775808", " 2147483647", " -2147483648", " 1e308", " -inf", " nan",
         " -1", " keepttl", " rev", " incr", " xx", "\r\n", "$-1\r\n",
     ];
@@ -57,7 +59,7 @@ internal sealed class RespTarget : FuzzTarget
 
     private static string TextOf(Command command) => Encoding.Latin1.GetString(command.Bytes);
 
-    private static bool IsOnKey(Command command) => CommandTable.Find(command.Arguments[0]) is { IsInternal: false };
+    private static bool IsOnKey(Command command) => CommandTable.Find(command.Arguments[0]) is { Function: not null };
 
     private static (List<Command> Commands, string Error) Parse(byte[] input, IEnumerable<ReadOnlyMemory<byte>> pieces)
     {

@@ -63,7 +63,14 @@ internal static class RegisterForm
     {
         var answer = new ArrayBufferWriter<byte>();
         var words = Command.Of(2, 0, [Encoding.ASCII.GetBytes(command), "key"u8.ToArray(), .. arguments]);
-        RedisChanges.Execute(register, words.Arguments, new ReplyWriter(answer));
+        try
+        {
+            RedisChanges.Execute(register, words.Arguments, new ReplyWriter(answer));
+        }
+        catch (LimitException limit)
+        {
+            return limit.Message;
+        }
         return answer.WrittenSpan is [(byte)'-', .. var error, _, _]
             ? Encoding.UTF8.GetString(error[..Math.Min(error.Length, ShownErrorMax)]) : null;
     }
@@ -71,8 +78,8 @@ internal static class RegisterForm
     private static IEnumerable<byte[]> WordsOf(RegisterEdit register) => register.Kind switch
     {
         ValueKind.String => [register.Value.ToArray()],
-        ValueKind.SortedSet => new SortedSet(register).Members
+        ValueKind.SortedSet => ((SortedSet)Collection.Of(register)).Members
             .SelectMany(static pair => new[] { Encoding.ASCII.GetBytes(Numbers.TextOf(pair.Score)), pair.Member }),
-        _ => Entries.Read(register),
+        _ => Collection.Of(register).Entries,
     };
 }

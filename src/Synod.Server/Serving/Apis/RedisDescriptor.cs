@@ -49,13 +49,6 @@ internal sealed class RedisDescriptor() : ApiDescriptor("redis", "redis", 6379)
         {
             Registers = Store,
             Connections = node => RedisApi.For(node, options, node.Http.Loggers),
-            Check = log =>
-            {
-                if (!RedisApi.TryLoadLua())
-                {
-                    log.LuaMissing();
-                }
-            },
         };
     }
 

@@ -1,0 +1,34 @@
+using Synod.Api.Redis.Changes;
+
+namespace Synod.Api.Redis.Sessions;
+
+/// <summary>Commands of Redis that Synod does not have, and what to use instead.</summary>
+internal static class Unsupported
+{
+    public static CommandSpec[] All =>
+    [
+        .. Rows(
+            "xadd xread xrange xrevrange xlen xdel xack xgroup xreadgroup xinfo xtrim xclaim xautoclaim xpending "
+            + "xsetid",
+            "it is no job queue, because each change writes a whole value"),
+        .. Rows(
+            "blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop",
+            "it is no job queue, and its commands never wait for data; ask again after a pause"),
+        .. Rows("move", "read the key, and write it in the other database"),
+        .. Rows("sort sort_ro", "a script with declared keys can do the same"),
+        .. Rows(
+            "save bgsave bgrewriteaof shutdown replicaof slaveof failover acl debug latency slowlog memory module "
+            + "object swapdb migrate dump restore psync sync lastsave monitor",
+            "it is managed with the synod command line"),
+        .. Rows(
+            "pfadd pfcount pfmerge geoadd geodist geohash geopos georadius geosearch geosearchstore",
+            "only strings, small hashes, sets, sorted sets and lists"),
+    ];
+
+    private static IEnumerable<CommandSpec> Rows(string names, string hint) => names.Split(' ').Select(name =>
+        new CommandSpec(name, -1, (_, _, reply) =>
+            reply.Error($"ERR unknown command '{name}': Synod does not support it: {hint}"))
+        {
+            IsUnsupported = true,
+        });
+}

@@ -1,0 +1,94 @@
+using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Tests.Changes;
+
+namespace Synod.Api.Redis.Tests.Scripts;
+
+/// <summary>Every script ends at a limit that counts its work, and none can end the process.</summary>
+public sealed class ScriptLimitTests
+{
+    private const string Deep = "local t = {} for i = 1, 5000 do t = {t} end ";
+
+    private readonly Edit _edit = new();
+
+    [Theory]
+    [InlineData("string.find(string.rep('a', 160), '.-.-.-.-x')")]
+    [InlineData("string.gsub(('a'):rep(1e5), '[' .. ('b'):rep(1e5) .. ']', '')")]
+    [InlineData("for _ in ('('):rep(1e6):gmatch('%b()') do end")]
+    [InlineData("('a'):rep(4e6):find(('a'):rep(2e6) .. 'b', 1, true)")]
+    [InlineData("local t = {} for i = 1, 14 do t = {t, t, t, t, t, t} end cmsgpack.pack(t)")]
+    [InlineData("local t = {} for i = 1, 1e4 do t[i] = '' end while true do table.concat(t) end")]
+    [InlineData("local t = {} for i = 1, 1e4 do t[i] = -i end while true do table.sort(t) end")]
+    [InlineData("struct.size((' '):rep(1e7))")]
+    [InlineData("table.insert({}, -1e15, 1)")]
+    [InlineData("local s = ('1'):rep(1e6) while true do tonumber(s) end")]
+    [InlineData("local s, t = ('a'):rep(1e6), {b = 1} while true do t[s] = nil end")]
+    [InlineData("while true do pcall(error) end")]
+    [InlineData("local function f() return f() end f()")]
+    public void Work_ends_at_its_limit_also_inside_a_library(string script) =>
+        Assert.Equal("-" + WorkBudget.Exceeded, _edit.Evaluate($"pcall(function() {script} end)"));
+
+    [Theory]
+    [InlineData("local s = ('x'):rep(1e6) local t = {} for i = 1, 20 do t[i] = s .. i end")]
+    [InlineData("local s = ('x'):rep(1e6) local t = {} for i = 1, 20 do t[i] = (s .. i):gmatch('.') end")]
+    [InlineData("local s, f = ('x'):rep(1e6) for i = 1, 20 do local u = {f, s .. i} f = function() return u end end")]
+    [InlineData("local s = ('x'):rep(1e6) local function f() return s .. 1 == f() end f()")]
+    [InlineData("local s = ('x'):rep(1e6) local function f(c) return c == 'a' and s or ('ab'):gsub('.', f) end f()")]
+    [InlineData("local s, t = ('x'):rep(1e6), {} for i = 1, 20 do t[i] = s end table.concat(t)")]
+    [InlineData("local s, t = ('x'):rep(1e6), {} for i = 1, 20 do t[i] = s end cjson.encode(t)")]
+    [InlineData("string.pack('c2000000000', '')")]
+    [InlineData("string.byte(('x'):rep(4e6), 1, -1)")]
+    public void Memory_ends_at_its_limit_wherever_a_script_keeps_it(string script) => Assert.Equal(
+        "-ERR the script was stopped at 16777216 bytes of memory; nothing was changed",
+        _edit.Evaluate($"pcall(function() {script} end)"));
+
+    [Fact]
+    public void Garbage_does_not_count_as_memory() => Assert.Equal(
+        ":50000", _edit.Evaluate("local s = '' for i = 1, 5000 do s = s .. '0123456789' end return #s"));
+
+    /// <summary>The limits of nesting fit a thread with 1 MiB of stack. A smaller one refuses the script.</summary>
+    [Theory]
+    [InlineData("local function f() assert(pcall(f)) end f()", "C stack overflow")]
+    [InlineData("local function f() ('a'):gsub('.', f) end f()", "C stack overflow")]
+    [InlineData("local function f() table.sort({1, 2}, f) end f()", "C stack overflow")]
+    [InlineData("return setmetatable({}, {__index = function(t, k) return t[k] end}).x", "C stack overflow")]
+    [InlineData("assert(loadstring(('('):rep(1e4) .. 1))", "too many syntax levels")]
+    [InlineData("assert(loadstring('return ' .. ('{'):rep(1e4)))", "too many syntax levels")]
+    [InlineData("assert(loadstring(('local function f() '):rep(1e3)))", "too many syntax levels")]
+    [InlineData("('a'):rep(1e4):find(('a?'):rep(1e4))", "pattern too complex")]
+    [InlineData("cjson.decode(('['):rep(1e5))", "too many nested")]
+    [InlineData("cmsgpack.unpack(('\\145'):rep(1e5))", "Bad data format")]
+    [InlineData(Deep + "cjson.encode_max_depth(1e6) cjson.encode(t)", "excessive nesting")]
+    [InlineData(Deep + "return t", "too large or too deep")]
+    public void Nesting_ends_with_an_error(string script, string error)
+    {
+        Assert.Contains(error, OnThread(1 << 20), StringComparison.Ordinal);
+        Assert.Matches($"{error}|nested too deeply", OnThread(160 << 10));
+
+        string OnThread(int stackBytes)
+        {
+            var answer = "";
+            var thread = new Thread(() => answer = _edit.Evaluate(script), stackBytes);
+            thread.Start();
+            thread.Join();
+            return answer;
+        }
+    }
+
+    [Fact]
+    public void A_script_with_too_many_tokens_is_refused() => Assert.StartsWith(
+        "-ERR a script can have 250000 tokens", _edit.Evaluate(new string(';', 1 << 20)), StringComparison.Ordinal);
+
+    [Fact]
+    public void A_script_has_the_same_result_and_work_in_each_run()
+    {
+        const string Script = """
+            local t, r = {}, {math.random(1e6), tostring({}), tostring(type)}
+            for i = 1, 50 do t['k' .. i], t[{}] = i, -i end
+            for _, value in pairs(t) do r[#r + 1] = value end
+            return r
+            """;
+        var first = (_edit.Evaluate(Script), _edit.Steps);
+        Assert.StartsWith("*103", first.Item1, StringComparison.Ordinal);
+        Assert.Equal(first, (_edit.Evaluate(Script), _edit.Steps));
+    }
+}
