@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Collections.Frozen;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
@@ -9,7 +8,6 @@ using Synod.Api.Redis.Keys;
 using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Scripts;
 using Synod.Api.Redis.Sessions;
-using Synod.Api.Redis.Transactions;
 using Synod.Hosting;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
@@ -38,7 +36,7 @@ public sealed class RedisApi : IConnectionApi
     private readonly ILogger _log;
     private readonly ConcurrentDictionary<long, ClientSession> _sessions = new();
     private readonly ConcurrentDictionary<long, RedisConnection> _connections = new();
-    private readonly FrozenDictionary<string, SessionCommand> _commands;
+    private readonly CommandHandlers _handlers;
     private readonly ByteBudget _requests;
     private readonly ByteBudget _answers;
     private readonly Subscriptions _subscriptions;
@@ -72,20 +70,10 @@ public sealed class RedisApi : IConnectionApi
         var addresses = new NodeAddresses(members, isAdvertised: options.AdvertiseUrls.Count > 0);
         var names = new MasterNames(members);
         members.HaveChanged += new MasterEvents(addresses, names, _subscriptions, _sessions).Announce;
-        _commands = new[]
-        {
-            new ConnectionCommands(members, _subscriptions).All,
-            new ChannelCommands(members, _subscriptions, _publisher).All,
-            new SentinelCommands(members, addresses, names).All,
-            new ClusterCommands(addresses).All,
-            new ClientCommands(_sessions).All,
-            new ServerInfo(options, _time, () => _sessions.Count, node, scans).All,
-            scans.All,
-            new ExportCommand(node).All,
-            new TransactionCommands(registers, scripts, _publisher, name => _commands![name]).All,
-            scripts.All,
-            new CommandList(() => _commands!.Values).All,
-        }.SelectMany(commands => commands).ToFrozenDictionary(command => command.Name, StringComparer.Ordinal);
+        _handlers = new(
+            new(members, _subscriptions), new(members, _subscriptions, _publisher), new(members, addresses, names),
+            new(addresses), new(_sessions), new(options, _time, () => _sessions.Count, node, scans), scans, new(node),
+            new(registers, scripts, _publisher), scripts);
         var urls = options.AdvertiseUrls.Count > 0 ? options.AdvertiseUrls : options.ListenUrls;
         relay.Attach(members, NodeAddresses.NoteOf(urls, options.OwnHost, _time.GetUtcNow()));
     }
@@ -121,20 +109,9 @@ public sealed class RedisApi : IConnectionApi
         return new RedisApi(registers, options, loggers);
     }
 
-    /// <summary>Loads the native library for scripts now, instead of at the first script.</summary>
-    /// <returns>False if it is missing. All other commands work without it.</returns>
-    public static bool TryLoadLua()
-    {
-        try
-        {
-            new KeraLua.Lua(openLibs: false).Dispose();
-            return true;
-        }
-        catch (DllNotFoundException)
-        {
-            return false;
-        }
-    }
+    /// <summary>Whether scripts can run.</summary>
+    /// <returns>Always true, because the interpreter needs no native library.</returns>
+    public static bool TryLoadLua() => true;
 
     /// <inheritdoc/>
     public string Scheme => "redis";
@@ -157,10 +134,11 @@ public sealed class RedisApi : IConnectionApi
             Login = new SessionLogin(_clients.LoginOf(connection), connection),
             Subscriber = new Subscriber(_answers, DropSubscriber),
             Registers = _registers,
+            Handlers = _handlers,
             HasTls = connection.Features.Get<TlsConnection>() is not null,
         };
         var served = new RedisConnection(
-            connection.Transport, session, _commands, new CommandBatch(_node, _answers, _options.OrdersPipelines),
+            connection.Transport, session, new CommandBatch(_node, _answers, _options.OrdersPipelines),
             new PublishBatch(_publisher), new ConnectionThreads(connection), _requests, _answers, _clients.Requests,
             Evict, _time);
         _sessions[session.Id] = session;

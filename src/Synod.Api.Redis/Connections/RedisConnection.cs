@@ -1,14 +1,10 @@
-using System.Collections.Frozen;
 using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
-using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Channels;
-using Synod.Api.Redis.Keys;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;
-using Synod.Api.Redis.Transactions;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
@@ -20,7 +16,7 @@ namespace Synod.Api.Redis.Connections;
 /// wait for the earlier ones. Answers are sent in the order of the commands.
 /// </summary>
 internal sealed class RedisConnection(
-    IDuplexPipe transport, ClientSession session, FrozenDictionary<string, SessionCommand> sessionCommands,
+    IDuplexPipe transport, ClientSession session,
     CommandBatch batch, PublishBatch published, ConnectionThreads threads, ByteBudget requests, ByteBudget answers,
     RequestMetrics metrics, Action abort, TimeProvider time)
 {
@@ -33,16 +29,7 @@ internal sealed class RedisConnection(
     /// <summary>The longest unfinished command before a login, so that strangers take little memory.</summary>
     private const int StrangerBytesMax = 16 * 1024;
 
-    /// <summary>
-    /// The error for an unknown command repeats at most this many arguments. The next constant limits their bytes.
-    /// </summary>
-    private const int ShownArgumentsMax = 20;
-    private const int ShownBytesMax = 128;
-
-    /// <summary>These commands run at once inside a transaction. All others wait for EXEC.</summary>
-    private static readonly FrozenSet<string> RunInTransactions =
-        new[] { "exec", "discard", "multi", "watch", "quit", "reset" }.ToFrozenSet(StringComparer.Ordinal);
-
+    private readonly CommandDispatch _dispatch = new(session, batch, published);
     private readonly RespParser _parser = new();
     private readonly ClientInput _input = new(transport.Input, requests, StallRule.BlockingMaxDefault, abort);
     private readonly ReplyWriter _reply = new(transport.Output);
@@ -216,7 +203,7 @@ internal sealed class RedisConnection(
             }
             (_commands, _commandBytes) = (_commands + Math.Sign(_parser.Count), _commandBytes + _parser.Consumed);
             if (_parser.Count == 0
-                || (!session.Login.MustCatchUp && RefusalOf(command) is null && TryAddToBatch(command)))
+                || (!session.Login.MustCatchUp && RefusalOf(command) is null && _dispatch.TryAddToBatch(command)))
             {
                 continue;
             }
@@ -237,36 +224,9 @@ internal sealed class RedisConnection(
     private static bool IsHttp(ReadOnlySpan<byte> name) =>
         Ascii.EqualsIgnoreCase(name, "post"u8) || Ascii.EqualsIgnoreCase(name, "host:"u8);
 
-    /// <summary>Adds a command on single keys to the batch.</summary>
-    /// <returns>False if the command has to run alone, or is not known.</returns>
-    private bool TryAddToBatch(Command command)
-    {
-        var arguments = command.Arguments;
-        if (session.Transaction.IsOpen || batch.IsFull)
-        {
-            return false;
-        }
-        // Messages and commands on keys never run together, so a message follows the write that it announces.
-        if (!published.IsEmpty || Publication.KindOf(arguments[0]) is not null)
-        {
-            return batch.IsEmpty && published.TryAdd(command);
-        }
-        if (CommandTable.Find(arguments[0]) is not { IsInternal: false } function
-            || !function.Accepts(arguments.Count))
-        {
-            return SeveralKeys.TryAdd(batch, session.Database, command);
-        }
-        var key = Databases.RegisterOf(session.Database, command.Memory(function.KeyIndex));
-        IKeyCall call = function.IsRead
-            ? new KeyRead(batch, key, command, function) : new KeyChange(batch, key, command, function);
-        batch.Add((IPendingReply)call);
-        batch.Add(call);
-        return true;
-    }
-
     private string? RefusalOf(Command command) => CommandRights.RefusalOf(session.Login.Rights, command, session)
         ?? (session is { Protocol: 2, Subscriber.Listening: > 0 }
-            ? ChannelCommands.RefusalWhileSubscribed(command.Arguments.Name) : null)
+            ? ChannelCommands.RefusalWhileSubscribed(command.Arguments) : null)
         ?? (!session.IsSelectRefused || CommandRights.UsesNoData(command.Arguments) ? null
             : "ERR the last SELECT of this connection has failed; the command was not executed");
 
@@ -286,71 +246,12 @@ internal sealed class RedisConnection(
             }
             _reply.Error(refusal);
         }
-        else if (session.Transaction.IsOpen && !RunInTransactions.Contains(name))
-        {
-            TransactionCommands.Queue(session, command, sessionCommands.GetValueOrDefault(name), _reply);
-        }
-        else if (sessionCommands.TryGetValue(name, out var alone))
-        {
-            if (alone.Accepts(command.Arguments.Count))
-            {
-                try
-                {
-                    session.HasMoreInput = !Received.IsEmpty;
-                    await alone.Function(session, command, _reply).ConfigureAwait(false);
-                }
-                catch (OperationCanceledException) when (name is "auth" or "hello")
-                {
-                    // The client has ended its input during a login. It can still read the answers of earlier commands.
-                    session.IsClosing = true;
-                }
-            }
-            else
-            {
-                session.Transaction.Refused(name, Errors.Arity(name));
-                _reply.Error(Errors.Arity(name));
-            }
-        }
-        else if (TryAddToBatch(command))
-        {
-            return;
-        }
-        else if (KeysCommand.Find(name) is { } several && several.Accepts(command.Arguments.Count))
-        {
-            var keys = several.KeyIndexes(command.Arguments);
-            _reply.Raw((await session.Registers.ComputeAsync(session.Database, command, keys, command, several.IsRead)
-                .ConfigureAwait(false)).Span);
-        }
         else
         {
-            _reply.Error(Refuse(name, command));
+            session.HasMoreInput = !Received.IsEmpty;
+            await _dispatch.ExecuteAsync(command, _reply).ConfigureAwait(false);
         }
     }
-
-    private static string Refuse(string name, Command command)
-    {
-        var arguments = command.Arguments;
-        return KeysCommand.Find(name) is not null || CommandTable.Find(arguments[0]) is { IsInternal: false }
-            ? Errors.Arity(name)
-            : Unsupported.Find(name) ?? DescribeUnknown(arguments);
-    }
-
-    /// <summary>Redis's error for a command that does not exist.</summary>
-    private static string DescribeUnknown(Arguments arguments)
-    {
-        var text = $"ERR unknown command '{Shorten(arguments.TextOf(0))}', with args beginning with: ";
-        var shown = 0;
-        for (var i = 1; i < Math.Min(arguments.Count, ShownArgumentsMax) && shown < ShownBytesMax; i++)
-        {
-            var argument = Shorten(arguments.TextOf(i));
-            shown += argument.Length;
-            text += $"'{argument}' ";
-        }
-        return text;
-    }
-
-    /// <summary>Limits a client's text for an error.</summary>
-    internal static string Shorten(string text) => text.Length <= ShownBytesMax ? text : text[..ShownBytesMax];
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask EndBatchAsync()

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Frozen;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Synod.Api.Redis.Changes;
@@ -23,17 +22,18 @@ public sealed class HalfCloseTests
         using var answers = new MemoryStream();
         await using var context = new DefaultConnectionContext();
         var commands = new ReadOnlySequence<byte>("INCR n\r\nAUTH secret\r\nINCR n\r\n"u8.ToArray());
-        SessionCommand[] login = [new("auth", 2, (_, _, _) => ValueTask.FromCanceled(new CancellationToken(true)))];
+        var input = new Pipe();
+        await input.Writer.CompleteAsync(new OperationCanceledException());
+        await using var cancelled = new DefaultConnectionContext { Transport = new Pipes(input.Reader, input.Writer) };
         var clients = new ClientContext("redis");
         var budget = new ByteBudget(1 << 30);
         var connection = new RedisConnection(
             new Pipes(PipeReader.Create(commands), PipeWriter.Create(answers)),
             new ClientSession(1, null, null, 0)
             {
-                Login = new SessionLogin(clients.LoginOf(context), context),
+                Login = new SessionLogin(clients.LoginOf(context), cancelled),
                 Subscriber = new Subscriber(budget, static _ => { }),
             },
-            login.ToFrozenDictionary(command => command.Name),
             new CommandBatch(new MemoryRegisters(new RedisChanges(), TimeProvider.System), budget),
             new PublishBatch(new Publisher(new MemberMessages(new LocalRelay(), budget))),
             new ConnectionThreads(context), budget, budget, clients.Requests, context.Abort, TimeProvider.System);
