@@ -26,7 +26,7 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
 {
     private const ulong SeedStep = 0x9E3779B97F4A7C15;
     private const int PublicationsMax = 1024;
-    private const int EncodeSteps = 4;
+    private const int EncodeSteps = 2;
     private const int CopySteps = 16;
 
     /// <summary>A shorter value costs no work, so a plain SET needs no <see cref="WorkBudget"/>.</summary>

@@ -17,19 +17,19 @@ internal sealed class LimitException(string error) : Exception(error);
 internal sealed class WorkBudget
 {
     /// <summary>These steps take about a tenth of a second.</summary>
-    public const int StepsMax = 20_000_000;
+    public const int StepsMax = 10_000_000;
 
     /// <summary>The steps of one lookup or insertion in a hash table, without the bytes of its key.</summary>
-    public const int LookupSteps = 10;
+    public const int LookupSteps = 6;
 
     /// <summary>The steps to write or read one element of an answer.</summary>
-    public const int ElementSteps = 8;
+    public const int ElementSteps = 4;
 
     /// <summary>A step copies or compares this many bytes.</summary>
     public const int CopiedBytesPerStep = 32;
 
     /// <summary>A step hashes or converts this many bytes.</summary>
-    public const int HashedBytesPerStep = 4;
+    public const int HashedBytesPerStep = 8;
 
     public static readonly string Exceeded =
         $"ERR the command, script or transaction was stopped at {StepsMax} steps of work; nothing was changed";

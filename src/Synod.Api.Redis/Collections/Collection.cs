@@ -15,7 +15,7 @@ internal abstract class Collection(ValueKind kind, WorkBudget work)
     /// <summary>Up to this many lookups, a search is faster than building a hash table.</summary>
     protected const int SearchesMax = 8;
 
-    private const int DecodeSteps = 6;
+    private const int DecodeSteps = 3;
 
     public ValueKind Kind => kind;
 
@@ -115,7 +115,7 @@ internal abstract class Collection(ValueKind kind, WorkBudget work)
     protected void SpendSearch() => work.Spend(Count + (Bytes / WorkBudget.CopiedBytesPerStep));
 
     /// <summary>Counts the work of inserting or removing an element before others.</summary>
-    protected void SpendShift(int elements) => work.Spend(1 + (elements / 8));
+    protected void SpendShift(int elements) => work.Spend(1 + (elements / 16));
 
     private static Collection Create(ValueKind kind, List<byte[]> entries, WorkBudget work) => kind switch
     {

@@ -11,8 +11,8 @@ internal sealed class SortedSet : Collection
     private const int InsertionsMax = 64;
 
     /// <summary>The steps of a sort for each member, and of writing a score as text.</summary>
-    private const int SortSteps = 64;
-    private const int ScoreSteps = 32;
+    private const int SortSteps = 32;
+    private const int ScoreSteps = 16;
 
     private const int ScoreBytes = 1 + sizeof(double);
 

@@ -187,6 +187,7 @@ internal static class LuaMachine
     private static LuaClosure Close(LuaState lua, LuaFrame frame, Prototype prototype)
     {
         lua.Memory.Count(LuaMemory.ClosureBytes + (LuaMemory.UpvalueBytes * prototype.Captures.Length));
+        lua.Work.Spend(4 * (1 + prototype.Captures.Length));
         var upvalues = new Upvalue[prototype.Captures.Length];
         for (var i = 0; i < upvalues.Length; i++)
         {
@@ -207,16 +208,18 @@ internal static class LuaMachine
         lua[slot] = LuaOperators.Apply(lua, Op.Subtract, lua[slot], lua[slot + 2]);
     }
 
-    /// <summary>Advances the counter, and pushes it if the loop continues.</summary>
+    /// <summary>Advances the counter and pushes it. Returns whether the loop continues.</summary>
     private static bool TryCount(LuaState lua, int slot)
     {
         var (limit, step) = (lua[slot + 1], lua[slot + 2]);
-        var counter = lua[slot] = LuaOperators.Apply(lua, Op.Add, lua[slot], step);
-        if (!LuaOperators.Apply(lua, step.Number > 0 ? Op.LessOrEqual : Op.GreaterOrEqual, counter, limit).IsTrue)
+        if (!lua.HasIntegers)
         {
-            return false;
+            var next = lua[slot].Number + step.Number;
+            lua.Push(lua[slot] = next);
+            return step.Number > 0 ? next <= limit.Number : next >= limit.Number;
         }
+        var counter = lua[slot] = LuaOperators.Apply(lua, Op.Add, lua[slot], step);
         lua.Push(counter);
-        return true;
+        return LuaOperators.Apply(lua, step.Number > 0 ? Op.LessOrEqual : Op.GreaterOrEqual, counter, limit).IsTrue;
     }
 }

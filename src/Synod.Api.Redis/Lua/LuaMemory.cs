@@ -14,8 +14,12 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
     public const int ClosureBytes = 48;
     public const int UpvalueBytes = 48;
 
-    /// <summary>A step allocates and fills this many bytes.</summary>
-    private const int BytesPerStep = 16;
+    /// <summary>
+    /// A step allocates and fills this many bytes. A large object takes longer, as it needs new pages.
+    /// </summary>
+    private const int BytesPerStep = 32;
+    private const int LargeBytesPerStep = 8;
+    private const int LargeBytesMin = 64 * 1024;
 
     /// <summary>A shorter string counts for each of its uses, which is cheaper than to recognize it.</summary>
     private const int SharedLengthMin = 40;
@@ -36,7 +40,7 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
         {
             throw new LimitException($"ERR the script was stopped at {BytesMax} bytes of memory; nothing was changed");
         }
-        lua.Work.Spend(2 + (bytes / BytesPerStep));
+        lua.Work.Spend(2 + (bytes / (bytes < LargeBytesMin ? BytesPerStep : LargeBytesPerStep)));
     }
 
     /// <summary>Counts a new string that is short, or no longer than a part of another one.</summary>

@@ -14,7 +14,7 @@ internal static class LuaNumbers
     private const int DigitsMax = 767;
 
     private const int ConversionSteps = 12;
-    private const int FractionSteps = 100;
+    private const int FractionSteps = 60;
 
     /// <summary>The number that a value is or spells, or null.</summary>
     public static LuaValue? Of(LuaState lua, in LuaValue value)
@@ -23,7 +23,7 @@ internal static class LuaNumbers
         {
             return value.IsNumber ? value : default(LuaValue?);
         }
-        lua.Work.Spend(ConversionSteps + (2L * text.Length));
+        lua.Work.Spend(ConversionSteps + (3L * text.Length));
         return Parse(text.AsSpan().Trim(Spaces), lua.HasIntegers);
     }
 
@@ -183,7 +183,7 @@ internal static class LuaNumbers
     {
         // The conversion computes with integers that have about as many bits as the exponent says.
         var bits = number == 0 ? 0 : Math.Abs(Math.ILogB(number));
-        lua.Work.Spend(FractionSteps + (places * (2 + (bits / 64))) + (bits / 2));
+        lua.Work.Spend(FractionSteps + (places * (1 + (bits / 128))) + (bits / 8));
         var text = number.ToString("E" + places.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
         return (text[0] + text[2..(places + 2)],
             int.Parse(text.AsSpan(places + 3), provider: CultureInfo.InvariantCulture));

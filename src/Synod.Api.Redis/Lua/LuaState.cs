@@ -20,7 +20,7 @@ internal sealed class LuaState
     private const int NestingMax = 200;
 
     /// <summary>The steps of an exception, and of each nested call that it ends.</summary>
-    public const int ErrorSteps = 1500;
+    public const int ErrorSteps = 700;
     private const int CallSteps = 4;
     private const int SlotBytes = 16;
     private const int FrameBytes = 48;

@@ -27,6 +27,7 @@ internal sealed class LuaTable
 
     public LuaTable(LuaState lua, int items = 0, int fields = 0)
     {
+        lua.Work.Spend(4);
         lua.Memory.Count(OwnBytes);
         if (items + fields > 0)
         {

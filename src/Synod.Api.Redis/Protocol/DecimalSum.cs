@@ -11,7 +11,7 @@ namespace Synod.Api.Redis.Protocol;
 internal static class DecimalSum
 {
     /// <summary>The work of a sum, beside one step for each byte of the stored number.</summary>
-    public const int Steps = 500;
+    public const int Steps = 200;
 
     private const int Places = 17;
 

@@ -16,7 +16,7 @@ internal static class ScriptChange
     /// <summary>
     /// A step compiles this many bytes of code. A known script costs as much, so results do not differ.
     /// </summary>
-    private const int CompiledBytesPerStep = 4;
+    private const int CompiledBytesPerStep = 8;
 
     public static CommandSpec[] All =>
     [

@@ -19,8 +19,8 @@ internal sealed class ScriptRun : LibraryState
     private const string OtherKey = "CROSSSLOT a script of Synod can use only the keys that it was called with";
 
     /// <summary>The steps of a run and of a command, without their arguments.</summary>
-    private const int RunSteps = 200;
-    private const int CommandSteps = 60;
+    private const int RunSteps = 100;
+    private const int CommandSteps = 30;
 
     /// <summary>The memory of an argument beside its bytes.</summary>
     private const int ArgumentBytes = 48;
@@ -143,7 +143,7 @@ internal sealed class ScriptRun : LibraryState
         {
             throw new LimitException($"ERR the arguments of a command can have {RespLimits.CommandBytesMax} bytes");
         }
-        call.Lua.Work.Spend(bytes / WorkBudget.HashedBytesPerStep / 2);
+        call.Lua.Work.Spend(bytes / WorkBudget.HashedBytesPerStep);
         var builder = new CommandBuilder(texts.Length, (int)bytes, Protocol, _now);
         foreach (var text in texts)
         {

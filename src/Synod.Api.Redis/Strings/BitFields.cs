@@ -6,7 +6,7 @@ namespace Synod.Api.Redis.Strings;
 /// <summary>BITFIELD: integers of any width at any bit of a string.</summary>
 internal static class BitFields
 {
-    private const int OperationSteps = 128;
+    private const int OperationSteps = 64;
 
     private const string NoType =
         "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.";

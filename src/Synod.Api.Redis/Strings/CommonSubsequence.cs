@@ -6,8 +6,6 @@ namespace Synod.Api.Redis.Strings;
 /// <summary>LCS key key [LEN] [IDX] [MINMATCHLEN length] [WITHMATCHLEN].</summary>
 internal static class CommonSubsequence
 {
-    private const int StepsPerCell = 2;
-
     public static CommandSpec[] All => [new("lcs", -3, true, Execute, KeyPlaces.Two)];
 
     private static void Execute(RegisterEdit keys, Arguments arguments, ReplyWriter reply)
@@ -69,7 +67,7 @@ internal static class CommonSubsequence
         ReadOnlySpan<byte> left, ReadOnlySpan<byte> right, WorkBudget work)
     {
         // The budget also limits the table, and keeps the shorter string below 65,536 bytes.
-        work.Spend(StepsPerCell * (left.Length + 1L) * (right.Length + 1L));
+        work.Spend((left.Length + 1L) * (right.Length + 1L));
         var width = right.Length + 1;
         var lengths = new ushort[(left.Length + 1) * width];
         for (var i = 0; i < left.Length; i++)

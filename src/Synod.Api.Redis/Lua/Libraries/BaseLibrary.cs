@@ -29,8 +29,8 @@ internal class LibraryState
 internal static class BaseLibrary
 {
     /// <summary>The steps to compile one byte.</summary>
-    private const int CompileSteps = 64;
-    private const int AddressSteps = 200;
+    private const int CompileSteps = 32;
+    private const int AddressSteps = 100;
 
     private static readonly NativeFunction NextFunction = new(Next);
 

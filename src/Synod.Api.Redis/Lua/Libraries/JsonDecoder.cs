@@ -6,7 +6,7 @@ namespace Synod.Api.Redis.Lua.Libraries;
 /// <summary><c>cjson.decode</c>. Strings can have any bytes, which the readers of .NET would refuse.</summary>
 internal sealed class JsonDecoder(LuaCall call, string text)
 {
-    private const int ValueSteps = 24;
+    private const int ValueSteps = 10;
 
     private readonly LuaState _lua = call.Lua;
     private readonly JsonSettings _settings = LibraryState.Of(call.Lua).Json;
@@ -18,7 +18,7 @@ internal sealed class JsonDecoder(LuaCall call, string text)
     public static int Decode(LuaCall call)
     {
         var text = call.Count == 1 ? call.Text(1) : throw call.Wrong(1, "expected 1 argument");
-        call.Lua.Work.Spend(text.Length / 2);
+        call.Lua.Work.Spend(text.Length / 4);
         var decoder = new JsonDecoder(call, text);
         decoder.Push();
         decoder.TrySkip("");

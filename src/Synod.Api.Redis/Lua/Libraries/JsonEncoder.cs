@@ -61,7 +61,8 @@ internal sealed class JsonEncoder(LuaCall call)
 
     public static readonly LuaValue Null = LuaValue.OfUserData(new object());
 
-    private const int ValueSteps = 8;
+    private const int ValueSteps = 4;
+    private const int SetupSteps = 40;
 
     private readonly LuaState _lua = call.Lua;
     private readonly LuaText _output = new(call.Lua);
@@ -104,9 +105,8 @@ internal sealed class JsonEncoder(LuaCall call)
     public static int[] SortedPlaces(LuaState lua, LuaTable table)
     {
         var places = Enumerable.Range(0, table.Places).Where(place => !table.PairAt(place).Value.IsNil).ToArray();
-        var rounds = int.Log2(places.Length) + 2;
-        lua.Work.Spend(table.Places
-            + (rounds * places.Sum(place => ValueSteps + ((table.PairAt(place).Key.String?.Length ?? 0) / 16L))));
+        var roundSteps = places.Sum(place => ValueSteps + ((table.PairAt(place).Key.String?.Length ?? 0) / 16L));
+        lua.Work.Spend(SetupSteps + table.Places + ((int.Log2(places.Length) + 2) * roundSteps));
         Array.Sort(places, (left, right) => (table.PairAt(left).Key, table.PairAt(right).Key) switch
         {
             ({ String: { } x }, { String: { } y }) => string.CompareOrdinal(x, y),
@@ -119,6 +119,7 @@ internal sealed class JsonEncoder(LuaCall call)
     private static int Encode(LuaCall call)
     {
         var encoder = call.Count == 1 ? new JsonEncoder(call) : throw call.Wrong(1, "expected 1 argument");
+        call.Lua.Work.Spend(SetupSteps);
         encoder.Write(call[1], depth: 1);
         return call.Return(encoder._output.Finish());
     }

@@ -7,7 +7,7 @@ namespace Synod.Api.Redis.Lua.Libraries;
 /// <summary>The libraries <c>math</c> and <c>bit</c>.</summary>
 internal static class MathLibrary
 {
-    private const int FunctionSteps = 8;
+    private const int FunctionSteps = 12;
 
     /// <summary>
     /// A sum with this number rounds to a whole one, and has its low bits at the end of the mantissa.

@@ -112,7 +112,7 @@ internal sealed class MessagePacker(LuaState lua)
 internal sealed class MessageUnpacker(LuaCall call, string input, int position)
 {
     private const string BadFormat = "Bad data format in input.";
-    private const int ValueSteps = 8;
+    private const int ValueSteps = 4;
 
     private readonly LuaState _lua = call.Lua;
     private int _depth;

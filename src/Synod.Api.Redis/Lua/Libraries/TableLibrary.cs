@@ -6,7 +6,7 @@ namespace Synod.Api.Redis.Lua.Libraries;
 internal static class TableLibrary
 {
     /// <summary>The steps to move one item.</summary>
-    private const int ItemSteps = 2;
+    private const int ItemSteps = 3;
 
     public static (string, LuaValue)[] All => BaseLibrary.Functions(
         ("concat", Concat),
@@ -25,6 +25,7 @@ internal static class TableLibrary
     /// <summary>A list of values from the stack, with their number as the field <c>n</c>.</summary>
     public static LuaTable Pack(LuaState lua, int first, int count)
     {
+        lua.Work.Spend(count);
         var list = new LuaTable(lua, count, 1);
         for (var i = 0; i < count; i++)
         {
@@ -43,6 +44,7 @@ internal static class TableLibrary
             throw call.Error("too many results to unpack");
         }
         var results = (int)Int128.Max(count, 0);
+        lua.Work.Spend(results);
         for (var i = 0; i < results; i++)
         {
             lua.Push(list.Get(lua, first + i));
@@ -154,7 +156,7 @@ internal static class TableLibrary
         }
         for (var width = 1; width < count; width *= 2, (from, to) = (to, from))
         {
-            lua.Work.Spend(ItemSteps * (long)count);
+            lua.Work.Spend(2L * count);
             for (var start = 0; start < count; start += 2 * width)
             {
                 var (middle, end) = (Math.Min(start + width, count), Math.Min(start + (2 * width), count));
