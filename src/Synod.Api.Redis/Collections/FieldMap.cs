@@ -17,8 +17,7 @@ internal sealed class FieldMap(ValueKind kind, List<byte[]> entries, WorkBudget 
 
     public override int Count => (entries.Count / _step) - _removed;
 
-    public override IEnumerable<byte[]> Entries =>
-        _removed == 0 ? entries : entries.Where(static entry => entry is not null);
+    public override IEnumerable<byte[]> Entries => Compact();
 
     /// <inheritdoc cref="Collection.Open"/>
     public static FieldMap? OpenHash(RegisterEdit register, ReplyWriter reply) =>
@@ -91,13 +90,18 @@ internal sealed class FieldMap(ValueKind kind, List<byte[]> entries, WorkBudget 
 
     private byte[] EntryAt(int index)
     {
+        Work.Spend(_removed > 0 ? entries.Count / 2 : 0);
+        return Compact()[index];
+    }
+
+    private List<byte[]> Compact()
+    {
         if (_removed > 0)
         {
-            Work.Spend(entries.Count / 2);
             entries.RemoveAll(static entry => entry is null);
             (_indexes, _searches, _removed) = (null, 0, 0);
         }
-        return entries[index];
+        return entries;
     }
 
     private int IndexOf(ReadOnlySpan<byte> name)

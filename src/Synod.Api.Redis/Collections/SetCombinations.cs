@@ -48,7 +48,10 @@ internal static class SetCombinations
             {
                 return null;
             }
-            sets.AddRange(i == first || used.Add(register) ? [set] : []);
+            if (i == first || used.Add(register))
+            {
+                sets.Add(set);
+            }
         }
         var result = new FieldMap(ValueKind.Set, [], keys.Work);
         var (sources, filters) = operation == SetOperation.Union ? (sets, []) : (sets[..1], sets[1..]);

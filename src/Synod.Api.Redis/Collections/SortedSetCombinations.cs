@@ -19,12 +19,14 @@ internal sealed class SortedSetCombinations(SetOperation operation, bool stores,
         Row("zintercard", SetOperation.Intersection, counts: true),
     ];
 
-    private static CommandSpec Row(string name, SetOperation operation, bool stores = false, bool counts = false) =>
-        new(
-        name, stores ? -4 : -3, !stores,
-        (keys, arguments, reply) =>
-            new SortedSetCombinations(operation, stores, counts).Execute(keys, arguments, reply),
-        stores ? new KeyPlaces(1, 1, CountAt: 2) : KeyPlaces.Counted(1));
+    private static CommandSpec Row(string name, SetOperation operation, bool stores = false, bool counts = false)
+    {
+        var places = stores ? new KeyPlaces(1, 1, CountAt: 2) : KeyPlaces.Counted(1);
+        return new(name, stores ? -4 : -3, !stores, Run, places);
+
+        void Run(RegisterEdit keys, Arguments arguments, ReplyWriter reply) =>
+            new SortedSetCombinations(operation, stores, counts).Execute(keys, arguments, reply);
+    }
 
     private static double? ScoreOf(Collection set, byte[] member) =>
         set is SortedSet sorted ? sorted.ScoreOf(member) : ((FieldMap)set).Contains(member) ? 1 : null;

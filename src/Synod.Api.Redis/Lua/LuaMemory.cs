@@ -52,6 +52,7 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
 
     private long Measure()
     {
+        lua.Work.Spend((4 * ObjectSteps) + (lua.Bytes / BytesPerStep));
         lua.ClearUnused();
         var (seen, waiting, bytes) =
             (new HashSet<object>(ReferenceEqualityComparer.Instance), new Stack<object>(), lua.Bytes);

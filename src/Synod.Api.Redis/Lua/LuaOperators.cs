@@ -18,7 +18,7 @@ internal static class LuaOperators
     public static LuaException TypeError(LuaState lua, string action, in LuaValue value, int operand) =>
         lua.Error(lua.FrameAt(0)?.Running?.Names?.ElementAtOrDefault(operand) is { } name
             ? $"attempt to {action} {name} (a {value.TypeName} value)"
-                : $"attempt to {action} a {value.TypeName} value");
+            : $"attempt to {action} a {value.TypeName} value");
 
     public static LuaValue Index(LuaState lua, LuaValue target, LuaValue key)
     {
@@ -126,7 +126,7 @@ internal static class LuaOperators
             var wrong = lua[last - 1].Kind is LuaKind.String or LuaKind.Number ? last : last - 1;
             var result = HandlerOf(lua, "__concat", lua[last - 1], lua[last]) is { IsNil: false } handler
                 ? lua.Call(handler, lua[last - 1], lua[last])
-                    : throw TypeError(lua, "concatenate", lua[wrong], wrong - first);
+                : throw TypeError(lua, "concatenate", lua[wrong], wrong - first);
             lua[--last] = result;
         }
         return lua[first];

@@ -63,7 +63,7 @@ internal static class ScriptGlobals
         ("error_reply", ErrorReply),
         ("status_reply", static call => call.Return(call.Count == 1 && call[1].String is not null
             ? ScriptAnswerReader.Wrap(call.Lua, "ok", call[1])
-                : ScriptAnswerReader.Wrap(call.Lua, "err", WrongArguments))),
+            : ScriptAnswerReader.Wrap(call.Lua, "err", WrongArguments))),
         ("sha1hex", Hash),
         ("setresp", SetProtocol),
 

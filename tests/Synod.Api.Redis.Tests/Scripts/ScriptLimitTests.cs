@@ -41,6 +41,20 @@ public sealed class ScriptLimitTests
         "-ERR the script was stopped at 16777216 bytes of memory; nothing was changed",
         _edit.Evaluate($"pcall(function() {script} end)"));
 
+    [Theory]
+    [InlineData("struct.unpack, 's', s")]
+    [InlineData("string.format, s")]
+    [InlineData("string.match, 'a', '[' .. s")]
+    [InlineData("cjson.decode, s")]
+    public void A_call_that_fails_counts_the_text_that_it_has_read(string call)
+    {
+        const string Start = "local s = '%' .. ('0'):rep(1e6) local arguments = {";
+        _edit.Evaluate($"{Start}{call}}}");
+        var before = _edit.Steps;
+        Assert.Equal("$-1", _edit.Evaluate($"{Start}{call}}} return (pcall(unpack(arguments)))"));
+        Assert.InRange(_edit.Steps - before, 1_000_000 / WorkBudget.CopiedBytesPerStep, WorkBudget.StepsMax);
+    }
+
     [Fact]
     public void Garbage_does_not_count_as_memory() => Assert.Equal(
         ":50000", _edit.Evaluate("local s = '' for i = 1, 5000 do s = s .. '0123456789' end return #s"));

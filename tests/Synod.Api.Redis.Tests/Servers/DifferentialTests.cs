@@ -388,12 +388,23 @@ public sealed class DifferentialTests(RedisUnderTest synod, RealRedis redis)
             + "BITFIELD_RO b SET t i v|LCS b b|LCS b k LEN|LCS b b IDX MINMATCHLEN w WITHMATCHLEN").Split('|');
         var words = new Dictionary<string, string>
         {
-            ["m"] = "a b c d ab \u00ff\u00ff", ["n"] = "0 1 2 -3 1.5 inf (1 -inf", ["w"] = "-1 0 1 1 2 3",
-            ["a"] = "MIN MAX sum", ["o"] = "WITHSCORES REV BYLEX", ["x"] = "- + [a (a [c (d [ b",
-            ["i"] = "0 1 7 8 13 30 -1 -9", ["u"] = "BIT byte BIT x", ["p"] = "AND or XOR NOT x",
-            ["f"] = "WRAP SAT FAIL", ["t"] = "i1 u1 i5 u8 i16 u63 i64 u64", ["k"] = "z0 z1 z2 y0 s0 b0 none",
-            ["v"] = "0 1 -1 100 -200 4611686018427387904", ["z"] = "z0 z1 z2", ["y"] = "y0", ["s"] = "s0", ["b"] =
-                "b0 b1",
+            ["m"] = "a b c d ab \u00ff\u00ff",
+            ["n"] = "0 1 2 -3 1.5 inf (1 -inf",
+            ["w"] = "-1 0 1 1 2 3",
+            ["a"] = "MIN MAX sum",
+            ["o"] = "WITHSCORES REV BYLEX",
+            ["x"] = "- + [a (a [c (d [ b",
+            ["i"] = "0 1 7 8 13 30 -1 -9",
+            ["u"] = "BIT byte BIT x",
+            ["p"] = "AND or XOR NOT x",
+            ["f"] = "WRAP SAT FAIL",
+            ["t"] = "i1 u1 i5 u8 i16 u63 i64 u64",
+            ["k"] = "z0 z1 z2 y0 s0 b0 none",
+            ["v"] = "0 1 -1 100 -200 4611686018427387904",
+            ["z"] = "z0 z1 z2",
+            ["y"] = "y0",
+            ["s"] = "s0",
+            ["b"] = "b0 b1",
         };
         var random = new Random(together);
         string Draw(string word) => (word is "k" or "z" or "y" or "s" or "b" ? $"bits{together}:" : "")

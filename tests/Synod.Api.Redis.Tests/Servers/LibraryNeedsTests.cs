@@ -97,8 +97,8 @@ public sealed class LibraryNeedsTests(RedisUnderTest synod, RealRedis redis)
     public void Decoding_stops_at_the_memory_limit(string call)
     {
         using var client = new RespClient(synod.Port);
-        Assert.Contains(
-            "bytes of memory", client.Ask("EVAL", $"return (pcall({call}))", "0"), StringComparison.Ordinal);
+        var script = $"local held = ('x'):rep(1e7) return (pcall({call}))";
+        Assert.Contains("bytes of memory", client.Ask("EVAL", script, "0"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -71,7 +71,7 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
 
     private void ReadStatement(Scope block)
     {
-        if (tokens.Next is { Kind: not Lexer.Name and not "(" } or { Text: "goto" } && TryReadKeyword(block))
+        if (tokens.TryTake(";") || TryReadKeyword(block))
         {
             return;
         }
@@ -96,14 +96,14 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
     {
         Action<Token>? read = tokens.Next.Kind switch
         {
-            ";" => static _ => { },
             "if" => ReadIf,
             "while" or "repeat" or "for" => ReadLoop,
             "local" => ReadLocal,
             "function" => ReadNamedFunction,
             "do" => ReadDo,
             "break" => _ => code.GoTo(code.Loops > 0 ? FunctionBuilder.Break : throw tokens.Error("no loop to break")),
-            Lexer.Name when tokens.SecondKind == Lexer.Name => _ => code.GoTo(tokens.Take().Text),
+            Lexer.Name when tokens is { Next.Text: "goto", SecondKind: Lexer.Name } => _ =>
+                code.GoTo(tokens.Take().Text),
             "::" => _ => ReadLabel(block),
             _ => null,
         };

@@ -209,6 +209,7 @@ internal static class BaseLibrary
         var (lua, text) = (call.Lua, call.Text(1));
         lua.Work.Spend(LuaState.ErrorSteps + (CompileSteps * (long)text.Length));
         var name = call.Text(2, text);
+        name = name[..Math.Min(name.Length, ShownMax + 1)];
         var shown = name[..Math.Min(
             name.AsSpan().IndexOfAny('\n', '\r') is >= 0 and var end ? end : name.Length, ShownMax)];
         name = name is ['=' or '@', ..] ? shown[1..] : $"[string \"{shown}{(shown == name ? "" : "...")}\"]";

@@ -68,9 +68,9 @@ internal sealed class BinaryFormat(LuaCall call, bool isStruct)
     {
         var (lua, data, count) = (call.Lua, call.Text(2), 0);
         var position = (isStruct ? call.Integer(3, 1) : StringLibrary.PositionOf(call.Integer(3, 1), data.Length)) - 1;
-        if (position is < 0 or long.MaxValue)
+        if (position < 0 || position > int.MaxValue)
         {
-            throw call.Wrong(3, "offset must be 1 or greater");
+            throw position < 0 ? call.Wrong(3, "offset must be 1 or greater") : call.Wrong(2, "data string too short");
         }
         while (TryRead(position, out var kind, out var size, out var padding))
         {
@@ -84,6 +84,7 @@ internal sealed class BinaryFormat(LuaCall call, bool isStruct)
             else if (kind == 'z')
             {
                 length = position > data.Length ? -1 : data.AsSpan((int)position).IndexOf('\0');
+                lua.Work.SpendCopy(length < 0 ? data.Length : length);
                 length = length >= 0 ? length : throw call.Error("unfinished string in data");
             }
             else if (kind == 's')
@@ -99,7 +100,7 @@ internal sealed class BinaryFormat(LuaCall call, bool isStruct)
 
         ReadOnlySpan<char> Take(long length) => length >= 0 && length <= data.Length - position
             ? data.AsSpan((int)((position += length) - length), (int)length)
-                : throw call.Wrong(2, "data string too short");
+            : throw call.Wrong(2, "data string too short");
     }
 
     private static long Extend(long bits, int size, bool isSigned) => size >= 8 ? bits

@@ -166,6 +166,6 @@ internal sealed class JsonDecoder(LuaCall call, string text)
     /// <summary>Reads an escape like <c>\u00e4</c>.</summary>
     private char? UnitAt(int offset) => Rest[offset..] is ['\\', 'u', _, _, _, _, ..]
         && ushort.TryParse(
-        Rest.Slice(offset + 2, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var unit)
+            Rest.Slice(offset + 2, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var unit)
         ? (char)unit : null;
 }

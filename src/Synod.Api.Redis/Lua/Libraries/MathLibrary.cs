@@ -82,9 +82,12 @@ internal static class MathLibrary
     {
         call.Lua.Work.Spend(FunctionSteps);
         var x = call.Number(1);
-        return call.Return(call[2].IsNil ? Math.Log(x)
-            : call.Number(
-            2) switch { 2 => Math.Log2(x), 10 => Math.Log10(x), var radix => Math.Log(x) / Math.Log(radix) });
+        return call.Return(call[2].IsNil ? Math.Log(x) : call.Number(2) switch
+        {
+            2 => Math.Log2(x),
+            10 => Math.Log10(x),
+            var radix => Math.Log(x) / Math.Log(radix),
+        });
     }
 
     private static int Remainder(LuaCall call) => call.Return(

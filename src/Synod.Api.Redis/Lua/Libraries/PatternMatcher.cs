@@ -172,10 +172,10 @@ internal sealed class PatternMatcher(LuaState lua, string text, string pattern)
         var end = index + (PatternAt(index + 1) == '^' ? 2 : 1);
         do
         {
+            lua.Work.Spend(1);
             end += end >= pattern.Length ? throw Error("malformed pattern (missing ']')") : pattern[end] == '%' ? 2 : 1;
         }
         while (PatternAt(end) != ']');
-        lua.Work.Spend((end - index) / 2);
         return end + 1;
     }
 

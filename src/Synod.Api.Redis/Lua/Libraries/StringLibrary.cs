@@ -90,6 +90,7 @@ internal static class StringLibrary
     private static int Format(LuaCall call)
     {
         var (rest, result, number) = (call.Text(1).AsMemory(), new LuaText(call.Lua), 1);
+        call.Lua.Work.Spend(rest.Length / 16);
         while (rest.Span.IndexOf('%') is >= 0 and var start)
         {
             call.Lua.Work.Spend(ConversionSteps);
