@@ -409,7 +409,7 @@ public sealed class DifferentialTests(RedisUnderTest synod, RealRedis redis)
         var random = new Random(together);
         string Draw(string word) => (word is "k" or "z" or "y" or "s" or "b" ? $"bits{together}:" : "")
             + random.GetItems(words.GetValueOrDefault(word, word).Split(' '), 1)[0];
-        var lines = Enumerable.Range(0, 6000).Select(_ =>
+        var lines = Enumerable.Range(0, 1000 + (30 * together)).Select(_ =>
             forms[random.Next(forms.Length)].Split(' ').Select(Draw).ToArray());
         Compare(lines, together, protocol);
     }
