@@ -36,6 +36,7 @@ public sealed class RedisApi : IConnectionApi
     private readonly IRegisterNode _node;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
+    private readonly ClientLog _troubles;
     private readonly ConcurrentDictionary<long, ClientSession> _sessions = new();
     private readonly ConcurrentDictionary<long, RedisConnection> _connections = new();
     private readonly FrozenDictionary<string, SessionCommand> _commands;
@@ -63,6 +64,7 @@ public sealed class RedisApi : IConnectionApi
         _answers = new ByteBudget(_clients.Claim("answers", options.AnswersBytesMax, ShareBytesMin));
         _time = time ?? TimeProvider.System;
         _log = loggers.CreateLogger("Synod.Api.Redis");
+        _troubles = new ClientLog("Redis", _log);
         var registers = _registers = new RegisterCalls(node, _answers);
         var relay = options.Relay ?? new LocalRelay();
         var members = new MemberMessages(relay, _requests);
@@ -149,7 +151,7 @@ public sealed class RedisApi : IConnectionApi
     public async Task ServeAsync(ConnectionContext connection)
     {
         ArgumentNullException.ThrowIfNull(connection);
-        var (ending, hasEnded, remote) = (new Lock(), false, connection.RemoteEndPoint);
+        var channel = new ClientChannel(connection, _answers, _troubles, TimeProvider.System);
         var session = new ClientSession(
             Interlocked.Increment(ref _lastId), connection.RemoteEndPoint, connection.LocalEndPoint,
             _time.GetUtcNow().ToUnixTimeMilliseconds())
@@ -160,9 +162,8 @@ public sealed class RedisApi : IConnectionApi
             HasTls = connection.Features.Get<TlsConnection>() is not null,
         };
         var served = new RedisConnection(
-            connection.Transport, session, _commands, new CommandBatch(_node, _answers, _options.OrdersPipelines),
-            new PublishBatch(_publisher), new ConnectionThreads(connection), _requests, _answers, _clients.Requests,
-            Evict, _time);
+            channel, session, _commands, new CommandBatch(_node, _answers, _options.OrdersPipelines),
+            new PublishBatch(_publisher), _requests, _clients.Requests, _time);
         _sessions[session.Id] = session;
         _connections[session.Id] = served;
         try
@@ -172,10 +173,6 @@ public sealed class RedisApi : IConnectionApi
                 await served.RunAsync().ConfigureAwait(false);
             }
         }
-        catch (Exception e) when (e is IOException or OperationCanceledException or ConnectionAbortedException)
-        {
-            // The client has closed the connection.
-        }
         catch (Exception e)
         {
             _log.ConnectionFailed(session.Id, e);
@@ -184,10 +181,6 @@ public sealed class RedisApi : IConnectionApi
         finally
         {
             _subscriptions.RemoveAll(session.Subscriber);
-            lock (ending)
-            {
-                hasEnded = true;
-            }
             _connections.TryRemove(session.Id, out _);
             _sessions.TryRemove(session.Id, out _);
         }
@@ -198,22 +191,9 @@ public sealed class RedisApi : IConnectionApi
             if ((last == 0 || _time.GetElapsedTime(last, now) > DropLogInterval)
                 && Interlocked.CompareExchange(ref _dropLoggedAt, now, last) == last)
             {
-                _log.SubscriberDropped(remote, reason);
+                _log.SubscriberDropped(connection.RemoteEndPoint, reason);
             }
-            // The host disposes the connection when it has ended.
-            lock (ending)
-            {
-                if (!hasEnded)
-                {
-                    connection.Abort();
-                }
-            }
-        }
-
-        void Evict()
-        {
-            _log.ClientEvicted(connection.RemoteEndPoint);
-            connection.Abort();
+            channel.Abort(null);
         }
     }
 
@@ -235,12 +215,6 @@ internal static partial class RedisLog
     [LoggerMessage(
         LogLevel.Error, "Connection {Id} of a Redis client is closed because of a bug in Synod. Please report this.")]
     public static partial void ConnectionFailed(this ILogger log, long id, Exception exception);
-
-    [LoggerMessage(
-        LogLevel.Warning,
-        "The Redis client at {Address} is disconnected, because it has stalled while memory is short. "
-        + "Check its network, use shorter pipelines, or give the node more memory.")]
-    public static partial void ClientEvicted(this ILogger log, EndPoint? address);
 
     [LoggerMessage(
         LogLevel.Warning,

@@ -45,7 +45,10 @@ public sealed class ZeoApi : IConnectionApi
     {
         (_groups, _databases) = (groups, databases);
         _log = loggers.CreateLogger("Synod.Api.Zeo");
+        Troubles = new ClientLog("ZEO", _log);
     }
+
+    internal ClientLog Troubles { get; }
 
     internal ClientMemory Memory { get; init; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
@@ -73,10 +76,6 @@ public sealed class ZeoApi : IConnectionApi
         try
         {
             await served.RunAsync().ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is IOException or OperationCanceledException or ConnectionAbortedException)
-        {
-            // The client has closed the connection.
         }
         finally
         {

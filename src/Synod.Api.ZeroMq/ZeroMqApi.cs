@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
-using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Synod.Api.ZeroMq.Connections;
@@ -30,9 +29,6 @@ public sealed class ZeroMqApi : IConnectionApi
     /// <summary>The longest subscription, in bytes.</summary>
     private const int SubscriptionBytesMax = 4 * 1024;
 
-    /// <summary>The unsent bytes that the operating system keeps for a client.</summary>
-    private const int QueuedBytesMax = 256 * 1024;
-
     /// <summary>Clients without a login have their own budget. Otherwise they could keep users out.</summary>
     private const int StrangersSubscribedBytesMax = 4 * 1024 * 1024;
 
@@ -41,6 +37,7 @@ public sealed class ZeroMqApi : IConnectionApi
     private readonly ZeroMqApiOptions _options;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
+    private readonly ClientLog _troubles;
     private readonly CommandTable _commands;
     private readonly MessageBudget _received;
     private readonly ByteBudget _unsent;
@@ -66,6 +63,7 @@ public sealed class ZeroMqApi : IConnectionApi
         _options = options;
         _time = time ?? TimeProvider.System;
         _log = loggers.CreateLogger("Synod.Api.ZeroMq");
+        _troubles = new ClientLog("ZeroMQ", _log);
         _clients = options.Clients ?? new("zeromq") { Authenticator = new(node, new(), _time, _log) };
         _received = Claim("requests", options.ReceivedBytesMax);
         _unsent = Claim("answers", options.UnsentBytesMax);
@@ -122,28 +120,18 @@ public sealed class ZeroMqApi : IConnectionApi
     public async Task ServeAsync(ConnectionContext connection)
     {
         ArgumentNullException.ThrowIfNull(connection);
-        using var closed = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, _stopping.Token);
+        var channel = new ClientChannel(connection, _unsent, _troubles, _time);
+        channel.Outbox.AheadBytesMax = _options.UnsentBytesPerConnectionMax;
+        channel.Outbox.StalledMax = _options.StallMax;
+        using var stopping = _stopping.Token.Register(() => channel.Close(null));
         try
         {
-            await ServeAsync(connection, closed.Token).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is IOException or OperationCanceledException or ConnectionAbortedException)
-        {
-            // The client or the node has closed the connection.
-        }
-        catch (TimeoutException e)
-        {
-            _log.TooSlow(connection.ConnectionId, connection.RemoteEndPoint, e.Message);
-            connection.Abort();
+            await channel.RunAsync(() => ServeAsync(connection, channel)).ConfigureAwait(false);
         }
         catch (Exception e)
         {
             _log.ConnectionFailed(connection.ConnectionId, e);
             throw;
-        }
-        finally
-        {
-            await closed.CancelAsync().ConfigureAwait(false); // A login can still wait after a timeout.
         }
     }
 
@@ -158,14 +146,13 @@ public sealed class ZeroMqApi : IConnectionApi
     private MessageBudget Claim(string purpose, long wantedBytes) =>
         new(_clients.Claim(purpose, wantedBytes, 2L * _options.RequestBytesMax));
 
-    private async Task ServeAsync(ConnectionContext connection, CancellationToken closed)
+    private async Task ServeAsync(ConnectionContext connection, ClientChannel channel)
     {
-        SendQueue.Limit(connection.Features, QueuedBytesMax);
-        var transport = connection.Transport;
         using var handshakeParser = new MessageParser(SubscriptionBytesMax, 1, _received);
-        var login = _clients.LoginOf(connection);
-        var (wantsUpdates, problem) = await Handshake.RunAsync(transport, handshakeParser, login, closed)
-            .WaitAsync(HandshakeTimeout, _time, closed).ConfigureAwait(false);
+        var (login, client) = (_clients.LoginOf(connection), new MessageChannel(channel, _clients.Requests));
+        channel.SetDeadline(HandshakeTimeout);
+        var (wantsUpdates, problem) = await Handshake.RunAsync(channel, handshakeParser, login).ConfigureAwait(false);
+        channel.SetDeadline(Timeout.InfiniteTimeSpan);
         if (problem is not null)
         {
             _log.Refused(connection.ConnectionId, problem);
@@ -175,25 +162,13 @@ public sealed class ZeroMqApi : IConnectionApi
             // A stranger must not take the memory for the requests of users.
             var bytesMax = login.Rights.IsUser ? _options.RequestBytesMax : SubscriptionBytesMax;
             using var parser = new MessageParser(bytesMax, _options.RequestFramesMax, _received);
-            var requests = new RequestConnection(
-                _commands, _options, _received, _unsent, transport.Output, _clients.Requests, _time)
-            {
-                Login = login,
-            };
-            try
-            {
-                await requests.RunAsync(transport.Input, parser, closed).ConfigureAwait(false);
-            }
-            finally
-            {
-                LogOverload(connection, requests.Overload);
-            }
+            await new RequestConnection(client, _commands, _options, _received) { Login = login }.RunAsync(parser)
+                .ConfigureAwait(false);
         }
         else
         {
             var subscribed = login.Rights.IsUser ? _subscribed : _subscribedByStrangers;
-            var updates = new UpdateConnection(
-                _node, _options, _unsent, subscribed, transport.Output, _clients.Requests, _time)
+            var updates = new UpdateConnection(client, _node, _options, subscribed, _time)
             {
                 Caller = login.Caller,
                 Login = login,
@@ -201,21 +176,12 @@ public sealed class ZeroMqApi : IConnectionApi
             _updates[updates] = true;
             try
             {
-                await updates.RunAsync(transport.Input, handshakeParser, closed).ConfigureAwait(false);
+                await updates.RunAsync(handshakeParser).ConfigureAwait(false);
             }
             finally
             {
                 _updates.TryRemove(updates, out _);
-                LogOverload(connection, updates.Overload);
             }
-        }
-    }
-
-    private void LogOverload(ConnectionContext connection, string? reason)
-    {
-        if (reason is not null)
-        {
-            _log.Overloaded(connection.ConnectionId, connection.RemoteEndPoint, reason);
         }
     }
 
@@ -243,17 +209,6 @@ internal static partial class ZeroMqLog
 {
     [LoggerMessage(LogLevel.Information, "Connection {Id} of a ZeroMQ client is refused: {Problem}")]
     public static partial void Refused(this ILogger log, string id, string problem);
-
-    [LoggerMessage(
-        LogLevel.Information,
-        "Connection {Id} of a ZeroMQ client is closed, because the client at {Address} is too slow. {Reason}")]
-    public static partial void TooSlow(this ILogger log, string id, EndPoint? address, string reason);
-
-    [LoggerMessage(
-        LogLevel.Information,
-        "Connection {Id} of a ZeroMQ client at {Address} is closed, because unread messages take too much memory. "
-        + "{Reason}")]
-    public static partial void Overloaded(this ILogger log, string id, EndPoint? address, string reason);
 
     [LoggerMessage(
         LogLevel.Error, "Connection {Id} of a ZeroMQ client is closed because of a bug in Synod. Please report this.")]

@@ -37,7 +37,7 @@ public sealed class ZooKeeperApi : IConnectionApi
         Answers = new ByteBudget(Clients.Claim("answers", node.Memory.AnswersBytesMax, longest));
         store.WatchShare = Clients.Claim("watches", node.Memory.WatchBacklogsBytesMax, ShareBytesMin);
         store.WatchShare.Used = () => store.Service.Watches.Bytes;
-        Log = new ClientLog(node.Http.Loggers.CreateLogger("Synod.Api.ZooKeeper"));
+        Log = new ClientLog("ZooKeeper", node.Http.Loggers.CreateLogger("Synod.Api.ZooKeeper"));
         _metrics = new TreeMetrics(this);
     }
 

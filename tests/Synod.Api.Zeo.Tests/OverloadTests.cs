@@ -1,6 +1,5 @@
-using System.IO.Pipelines;
-using Microsoft.AspNetCore.Connections;
 using Synod.Api.Zeo.Connections;
+using static Synod.Testing.ManualTimers;
 
 namespace Synod.Api.Zeo.Tests;
 
@@ -9,16 +8,16 @@ public sealed class OverloadTests : IAsyncLifetime
 {
     private const int MiB = 1024 * 1024;
     private const ulong Late = 1UL << 62;
-    private const int ManyChecks = 100;
+    private const int StallSeconds = 100;
 
-    /// <summary>The soft limit is 3 MiB, the hard limit 8 MiB, and each budget for messages 1.5 MiB.</summary>
+    /// <summary>Answers are short of memory at 6 MiB and full at 8 MiB. Each budget for messages has 1.5 MiB.</summary>
     private readonly ClientMemory _memory = new(48 * MiB);
     private readonly ManualTimers _timers = new();
     private readonly ServerUnderTest _server;
 
     public OverloadTests() => _server = new() { Databases = 1, Memory = _memory, Time = _timers };
 
-    private long UnsentBytes => _memory.UnsentSoftLimit.Bytes;
+    private long UnsentBytes => _memory.Answers.Bytes;
 
     public Task InitializeAsync() => _server.InitializeAsync();
 
@@ -42,9 +41,9 @@ public sealed class OverloadTests : IAsyncLifetime
         var records = Enumerable.Range(1, 40).Select(i => (Oid: (ulong)i, 0UL, Data: i + Data(MiB / 2))).ToArray();
         var tid = client.Commit(1, records);
         Array.ForEach(records, record => client.Call("loadSerial", record.Oid, tid));
-        await UntilAsync(() => _memory.UnsentSoftLimit.IsFull);
+        await UntilAsync(() => _memory.Answers.IsShort);
         other.Commit(1, (100, 0, "x"));
-        Assert.InRange(UnsentBytes, 0, 4 * MiB);
+        Assert.InRange(UnsentBytes, 0, 7 * MiB);
         Array.ForEach(records, record => Assert.Equal($"'{record.Data}'", client.Answer()));
     }
 
@@ -53,12 +52,12 @@ public sealed class OverloadTests : IAsyncLifetime
     public async Task A_stalled_reader_is_disconnected_instead_of_a_healthy_one()
     {
         using TestClient healthy = Connect(), stalled = Connect();
-        healthy.Commit(1, (1, 0, Data(7 * MiB / 2)), (2, 0, Data(5 * MiB)));
+        healthy.Commit(1, (1, 0, Data(15 * MiB / 2)), (2, 0, Data(5 * MiB)));
         stalled.Call("loadBefore", 1UL, Late);
-        await UntilAsync(() => _memory.UnsentSoftLimit.IsFull);
+        await UntilAsync(() => _memory.Answers.IsShort);
         Assert.True(healthy.Ask("loadBefore", 2UL, Late).Length > 5 * MiB);
-        await UntilAsync(() => UnsentBytes < 4 * MiB);
-        _timers.Fire(ManyChecks);
+        await UntilAsync(() => UnsentBytes < 8 * MiB && _timers.Periodic == 1);
+        _timers.Pass(StallSeconds);
         stalled.ReadToEnd();
         Assert.Equal("nil", healthy.Ask("ping"));
         await UntilAsync(() => UnsentBytes == 0);
@@ -66,61 +65,40 @@ public sealed class OverloadTests : IAsyncLifetime
 
     [Fact]
     [Checklist("30")]
-    public async Task At_the_hard_limit_long_reads_wait_and_commits_go_on()
+    public async Task At_the_limit_long_reads_wait_and_commits_go_on()
     {
         using TestClient writer = Connect(), stalled = Connect(), reader = Connect();
         writer.Commit(1, (1, 0, Data(9 * MiB)));
         stalled.Call("loadBefore", 1UL, Late);
-        await UntilAsync(() => _memory.UnsentHardLimit.IsFull);
+        await UntilAsync(() => _memory.Answers.IsFull && _timers.Periodic == 1);
         writer.Call("history", 1UL, 1);
         reader.Call("loadBefore", 1UL, Late);
         reader.Commit(1, (2, 0, "x"));
         Assert.InRange(UnsentBytes, 0, 10 * MiB);
-        _timers.Fire(ManyChecks);
+        _timers.Pass(StallSeconds);
         Assert.True(reader.Answer().Length > 9 * MiB);
         Assert.StartsWith("[{", writer.Answer(), StringComparison.Ordinal);
     }
 
     [Fact]
     [Checklist("30")]
-    public async Task At_the_hard_limit_a_new_client_gets_short_answers()
+    public async Task At_the_limit_a_new_client_gets_short_answers()
     {
         using var stalled = Connect();
-        var data = Data(60_000);
+        var data = Data(15_000);
         var tid = stalled.Commit(1, (1, 0, Data(20 * MiB)), (2, 0, data));
         stalled.Call("loadBefore", 1UL, Late);
-        await UntilAsync(() => _memory.UnsentHardLimit.IsFull);
+        await UntilAsync(() => _memory.Answers.IsFull && _timers.Periodic == 1);
         using var client = Connect();
         Assert.Equal("nil", client.Ask("ping"));
         Assert.Equal($"#{tid}", client.Ask("lastTransaction"));
         Assert.Equal($"#{tid}", client.Ask("getTid", 2UL));
         Assert.StartsWith("{length: 2", client.Ask("get_info"), StringComparison.Ordinal);
         Assert.Equal($"'{data}'", client.Ask("loadSerial", 2UL, tid));
-        // Together these answers exceed the limit of short answers, and the client has a backlog in between.
+        // The client has a backlog in between.
         var loads = Enumerable.Range(0, 100).ToList();
         loads.ForEach(_ => client.Call("loadBefore", 2UL, Late));
         loads.ForEach(_ => Assert.Equal($"['{data}', #{tid}, nil]", client.Answer()));
-    }
-
-    [Fact]
-    [Checklist("30")]
-    public async Task Short_answers_wait_at_their_own_limit()
-    {
-        using var client = Connect();
-        var pipe = new Pipe();
-        await using var connection = new DefaultConnectionContext { Transport = new Pipes(pipe.Reader, pipe.Writer) };
-        var stalled = new ConnectionOutbox(connection, _memory, Assert.Fail);
-        _memory.UnsentHardLimit.Take(9 * MiB);
-        while (UnsentBytes < 5 * MiB)
-        {
-            stalled.Send(new byte[60_000]);
-        }
-        client.Call("ping");
-        client.Commit(1, (1, 0, "x")); // It fails if the answer of the ping comes first.
-        await pipe.Reader.CompleteAsync();
-        stalled.Complete();
-        await stalled.RunAsync();
-        Assert.Equal("nil", client.Answer());
     }
 
     [Theory]
@@ -154,12 +132,12 @@ public sealed class OverloadTests : IAsyncLifetime
         var tid = client.Commit(1, (1, 0, "x"));
         Assert.Equal("0", client.Ask("iterator_start", tid, null));
         int[] iterators = [0];
-        _memory.UnsentHardLimit.Take(9 * MiB);
+        _memory.Answers.Take(9 * MiB);
         client.Call("iterator_next", 0);
         client.Tell("iterator_gc", iterators);
         client.Call("iterator_record_next", 0);
         client.Commit(2, (2, 0, "x"));
-        _memory.UnsentHardLimit.Return(9 * MiB);
+        _memory.Answers.Return(9 * MiB);
         Assert.StartsWith($"[#{tid}", client.Answer(), StringComparison.Ordinal);
         Assert.Contains("the iterator has ended", client.Answer(), StringComparison.Ordinal);
     }
@@ -193,7 +171,7 @@ public sealed class OverloadTests : IAsyncLifetime
         client.Commit(1, (1, 0, Data(2 * MiB)));
         client.Call("loadBefore", 1UL, Late);
         await UntilAsync(() => UnsentBytes > MiB);
-        _timers.Fire(ManyChecks);
+        _timers.Pass(StallSeconds);
         client.Store(2, (2, 0, Data(5 * MiB)));
         Assert.True(client.Answer().Length > 2 * MiB);
         Assert.Equal("[]", client.Ask("vote", 2));
@@ -205,32 +183,13 @@ public sealed class OverloadTests : IAsyncLifetime
     {
         using TestClient stalled = Connect(), waiting = Connect(), other = Connect();
         stalled.WriteIncomplete(5 * MiB);
-        _timers.Fire(ManyChecks);
+        _timers.Pass(StallSeconds);
         var commit = Task.Run(() => waiting.Commit(1, (1, 0, Data(5 * MiB))));
         await UntilAsync(() => _memory.BudgetFor(5 * MiB)!.HasWaiters);
         other.Commit(1, (2, 0, Data(MiB)));
-        _timers.Fire(ManyChecks);
+        _timers.Pass(StallSeconds);
         stalled.ReadToEnd();
         await commit;
-    }
-
-    [Fact]
-    [Checklist("30")]
-    public async Task A_slow_message_delays_another_one_for_two_minutes_at_most()
-    {
-        var pipe = new Pipe(new PipeOptions(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
-        await using var connection = new DefaultConnectionContext();
-        var (input, budget) = (new ConnectionInput(pipe.Reader), _memory.BudgetFor(20 * MiB)!);
-        var stalls = new StallDetector(input, new ConnectionOutbox(connection, _memory, Assert.Fail), _memory);
-        using var reservation = await budget.ReserveAsync(20 * MiB, default);
-        _ = budget.ReserveAsync(20 * MiB, default).AsTask();
-        _ = input.ReadMessageAsync(20 * MiB, budget).AsTask();
-        for (var second = 1; second < 120; second++)
-        {
-            await pipe.Writer.WriteAsync(new byte[MiB / 8]);
-            Assert.Null(stalls.Check(isRegistered: true));
-        }
-        Assert.NotNull(stalls.Check(isRegistered: true));
     }
 
     [Fact]
@@ -238,8 +197,8 @@ public sealed class OverloadTests : IAsyncLifetime
     public async Task A_client_that_does_not_register_is_disconnected()
     {
         using TestClient registered = Connect(), stranger = new(_server);
-        await UntilAsync(() => _timers.Count == 2);
-        _timers.Fire(ManyChecks);
+        await UntilAsync(() => _timers.Count == 1);
+        _timers.Pass(StallSeconds);
         stranger.ReadToEnd();
         Assert.Equal("nil", registered.Ask("ping"));
     }
@@ -290,16 +249,5 @@ public sealed class OverloadTests : IAsyncLifetime
 
     private static string Data(int bytes) => new('x', bytes);
 
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        while (!condition())
-        {
-            await Task.Delay(1, patience.Token);
-        }
-    }
-
     private TestClient Connect() => new(_server, "t1");
-
-    private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

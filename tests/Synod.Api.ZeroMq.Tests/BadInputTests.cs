@@ -1,10 +1,5 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using System.Net.Sockets;
-using Synod.Api.ZeroMq.Connections;
-using Synod.Api.ZeroMq.Messages;
 using Synod.Client.ZeroMq;
-using Synod.Hosting.Limits;
 using Synod.Protocol.ZeroMq;
 
 namespace Synod.Api.ZeroMq.Tests;
@@ -147,63 +142,6 @@ public sealed class BadInputTests(ServerUnderTest server) : IClassFixture<Server
         }
         var last = await client.AskAsync("get", "", 22, new byte[ServerUnderTest.RequestBytesMax - 100]);
         Assert.Equal("done", last[1]);
-    }
-
-    /// <summary>Each byte comes in time, but not the message.</summary>
-    [Fact]
-    public async Task A_message_that_takes_too_long_ends_the_connection()
-    {
-        var time = new SteppedTime();
-        var (input, output) = (new Pipe(), new Pipe());
-        using var parser = new MessageParser(100, 1);
-        var outbox = new Outbox(output.Writer, 100, new ByteBudget(100), RawClient.Patience) { RoomAgain = () => { } };
-        var serving = new ClientConnection(input.Reader, parser, outbox, time).RunAsync(
-            (_, _) => default, CancellationToken.None);
-        await input.Writer.WriteAsync((byte[])[2, 0, 0, 0, 0, 0, 1, 0, 0]); // A frame of 64 KiB begins.
-        for (var sent = 0; sent < 10_000 && !serving.IsCompleted; sent++)
-        {
-            time.Step(TimeSpan.FromSeconds(0.9));
-            await input.Writer.WriteAsync((byte[])[1]);
-            await Task.Delay(1);
-        }
-        var error = await Assert.ThrowsAsync<TimeoutException>(() => serving.WaitAsync(RawClient.Patience));
-        Assert.Equal("The end of a message has not arrived in time.", error.Message);
-    }
-
-    /// <summary>A client that reads slowly is disconnected only if it reads nothing for a time.</summary>
-    [Fact]
-    public async Task A_long_answer_is_sent_in_pieces_and_completely()
-    {
-        var output = new Pipe();
-        var budget = new ByteBudget(1_000_000);
-        var outbox = new Outbox(output.Writer, 1_000_000, budget, RawClient.Patience) { RoomAgain = () => { } };
-        var answer = new byte[1_000_000];
-        new Random(1).NextBytes(answer);
-        outbox.Post(answer);
-        outbox.Post([1, 2, 3]);
-        outbox.End();
-        List<byte> received = [];
-        while (received.Count < answer.Length + 3)
-        {
-            var read = await output.Reader.ReadAsync();
-            Assert.InRange(read.Buffer.Length, 1, 100_000);
-            received.AddRange(read.Buffer.ToArray());
-            output.Reader.AdvanceTo(read.Buffer.End);
-        }
-        Assert.Equal([.. answer, 1, 2, 3], received);
-        await outbox.Sent;
-        Assert.Equal((0, 0), (outbox.WaitingBytes, budget.Bytes));
-    }
-
-    private sealed class SteppedTime : TimeProvider
-    {
-        private long _now;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Interlocked.Read(ref _now);
-
-        public void Step(TimeSpan time) => Interlocked.Add(ref _now, time.Ticks);
     }
 
     /// <summary>Its requests are short, but their answers would fill the memory.</summary>

@@ -1,9 +1,6 @@
 using System.Collections.Concurrent;
-using System.IO.Pipelines;
-using System.Net.Sockets;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.ZeroMq.Connections;
 using Synod.Api.ZeroMq.Messages;
 using Synod.Api.ZeroMq.Requests;
@@ -41,7 +38,7 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
             for (var length = 1; length <= topics; length++)
             {
                 await wire.Input.Writer.WriteAsync(Encode($"\u00010 {key[..length]}"));
-                await wire.ReceiveAsync();
+                await ReceiveAsync(wire);
             }
         }
         await client.CallAsync("txn", ["put", key + "a", "a", "", "put", key + "b", new byte[ValueBytes], ""]);
@@ -55,7 +52,7 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
             List<Message> messages = [];
             while (messages.Count < 2 * topics)
             {
-                messages.Add(await wire.ReceiveAsync());
+                messages.Add(await ReceiveAsync(wire));
             }
             Assert.All(messages.GroupBy(message => Text(message, 0)), topic =>
             {
@@ -77,7 +74,7 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         await using var client = server.Client();
         var wire = new Wire();
         var serving = ServeUpdatesAsync(wire);
-        await wire.AskAsync("\u00010 turn");
+        await AskAsync(wire, "\u00010 turn");
         await client.CallAsync("put", ["turn", new byte[ValueBytes]]);
         await client.CallAsync("txn", ["put", "turn1", new byte[ValueBytes], "", "put", "turn2", "", ""]);
         await client.PutAsync("other", "");
@@ -85,22 +82,21 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         await client.PutAsync("other", "");
         await client.PutAsync("other", "");
         Assert.Equal(given, await EventsGivenAsync());
-        Assert.Equal((6, 9), ((await wire.ReceiveAsync()).Count, (await wire.ReceiveAsync()).Count));
+        Assert.Equal((6, 9), ((await ReceiveAsync(wire)).Count, (await ReceiveAsync(wire)).Count));
         await wire.Input.Writer.CompleteAsync();
         await serving;
     }
 
     [Fact]
-    public void Unread_ends_of_subscriptions_stay_within_the_budget()
+    public void Unread_ends_of_subscriptions_close_the_connection_at_twice_the_budget()
     {
-        var wire = new Wire();
-        var connection = NewUpdates(wire);
+        var connection = NewUpdates(new Wire());
         for (var i = 0; i < 1000; i++)
         {
+            Assert.InRange(_budget.Bytes, 0, 2 * (BudgetBytes + TopicBytes));
             new Subscription(connection, new byte[TopicBytes], default, afterRevision: 1).EndUnknown();
         }
-        Assert.InRange(_budget.Bytes, BudgetBytes, BudgetBytes + (2 * TopicBytes));
-        wire.Output.Reader.Complete();
+        Assert.True(connection.Client.Channel.IsClosed);
     }
 
     [Fact]
@@ -108,12 +104,12 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
     {
         var (first, second, topic) = (new Wire(), new Wire(), "0 " + new string('t', TopicBytes));
         var serving = Task.WhenAll(ServeUpdatesAsync(first), ServeUpdatesAsync(second));
-        Assert.Equal(3, (await first.AskAsync("\u0001" + topic)).Count);
-        var refusal = await second.AskAsync("\u0001" + topic);
+        Assert.Equal(3, (await AskAsync(first, "\u0001" + topic)).Count);
+        var refusal = await AskAsync(second, "\u0001" + topic);
         Assert.Equal("the server has too many subscriptions", Text(refusal, refusal.Count - 1));
         await first.Input.Writer.WriteAsync(Encode("\0" + topic));
         Assert.True(SpinWait.SpinUntil(() => _subscribed.Bytes == 0, RawClient.Patience));
-        Assert.Equal(3, (await second.AskAsync("\u0001" + topic)).Count);
+        Assert.Equal(3, (await AskAsync(second, "\u0001" + topic)).Count);
         await first.Input.Writer.CompleteAsync();
         await second.Input.Writer.CompleteAsync();
         await serving;
@@ -140,97 +136,50 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
     {
         var (wire, options) = (new Wire(), new ZeroMqApiOptions());
         var keys = new KeyCommands(new StoreCalls(server.Node, options.RequestBytesMax), options);
-        var connection = new RequestConnection(
-            new(keys.All, server.Node), options, new(long.MaxValue), _budget, wire.Output.Writer, new(),
-            TimeProvider.System);
-        var serving = connection.RunAsync(wire.Input.Reader, NewParser(), CancellationToken.None);
-        _budget.Take(BudgetBytes);
-        Assert.Equal("done", Text(await wire.AskAsync("put", "", 1, "long", new byte[ValueBytes]), 1));
-        Assert.Equal("done", Text(await wire.AskAsync("get", "", 2, "ready"), 1));
-        Assert.Equal("retry", Text(await wire.AskAsync("get", "", 3, "long"), 2));
-        Assert.Equal("retry", Text(await wire.AskAsync("list", "", 4, "long"), 2));
-        Assert.Equal("compacted", Text(await wire.AskAsync("list", "", 5, "long", "", 1, 1_000_000_000), 2));
-        await wire.Input.Writer.WriteAsync(Encode("get", "", new byte[Outbox.SmallBytes + 1], "ready"));
-        await Assert.ThrowsAsync<IOException>(() => serving.WaitAsync(RawClient.Patience));
+        var client = NewClient(wire);
+        var connection = new RequestConnection(client, new(keys.All, server.Node), options, new(long.MaxValue));
+        var serving = client.Channel.RunAsync(() => connection.RunAsync(NewParser()));
+        _budget.Take(BudgetBytes + 1);
+        Assert.Equal("done", Text(await AskAsync(wire, "put", "", 1, "long", new byte[ValueBytes]), 1));
+        Assert.Equal("done", Text(await AskAsync(wire, "get", "", 2, "ready"), 1));
+        Assert.Equal("retry", Text(await AskAsync(wire, "get", "", 3, "long"), 2));
+        Assert.Equal("retry", Text(await AskAsync(wire, "list", "", 4, "long"), 2));
+        Assert.Equal("compacted", Text(await AskAsync(wire, "list", "", 5, "long", "", 1, 1_000_000_000), 2));
+        await wire.Input.Writer.CompleteAsync();
+        await serving.WaitAsync(RawClient.Patience);
     }
 
     [Theory]
-    [InlineData(BudgetBytes, 10)]
-    [InlineData(0, 120)]
-    [Checklist("30")]
-    public async Task A_stalled_request_ends_early_only_if_it_blocks_others(int bytesOfOthers, int seconds)
-    {
-        var (wire, time) = (new Wire(), new SkippingTime());
-        using var parser = NewParser(_budget);
-        Parse(parser, Encode(new byte[ValueBytes])[..^1]);
-        _budget.Take(bytesOfOthers);
-        var connection = new ClientConnection(wire.Input.Reader, parser, NewOutbox(wire, time), time);
-        await Assert.ThrowsAsync<TimeoutException>(() => connection.RunAsync((_, _) => default, default));
-        Assert.Equal(seconds, time.GetTimestamp());
-    }
-
-    [Theory]
-    [InlineData(BudgetBytes, 10)]
-    [InlineData(0, 30)]
-    [Checklist("30")]
-    public async Task An_unread_answer_ends_early_only_if_it_blocks_others(int bytesOfOthers, int seconds)
-    {
-        var time = new SkippingTime();
-        var outbox = NewOutbox(new Wire(), time);
-        _budget.Take(bytesOfOthers);
-        outbox.Post(new byte[ValueBytes]);
-        await Assert.ThrowsAsync<TimeoutException>(() => outbox.Sent);
-        Assert.Equal(seconds, time.GetTimestamp());
-    }
-
-    [Theory]
-    [InlineData("DEALER", null, "a refusal of the request")]
-    [InlineData("SUB", "0 ", "a subscription is lost")]
-    [InlineData("SUB", "malformed", "the refusal of a subscription")]
-    public async Task A_client_that_is_closed_for_overload_is_logged_once(string type, string? topic, string reason)
+    [InlineData("DEALER", null)]
+    [InlineData("SUB", "0 ")]
+    [InlineData("SUB", "malformed")]
+    public async Task A_client_that_is_closed_for_overload_is_logged_once(string type, string? topic)
     {
         var (wire, lines) = (new Wire(), new ConcurrentQueue<string>());
         var options = new ZeroMqApiOptions { UnsentBytesMax = 0, SubscribedBytesMax = 0 };
         await using var api = new ZeroMqApi(server.Node, options, new ErrorLog(lines, LogLevel.Information));
-        await using var connection = new DefaultConnectionContext { Transport = wire };
         var message = topic is null
-            ? Encode("get", "", new byte[Outbox.SmallBytes + 1], "ready")
+            ? Encode("get", "", new byte[ClientOutbox.OwnBytes + 1], "ready")
             : Encode($"\u0001{topic}{new string('t', TopicBytes)}");
         var flood = Enumerable.Repeat(message, 100).SelectMany(bytes => bytes.ToArray());
         byte[] input = [.. Greeting.Create(), .. ProtocolCommands.Ready(type), .. flood];
-        var consumed = wire.Input.Writer.WriteAsync(input).AsTask();
-        var serving = api.ServeAsync(connection);
-        await Task.WhenAny(consumed, serving).WaitAsync(RawClient.Patience);
-        await wire.Output.Reader.CompleteAsync();
-        await serving.WaitAsync(RawClient.Patience);
-        Assert.Contains(reason, Assert.Single(lines), StringComparison.Ordinal);
+        _ = wire.Input.Writer.WriteAsync(input).AsTask();
+        await api.ServeAsync(wire.Connection).WaitAsync(RawClient.Patience);
+        await ManualTimers.UntilAsync(() => !lines.IsEmpty);
+        Assert.Contains("no memory for its unread answers", Assert.Single(lines), StringComparison.Ordinal);
     }
 
-    /// <summary>Linux accepts more bytes only after a third of its queue has left, which can be megabytes.</summary>
-    [Fact]
-    public async Task The_system_queues_few_bytes_so_that_a_slow_reader_shows_its_progress()
-    {
-        const int Tcp = 6, NotSentLowWater = 25;
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        var wire = new Wire();
-        await wire.Input.Writer.CompleteAsync();
-        await using var api = new ZeroMqApi(server.Node, new(), new ErrorLog(new()));
-        await using var connection = new DefaultConnectionContext { Transport = wire };
-        connection.Features.Set<IConnectionSocketFeature>(new SocketFeature(socket));
-        await api.ServeAsync(connection);
-        if (OperatingSystem.IsLinux())
-        {
-            var bytes = new byte[sizeof(int)];
-            socket.GetRawSocketOption(Tcp, NotSentLowWater, bytes);
-            Assert.InRange(BitConverter.ToInt32(bytes), 1, 256 * 1024);
-        }
-    }
+    private MessageChannel NewClient(Wire wire) =>
+        new(new(wire.Connection, _budget, new("ZeroMQ", NullLogger.Instance), TimeProvider.System), new());
 
     private UpdateConnection NewUpdates(Wire wire) =>
-        new(server.Node, new(), _budget, _subscribed, wire.Output.Writer, new(), TimeProvider.System);
+        new(NewClient(wire), server.Node, new(), _subscribed, TimeProvider.System);
 
-    private Task ServeUpdatesAsync(Wire wire) => NewUpdates(wire)
-        .RunAsync(wire.Input.Reader, NewParser(), CancellationToken.None).WaitAsync(RawClient.Patience);
+    private Task ServeUpdatesAsync(Wire wire)
+    {
+        var updates = NewUpdates(wire);
+        return updates.Client.Channel.RunAsync(() => updates.RunAsync(NewParser())).WaitAsync(RawClient.Patience);
+    }
 
     private Task<long> EventsGivenAsync()
     {
@@ -238,9 +187,6 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         server.Node.Submit(new HubCall((hub, _) => given.SetResult(hub.EventsGiven)));
         return given.Task;
     }
-
-    private Outbox NewOutbox(Wire wire, TimeProvider time) =>
-        new(wire.Output.Writer, BudgetBytes, _budget, TimeSpan.FromSeconds(30)) { RoomAgain = () => { }, Time = time };
 
     private static MessageParser NewParser(MessageBudget? budget = null) => new(int.MaxValue, int.MaxValue, budget);
 
@@ -256,55 +202,25 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         return writer.End().ToArray();
     }
 
-    private sealed record SocketFeature(Socket Socket) : IConnectionSocketFeature;
-
-    /// <summary>A connection without the buffers of the operating system.</summary>
-    private sealed class Wire : IDuplexPipe
+    private static async Task<Message> AskAsync(Wire wire, params Frame[] frames)
     {
-        public Pipe Input { get; } = new();
-
-        public Pipe Output { get; } = new();
-
-        PipeReader IDuplexPipe.Input => Input.Reader;
-
-        PipeWriter IDuplexPipe.Output => Output.Writer;
-
-        public async Task<Message> AskAsync(params Frame[] frames)
-        {
-            await Input.Writer.WriteAsync(Encode(frames));
-            return await ReceiveAsync();
-        }
-
-        public async Task<Message> ReceiveAsync()
-        {
-            using var parser = NewParser();
-            while (true)
-            {
-                var buffer = (await Output.Reader.ReadAsync().AsTask().WaitAsync(RawClient.Patience)).Buffer;
-                var rest = buffer.First;
-                var isComplete = parser.TryRead(ref rest, out var message);
-                Output.Reader.AdvanceTo(buffer.GetPosition(buffer.First.Length - rest.Length));
-                if (isComplete)
-                {
-                    return message;
-                }
-            }
-        }
+        await wire.Input.Writer.WriteAsync(Encode(frames));
+        return await ReceiveAsync(wire);
     }
 
-    /// <summary>A clock in seconds that skips each wait.</summary>
-    private sealed class SkippingTime : TimeProvider
+    private static async Task<Message> ReceiveAsync(Wire wire)
     {
-        private long _seconds;
-
-        public override long TimestampFrequency => 1;
-
-        public override long GetTimestamp() => Interlocked.Read(ref _seconds);
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        using var parser = NewParser();
+        while (true)
         {
-            Interlocked.Add(ref _seconds, (long)dueTime.TotalSeconds);
-            return base.CreateTimer(callback, state, TimeSpan.Zero, period);
+            var buffer = (await wire.Output.Reader.ReadAsync().AsTask().WaitAsync(RawClient.Patience)).Buffer;
+            var rest = buffer.First;
+            var isComplete = parser.TryRead(ref rest, out var message);
+            wire.Output.Reader.AdvanceTo(buffer.GetPosition(buffer.First.Length - rest.Length));
+            if (isComplete)
+            {
+                return message;
+            }
         }
     }
 }

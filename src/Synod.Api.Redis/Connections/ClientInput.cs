@@ -5,11 +5,9 @@ using Synod.Hosting.Serving;
 namespace Synod.Api.Redis.Connections;
 
 /// <summary>Reads the bytes of one client, within the memory for requests. See docs/decisions/0034.</summary>
-/// <param name="input">The connection's input. It keeps the bytes that were read ahead.</param>
+/// <param name="channel">The connection. Its input keeps the bytes that were read ahead.</param>
 /// <param name="budget">The memory for the requests of all clients.</param>
-/// <param name="slowAfter">When memory is short, a long command must continue within this time.</param>
-/// <param name="abort">Disconnects the client.</param>
-internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan slowAfter, Action abort)
+internal sealed class ClientInput(ClientChannel channel, ByteBudget budget)
 {
     /// <summary>The most bytes of one <see cref="TryTake"/>. Otherwise a pipeline would be in memory twice.</summary>
     private const int SliceBytesMax = 64 * 1024;
@@ -26,9 +24,6 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
     private long _aheadBytes;
     private long _restBytes;
     private bool _wasSliceFull;
-
-    /// <summary>Exists while a long command is incomplete.</summary>
-    private StallRule? _stall;
 
     /// <summary>A failed read ahead. It throws later, because the connection must not end during its flush.</summary>
     private Task<ReadResult>? _failed;
@@ -50,12 +45,7 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
     public ValueTask<ReadResult> ReadAsync()
     {
         ReleaseRest();
-        var reading = _failed is null ? input.ReadAsync() : new ValueTask<ReadResult>(_failed);
-        if (!Received.IsLarge)
-        {
-            _stall = null;
-        }
-        return reading.IsCompleted || !Received.IsLarge ? reading : WaitForRestAsync(reading.AsTask());
+        return _failed is null ? channel.ReadAsync(isInRequest: Received.IsLarge) : new ValueTask<ReadResult>(_failed);
     }
 
     /// <summary>Moves bytes to <see cref="Received"/>. Returns false if there is no memory for them.</summary>
@@ -63,10 +53,9 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
     {
         var slice = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, SliceBytesMax));
         CountAhead(read.Buffer.Length - slice.Length);
-        _stall?.Moved(slice.Length);
         var fits = Received.TryAppend(slice, _aheadBytes + _restBytes);
         (HasEnded, _wasSliceFull) = (fits && read.IsCompleted && _aheadBytes == 0, slice.Length == SliceBytesMax);
-        input.AdvanceTo(fits ? slice.End : slice.Start);
+        channel.Input.AdvanceTo(fits ? slice.End : slice.Start);
         return fits;
     }
 
@@ -76,7 +65,7 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
     /// </summary>
     public async Task<bool> TryTakeRestAsync()
     {
-        var reading = input.ReadAsync().AsTask();
+        var reading = channel.Input.ReadAsync().AsTask();
         await ((Task)reading).WaitAsync(RestPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var before = Received.Span.Length;
         if (await EndReadAsync(reading).ConfigureAwait(false) is not { } read || !TryTake(read))
@@ -102,7 +91,7 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
                 await until.WaitAsync(BudgetCheckInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 continue;
             }
-            var reading = input.ReadAsync().AsTask();
+            var reading = channel.Input.ReadAsync().AsTask();
             await Task.WhenAny(reading, until).ConfigureAwait(false);
             if (await EndReadAsync(reading).ConfigureAwait(false) is not { } read)
             {
@@ -110,9 +99,9 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
             }
             hasEnded = read.IsCompleted;
             CountAhead(read.Buffer.Length);
-            input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            channel.Input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
         }
-        input.CancelPendingRead(); // All bytes count as examined, so the next read would wait for more.
+        channel.Input.CancelPendingRead(); // All bytes count as examined, so the next read would wait for more.
     }
 
     /// <summary>Returns all memory to the budget.</summary>
@@ -128,7 +117,7 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
     {
         if (!reading.IsCompleted)
         {
-            input.CancelPendingRead();
+            channel.Input.CancelPendingRead();
         }
         await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _failed = reading.IsCompletedSuccessfully ? null : reading;
@@ -142,16 +131,6 @@ internal sealed class ClientInput(PipeReader input, ByteBudget budget, TimeSpan 
             budget.Return(_restBytes);
             _restBytes = 0;
         }
-    }
-
-    private async ValueTask<ReadResult> WaitForRestAsync(Task<ReadResult> reading)
-    {
-        _stall ??= new StallRule(() => HoldsScarceMemory) { BlockingMax = slowAfter };
-        if (!await _stall.TryWaitAsync(reading, TimeProvider.System).ConfigureAwait(false))
-        {
-            abort();
-        }
-        return await reading.ConfigureAwait(false);
     }
 
     private void CountAhead(long bytes)

@@ -20,9 +20,8 @@ namespace Synod.Api.Redis.Connections;
 /// wait for the earlier ones. Answers are sent in the order of the commands.
 /// </summary>
 internal sealed class RedisConnection(
-    IDuplexPipe transport, ClientSession session, FrozenDictionary<string, SessionCommand> sessionCommands,
-    CommandBatch batch, PublishBatch published, ConnectionThreads threads, ByteBudget requests, ByteBudget answers,
-    RequestMetrics metrics, Action abort, TimeProvider time)
+    ClientChannel channel, ClientSession session, FrozenDictionary<string, SessionCommand> sessionCommands,
+    CommandBatch batch, PublishBatch published, ByteBudget requests, RequestMetrics metrics, TimeProvider time)
 {
     /// <summary>
     /// When more than this many bytes of answers are unsent, they are sent before the next answer is written. Otherwise
@@ -44,8 +43,8 @@ internal sealed class RedisConnection(
         new[] { "exec", "discard", "multi", "watch", "quit", "reset" }.ToFrozenSet(StringComparer.Ordinal);
 
     private readonly RespParser _parser = new();
-    private readonly ClientInput _input = new(transport.Input, requests, StallRule.BlockingMaxDefault, abort);
-    private readonly ReplyWriter _reply = new(transport.Output);
+    private readonly ClientInput _input = new(channel, requests);
+    private readonly ReplyWriter _reply = new(channel.Outbox.Writer);
     private volatile bool _isStopping;
 
     /// <summary>Whether a read is in progress while messages are sent, so that no other read may begin.</summary>
@@ -59,8 +58,18 @@ internal sealed class RedisConnection(
     private ReadOnlySpan<byte> Received => _input.Received.Span;
 
     /// <summary>Serves the connection until the client or the node closes it.</summary>
-    public async Task RunAsync()
+    public Task RunAsync() => channel.RunAsync(ServeAsync);
+
+    /// <summary>Closes the connection after the running commands have ended.</summary>
+    public void Stop()
     {
+        _isStopping = true;
+        channel.Input.CancelPendingRead();
+    }
+
+    private async Task ServeAsync()
+    {
+        channel.HoldsScarceInput = () => _input.HoldsScarceMemory;
         session.WriteMessagesAsync = WriteMessagesAsync;
         try
         {
@@ -70,7 +79,7 @@ internal sealed class RedisConnection(
                     ? await _input.ReadAsync().ConfigureAwait(false)
                     : await ReadAsSubscriberAsync().ConfigureAwait(false);
                 var bytes = read.Buffer.Length;
-                await threads.BeforeParsingAsync(Received.Length + bytes);
+                await channel.Threads.BeforeParsingAsync(Received.Length + bytes);
                 _wasShort = false;
                 var began = Stopwatch.GetTimestamp();
                 if (_input.TryTake(read))
@@ -87,24 +96,17 @@ internal sealed class RedisConnection(
                 {
                     return;
                 }
-                await threads.AfterParsingAsync(bytes, wasLight: _wasShort, hasWaited: _wasShort);
+                await channel.Threads.AfterParsingAsync(bytes, wasLight: _wasShort, hasWaited: _wasShort);
             }
         }
         finally
         {
-            await threads.MoveToPoolAsync();
+            await channel.Threads.MoveToPoolAsync();
             _input.Release();
             batch.ReleaseAll();
             session.Export?.Dispose();
             session.Transaction.Discard();
         }
-    }
-
-    /// <summary>Closes the connection after the running commands have ended.</summary>
-    public void Stop()
-    {
-        _isStopping = true;
-        transport.Input.CancelPendingRead();
     }
 
     /// <summary>Sends the messages for this client until its next bytes arrive.</summary>
@@ -126,7 +128,7 @@ internal sealed class RedisConnection(
             // The connection must not end during a read. The read is incomplete only if the client has gone.
             if (!reading.IsCompleted)
             {
-                transport.Input.CancelPendingRead();
+                channel.Input.CancelPendingRead();
                 session.IsClosing = true;
             }
             await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -141,14 +143,14 @@ internal sealed class RedisConnection(
         var subscriber = session.Subscriber;
         for (var left = subscriber.WaitingCount; left > 0 && subscriber.TryTake(out var delivery); left--)
         {
-            await threads.MoveToPoolAsync();
+            await channel.Threads.MoveToPoolAsync();
             if (!await session.Login.MayReceiveAsync(delivery.Message.Channel).ConfigureAwait(false))
             {
                 subscriber.Drop("its right to read a channel has ended, or cannot be checked");
                 return;
             }
             delivery.WriteTo(_reply);
-            if (transport.Output.UnflushedBytes > UnsentBytesMax)
+            if (channel.Outbox.WrittenBytes > UnsentBytesMax)
             {
                 await TrySendAsync().ConfigureAwait(false);
             }
@@ -180,7 +182,7 @@ internal sealed class RedisConnection(
         {
             if (session.Login.HasEarlyPassword)
             {
-                await threads.MoveToPoolAsync();
+                await channel.Threads.MoveToPoolAsync();
                 await session.Login.CheckEarlyPasswordAsync().ConfigureAwait(false);
             }
             var status = _parser.Read(Received);
@@ -189,7 +191,7 @@ internal sealed class RedisConnection(
                 session.IsClosing = Received.Length > StrangerBytesMax && !session.Login.Rights.IsUser;
                 if (!session.IsClosing && !batch.IsEmpty && _input.ExpectsRest)
                 {
-                    await threads.MoveToPoolAsync();
+                    await channel.Threads.MoveToPoolAsync();
                     if (await _input.TryTakeRestAsync().ConfigureAwait(false))
                     {
                         continue;
@@ -222,7 +224,7 @@ internal sealed class RedisConnection(
             }
             await EndBatchAsync().ConfigureAwait(false);
             await ExecuteAloneAsync(command).ConfigureAwait(false);
-            if (transport.Output.UnflushedBytes > UnsentBytesMax)
+            if (channel.Outbox.WrittenBytes > UnsentBytesMax)
             {
                 await TrySendAsync().ConfigureAwait(false);
             }
@@ -272,7 +274,7 @@ internal sealed class RedisConnection(
 
     private async ValueTask ExecuteAloneAsync(Command command)
     {
-        await threads.MoveToPoolAsync();
+        await channel.Threads.MoveToPoolAsync();
         var name = command.Arguments.Name;
         var problem = session.Login.MustCatchUp && !CommandRights.UsesNoData(command.Arguments)
             ? await session.Login.CatchUpAsync().ConfigureAwait(false)
@@ -365,17 +367,17 @@ internal sealed class RedisConnection(
         }
         while (batch.TryStart())
         {
-            var ended = batch.WhenEnded(threads.IsInline);
+            var ended = batch.WhenEnded(channel.Threads.IsInline);
             var hasWaited = !ended.IsCompleted;
             await ended.ConfigureAwait(false);
             _wasShort = hasWaited && batch.IsShort;
             if (!_wasShort)
             {
-                await threads.MoveToPoolAsync();
+                await channel.Threads.MoveToPoolAsync();
             }
             while (batch.TryWriteReply(_reply))
             {
-                if (transport.Output.UnflushedBytes > UnsentBytesMax)
+                if (channel.Outbox.WrittenBytes > UnsentBytesMax)
                 {
                     await TrySendAsync().ConfigureAwait(false);
                 }
@@ -388,33 +390,18 @@ internal sealed class RedisConnection(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<bool> TrySendAsync()
     {
-        var bytes = transport.Output.UnflushedBytes;
-        metrics.Sent(bytes);
-        var sending = transport.Output.FlushAsync();
-        if (sending.IsCompleted)
+        metrics.Sent(channel.Outbox.WrittenBytes);
+        var sending = channel.Outbox.SendWrittenAsync();
+        if (!sending.IsCompleted)
         {
-            return !(await sending.ConfigureAwait(false)).IsCompleted;
-        }
-        answers.Take(bytes);
-        try
-        {
-            var sent = sending.AsTask();
-            await threads.MoveToPoolAsync();
-            var waiting = new StallRule(() => answers.IsShort || _input.HoldsScarceMemory)
-                .TryWaitAsync(sent, TimeProvider.System);
-            if (!waiting.IsCompleted && !_isReading && session.Login.Rights.IsUser)
+            await channel.Threads.MoveToPoolAsync();
+            if (!_isReading && session.Login.Rights.IsUser)
             {
-                await _input.ReadAheadAsync(waiting).ConfigureAwait(false);
+                await _input.ReadAheadAsync(sending).ConfigureAwait(false);
             }
-            if (!await waiting.ConfigureAwait(false))
-            {
-                abort();
-            }
-            return !(await sent.ConfigureAwait(false)).IsCompleted;
         }
-        finally
-        {
-            answers.Return(bytes);
-        }
+        await sending.ConfigureAwait(false);
+        session.IsClosing |= channel.IsClosed; // The rest of a pipeline must not run for a client that is gone.
+        return !channel.IsClosed;
     }
 }

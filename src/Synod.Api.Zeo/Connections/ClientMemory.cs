@@ -5,9 +5,6 @@ namespace Synod.Api.Zeo.Connections;
 /// <summary>The budgets that all connections of a node share.</summary>
 internal sealed class ClientMemory
 {
-    /// <summary>An answer up to this length can pass <see cref="UnsentHardLimit"/>.</summary>
-    public const int ShortAnswerBytesMax = 64 * 1024;
-
     /// <summary>A message up to this length needs no reservation, so loads and votes never wait for one.</summary>
     private const int ShortMessageBytesMax = 64 * 1024;
 
@@ -16,12 +13,8 @@ internal sealed class ClientMemory
 
     private const int MessagesMemoryParts = 32;
     private const int CommandsMemoryParts = 32;
-    private const int SoftLimitMemoryParts = 16;
-    private const int HardLimitMemoryParts = 6;
+    private const int AnswersMemoryParts = 6;
     private const int TransactionsMemoryParts = 4;
-
-    /// <summary>The limit lies above the soft limit. Otherwise the pipeline of one client could fill it.</summary>
-    private const int ShortLimitMemoryParts = 12;
 
     /// <summary>No share shrinks below what it would be with this much memory.</summary>
     private const long MemoryBytesLeast = 64L << 20;
@@ -40,32 +33,19 @@ internal sealed class ClientMemory
     public ClientMemory(long memoryBytes, MemoryLedger? ledger = null)
     {
         _ledger = ledger ??= new();
-        UnsentHardLimit = new(Claim("answers", HardLimitMemoryParts));
-        UnsentSoftLimit = new(() => UnsentHardLimit.BytesMax * HardLimitMemoryParts / SoftLimitMemoryParts);
-        UnsentShortLimit = new(Claim("short_answers", ShortLimitMemoryParts));
+        Answers = new(
+            ledger.Claim("zeo", "answers", memoryBytes / AnswersMemoryParts, MemoryBytesLeast / AnswersMemoryParts));
         Transactions = new(Reserve("transactions", TransactionsMemoryParts), () => Part(TransactionMemoryParts));
         _mediumMessages = new(Reserve("requests", MessagesMemoryParts));
         _longMessages = new(Reserve("long_requests", MessagesMemoryParts));
         CommandsBytesMax = Reserve("commands", CommandsMemoryParts);
 
-        MemoryShare Claim(string purpose, int parts) =>
-            ledger.Claim("zeo", purpose, memoryBytes / parts, MemoryBytesLeast / parts);
-
         long Reserve(string purpose, int parts) =>
             ledger.Reserve("zeo", purpose, memoryBytes / parts, MemoryBytesLeast / parts);
     }
 
-    /// <summary>While it is full, only clients that have read their answers get new ones.</summary>
-    public ByteBudget UnsentSoftLimit { get; }
-
     /// <summary>While it is full, reads of the database wait unless their answers are short.</summary>
-    public ByteBudget UnsentHardLimit { get; }
-
-    /// <summary>
-    /// Counts only short messages, because one long answer can exceed the hard limit by any margin. While both limits
-    /// are reached, all reads wait.
-    /// </summary>
-    public ByteBudget UnsentShortLimit { get; }
+    public ByteBudget Answers { get; }
 
     public TransactionBudget Transactions { get; }
 

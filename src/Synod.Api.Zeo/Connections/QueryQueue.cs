@@ -1,5 +1,6 @@
 using Synod.Api.Zeo.Databases;
 using Synod.Engine.Requests;
+using Synod.Hosting.Serving;
 using Synod.Objects;
 
 namespace Synod.Api.Zeo.Connections;
@@ -8,7 +9,7 @@ namespace Synod.Api.Zeo.Connections;
 /// Runs the queries of one client in order, while there is room for their answers. A delayed query reads the state at
 /// the time of its answer, so answers and invalidations keep their order.
 /// </summary>
-internal sealed class QueryQueue(ZeoConnection connection, ConnectionOutbox outbox)
+internal sealed class QueryQueue(ZeoConnection connection, ClientOutbox outbox)
 {
     /// <summary>Only the thread that answers queries uses it. Open requests and iterators limit its length.</summary>
     private readonly Queue<(Action<ObjectDatabase> Run, bool IsScan, Predicate<ObjectDatabase>? IsShort)> _waiting = [];
@@ -57,11 +58,11 @@ internal sealed class QueryQueue(ZeoConnection connection, ConnectionOutbox outb
 
     private bool HasRoomForFirst(ObjectDatabase database)
     {
-        if (outbox.HasRoom)
+        if (outbox.HasRoom(int.MaxValue))
         {
             return true;
         }
-        if (_isFirstLong || !outbox.HasRoomForShortAnswer)
+        if (_isFirstLong || !outbox.HasRoom())
         {
             return false;
         }
@@ -73,8 +74,8 @@ internal sealed class QueryQueue(ZeoConnection connection, ConnectionOutbox outb
     {
         try
         {
-            var room = _isFirstLong ? outbox.WaitForRoomAsync() : outbox.WaitForAnyRoomAsync();
-            await room.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await outbox.WaitForRoomAsync(_isFirstLong ? int.MaxValue : 0)
+                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             // The waiting queries have passed their read barriers already.
             connection.Node.Submit(new ObjectQuery(linearizable: false, RunWaiting, Fail));
         }

@@ -1,6 +1,7 @@
 using Synod.Api.Zeo.Databases;
 using Synod.Api.Zeo.Protocol;
 using Synod.Contracts;
+using Synod.Hosting.Serving;
 using Synod.Objects;
 using Synod.Objects.Storage;
 
@@ -11,7 +12,7 @@ namespace Synod.Api.Zeo.Connections;
 /// other requests do not wait. All clients share the semaphore, so a node runs one search at a time.
 /// </summary>
 internal sealed class SearchQueue(
-    ZeoConnection connection, ConnectionOutbox outbox, SemaphoreSlim running, CancellationToken closed)
+    ZeoConnection connection, ClientOutbox outbox, SemaphoreSlim running, CancellationToken closed)
 {
     private Task _lastSearch = Task.CompletedTask;
 
@@ -68,12 +69,12 @@ internal sealed class SearchQueue(
         while (!connection.IsClosed && !closed.IsCancellationRequested)
         {
             await running.WaitAsync().ConfigureAwait(false);
-            if (outbox.HasRoom)
+            if (outbox.HasRoom(int.MaxValue))
             {
                 return true;
             }
             running.Release();
-            await outbox.WaitForRoomAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await outbox.WaitForRoomAsync(int.MaxValue).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         return false;
     }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using MessagePack;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
@@ -5,7 +6,6 @@ using Synod.Api.Zeo.Databases;
 using Synod.Api.Zeo.Protocol;
 using Synod.Contracts;
 using Synod.Engine;
-using Synod.Hosting.Http;
 using Synod.Hosting.Serving;
 using Synod.Objects;
 using Synod.Objects.Storage;
@@ -34,23 +34,26 @@ internal sealed class ZeoConnection
     /// <summary>The most requests of a client in progress.</summary>
     private const int RequestsMax = 512;
 
-    /// <summary>A client that has closed its direction of the connection has this time to take its answers.</summary>
-    private static readonly TimeSpan LastAnswersTimeout = TimeSpan.FromSeconds(3);
+    /// <summary>A blob is sent while there are fewer bytes than this in front of it.</summary>
+    private const int UnsentBytesForBlobs = 4 * 1024 * 1024;
 
+    private static readonly TimeSpan RegistrationWithin = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _order = new();
     private readonly ConnectionContext _connection;
     private readonly ZeoApi _api;
     private readonly ILogger _log;
-    private readonly ConnectionOutbox _outbox;
+    private readonly ClientChannel _channel;
     private readonly SemaphoreSlim _room = new(RequestsMax);
     private readonly CallDispatcher _calls;
     private readonly TransactionCalls _transactions;
-    private readonly ConnectionInput _input;
-    private readonly StallDetector _stalls;
     private CommandQueue? _commands;
     private IMapReader? _reader;
-    private volatile bool _waitsForMemory;
+
+    /// <summary>The budget in which the incomplete message has its reservation.</summary>
+    private volatile MessageBudget? _heldBudget;
+    private long _sentMessages;
     private bool _isGreeted;
-    private volatile bool _isClosed;
     private volatile bool _hasEnded;
 
     public ZeoConnection(ConnectionContext connection, ZeoApi api, ILogger log)
@@ -58,11 +61,12 @@ internal sealed class ZeoConnection
         (_connection, _api, _log) = (connection, api, log);
         Access = new DatabaseAccess(api.Clients.LoginOf(connection));
         Requests = new OpenRequests(api.Clients.Requests, RequestsMax);
-        _outbox = new ConnectionOutbox(connection, api.Memory, Close) { Sending = Requests.Sending };
-        _input = new ConnectionInput(connection.Transport.Input);
-        _stalls = new StallDetector(_input, _outbox, api.Memory);
-        Queries = new QueryQueue(this, _outbox);
-        Searches = new SearchQueue(this, _outbox, api.Searches, connection.ConnectionClosed);
+        _channel = new ClientChannel(connection, api.Memory.Answers, api.Troubles, api.Time)
+        {
+            HoldsScarceInput = () => _heldBudget is { HasWaiters: true },
+        };
+        Queries = new QueryQueue(this, _channel.Outbox);
+        Searches = new SearchQueue(this, _channel.Outbox, api.Searches, _channel.Ending);
         _transactions = new TransactionCalls(this, api.Memory.Transactions);
         _calls = new CallDispatcher(this, _transactions, Register);
     }
@@ -76,10 +80,10 @@ internal sealed class ZeoConnection
     public SearchQueue Searches { get; }
 
     /// <summary>Whether the connection has ended.</summary>
-    public bool IsClosed => _isClosed;
+    public bool IsClosed => _channel.IsClosed;
 
     /// <summary>How long the client has sent nothing.</summary>
-    public TimeSpan Silence => _input.Silence;
+    public TimeSpan Silence => _channel.Silence;
 
     /// <summary>The database of the client; null before it has registered.</summary>
     public ZeoDatabase? Database { get; private set; }
@@ -87,44 +91,21 @@ internal sealed class ZeoConnection
     /// <summary>The node of the database.</summary>
     public StateMachineNode Node { get; private set; } = null!;
 
+    /// <summary>The newest tables, for the connection's thread; null until the registration is answered.</summary>
+    public ObjectTables? Tables => Volatile.Read(ref _reader) is { } reader ? new ObjectTables(reader) : null;
+
     /// <summary>Whether the client may not write.</summary>
     public bool IsReadOnly { get; private set; }
 
     /// <summary>Serves the client until one side closes the connection.</summary>
-    public async Task RunAsync()
-    {
-        Send(ZeoMessage.Greeting);
-        var sending = _outbox.RunAsync();
-        try
-        {
-            SendQueue.Limit(_connection.Features, ConnectionOutbox.FlushBytes);
-            var interval = StallRule.CheckInterval;
-            // The disposal waits for a running check. Otherwise that check could abort a disposed connection.
-            await using var checks = _api.Time.CreateTimer(_ => CheckProgress(), null, interval, interval)
-                .ConfigureAwait(false);
-            await ReadAllAsync().ConfigureAwait(false);
-        }
-        finally
-        {
-            // ZEO has no error for a failure of the node, so the node closes the connection instead.
-            Requests.EndAll(_isClosed ? RequestResult.ServerError : RequestResult.ClientError);
-            _isClosed = true;
-            _transactions.AbortAll();
-            _hasEnded = true;
-            Interlocked.Exchange(ref _reader, null)?.Dispose();
-            _outbox.Complete();
-            using var patience = new CancellationTokenSource(LastAnswersTimeout);
-            using var abort = patience.Token.Register(_connection.Abort);
-            await sending.ConfigureAwait(false);
-        }
-    }
+    public Task RunAsync() => _channel.RunAsync(ServeAsync);
 
     /// <summary>Sends a message after all earlier ones. Any thread may call it.</summary>
     public void Send(byte[] message)
     {
         if (IsStillOpen())
         {
-            _outbox.Send(message);
+            TrySend(message, after: null);
         }
     }
 
@@ -135,12 +116,16 @@ internal sealed class ZeoConnection
         RequestEnded();
     }
 
-    /// <summary>Answers on the connection's thread, so that the request does not wait for commits.</summary>
+    /// <summary>
+    /// Answers on the connection's thread, so that the request does not wait for commits. No message is queued between
+    /// the read and its answer. So the answer knows every commit that the client has heard of, and precedes all others.
+    /// </summary>
     /// <returns>False if it needs a <see cref="Query"/>.</returns>
     public bool TryAnswerNow(Func<ObjectTables, byte[]?> answer)
     {
-        if (Queries.IsPaused || Volatile.Read(ref _reader) is not { } reader
-            || !_outbox.TrySendNow(() => answer(new ObjectTables(reader))))
+        var sent = Volatile.Read(ref _sentMessages);
+        if (Queries.IsPaused || Tables is not { } tables || !_channel.Outbox.HasRoom(int.MaxValue)
+            || answer(tables) is not { } message || !TrySend(message, after: sent))
         {
             return false;
         }
@@ -155,16 +140,15 @@ internal sealed class ZeoConnection
     public void PackFailed(string reason) => _log.PackFailed(Database!.Name, reason);
 
     /// <summary>Waits until the client has taken most of what was sent.</summary>
-    public Task WaitForBlobRoomAsync() => _outbox.WaitForBlobRoomAsync();
+    public Task WaitForBlobRoomAsync() => _channel.Outbox.DrainAsync(UnsentBytesForBlobs);
 
     /// <summary>Closes the connection. The client connects again, to this node or another one.</summary>
     public void Close(string reason)
     {
-        if (!_isClosed)
+        if (!IsClosed)
         {
-            _isClosed = true;
+            _channel.Abort(null);
             _log.ConnectionClosed(_connection.RemoteEndPoint, _connection.ConnectionId, reason);
-            _connection.Abort();
         }
     }
 
@@ -197,7 +181,7 @@ internal sealed class ZeoConnection
             },
             isScan,
             recordBytes is null ? null : database =>
-                id.Length + recordBytes(database.Tables) + AnswerOverheadBytesMax <= ClientMemory.ShortAnswerBytesMax);
+                id.Length + recordBytes(database.Tables) + AnswerOverheadBytesMax <= ClientOutbox.OwnBytes);
     }
 
     /// <summary>A <see cref="Query"/> whose answer has at most <see cref="AnswerOverheadBytesMax"/>.</summary>
@@ -231,33 +215,58 @@ internal sealed class ZeoConnection
         {
             Close("its user has lost the permission for the database");
         }
-        return !_isClosed;
+        return !IsClosed;
     }
 
-    private void CheckProgress()
+    /// <summary>Returns false unless the number of all earlier messages is <paramref name="after"/>.</summary>
+    private bool TrySend(byte[] message, long? after)
     {
-        if (_waitsForMemory || (Queries.IsPaused && _room.CurrentCount == 0))
+        lock (_order)
         {
-            _input.ResetSilence(); // The node does not read, so it cannot hear the client.
+            if (_sentMessages > after || !_channel.Outbox.Admit(copiedBytes: 0))
+            {
+                return false;
+            }
+            Requests.Sending(message);
+            _channel.Outbox.AddShared(message);
+            Volatile.Write(ref _sentMessages, _sentMessages + 1);
         }
-        if (_stalls.Check(isRegistered: Database is not null) is { } reason)
+        _channel.Outbox.Flush();
+        return true;
+    }
+
+    private async Task ServeAsync()
+    {
+        try
         {
-            Close(reason);
+            Send(ZeoMessage.Greeting);
+            _channel.SetDeadline(RegistrationWithin);
+            await ReadAllAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            // ZEO has no error for a failure of the node, so the node closes the connection instead.
+            Requests.EndAll(IsClosed ? RequestResult.ServerError : RequestResult.ClientError);
+            _channel.Close(null);
+            _transactions.AbortAll();
+            _hasEnded = true;
+            Interlocked.Exchange(ref _reader, null)?.Dispose();
         }
     }
 
     private async Task ReadAllAsync()
     {
-        var isOpen = true;
-        while (isOpen && !_isClosed && await _input.ReadLengthAsync().ConfigureAwait(false) is { } length)
+        var (isOpen, header) = (true, new byte[ZeoMessage.LengthBytes]);
+        while (isOpen && !IsClosed && await _channel.TryReadAsync(header.Length, header).ConfigureAwait(false))
         {
+            var length = BinaryPrimitives.ReadUInt32BigEndian(header);
             if (Database is null && length > UnregisteredBytesMax)
             {
                 Close("the client sends a long message before its registration");
                 return;
             }
             isOpen = length > MessageBytesMaxNow
-                ? TryRefuse(length) && await _input.TrySkipAsync(length).ConfigureAwait(false)
+                ? TryRefuse(length) && await _channel.TryReadAsync(length, null).ConfigureAwait(false)
                 : await TryReceiveAsync((int)length).ConfigureAwait(false);
         }
     }
@@ -270,26 +279,24 @@ internal sealed class ZeoConnection
         {
             Close(problem);
         }
-        return !_isClosed;
+        return !IsClosed;
     }
 
     /// <summary>Waits for memory, and then reads and handles a message.</summary>
     /// <returns>False if the connection must be closed.</returns>
     private async ValueTask<bool> TryReceiveAsync(int length)
     {
-        var closed = _connection.ConnectionClosed;
+        var closed = _channel.Ending;
         await _room.WaitAsync(closed).ConfigureAwait(false);
-        _waitsForMemory = true;
-        if (_outbox.MustDrain)
-        {
-            await _outbox.DrainAsync().ConfigureAwait(false);
-        }
+        await _channel.Outbox.WaitForRoomAsync().ConfigureAwait(false);
         // The reservation comes last, so that its holder never waits for a commit lock or for unread answers.
         var budget = _api.Memory.BudgetFor(length);
         using var reservation = budget is null ? null : await budget.ReserveAsync(length, closed).ConfigureAwait(false);
-        _waitsForMemory = false;
-        if (await _input.ReadMessageAsync(length, budget).ConfigureAwait(false) is not { } message
-            || !await TryHandleAsync(message).ConfigureAwait(false))
+        var message = new byte[length];
+        _heldBudget = budget;
+        var isComplete = await _channel.TryReadAsync(length, message, budget is not null).ConfigureAwait(false);
+        _heldBudget = null;
+        if (!isComplete || !await TryHandleAsync(message).ConfigureAwait(false))
         {
             return false;
         }
@@ -297,9 +304,7 @@ internal sealed class ZeoConnection
         // After a short message, one command may stay in the queue. So loads do not wait for a vote.
         if (_commands?.Count > (reservation is null ? 1 : 0))
         {
-            _waitsForMemory = true;
             await _commands.WaitUntilEmptyAsync().ConfigureAwait(false);
-            _waitsForMemory = false;
         }
         return true;
     }
@@ -335,6 +340,7 @@ internal sealed class ZeoConnection
             return;
         }
         (Database, Node, IsReadOnly) = (database, node, isReadOnly);
+        _channel.SetDeadline(Timeout.InfiniteTimeSpan);
         _commands = new CommandQueue(_api.WindowOf(database), node.Submit, _connection.ConnectionClosed);
         var id = request.Id;
         // The answer has the newest transaction of the cluster, and the client hears of all later ones.

@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using Synod.Api.ZeroMq.Messages;
 using Synod.Api.ZeroMq.Requests;
 using Synod.Engine.Requests;
@@ -12,75 +11,49 @@ namespace Synod.Api.ZeroMq.Connections;
 /// The connection of a REQ or DEALER socket. Requests run at the same time, and each is answered when it ends. If too
 /// many requests are in progress, or the client does not read its answers, no further requests are read.
 /// </summary>
-internal sealed class RequestConnection
+#pragma warning disable CA1001 // The semaphore needs no disposal, because nothing uses its wait handle.
+internal sealed class RequestConnection(
+    MessageChannel client, CommandTable commands, ZeroMqApiOptions options, ByteBudget received)
+#pragma warning restore CA1001
 {
     /// <summary>The most proxies between client and server.</summary>
     private const int EnvelopeFramesMax = 16;
 
-    private readonly CommandTable _commands;
-    private readonly ZeroMqApiOptions _options;
-    private readonly ByteBudget _received;
-    private readonly Outbox _outbox;
-    private readonly AsyncSignal _room = new();
-    private readonly TimeProvider _time;
-    private int _running;
+    private readonly SemaphoreSlim _room = new(options.RequestsPerConnectionMax - 1);
 
-    public RequestConnection(
-        CommandTable commands, ZeroMqApiOptions options, ByteBudget received, ByteBudget unsent, PipeWriter output,
-        RequestMetrics metrics, TimeProvider time)
-    {
-        Metrics = metrics;
-        _received = received;
-        _time = time;
-        _commands = commands;
-        _options = options;
-        _outbox = new Outbox(output, options.UnsentBytesPerConnectionMax, unsent, options.StallMax)
-        {
-            RoomAgain = _room.Set,
-            Metrics = metrics,
-            Time = time,
-        };
-    }
-
-    public RequestMetrics Metrics { get; }
+    public RequestMetrics Metrics => client.Metrics;
 
     /// <summary>The login of the handshake; null for an anonymous client.</summary>
     public ClientLogin? Login { get; init; }
 
     public Caller Caller => Login?.Caller ?? Caller.Anonymous;
 
-    /// <summary>Why the node closes the connection for lack of memory; otherwise null.</summary>
-    public string? Overload { get; private set; }
-
     /// <summary>Whether further answers are discarded.</summary>
-    public bool HasEnded => _outbox.IsEnded;
+    public bool HasEnded => client.Channel.IsClosed;
 
     /// <summary>Whether there is room for another answer.</summary>
-    public bool HasRoom(int bytes) => _outbox.HasRoom(bytes);
+    public bool HasRoom(int bytes) => client.Outbox.HasRoom(bytes);
 
     /// <summary>Serves requests until the client or the node closes the connection.</summary>
-    public Task RunAsync(PipeReader input, MessageParser parser, CancellationToken closed) =>
-        new ClientConnection(input, parser, _outbox, _time).RunAsync(TakeAsync, closed);
+    public Task RunAsync(MessageParser parser) => client.ReadAllAsync(parser, TakeAsync);
 
     /// <summary>Sends an answer. Any thread may call it, once for each request.</summary>
     /// <param name="answer">The answer.</param>
     /// <param name="requestBytes">The length of the request, whose memory is free now.</param>
     public void Answer(ReadOnlySpan<byte> answer, int requestBytes)
     {
-        _received.Return(requestBytes);
-        _outbox.Post(answer);
-        if (Interlocked.Decrement(ref _running) == _options.RequestsPerConnectionMax - 1)
-        {
-            _room.Set();
-        }
+        received.Return(requestBytes);
+        client.Push(answer);
+        _room.Release();
     }
 
-    private async ValueTask TakeAsync(Message message, CancellationToken ends)
+    private async ValueTask TakeAsync(Message message)
     {
+        var ends = client.Channel.Ending;
         if (message.IsCommand)
         {
-            _outbox.Post(ProtocolCommands.PongFor(message));
-            await WaitForRoomAsync(ends).ConfigureAwait(false);
+            client.Push(ProtocolCommands.PongFor(message));
+            await client.Outbox.WaitForRoomAsync().ConfigureAwait(false);
             return;
         }
         if (Login is { HasEarlyPassword: true })
@@ -88,31 +61,22 @@ internal sealed class RequestConnection
             await Login.CheckEarlyPasswordAsync(ends).ConfigureAwait(false);
         }
         var request = new Request(message, EnvelopeOf(message), this);
-        if (request.RepeatedBytes() is > Outbox.SmallBytes and var repeated && !HasRoom(repeated))
-        {
-            Overload = "Even a refusal of the request would exceed the budget for answers.";
-            throw new IOException(Overload);
-        }
-        _received.Take(message.Length);
+        received.Take(message.Length);
         Metrics.Received(message.Length);
-        Interlocked.Increment(ref _running);
         if (message.Problem is { } problem)
         {
             request.NotDone(message.IsProblemTemporary ? Reasons.Retry : Reasons.Limit, problem);
         }
         else
         {
-            _commands.Run(request);
+            commands.Run(request);
         }
-        await WaitForRoomAsync(ends).ConfigureAwait(false);
-    }
-
-    private async ValueTask WaitForRoomAsync(CancellationToken ends)
-    {
-        while (Volatile.Read(ref _running) >= _options.RequestsPerConnectionMax || !_outbox.HasRoom())
+        // The next request gets its place before it is read, because a message that waits counts in no budget.
+        if (!_room.Wait(0, CancellationToken.None))
         {
             await _room.WaitAsync(ends).ConfigureAwait(false);
         }
+        await client.Outbox.WaitForRoomAsync().ConfigureAwait(false);
     }
 
     /// <summary>
@@ -134,7 +98,7 @@ internal sealed class RequestConnection
     }
 
     private bool IsCommand(Message message, int index) =>
-        index < message.Count && _commands.Find(message[index].Span) is not null;
+        index < message.Count && commands.Find(message[index].Span) is not null;
 
     private static bool IsEmpty(Message message, int index) => index < message.Count && message[index].IsEmpty;
 }

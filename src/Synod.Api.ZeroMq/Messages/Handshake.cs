@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using Synod.Engine.Requests;
 using Synod.Hosting.Serving;
 using Synod.Protocol.ZeroMq;
@@ -16,17 +14,16 @@ internal static class Handshake
     private const string AuthenticationFailed = "400";
 
     /// <summary>Does the handshake.</summary>
-    /// <param name="transport">The connection.</param>
+    /// <param name="channel">The connection.</param>
     /// <param name="parser">The parser that reads the rest of the connection.</param>
     /// <param name="login">Takes the name and the password.</param>
-    /// <param name="cancelled">Ends the handshake.</param>
     /// <returns>Whether the client wants updates and not requests, and null or why it is refused.</returns>
     public static async Task<(bool WantsUpdates, string? Problem)> RunAsync(
-        IDuplexPipe transport, MessageParser parser, ClientLogin login, CancellationToken cancelled)
+        ClientChannel channel, MessageParser parser, ClientLogin login)
     {
-        await SendAsync(Greeting.Create()[..Greeting.VersionLength]).ConfigureAwait(false);
-        var (isPlain, problem) = await ReadGreetingAsync(transport.Input, cancelled).ConfigureAwait(false);
-        await SendAsync(Greeting.Create(isPlain, isServer: true)[Greeting.VersionLength..]).ConfigureAwait(false);
+        Send(Greeting.Create().AsSpan(..Greeting.VersionLength));
+        var (isPlain, problem) = await ReadGreetingAsync(channel).ConfigureAwait(false);
+        Send(Greeting.Create(isPlain, isServer: true).AsSpan(Greeting.VersionLength));
         if (problem is not null)
         {
             return (false, problem);
@@ -34,24 +31,23 @@ internal static class Handshake
         if (isPlain)
         {
             var failure =
-                await ReadAsync(transport.Input, parser, ProtocolCommands.CredentialsOf, cancelled).ConfigureAwait(false)
+                await ReadAsync(channel, parser, ProtocolCommands.CredentialsOf).ConfigureAwait(false)
                     is var (name, password)
-                ? (await login.LogInConnectionAsync(name, password, cancelled).ConfigureAwait(false)).Failure
+                ? (await login.LogInConnectionAsync(name, password, channel.Ending).ConfigureAwait(false)).Failure
                 : Failure.BadCredentials;
             // ZeroMQ does not connect again after ERROR, so a temporary failure only closes the connection.
-            await SendAsync(failure switch
+            Send(failure switch
             {
                 null => ProtocolCommands.Welcome(),
                 Failure.BadCredentials => ProtocolCommands.Error(AuthenticationFailed),
                 _ => [],
-            }).ConfigureAwait(false);
+            });
             if (failure is not null)
             {
                 return (false, $"its login has failed: {failure}");
             }
         }
-        var socketType = await ReadAsync(transport.Input, parser, ProtocolCommands.SocketTypeOf, cancelled)
-            .ConfigureAwait(false);
+        var socketType = await ReadAsync(channel, parser, ProtocolCommands.SocketTypeOf).ConfigureAwait(false);
         var ownType = socketType switch
         {
             "REQ" or "DEALER" => "ROUTER",
@@ -61,43 +57,36 @@ internal static class Handshake
         if (ownType is null)
         {
             problem = $"its socket has the type {socketType ?? "unknown"}; use REQ or DEALER for requests, and SUB for updates";
-            await SendAsync(ProtocolCommands.Error(problem)).ConfigureAwait(false);
+            Send(ProtocolCommands.Error(problem));
             return (false, problem);
         }
-        await SendAsync(ProtocolCommands.Ready(ownType)).ConfigureAwait(false);
+        Send(ProtocolCommands.Ready(ownType));
         return (ownType == "XPUB", null);
 
-        ValueTask<FlushResult> SendAsync(byte[] bytes) => transport.Output.WriteAsync(bytes, cancelled);
-    }
-
-    private static async Task<(bool IsPlain, string? Problem)> ReadGreetingAsync(
-        PipeReader input, CancellationToken cancelled)
-    {
-        while (true)
+        void Send(ReadOnlySpan<byte> bytes)
         {
-            var read = await input.ReadAsync(cancelled).ConfigureAwait(false);
-            var isForeign = !read.Buffer.IsEmpty && !Greeting.CanStartWith(read.Buffer.FirstSpan[0]);
-            if (isForeign || (read.IsCompleted && read.Buffer.Length < Greeting.Length))
-            {
-                input.AdvanceTo(read.Buffer.End);
-                return (false, "it does not speak ZMTP 3, the protocol of ZeroMQ 4");
-            }
-            if (read.Buffer.Length >= Greeting.Length)
-            {
-                var greeting = read.Buffer.Slice(0, Greeting.Length).ToArray();
-                input.AdvanceTo(read.Buffer.GetPosition(Greeting.Length));
-                return (Greeting.IsPlain(greeting), Greeting.ProblemOf(greeting));
-            }
-            input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            channel.Outbox.Add(bytes);
+            channel.Outbox.Flush();
         }
     }
 
-    private static async Task<T?> ReadAsync<T>(
-        PipeReader input, MessageParser parser, Func<Message, T> parse, CancellationToken cancelled)
+    private static async Task<(bool IsPlain, string? Problem)> ReadGreetingAsync(ClientChannel channel)
+    {
+        var (first, rest) = (new byte[1], new byte[Greeting.Length - 1]);
+        if (!await channel.TryReadAsync(first.Length, first).ConfigureAwait(false) || !Greeting.CanStartWith(first[0])
+            || !await channel.TryReadAsync(rest.Length, rest).ConfigureAwait(false))
+        {
+            return (false, "it does not speak ZMTP 3, the protocol of ZeroMQ 4");
+        }
+        byte[] greeting = [.. first, .. rest];
+        return (Greeting.IsPlain(greeting), Greeting.ProblemOf(greeting));
+    }
+
+    private static async Task<T?> ReadAsync<T>(ClientChannel channel, MessageParser parser, Func<Message, T> parse)
     {
         while (!parser.IsFaulty)
         {
-            var read = await input.ReadAsync(cancelled).ConfigureAwait(false);
+            var read = await channel.ReadAsync().ConfigureAwait(false);
             var taken = 0L;
             foreach (var segment in read.Buffer)
             {
@@ -107,11 +96,11 @@ internal static class Handshake
                 if (isComplete)
                 {
                     // A hasty client sends requests before it has the answer. They stay in the pipe.
-                    input.AdvanceTo(read.Buffer.GetPosition(taken));
+                    channel.Input.AdvanceTo(read.Buffer.GetPosition(taken));
                     return parse(message);
                 }
             }
-            input.AdvanceTo(read.Buffer.End);
+            channel.Input.AdvanceTo(read.Buffer.End);
             if (read.IsCompleted)
             {
                 break;

@@ -99,17 +99,6 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
         }
     }
 
-    /// <summary>The length of the envelope and the sequence number, which every answer repeats.</summary>
-    public int RepeatedBytes()
-    {
-        var bytes = Frame(2).Length;
-        for (var index = 0; index < envelopeFrames; index++)
-        {
-            bytes += message[index].Length;
-        }
-        return bytes;
-    }
-
     /// <summary>Answers that the command changed nothing.</summary>
     /// <remarks>
     /// Authentication can be turned on while a request runs. The next attempt then has the client's checked password.

@@ -1,4 +1,3 @@
-using Synod.Api.ZeroMq.Messages;
 using Synod.Api.ZeroMq.Requests;
 using Synod.Engine.Requests;
 using Synod.KeyValue.Reads;
@@ -46,13 +45,13 @@ internal sealed class Subscription : Watcher
     public bool IsRemoved { get; set; }
 
     /// <inheritdoc/>
-    public override bool HasRoom => _connection.Outbox.HasRoom(_wantedBytes);
+    public override bool HasRoom => _connection.Client.Outbox.CheckRoom(_wantedBytes);
 
     /// <inheritdoc/>
     public override bool HasDroppedRevision => _wantedBytes > 0;
 
     /// <inheritdoc/>
-    public override bool IsWaitingForOthers => HasDroppedRevision || _connection.Outbox.WaitingBytes == 0;
+    public override bool IsWaitingForOthers => HasDroppedRevision || _connection.Client.Outbox.UnsentBytes == 0;
 
     private static ReadOnlySpan<byte> TooMany => "the server has too many subscriptions"u8;
 
@@ -73,7 +72,7 @@ internal sealed class Subscription : Watcher
         // The hub gives an event to all subscriptions before any of them sends it, so each copy must count at once.
         var reserved = _message?.Length ?? 0;
         var bytes = (long)(_message?.Length ?? _topic.Length) + e.KeyValue.Key.Length + e.KeyValue.ValueLength;
-        _wantedBytes = _connection.Outbox.HasRoom(bytes, reserved) ? 0 : bytes;
+        _wantedBytes = _connection.Client.Outbox.CheckRoom(bytes, reserved) ? 0 : bytes;
         if (HasDroppedRevision)
         {
             ReleaseMessage(); // The hub repeats the whole revision from the history.
@@ -89,7 +88,7 @@ internal sealed class Subscription : Watcher
         _message.Frame(e.IsDelete ? "delete"u8 : "put"u8);
         _message.Frame(e.KeyValue.Key);
         _message.Frame(value);
-        _connection.Outbox.Reserve(_message.Length - reserved);
+        _connection.Client.Outbox.Reserve(_message.Length - reserved);
     }
 
     /// <inheritdoc/>
@@ -111,7 +110,7 @@ internal sealed class Subscription : Watcher
         }
         var message = Begin(MessageWriter.Scratch(), _last, Math.Max(_last, revision));
         _last = Math.Max(_last, revision);
-        _connection.Outbox.Post(message.End());
+        _connection.Client.Send(message.End());
     }
 
     /// <inheritdoc/>
@@ -148,19 +147,13 @@ internal sealed class Subscription : Watcher
 
     private void EndLost(long compactedRevision, ReadOnlySpan<byte> why)
     {
-        if (_connection.Outbox.IsBlockingOthers)
-        {
-            // Otherwise a client could cause these messages without a limit and never read them.
-            _connection.CloseForOverload("There is no room for the message that a subscription is lost.");
-            return;
-        }
         // A previous revision that the client cannot have: it takes a new snapshot.
         var lost = Math.Max(_last + 1, compactedRevision);
         var message = Begin(MessageWriter.Scratch(), lost, lost);
         message.Frame("lost"u8);
         message.Frame(default);
         message.Frame(why);
-        _connection.Outbox.Post(message.End());
+        _connection.Client.Push(message.End());
     }
 
     private MessageWriter Begin(MessageWriter message, long previous, long revision)
@@ -175,7 +168,7 @@ internal sealed class Subscription : Watcher
     {
         if (_message is not null)
         {
-            _connection.Outbox.Post(_message.End());
+            _connection.Client.Send(_message.End());
             _last = _revision;
             ReleaseMessage();
         }
@@ -185,7 +178,7 @@ internal sealed class Subscription : Watcher
     {
         if (_message is not null)
         {
-            _connection.Outbox.Reserve(-_message.Length);
+            _connection.Client.Outbox.Reserve(-_message.Length);
             _message.Clear();
             (_connection.SpareWriter, _message, _revision) = (_message, null, 0);
         }

@@ -1,6 +1,4 @@
-using System.IO.Pipelines;
 using System.Text;
-using Synod.Api.ZeroMq.Connections;
 using Synod.Api.ZeroMq.Messages;
 using Synod.Api.ZeroMq.Requests;
 using Synod.Engine.Requests;
@@ -41,20 +39,15 @@ internal sealed class UpdateConnection : WatchStream
     private volatile bool _isClosed;
 
     public UpdateConnection(
-        KeyValueNode node, ZeroMqApiOptions options, ByteBudget unsent, ByteBudget subscribed, PipeWriter output,
-        RequestMetrics metrics, TimeProvider time)
+        MessageChannel client, KeyValueNode node, ZeroMqApiOptions options, ByteBudget subscribed, TimeProvider time)
     {
         _node = node;
         _subscribed = subscribed;
         _options = options;
         _time = time;
-        Outbox = new Outbox(output, options.UnsentBytesPerConnectionMax, unsent, options.StallMax)
-        {
-            // The hub looks for room in each turn. Without this call the next turn could be late.
-            RoomAgain = () => HubCall.Wake(node),
-            Metrics = metrics,
-            Time = time,
-        };
+        Client = client;
+        // The hub looks for room in each turn. Without this call the next turn could be late.
+        client.Outbox.RoomAgain = () => HubCall.Wake(node);
     }
 
     /// <summary>The login of the handshake; null for an anonymous client.</summary>
@@ -63,21 +56,17 @@ internal sealed class UpdateConnection : WatchStream
     /// <summary>The number of subscriptions.</summary>
     public int Count => _byTopic.Count;
 
-    /// <summary>The messages for the client.</summary>
-    public Outbox Outbox { get; }
+    public MessageChannel Client { get; }
 
     /// <summary>An empty writer that the subscriptions share. Only the apply actor uses it.</summary>
     public MessageWriter? SpareWriter { get; set; }
 
-    /// <summary>Why the node closes the connection for lack of memory; otherwise null.</summary>
-    public string? Overload { get; private set; }
-
     /// <summary>Serves subscriptions until the client or the node closes the connection.</summary>
-    public async Task RunAsync(PipeReader input, MessageParser parser, CancellationToken closed)
+    public async Task RunAsync(MessageParser parser)
     {
         try
         {
-            await new ClientConnection(input, parser, Outbox, _time).RunAsync(TakeAsync, closed).ConfigureAwait(false);
+            await Client.ReadAllAsync(parser, TakeAsync).ConfigureAwait(false);
         }
         finally
         {
@@ -97,27 +86,20 @@ internal sealed class UpdateConnection : WatchStream
     }
 
     /// <summary>Closes the connection, so that the client uses another server.</summary>
-    public void Close() => Outbox.End();
-
-    /// <summary>Closes the connection, because there is no memory for a message that the client must get.</summary>
-    public void CloseForOverload(string reason)
-    {
-        Overload ??= reason;
-        Close();
-    }
+    public void Close() => Client.Channel.Close(null);
 
     /// <summary>Called by the apply actor when a subscription has ended.</summary>
     public void Ended(Subscription subscription) => _inHub.Remove(subscription);
 
     private static long MemoryOf(int topicBytes) => SubscriptionOverheadBytes + (TopicCopies * topicBytes);
 
-    private ValueTask TakeAsync(Message message, CancellationToken ends)
+    private ValueTask TakeAsync(Message message)
     {
         if (!ProtocolCommands.TryReadSubscription(message, out var topic, out var isEnd))
         {
-            if (Outbox.HasRoom())
+            if (Client.Outbox.HasRoom())
             {
-                Outbox.Post(ProtocolCommands.PongFor(message));
+                Client.Send(ProtocolCommands.PongFor(message));
             }
         }
         else if (isEnd)
@@ -244,15 +226,10 @@ internal sealed class UpdateConnection : WatchStream
     /// <summary>Tells the client why a subscription gets no messages.</summary>
     private void Refuse(ReadOnlyMemory<byte> topic, string text)
     {
-        if (!Outbox.HasRoom())
-        {
-            CloseForOverload("There is no room for the refusal of a subscription.");
-            return;
-        }
         var writer = MessageWriter.Scratch();
         writer.Frame(topic.Span);
         writer.Frame("error"u8);
         writer.Frame(Encoding.ASCII.GetBytes(text));
-        Outbox.Post(writer.End());
+        Client.Push(writer.End());
     }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using Synod.Hosting.Serving;
 using Synod.ZooKeeper.Clients;
 using Synod.ZooKeeper.Protocol;
 

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Diagnostics;
-using System.IO.Pipelines;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
@@ -22,10 +21,10 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
     /// <summary>A longer request that is incomplete counts in the budget while it arrives.</summary>
     private const int ShortFrameBytesMax = 16 << 10;
 
-    private static readonly TimeSpan HandshakeWithin = TimeSpan.FromSeconds(10);
+    /// <summary>With this many unread bytes, the connection runs no further requests. Events are still queued.</summary>
+    private const int AheadBytesMax = 1 << 20;
 
-    /// <summary>After the end of one direction, the other gets this time for its last frames.</summary>
-    private static readonly TimeSpan LingerMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HandshakeWithin = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// A handshake waits this long for an election. After that, the client does better at another member.
@@ -36,22 +35,24 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
 
     private readonly ConnectionContext _connection;
     private readonly ZooKeeperApi _api;
-    private readonly ConnectionThreads _threads;
-    private readonly ConnectionOutbox _outbox;
+    private readonly ClientChannel _channel;
     private readonly ConnectionWarnings _warnings;
     private readonly RequestMemory _memory;
     private readonly ClientHandler _handler;
-    private readonly CancellationTokenSource _ending = new();
-    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _isInLongFrame;
     private (Instant ArrivedAt, RequestResult Result, int Count, long Bytes) _ended;
 
     public ZooKeeperConnection(ConnectionContext connection, ZooKeeperApi api)
     {
-        (_connection, _api, _threads) = (connection, api, new ConnectionThreads(connection));
+        (_connection, _api) = (connection, api);
+        _channel = new ClientChannel(connection, api.Answers, api.Log, TimeProvider.System)
+        {
+            HoldsScarceInput = () => _isInLongFrame && api.Requests.IsShort,
+        };
         User = new ConnectionUser(api.Clients.LoginOf(connection), api.Node.Authenticator);
         _memory = new RequestMemory(api.Requests);
         _handler = new ClientHandler(api.Store.Service, this, ConnectionUser.IdentitiesOf(connection));
-        _outbox = new ConnectionOutbox(connection, _threads, api.Answers, _handler.Wake);
+        (_channel.Outbox.AheadBytesMax, _channel.Outbox.RoomAgain) = (AheadBytesMax, _handler.Wake);
         (_warnings, Figures) = (new ConnectionWarnings(api.Log, Address), new ConnectionFigures(Address, api.Traffic));
     }
 
@@ -74,30 +75,9 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
 
     private int RequestBytesMax => _api.Store.Options.RequestBytesMax;
 
-    private PipeReader Input => _connection.Transport.Input;
+    public Task RunAsync() => _channel.RunAsync(ReadAsync);
 
-    public static bool IsDisconnect(Exception e) =>
-        e is IOException or OperationCanceledException or ObjectDisposedException;
-
-    public async Task RunAsync()
-    {
-        var reading = ReadAsync();
-        await Task.WhenAny(reading, _closed.Task, _outbox.Ended).ConfigureAwait(false);
-        _handler.Disconnect(null);
-        await _outbox.Ended.WaitAsync(LingerMax).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!_outbox.Ended.IsCompleted)
-        {
-            _connection.Abort();
-        }
-        await _ending.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(reading, _outbox.Ended).ConfigureAwait(false);
-        if (_outbox.HasStalled)
-        {
-            _api.Log.Warn(Address, "is disconnected: it does not read, and other clients need the memory");
-        }
-    }
-
-    public bool CheckRoom(bool isPing) => _outbox.CheckRoom(isPing);
+    public bool CheckRoom(bool isPing) => _channel.Outbox.CheckRoom(isPing ? 0 : int.MaxValue);
 
     public void Send(ReadOnlySpan<byte> frames)
     {
@@ -107,22 +87,14 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
         {
             _warnings.LongReply(frames.Length);
         }
-        if (!_outbox.TryAdd(frames))
-        {
-            _handler.Disconnect("this member has no memory for its replies and events");
-        }
+        Queue(frames);
     }
 
     /// <summary>Queues the answer to a four-letter word. Returns false if there is no memory for it.</summary>
     public bool SendText(string text)
     {
         Figures.Traffic.CountSent(1);
-        if (_outbox.TryAdd(Encoding.UTF8.GetBytes(text)))
-        {
-            return true;
-        }
-        Close("this member has no memory for the answer to its four-letter word");
-        return false;
+        return Queue(Encoding.UTF8.GetBytes(text));
     }
 
     public void Ended(in Request request, ErrorCode error)
@@ -144,24 +116,20 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
 
     public void Flush()
     {
-        _outbox.Flush();
+        _channel.Outbox.Flush();
         Figures.Flushed(_api.Store.Service.State.Zxids.Last);
         CountEnded();
     }
 
-    public void Close(string? reason)
-    {
-        if (_outbox.Close() && reason is not null)
-        {
-            _api.Log.Warn(Address, $"is disconnected: {reason}");
-        }
-        _closed.TrySetResult();
-    }
+    public void Close(string? reason) => _channel.Close(reason);
 
-    public void Dispose()
+    public void Dispose() => _memory.Close();
+
+    private bool Queue(ReadOnlySpan<byte> bytes)
     {
-        _memory.Close();
-        _ending.Dispose();
+        var isAdmitted = _channel.Outbox.Admit(bytes.Length);
+        _channel.Outbox.Add(bytes);
+        return isAdmitted;
     }
 
     /// <summary>Requests that arrived and ended together are counted together.</summary>
@@ -187,24 +155,24 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
                 {
                     if (!_memory.HasRoom)
                     {
-                        await _memory.WaitAsync(static memory => memory.HasRoom, _ending.Token).ConfigureAwait(false);
+                        await _memory.WaitAsync(static memory => memory.HasRoom, _channel.Ending).ConfigureAwait(false);
                     }
                 }
                 // A client can close its socket right after its last requests, such as the end of its session.
-                _ending.CancelAfter(LingerMax);
-                await _memory.WaitAsync(static memory => memory.IsEmpty, _ending.Token).ConfigureAwait(false);
+                _channel.SetDeadline(ClientChannel.LingerMax);
+                await _memory.WaitAsync(static memory => memory.IsEmpty, _channel.Ending).ConfigureAwait(false);
             }
         }
-        catch (Exception e) when (IsDisconnect(e))
+        finally
         {
-            // The client has left, or this member closes the connection.
+            _handler.Disconnect(null);
         }
     }
 
     /// <summary>Reads the handshake, or answers a four-letter word in its place.</summary>
     private async Task<bool> TryOpenAsync()
     {
-        _ending.CancelAfter(HandshakeWithin);
+        _channel.SetDeadline(HandshakeWithin);
         var start = await ReadExactlyAsync(Frames.LengthBytes).ConfigureAwait(false);
         var length = BinaryPrimitives.ReadInt32BigEndian(start);
         Figures.Traffic.CountReceived(1);
@@ -220,10 +188,10 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
             Close("its handshake is malformed");
             return false;
         }
-        _ending.CancelAfter(Timeout.InfiniteTimeSpan);
+        _channel.SetDeadline(Timeout.InfiniteTimeSpan);
         for (var waited = TimeSpan.Zero; !_api.IsServing && waited < LeaderWithin; waited += LeaderCheckEvery)
         {
-            await Task.Delay(LeaderCheckEvery, _ending.Token).ConfigureAwait(false);
+            await Task.Delay(LeaderCheckEvery, _channel.Ending).ConfigureAwait(false);
         }
         if (!_api.IsServing || !await User.TryCatchUpAsync().ConfigureAwait(false))
         {
@@ -239,31 +207,24 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
         return true;
     }
 
-    private async Task<byte[]> ReadExactlyAsync(int count, StallRule? stall = null)
+    private async Task<byte[]> ReadExactlyAsync(int count)
     {
         var bytes = new byte[count];
-        for (var filled = 0; filled < count;)
-        {
-            var buffer = (await Input.ReadAsync(_ending.Token).ConfigureAwait(false)).Buffer;
-            var part = buffer.Slice(0, Math.Min(buffer.Length, count - filled));
-            part.CopyTo(bytes.AsSpan(filled));
-            filled += part.IsEmpty ? throw new EndOfStreamException() : (int)part.Length;
-            stall?.Moved(part.Length);
-            Input.AdvanceTo(part.End);
-        }
-        return bytes;
+        return await _channel.TryReadAsync(count, bytes, _isInLongFrame).ConfigureAwait(false)
+            ? bytes
+            : throw new EndOfStreamException();
     }
 
     /// <summary>Passes on the requests of one read. Returns false at the end of the requests.</summary>
     private async ValueTask<bool> TryReadRequestsAsync()
     {
-        var read = await Input.ReadAsync(_ending.Token).ConfigureAwait(false);
-        await _threads.BeforeParsingAsync(read.Buffer.Length);
+        var read = await _channel.ReadAsync().ConfigureAwait(false);
+        await _channel.Threads.BeforeParsingAsync(read.Buffer.Length);
         var run = FrameRun.In(read.Buffer, RequestBytesMax);
         var frames = read.Buffer.Slice(0, run.Bytes).ToArray();
         var isLong = run is { Count: 0, NextBytes: > ShortFrameBytesMax };
         var end = read.Buffer.GetPosition(run.Bytes);
-        Input.AdvanceTo(end, run.Count == 0 && !isLong ? read.Buffer.End : end);
+        _channel.Input.AdvanceTo(end, run.Count == 0 && !isLong ? read.Buffer.End : end);
         if (run.Count == 0 && (run.NextBytes < Request.HeaderBytes || run.NextBytes > RequestBytesMax))
         {
             Close($"its request has {run.NextBytes} bytes, and the limit is {RequestBytesMax} "
@@ -272,7 +233,7 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
         }
         if (isLong)
         {
-            await _threads.MoveToPoolAsync();
+            await _channel.Threads.MoveToPoolAsync();
             frames = await ReadLongFrameAsync(Frames.LengthBytes + run.NextBytes!.Value).ConfigureAwait(false);
             run = FrameRun.In(new ReadOnlySequence<byte>(frames), RequestBytesMax);
         }
@@ -283,7 +244,7 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
             Close("this member cannot check its user now");
             return false;
         }
-        await _threads.AfterParsingAsync(run.Bytes, wasLight: !isLong && !run.IsAuth, hasWaited: false);
+        await _channel.Threads.AfterParsingAsync(run.Bytes, wasLight: !isLong && !run.IsAuth, hasWaited: false);
         return run.Count > 0 || !read.IsCompleted;
     }
 
@@ -292,13 +253,13 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
         // All waiting connections wake together. Without the second check, each would allocate its frame.
         while (_api.Requests.IsFull)
         {
-            await _api.Requests.WaitAsync(_ending.Token).ConfigureAwait(false);
+            await _api.Requests.WaitAsync(_channel.Ending).ConfigureAwait(false);
         }
         _memory.Take(bytes);
-        using var timer = new StallTimer(
-            new StallRule(() => _api.Requests.IsShort), TimeProvider.System,
-            () => Close("it does not complete its request, and other clients need the memory"));
-        return await ReadExactlyAsync(bytes, timer.Rule).ConfigureAwait(false);
+        _isInLongFrame = true;
+        var frame = await ReadExactlyAsync(bytes).ConfigureAwait(false);
+        _isInLongFrame = false;
+        return frame;
     }
 
     private async ValueTask<bool> TryDeliverAsync(byte[] frames, bool isAuth)
@@ -314,8 +275,8 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
         }
         if (User.MustLogIn)
         {
-            await _threads.MoveToPoolAsync();
-            if (!await User.TryLogInAsync(_ending.Token).ConfigureAwait(false))
+            await _channel.Threads.MoveToPoolAsync();
+            if (!await User.TryLogInAsync(_channel.Ending).ConfigureAwait(false))
             {
                 return false;
             }

@@ -36,6 +36,9 @@ public sealed class ConnectionThreads(ConnectionContext connection)
     /// <summary>With TLS, an actor that sends would have to encrypt.</summary>
     private readonly bool _maySend = ThreadPolicy.RunsInline && connection.Features.Get<TlsConnection>() is null;
 
+    /// <summary>With Kestrel's transport, a write only copies the bytes, and another thread sends them.</summary>
+    private readonly bool _isBuffered = connection is not ClientConnection { IsOnDemand: true };
+
     private bool _isShort;
     private int _readsWithoutWait;
     private long _turnBytes;
@@ -116,6 +119,19 @@ public sealed class ConnectionThreads(ConnectionContext connection)
     /// <summary>Continues on the thread pool, and stays there until <see cref="RunInline"/>.</summary>
     public ConfiguredTaskAwaitable MoveToPoolAsync() => Task.CompletedTask.ConfigureAwait(
         EndInline().IsCompleted ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
+
+    /// <summary>Like <see cref="Send"/>, but sends at once if that delays no other connection.</summary>
+    internal void Flush(Action send, IThreadPoolWorkItem sendOnPool, bool isLight)
+    {
+        if (_isBuffered && (_maySend || Thread.CurrentThread.IsThreadPoolThread))
+        {
+            send();
+        }
+        else
+        {
+            Send(send, sendOnPool, isLight);
+        }
+    }
 
     private ThreadChange EndInline()
     {

@@ -37,7 +37,7 @@ public class ByteBudget
     public bool IsFull => FreeBytes < 0;
 
     /// <summary>Whether less than a quarter is free.</summary>
-    public bool IsShort => Bytes > BytesMax / 4 * 3;
+    public bool IsShort => IsShortWithout(0);
 
     /// <summary>Takes bytes if they are free. Otherwise it takes nothing.</summary>
     public virtual bool TryTake(long bytes)
@@ -83,6 +83,8 @@ public class ByteBudget
             Interlocked.Exchange(ref _room, null)?.SetResult();
         }
     }
+
+    internal bool IsShortWithout(long ownBytes) => Bytes - ownBytes > BytesMax / 4 * 3;
 
     /// <summary>Waits for the end of <see cref="IsFull"/>. It takes nothing, so other callers can be faster.</summary>
     public Task WaitAsync(CancellationToken cancellationToken)

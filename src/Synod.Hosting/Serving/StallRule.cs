@@ -19,6 +19,7 @@ public sealed class StallRule(Func<bool> blocksOthers)
 
     private long _stalledTicks;
     private long _transferTicks;
+    private long _delayingTicks;
     private long _movedBytes;
 
     /// <summary>The longest time without progress while other clients need the memory.</summary>
@@ -30,15 +31,18 @@ public sealed class StallRule(Func<bool> blocksOthers)
     /// <summary>The longest time for one transfer, even with progress.</summary>
     public TimeSpan TransferMax { get; init; } = TimeSpan.MaxValue;
 
+    /// <summary>The longest time for one transfer while other clients need the memory, even with progress.</summary>
+    internal TimeSpan? DelayingMax { get; init; }
+
     /// <summary>The time since the last progress.</summary>
     public TimeSpan Stalled => new(Volatile.Read(ref _stalledTicks));
 
     /// <summary>Whether the client must be disconnected.</summary>
     public bool IsBroken => Stalled >= StalledMax || Volatile.Read(ref _transferTicks) >= TransferMax.Ticks
-        || (Stalled >= BlockingMax && blocksOthers());
+        || _delayingTicks >= DelayingMax?.Ticks || (Stalled >= BlockingMax && blocksOthers());
 
     /// <summary>Begins the next transfer.</summary>
-    public void Restart() => (_stalledTicks, _transferTicks, _movedBytes) = (0, 0, 0);
+    public void Restart() => (_stalledTicks, _transferTicks, _delayingTicks, _movedBytes) = (0, 0, 0, 0);
 
     /// <summary>Counts bytes that the client has sent or read. Returns whether they complete a progress.</summary>
     public bool Moved(long bytes)
@@ -57,6 +61,7 @@ public sealed class StallRule(Func<bool> blocksOthers)
     {
         Interlocked.Add(ref _stalledTicks, time.Ticks);
         Interlocked.Add(ref _transferTicks, time.Ticks);
+        _delayingTicks = DelayingMax is not null && blocksOthers() ? _delayingTicks + time.Ticks : 0;
     }
 
     /// <summary>Waits for a read or write, without its result. Returns false if the rule is broken before.</summary>

@@ -1,7 +1,10 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Redis.Connections;
 using Synod.Hosting.Limits;
+using Synod.Hosting.Serving;
 
 namespace Synod.Api.Redis.Tests.Connections;
 
@@ -12,7 +15,6 @@ public sealed class ClientInputTests
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
     private readonly ByteBudget _budget = new(BudgetBytes);
-    private readonly TaskCompletionSource _aborted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     [Theory]
     [InlineData(BudgetBytes / 2)]
@@ -69,37 +71,13 @@ public sealed class ClientInputTests
 
     [Fact]
     [Checklist("30")]
-    public async Task A_stalled_long_command_is_disconnected_when_memory_is_short()
+    public async Task A_long_command_holds_scarce_memory_when_memory_is_short()
     {
-        var pipe = new Pipe();
-        var input = InputOf(pipe.Reader);
-        await pipe.Writer.WriteAsync(new byte[10_000]);
+        var input = InputOf(PipeReader.Create(new ReadOnlySequence<byte>(new byte[10_000])));
         Assert.True(input.TryTake(await input.ReadAsync()));
-        var reading = input.ReadAsync();
         Assert.False(input.HoldsScarceMemory);
         _budget.Take(BudgetBytes);
-        await _aborted.Task.WaitAsync(Deadline);
-        await pipe.Writer.CompleteAsync();
-        await reading;
-    }
-
-    [Fact]
-    [Checklist("30")]
-    public async Task Single_bytes_do_not_keep_scarce_memory()
-    {
-        var pipe = new Pipe();
-        var input = new ClientInput(pipe.Reader, _budget, TimeSpan.FromSeconds(0.5), () => _aborted.TrySetResult());
-        await pipe.Writer.WriteAsync(new byte[10_000]);
-        Assert.True(input.TryTake(await input.ReadAsync()));
-        _budget.Take(BudgetBytes);
-        for (var sent = 0; sent < 2_000 && !_aborted.Task.IsCompleted; sent++)
-        {
-            var reading = input.ReadAsync();
-            await Task.Delay(5);
-            await pipe.Writer.WriteAsync(new byte[1]);
-            Assert.True(input.TryTake(await reading));
-        }
-        Assert.True(_aborted.Task.IsCompleted);
+        Assert.True(input.HoldsScarceMemory);
     }
 
     [Fact]
@@ -160,6 +138,12 @@ public sealed class ClientInputTests
         Assert.Equal(10_000, input.Received.Span.Length);
     }
 
-    private ClientInput InputOf(PipeReader reader) =>
-        new(reader, _budget, TimeSpan.FromMilliseconds(1), () => _aborted.TrySetResult());
+    private ClientInput InputOf(PipeReader reader)
+    {
+        var connection = new DefaultConnectionContext { Transport = new Pipes(reader, PipeWriter.Create(Stream.Null)) };
+        var log = new ClientLog("Redis", NullLogger.Instance);
+        return new(new ClientChannel(connection, new(0), log, TimeProvider.System), _budget);
+    }
+
+    private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

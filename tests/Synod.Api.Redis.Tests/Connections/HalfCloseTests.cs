@@ -2,13 +2,13 @@ using System.Buffers;
 using System.Collections.Frozen;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Sessions;
 using Synod.Api.Redis.Tests.Registers;
-using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
 
@@ -26,8 +26,9 @@ public sealed class HalfCloseTests
         SessionCommand[] login = [new("auth", 2, (_, _, _) => ValueTask.FromCanceled(new CancellationToken(true)))];
         var clients = new ClientContext("redis");
         var budget = new ByteBudget(1 << 30);
+        context.Transport = new Pipes(PipeReader.Create(commands), PipeWriter.Create(answers));
         var connection = new RedisConnection(
-            new Pipes(PipeReader.Create(commands), PipeWriter.Create(answers)),
+            new ClientChannel(context, budget, new("Redis", NullLogger.Instance), TimeProvider.System),
             new ClientSession(1, null, null, 0)
             {
                 Login = new SessionLogin(clients.LoginOf(context), context),
@@ -36,7 +37,7 @@ public sealed class HalfCloseTests
             login.ToFrozenDictionary(command => command.Name),
             new CommandBatch(new MemoryRegisters(new RedisChanges(), TimeProvider.System), budget),
             new PublishBatch(new Publisher(new MemberMessages(new LocalRelay(), budget))),
-            new ConnectionThreads(context), budget, budget, clients.Requests, context.Abort, TimeProvider.System);
+            budget, clients.Requests, TimeProvider.System);
         await connection.RunAsync();
         Assert.Equal(":1\r\n"u8.ToArray(), answers.ToArray());
     }

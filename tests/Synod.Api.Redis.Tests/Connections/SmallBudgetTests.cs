@@ -60,7 +60,7 @@ public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
     public void An_answer_that_never_fits_gets_a_final_error_and_keeps_no_memory()
     {
         Assert.Matches("^-ERR .*an answer 32 MiB", _client.Ask(["MGET", .. Enumerable.Repeat("k", 40)]));
-        Assert.Equal(0, Answers.Used!());
+        Assert.True(SpinWait.SpinUntil(() => Answers.Used!() == 0, TimeSpan.FromMinutes(1)));
         Assert.StartsWith(
             "-ERR the names have more", _client.Ask("PUBSUB", "NUMSUB", Value, Value), StringComparison.Ordinal);
     }

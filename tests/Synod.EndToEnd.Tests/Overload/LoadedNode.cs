@@ -84,13 +84,19 @@ internal sealed class LoadedNode(TestCluster cluster, ClientPort[] ports, string
 
     /// <summary>Many clients send a large write without its end.</summary>
     public Task StallInRequestsAsync(ClientPort port, int clients, TimeSpan lasts) =>
-        StallAsync(port, clients, lasts, port.Write(NextKey(), LargeBytes)[0].Request.AsMemory(..^1000));
+        StallAsync(port, clients, lasts, IncompleteWrite(port));
 
     /// <summary>Many clients ask for a large value many times, and read nothing.</summary>
     public static Task StallInAnswersAsync(ClientPort port, int clients, TimeSpan lasts) =>
-        StallAsync(
-            port, clients, lasts,
-            Enumerable.Repeat(port.Read(LargeKey).Request, 200).SelectMany(static r => r).ToArray());
+        StallAsync(port, clients, lasts, ManyReads(port));
+
+    /// <summary>Both kinds of stalled clients, until the token ends them.</summary>
+    public Task StallBothWaysAsync(ClientPort port, int clients, CancellationToken ends)
+    {
+        var (reads, write) = (ManyReads(port), IncompleteWrite(port));
+        return Task.WhenAll(Enumerable.Range(0, clients)
+            .SelectMany(_ => new[] { StallAsync(port, reads, ends), StallAsync(port, write, ends) }));
+    }
 
     /// <summary>One client writes and reads huge values, and a ZODB client also a huge transaction.</summary>
     public async Task WriteHugeAsync(ClientPort port, int[] lengthsInMegabytes)
@@ -171,12 +177,20 @@ internal sealed class LoadedNode(TestCluster cluster, ClientPort[] ports, string
     }
 
     private static Task StallAsync(ClientPort port, int clients, TimeSpan lasts, ReadOnlyMemory<byte> bytes) =>
-        WithinAsync(lasts, clients, async ends =>
-        {
-            using var client = new PortClient(port);
-            await client.BeginAsync([], bytes, ends);
-            await Task.Delay(Timeout.Infinite, ends).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        });
+        WithinAsync(lasts, clients, ends => StallAsync(port, bytes, ends));
+
+    private static async Task StallAsync(ClientPort port, ReadOnlyMemory<byte> bytes, CancellationToken ends)
+    {
+        using var client = new PortClient(port);
+        await client.BeginAsync([], bytes, ends);
+        await Task.Delay(Timeout.Infinite, ends).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private static byte[] ManyReads(ClientPort port) =>
+        [.. Enumerable.Repeat(port.Read(LargeKey).Request, 200).SelectMany(static request => request)];
+
+    private ReadOnlyMemory<byte> IncompleteWrite(ClientPort port) =>
+        port.Write(NextKey(), LargeBytes)[0].Request.AsMemory(..^1000);
 
     private void AssertAlive()
     {

@@ -1,10 +1,10 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 
-namespace Synod.Api.ZooKeeper.Connections;
+namespace Synod.Hosting.Serving;
 
 /// <summary>Logs the troubles of clients. They reconnect without a pause, so the lines are limited.</summary>
-internal sealed partial class ClientLog(ILogger log)
+internal sealed partial class ClientLog(string protocol, ILogger log)
 {
     private const int LinesPerSecondMax = 20;
 
@@ -24,9 +24,9 @@ internal sealed partial class ClientLog(ILogger log)
             }
         }
         // The caller can be an actor or the thread for socket events, and a logger can block.
-        ThreadPool.QueueUserWorkItem(_ => Trouble(log, client, trouble));
+        _ = Task.Run(() => Trouble(log, protocol, client, trouble));
     }
 
-    [LoggerMessage(LogLevel.Warning, "The ZooKeeper client at {Address} {Trouble}")]
-    private static partial void Trouble(ILogger log, EndPoint? address, string trouble);
+    [LoggerMessage(LogLevel.Warning, "The {Protocol} client at {Address} {Trouble}")]
+    private static partial void Trouble(ILogger log, string protocol, EndPoint? address, string trouble);
 }

@@ -1,0 +1,57 @@
+using Synod.Hosting.Serving;
+using Synod.Protocol.ZeroMq;
+
+namespace Synod.Api.ZeroMq.Messages;
+
+/// <summary>The messages of one client, after its handshake.</summary>
+internal sealed class MessageChannel(ClientChannel channel, RequestMetrics metrics)
+{
+    public ClientChannel Channel => channel;
+
+    public ClientOutbox Outbox => channel.Outbox;
+
+    public RequestMetrics Metrics => metrics;
+
+    /// <summary>Reads until one side closes the connection.</summary>
+    /// <param name="parser">Collects the messages.</param>
+    /// <param name="take">Takes a message. The next one is read when it has ended.</param>
+    public async Task ReadAllAsync(MessageParser parser, Func<Message, ValueTask> take)
+    {
+        channel.HoldsScarceInput = () => parser.IsBlockingOthers;
+        for (var hasEnded = false; !hasEnded && !parser.IsFaulty;)
+        {
+            var reading = channel.ReadAsync(parser.IsInMessage);
+            var hasWaited = !reading.IsCompleted;
+            var read = await reading.ConfigureAwait(false);
+            foreach (var segment in read.Buffer)
+            {
+                var rest = segment;
+                while (!channel.IsClosed && parser.TryRead(ref rest, out var message))
+                {
+                    channel.EndRequest();
+                    await take(message).ConfigureAwait(false);
+                }
+            }
+            (var bytes, hasEnded) = (read.Buffer.Length, read.IsCompleted);
+            channel.Input.AdvanceTo(read.Buffer.End);
+            await channel.YieldAsync(bytes, hasWaited);
+        }
+    }
+
+    /// <summary>Sends a message whose room the caller has checked. Any thread may call it.</summary>
+    public void Send(ReadOnlySpan<byte> message)
+    {
+        metrics.Sent(message.Length);
+        Outbox.Add(message);
+        Outbox.Flush();
+    }
+
+    /// <summary>Sends a message that cannot wait for room. See <see cref="ClientOutbox.Admit"/>.</summary>
+    public void Push(ReadOnlySpan<byte> message)
+    {
+        if (Outbox.Admit(message.Length))
+        {
+            Send(message);
+        }
+    }
+}
