@@ -1,7 +1,8 @@
 using Microsoft.AspNetCore.Http;
+using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Http;
 using Synod.Hosting.Serving;
-using Synod.KeyValue.Access;
 using Synod.Transport.Tls;
 
 namespace Synod.Api.Console;
@@ -9,8 +10,40 @@ namespace Synod.Api.Console;
 /// <summary>Decides which requests get data. Tokens never come in a cookie, which prevents CSRF.</summary>
 internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string> originsAllowed)
 {
-    /// <summary>The status and the reason if the request is refused.</summary>
-    public async Task<(int Status, string Why)?> RefusalAsync(HttpContext http, bool needsRoot)
+    /// <summary>Answers a request with an error, or serves it.</summary>
+    public async Task ServeAsync(HttpContext http, bool needsRoot, Func<AuditClient, Task> serve)
+    {
+        var (caller, refusal) = await AdmitAsync(http, needsRoot).ConfigureAwait(false);
+        var client = clients.LoginOf(http).Audit with { User = caller.Name };
+        if (refusal?.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden)
+        {
+            client.Denied(http.Request.Method, AuditObject.Of("page", http.Request.Path.Value));
+        }
+        await (refusal is var (status, why) ? Answers.Error(http, status, why) : serve(client)).ConfigureAwait(false);
+    }
+
+    public async ValueTask<bool> IsUserAsync(HttpContext http)
+    {
+        var caller = await CallerAsync(http).ConfigureAwait(false);
+        return clients.Authenticator!.Access.RightsOf(caller).IsUser;
+    }
+
+    private async Task<(Caller Caller, (int Status, string Why)? Refusal)> AdmitAsync(HttpContext http, bool needsRoot)
+    {
+        if (await RefusalOfAnyCallerAsync(http, needsRoot).ConfigureAwait(false) is { } refusal)
+        {
+            return (ClientLogin.CallerOf(http.Features), refusal);
+        }
+        var caller = await CallerAsync(http).ConfigureAwait(false);
+        return (caller, clients.Authenticator!.Access.RightsOf(caller) switch
+        {
+            { IsUser: false } => (StatusCodes.Status401Unauthorized, "Log in first."),
+            { IsRoot: false } when needsRoot => (StatusCodes.Status403Forbidden, "This page needs the role root."),
+            _ => null,
+        });
+    }
+
+    private async Task<(int Status, string Why)?> RefusalOfAnyCallerAsync(HttpContext http, bool needsRoot)
     {
         if (!IsHostKnown(http.Request))
         {
@@ -28,24 +61,15 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
         {
             return (StatusCodes.Status503ServiceUnavailable, "The node cannot check rights until it has a leader.");
         }
-        return await RightsAsync(http).ConfigureAwait(false) switch
-        {
-            { IsUser: false } => (StatusCodes.Status401Unauthorized, "Log in first."),
-            { IsRoot: false } when needsRoot => (StatusCodes.Status403Forbidden, "This page needs the role root."),
-            _ => null,
-        };
+        return null;
     }
 
-    public async ValueTask<bool> IsUserAsync(HttpContext http) =>
-        (await RightsAsync(http).ConfigureAwait(false)).IsUser;
-
-    private async ValueTask<Rights> RightsAsync(HttpContext http)
+    private async ValueTask<Caller> CallerAsync(HttpContext http)
     {
         var users = clients.Authenticator!;
-        var caller = users.Access.IsEnabled && (string?)http.Request.Headers.Authorization is { Length: > 0 } header
+        return users.Access.IsEnabled && (string?)http.Request.Headers.Authorization is { Length: > 0 } header
             ? await users.IdentifyEvenWithoutLeaderAsync(ClientLogin.TokenIn(header)).ConfigureAwait(false)
             : ClientLogin.CallerOf(http.Features);
-        return users.Access.RightsOf(caller);
     }
 
     // Kestrel does not know of the node's own TLS, so HttpRequest.IsHttps says nothing about it.

@@ -85,7 +85,8 @@ public sealed class ConsoleApi : IHttpApi
             "/console/buckets" => ServeAsync(http, needsRoot: true, () => BucketPage.ServeAsync(http, _node.Blobs)),
             "/console/tree" => ServeAsync(http, needsRoot: true, () => TreePage.ServeAsync(http, _node)),
             "/console/tables" => ServeAsync(http, needsRoot: true, () => RowPage.ServeAsync(http, _node.Groups)),
-            "/backup" => ServeAsync(http, needsRoot: true, () => BackupPage.ServeAsync(http, _node)),
+            "/backup" =>
+                _access.ServeAsync(http, needsRoot: true, client => BackupPage.ServeAsync(http, _node, client)),
             "/console" => Answers.Redirect(http, "./"), // Relative, because a proxy can add a path.
             "/console/" => Answers.Redirect(http, "../"),
             "/learn" => Answers.Redirect(http, "learn/"),
@@ -97,9 +98,6 @@ public sealed class ConsoleApi : IHttpApi
         };
     }
 
-    private async Task ServeAsync(HttpContext http, bool needsRoot, Func<Task> serve)
-    {
-        var refusal = await _access.RefusalAsync(http, needsRoot).ConfigureAwait(false);
-        await (refusal is var (status, why) ? Answers.Error(http, status, why) : serve()).ConfigureAwait(false);
-    }
+    private Task ServeAsync(HttpContext http, bool needsRoot, Func<Task> serve) =>
+        _access.ServeAsync(http, needsRoot, _ => serve());
 }

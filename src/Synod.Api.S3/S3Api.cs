@@ -108,23 +108,11 @@ public sealed class S3Api : IDedicatedHttpApi
         var (began, result) = (Stopwatch.GetTimestamp(), RequestResult.ServerError);
         try
         {
-            using var call = new S3Call(http, _store, _transfers, _batches, _answers, _clients.Requests, _time, _log);
-            if (call is { Method: "POST", Target: { Bucket: "", Subresource: "access-key" } })
+            using var call = new S3Call(http, _store, _transfers, _batches, _answers, _clients.Requests, _time, _log)
             {
-                await _authenticator.SendAccessKeyAsync(call);
-            }
-            else if (call.Target is { Bucket: "" } && call.Target["access-keys"] is not null)
-            {
-                await AccessKeyOperations.RunAsync(call, _authenticator);
-            }
-            else if (HealthPages.AreAsked(call) && !_hosts.HasBucket(call))
-            {
-                await HealthPages.ServeAsync(call, _node);
-            }
-            else
-            {
-                await ServeAsync(call);
-            }
+                Client = new(_node.Authenticator.Audit, "s3", http.Connection.RemoteIpAddress, ""),
+            };
+            await RouteAsync(call);
             result = RequestResult.Ok;
         }
         catch (Exception e) when (S3Exception.From(e) is { } error)
@@ -152,6 +140,25 @@ public sealed class S3Api : IDedicatedHttpApi
         {
             http.Response.Headers.Connection = "close";
         }
+    }
+
+    private async Task RouteAsync(S3Call call)
+    {
+        try
+        {
+            await (call is { Method: "POST", Target: { Bucket: "", Subresource: "access-key" } }
+                ? _authenticator.SendAccessKeyAsync(call)
+                : call.Target is { Bucket: "" } && call.Target["access-keys"] is not null
+                ? AccessKeyOperations.RunAsync(call, _authenticator)
+                : HealthPages.AreAsked(call) && !_hosts.HasBucket(call) ? HealthPages.ServeAsync(call, _node)
+                : ServeAsync(call));
+        }
+        catch (Exception e)
+        {
+            CallAudit.Record(call, e);
+            throw;
+        }
+        CallAudit.Record(call, null);
     }
 
     private async Task ServeAsync(S3Call call)

@@ -1,4 +1,5 @@
 using Synod.Engine.Lifecycle;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Http;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;
@@ -20,6 +21,7 @@ internal static class HostedApis
     {
         var (limits, keys, setup) = (life.Context.Limits, life.Keys, life.Context.Setup);
         var roundTrips = parts.Add(new RoundTripSampler(keys.Node));
+        var audit = parts.Add(new AuditTrail(setup.Loggers.CreateLogger(AuditTrail.Category), TimeProvider.System));
         var metrics = parts.Add(new OpenParts()); // They outlast the server, which reads them.
         var http = parts.Add(new HttpHost(HttpOptionsOf(options, limits, tls), setup.Loggers));
         metrics.Add(new NodeMetrics(keys.Service, keys.Observer, http.MeterScope)).AddShares(limits.Ledger);
@@ -29,7 +31,10 @@ internal static class HostedApis
         var hosted = new HostedNode(keys.Service, http, life, roundTrips)
         {
             Options = options,
-            Authenticator = new Authenticator(keys.Service, options.Authentication, http.Time, setup.Log),
+            Authenticator = new Authenticator(keys.Service, options.Authentication, http.Time, setup.Log)
+            {
+                Audit = audit,
+            },
             Memory = limits.Memory,
             Ledger = limits.Ledger,
             Quota = limits.Quota,

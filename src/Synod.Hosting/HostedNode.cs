@@ -2,6 +2,7 @@ using Synod.Blobs;
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Lifecycle;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Backup;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
@@ -86,7 +87,7 @@ public sealed class HostedNode
 
     /// <inheritdoc cref="NodeHost.BackupAsync"/>
     public Task<BackupSummary> BackupAsync(Stream destination, CancellationToken cancellationToken = default) =>
-        Task.Run(() => _life.BackupAsync(destination, cancellationToken), CancellationToken.None);
+        BackupAsync(destination, new AuditClient(Authenticator.Audit, "application", null, ""), cancellationToken);
 
     /// <inheritdoc cref="NodeHost.CheckStateAsync"/>
     public Task<NodeState> CheckStateAsync() => Task.Run(_life.Health.CheckAsync);
@@ -114,4 +115,9 @@ public sealed class HostedNode
 
     /// <summary>Round trips to a peer, sampled once a second.</summary>
     public DurationHistogram RoundTripsTo(NodeId peer) => _roundTrips.TimesOf(peer);
+
+    internal Task<BackupSummary> BackupAsync(Stream destination, AuditClient client, CancellationToken cancellation) =>
+        client.RunAsync(
+            "backup", default,
+            () => Task.Run(() => _life.BackupAsync(destination, cancellation), CancellationToken.None));
 }

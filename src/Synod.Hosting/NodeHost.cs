@@ -3,6 +3,7 @@ using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Backup;
 using Synod.Hosting.Machines;
 using Synod.Hosting.Security;
@@ -168,6 +169,13 @@ public sealed class NodeHost : IAsyncDisposable
         var hosted = HostedApis.Create(life, options, tls, machine.Poller, parts);
         life.Context.Limits.LogLimits(log, life.Keys.Options);
         await hosted.Http.StartAsync(cancellation).ConfigureAwait(false);
+        // A directory that has a state before its cluster is founded comes from a restore, whichever tool has run it.
+        if (life.Context.Directory.Record is { Active: false, MemberList.IsEmpty: true }
+            && life.Keys.Node.State.AppliedUpTo != Slot.Zero)
+        {
+            new AuditClient(hosted.Authenticator.Audit, "node", null, "")
+                .Record("restore", AuditObject.Of("directory", options.DataDirectory), AuditResult.Done);
+        }
         life.Start();
         var host = new NodeHost(life, hosted, parts);
         _ = settings.FurtherApis > 0 ? host.LearnUsersAsync() : null;

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Synod.Hosting;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Backup;
 
 namespace Synod.Api.Console.Data;
@@ -11,7 +12,7 @@ internal static class BackupPage
     private static readonly TimeSpan Drain = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SlowDrain = TimeSpan.FromMinutes(3);
 
-    public static async Task ServeAsync(HttpContext http, HostedNode node)
+    public static async Task ServeAsync(HttpContext http, HostedNode node, AuditClient client)
     {
         http.Response.ContentType = "application/octet-stream";
         if (HttpMethods.IsHead(http.Request.Method))
@@ -20,7 +21,7 @@ internal static class BackupPage
         }
         try
         {
-            await node.BackupAsync(http.Response.Body, http.RequestAborted).ConfigureAwait(false);
+            await node.BackupAsync(http.Response.Body, client, http.RequestAborted).ConfigureAwait(false);
         }
         catch (BackupException e) when (!http.Response.HasStarted)
         {

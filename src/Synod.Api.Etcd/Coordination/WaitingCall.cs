@@ -1,8 +1,8 @@
-using System.Net;
 using Google.Protobuf;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Coordination;
@@ -26,8 +26,13 @@ internal sealed class WaitingCall(
     /// <inheritdoc/>
     public Caller Caller { get; set; } = Caller.Anonymous;
 
-    /// <summary>The address of the client, if it has one.</summary>
-    public IPAddress? Address { get; set; }
+    public AuditClient Client { get; set; }
+
+    /// <summary>The name of the method.</summary>
+    public string Action { get; set; } = "";
+
+    /// <inheritdoc/>
+    public AuditObject Subject { get; set; }
 
     /// <inheritdoc/>
     public ValueTask<GrpcStatus> Ended => new(_ended.Task);

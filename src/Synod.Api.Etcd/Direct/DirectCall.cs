@@ -123,6 +123,8 @@ internal sealed class DirectCall(DirectService service, AdmittedCall admitted, i
         {
             _answer.Return();
         }
+        _ = CallAudit.IsDenied(_status)
+            && service.Admission.AuditOf(admitted.Caller, owner.Address).Denied(method.Name, _call?.Subject ?? default);
         service.Limits.Calls.LeaveDirect();
         method.CountEnd(_status.Code, Stopwatch.GetElapsedTime(_started));
         return _status;

@@ -1,3 +1,4 @@
+using System.Net;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Streaming;
 using Synod.Engine.Requests;
@@ -25,6 +26,8 @@ internal sealed class DirectCalls(
 
     /// <summary>The bytes of all incomplete requests. Each is parsed when its last byte arrives.</summary>
     public long UnparsedBytes { get; set; }
+
+    public IPAddress? Address => owner.Address;
 
     /// <summary>Returns the call of a stream, or null.</summary>
     public DirectCall? Find(int stream) => _open.GetValueOrDefault(stream);

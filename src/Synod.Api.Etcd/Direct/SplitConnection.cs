@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Synod.Api.Etcd.Hosting;
@@ -60,6 +61,9 @@ internal sealed class SplitConnection : IConnectionOwner, IStreamHolder, IThread
         _toClient = new Outlet(_splitter.ToClient, _client.Output, _gate, Refill);
         _toKestrel = new Outlet(_splitter.ToKestrel, _kestrelInput.Writer, _gate, static () => { });
     }
+
+    /// <inheritdoc/>
+    public IPAddress? Address => (_connection.RemoteEndPoint as IPEndPoint)?.Address;
 
     /// <summary>The first call can need a login. It is a prediction, so it needs no lock.</summary>
     private bool IsLight => _splitter.HadDirectCall && ThreadPolicy.MayParse(_isWriting, _callsOfNode.Direct);

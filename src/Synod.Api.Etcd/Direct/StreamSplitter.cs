@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using Synod.Api.Etcd.Hosting;
 using Synod.Engine.Requests;
@@ -8,6 +9,9 @@ namespace Synod.Api.Etcd.Direct;
 /// <summary>Runs a <see cref="StreamSplitter"/>. Any thread may call it.</summary>
 internal interface IConnectionOwner
 {
+    /// <summary>The address of the client, if it has one.</summary>
+    IPAddress? Address => null;
+
     /// <summary>Asks for a call of <see cref="StreamSplitter.Fill"/> soon. It must not block.</summary>
     /// <param name="isWrite">Whether the first of these calls is a write.</param>
     void CallsEnded(bool isWrite);

@@ -1,4 +1,5 @@
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 
 namespace Synod.Api.Etcd.Hosting;
 
@@ -16,6 +17,12 @@ internal sealed class ApiContext(AnswerBudget answers, AnswerBudget requests, Ac
 
     /// <summary>The caller of the current call.</summary>
     public Caller Caller { get; set; } = Caller.Anonymous;
+
+    /// <summary>Records the actions of that caller.</summary>
+    public AuditClient Client { get; set; }
+
+    /// <summary>What the current call concerns, if it is denied.</summary>
+    public AuditObject Subject { get; set; }
 
     /// <summary>Cancelled when the time of the current call is over.</summary>
     public CancellationToken Deadline { get; set; }

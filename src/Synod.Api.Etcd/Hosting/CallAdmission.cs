@@ -1,6 +1,8 @@
+using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
@@ -26,9 +28,10 @@ internal enum Audience
 /// <summary>Identifies the caller of each gRPC and JSON call, and checks that it may call the method.</summary>
 internal sealed class CallAdmission(INode node, Authenticator authenticator)
 {
+    private const string Api = "etcd";
     private const string Bearer = "Bearer";
 
-    private readonly ClientContext _clients = new("etcd") { Authenticator = authenticator };
+    private readonly ClientContext _clients = new(Api) { Authenticator = authenticator };
 
     /// <summary>A method that is not listed needs the role root.</summary>
     public static Audience AudienceOf(string service, string method) => (service, method) switch
@@ -55,6 +58,9 @@ internal sealed class CallAdmission(INode node, Authenticator authenticator)
             ? new(new Login(caller))
             : AdmitAsync(audience, token, _clients.LoginOf(http));
     }
+
+    public AuditClient AuditOf(Caller caller, IPAddress? address) =>
+        new(authenticator.Audit, Api, address, caller.Name);
 
     /// <summary>Identifies the caller of a method for <see cref="Audience.Users"/>, without waiting.</summary>
     /// <param name="token">The token of the request, or null.</param>

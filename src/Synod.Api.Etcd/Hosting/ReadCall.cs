@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Threading.Tasks.Sources;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.KeyValue;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Requests;
@@ -21,6 +22,9 @@ internal abstract class ReadCall(bool linearizable, PooledBuffer answer)
 
     /// <inheritdoc/>
     public bool IsAbandoned => _core.IsAbandoned;
+
+    /// <inheritdoc/>
+    public virtual AuditObject Subject => default;
 
     /// <inheritdoc/>
     public void Submit(INode node) => (_node = node).Submit(this);

@@ -99,15 +99,17 @@ internal sealed class RequestDispatcher
                 return;
             }
             var login = await _admission.AdmitAsync(method.Audience, http, route is not null).ConfigureAwait(false);
-            if (login.Failure is { } failure)
+            (context.Caller, context.Subject) = (login.Caller, default);
+            context.Client = _admission.AuditOf(login.Caller, http.Connection.RemoteIpAddress);
+            var status = login.Failure is { } failure ? EtcdErrors.Of(failure)
+                : await (route is null ? method.ServeAsync(http, context) : _gateway.ServeAsync(route, http, context))
+                    .ConfigureAwait(false);
+            code = status.Code;
+            _ = CallAudit.IsDenied(status) && context.Client.Denied(method.Name, context.Subject);
+            if (login.Failure is not null)
             {
-                code = EtcdErrors.Of(failure).Code;
-                await RefuseAsync(http, route, EtcdErrors.Of(failure)).ConfigureAwait(false);
-                return;
+                await RefuseAsync(http, route, status).ConfigureAwait(false);
             }
-            context.Caller = login.Caller;
-            var serving = route is null ? method.ServeAsync(http, context) : _gateway.ServeAsync(route, http, context);
-            code = (await serving.ConfigureAwait(false)).Code;
         }
         catch (OperationCanceledException)
             when (context.Deadline.IsCancellationRequested && !http.RequestAborted.IsCancellationRequested)

@@ -1,5 +1,6 @@
 using System.Threading.Tasks.Sources;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Hosting;
@@ -30,6 +31,9 @@ internal interface IUnaryCall
 
     /// <summary>Whether the call may wait for other clients without a time limit.</summary>
     bool MayWaitLong => false;
+
+    /// <summary>What the call concerns, for the audit line after a denial.</summary>
+    AuditObject Subject => default;
 }
 
 /// <summary>A call that is one request to the node.</summary>

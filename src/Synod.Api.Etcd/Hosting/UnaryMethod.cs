@@ -73,7 +73,10 @@ internal sealed class UnaryMethod(
             return Refuse(http, status);
         }
         call.Caller = context.Caller;
-        (call as WaitingCall)?.Address = http.Connection.RemoteIpAddress;
+        if (call is WaitingCall waiting)
+        {
+            (waiting.Client, waiting.Action) = (context.Client, Name);
+        }
         call.Submit(node);
         // A call that waits for other clients must end when its own client disconnects. Other calls end soon anyway.
         await using var gone = call.MayWaitLong
@@ -85,6 +88,7 @@ internal sealed class UnaryMethod(
             : default;
         await using var late = context.Deadline.UnsafeRegister(OnDeadline, call);
         status = await call.Ended.ConfigureAwait(false);
+        context.Subject = CallAudit.IsDenied(status) ? call.Subject : default;
         if (status.IsOk)
         {
             GrpcResponse.Begin(http.Response);

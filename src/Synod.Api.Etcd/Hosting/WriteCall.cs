@@ -2,7 +2,9 @@ using System.Threading.Tasks.Sources;
 using Synod.Api.Etcd.Protocol;
 using Synod.Contracts;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.KeyValue;
+using Synod.KeyValue.Commands;
 using Synod.KeyValue.Requests;
 
 namespace Synod.Api.Etcd.Hosting;
@@ -18,6 +20,9 @@ internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer ans
 
     /// <inheritdoc/>
     public bool IsAbandoned => _core.IsAbandoned;
+
+    /// <inheritdoc/>
+    public AuditObject Subject => AuditObject.Of("key", CommandPeek.KeyOf(Command.Span));
 
     /// <inheritdoc/>
     public void Submit(INode node) => node.Submit(this);

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
+using Synod.Hosting.Audit;
 using Synod.KeyValue;
 using Synod.KeyValue.Access;
 using Synod.Protocol.Etcd;
@@ -45,6 +46,11 @@ internal static class AuthMessages
         Role = request.Role,
         Grant = new KeyGrant(default, request.Key.Memory, request.RangeEnd.Memory),
     };
+
+    /// <summary>Everything in a change but its secret.</summary>
+    public static AuditObject SubjectOf(AccessChange change) => AuditObject.Of("user", change.User)
+        .And("role", change.Role).And("key", change.Grant.Key.Span).And("end", change.Grant.RangeEnd.Span)
+        .And("permission", change.Action == AccessAction.GrantKeys ? change.Grant.Mode.ToString() : null);
 
     private static Permission PermissionOf(KeyGrant grant) => new()
     {

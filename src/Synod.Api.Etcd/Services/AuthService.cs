@@ -60,7 +60,7 @@ internal sealed class AuthService(
 
     private async Task<IMessage> AuthenticateAsync(AuthenticateRequest request, WaitingCall call, CancellationToken ends)
     {
-        var (caller, refusal) = await authenticator.LogInAsync(request.Name, request.Password, call.Address, ends)
+        var (caller, refusal) = await authenticator.LogInAsync(request.Name, request.Password, call.Client, ends)
             .ConfigureAwait(false);
         if (caller.IsAnonymous)
         {
@@ -134,7 +134,11 @@ internal sealed class AuthService(
         where TResponse : IMessage, new() =>
         Method<T>((request, call, _) => ChangeAsync<TResponse>(change(request), call));
 
-    private async Task<IMessage> ChangeAsync<TResponse>(AccessChange change, WaitingCall call)
+    private Task<IMessage> ChangeAsync<TResponse>(AccessChange change, WaitingCall call)
+        where TResponse : IMessage, new() =>
+        call.AuditAsync(AuthMessages.SubjectOf(change), () => ProposeAsync<TResponse>(change, call));
+
+    private async Task<IMessage> ProposeAsync<TResponse>(AccessChange change, WaitingCall call)
         where TResponse : IMessage, new()
     {
         if (node.Members.Any(static member => member.Level < FeatureLevel.Membership))

@@ -4,6 +4,7 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Cluster;
 using Synod.KeyValue;
 using Synod.Protocol.Etcd;
@@ -95,7 +96,21 @@ internal sealed class ClusterService(INode node, ApiIdentity identity, Cancellat
                 closing)
             : null;
 
-    private async Task<MemberList> RunAsync(MemberChange change, WaitingCall call, CancellationToken ends)
+    private Task<MemberList> RunAsync(MemberChange change, WaitingCall call, CancellationToken ends) =>
+        call.AuditAsync(SubjectOf(change), () => ProposeAsync(change, call, ends));
+
+    private AuditObject SubjectOf(MemberChange change) => change switch
+    {
+        AddMember add => AuditObject.Of("name", add.Name).And("url", add.PeerUrl),
+        MoveMember move => SubjectOf(move.PublicId).And("url", move.PeerUrl),
+        RemoveMember remove => SubjectOf(remove.PublicId),
+        _ => SubjectOf(((PromoteMember)change).PublicId),
+    };
+
+    private AuditObject SubjectOf(ulong id) => AuditObject.Of("member", $"{id:x}")
+        .And("name", node.Members.FirstOrDefault(member => member.PublicId == id)?.Name);
+
+    private async Task<MemberList> ProposeAsync(MemberChange change, WaitingCall call, CancellationToken ends)
     {
         // This linearizable read needs the role root. After it, the node knows every change that was acknowledged.
         await new StoreAccess(node, call.Caller) { KeepsCodes = true }

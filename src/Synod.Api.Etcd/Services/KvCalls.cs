@@ -3,6 +3,7 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Streaming;
 using Synod.Contracts;
+using Synod.Hosting.Audit;
 using Synod.KeyValue;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Outcomes;
@@ -55,6 +56,11 @@ internal sealed class RangeCall(byte[] message, bool linearizable, PooledBuffer 
     private const int KeyValuesField = 2;
     private const int MoreField = 3;
     private const int CountField = 4;
+
+    /// <inheritdoc/>
+    public override AuditObject Subject => KvRequests.TryReadRange(message, out var query, out _)
+        ? AuditObject.Of("key", query.Key).And("end", query.RangeEnd)
+        : default;
 
     /// <inheritdoc/>
     protected override bool IsAllowed(Rights rights, OrderedStore store) =>

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Synod.Api.Etcd.Hosting;
+using Synod.Hosting.Audit;
 using Synod.KeyValue;
 using Synod.Paxos;
 using Synod.Protocol.Etcd;
@@ -25,14 +26,18 @@ internal sealed class SnapshotMethod(
     {
         await CatchUpAsync(ends).ConfigureAwait(false);
         var snapshot = new SnapshotQueue { Caller = context.Caller };
+        var result = AuditResult.Failed;
         try
         {
             node.Submit(snapshot);
-            return await SendFileAsync(snapshot, http, context.Answer, ends).ConfigureAwait(false);
+            var status = await SendFileAsync(snapshot, http, context.Answer, ends).ConfigureAwait(false);
+            result = status.IsOk ? AuditResult.Done : result;
+            return status;
         }
         finally
         {
             snapshot.Abandon();
+            context.Client.Record(Name, default, result);
         }
     }
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
 using Synod.KeyValue.Watches;
@@ -47,6 +48,8 @@ internal sealed class GrpcWatchStream : WatchStream
 
     /// <summary>The responses that wait to be written.</summary>
     public WatchOutbox Outbox { get; }
+
+    public AuditClient Client { get; init; }
 
     public ApiIdentity Identity { get; }
 

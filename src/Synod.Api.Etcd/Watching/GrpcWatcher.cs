@@ -1,6 +1,7 @@
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Watches;
 using Synod.Protocol.Etcd;
@@ -84,6 +85,7 @@ internal sealed class GrpcWatcher(
             stream.End(status); // The client must log in, and a stream keeps its first token.
             return;
         }
+        stream.Client.Denied("Watch", AuditObject.Of("key", Range.First.Span));
         stream.WatcherEnded(this, new WatchResponse
         {
             WatchId = _isCreated ? id : WatchAnswers.NoWatcher,

@@ -33,7 +33,7 @@ internal sealed class WatchMethod(LeaderRequirement leader, WatchStreams streams
         {
             return Refuse(http, LeaderRequirement.Refusal);
         }
-        var stream = streams.Open(context.Caller);
+        var stream = streams.Open(context.Caller, context.Client);
         await using var lost = leader.LossFor(http.Request).UnsafeRegister(OnLeaderLost, stream);
         await using var late = context.Deadline.UnsafeRegister(OnDeadline, stream);
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stream.Ending);

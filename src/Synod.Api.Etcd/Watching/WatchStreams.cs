@@ -4,6 +4,7 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
 
@@ -48,12 +49,13 @@ internal sealed class WatchStreams : IDisposable
     /// <summary>The bytes of events that wait for clients.</summary>
     public long WaitingBytes => _open.Values.Sum(stream => stream.Outbox.WaitingBytes);
 
-    public GrpcWatchStream Open(Caller caller)
+    public GrpcWatchStream Open(Caller caller, AuditClient client)
     {
         var number = Interlocked.Increment(ref _lastNumber);
         var stream = _open[number] = new GrpcWatchStream(number, _node, _identity, _options, _budget, _logger)
         {
             Caller = caller,
+            Client = client,
         };
         if (_isDisposed)
         {

@@ -281,6 +281,7 @@ internal sealed class RedisConnection(
             : null;
         if ((problem ?? RefusalOf(command)) is { } refusal)
         {
+            session.Login.Refused(name, refusal);
             session.Transaction.Refused(name, refusal);
             if (name == "exec")
             {

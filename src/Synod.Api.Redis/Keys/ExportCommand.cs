@@ -21,6 +21,7 @@ internal sealed class ExportCommand(IRegisterNode node)
         {
             session.Export?.Dispose();
             session.Export = new WholeTransactions(node);
+            session.Login.Exports(command.Arguments.Count > 2 ? command.Arguments[2] : default);
         }
         if (session.Export is not { } export || step is not ("BEGIN" or "CONTINUE" or "FINISH")
             || command.Arguments.Count > 3)

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Connections;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Connections;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Serving;
 using Synod.KeyValue.Access;
 
@@ -63,6 +64,20 @@ internal sealed class SessionLogin(ClientLogin login, ConnectionContext connecti
             ? Rights.IsUser
             : await login.CatchUpAsync().ConfigureAwait(false) is null && Rights.MayRead(channel.Span);
     }
+
+    /// <summary>
+    /// Records a command that lacks rights. Any argument can be a secret, and so can the first word of a stranger.
+    /// </summary>
+    public void Refused(string command, string refusal) => _ = refusal.Split(' ', 2)[0] switch
+    {
+        "NOPERM" => login.Audit.Denied(command),
+        "NOAUTH" => login.Audit.Denied("command"),
+        _ => false,
+    };
+
+    /// <summary>Records the start of an export of the keys with a prefix.</summary>
+    public void Exports(ReadOnlySpan<byte> prefix) =>
+        login.Audit.Record("export", AuditObject.Of("prefix", prefix), AuditResult.Begun);
 
     public void LogOut() => login.LogOut();
 }

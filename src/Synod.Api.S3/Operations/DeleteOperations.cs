@@ -2,6 +2,7 @@ using System.Xml.Linq;
 using Synod.Api.S3.Protocol;
 using Synod.Blobs;
 using Synod.Blobs.Metadata;
+using Synod.Hosting.Audit;
 
 namespace Synod.Api.S3.Operations;
 
@@ -58,6 +59,8 @@ internal static class DeleteOperations
         }
         catch (Exception e) when (S3Exception.From(e) is { } error)
         {
+            _ = error.Status == 403
+                && call.Client.Denied("DELETE", AuditObject.Of("bucket", bucket.Name).And("key", name));
             result.Name = "Error";
             result.Add(Xml.Of("Code", error.Code), Xml.Of("Message", error.Message));
         }

@@ -11,6 +11,7 @@ using Synod.Api.S3.Settings;
 using Synod.Api.S3.Signatures;
 using Synod.Blobs;
 using Synod.Blobs.Metadata;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
@@ -65,6 +66,12 @@ internal sealed class S3Call(
         RequestTarget.OfRequest(http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
 
     public Rights Rights { get; set; } = null!;
+
+    /// <summary>Records the actions of the caller. It has a user after a signature or password is verified.</summary>
+    public AuditClient Client { get; set; }
+
+    /// <summary>What the request concerns beside its target.</summary>
+    public AuditObject Subject { get; set; }
 
     /// <summary>False for an anonymous caller while authentication is on.</summary>
     public bool IsUser => Rights is { IsUser: true };

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Synod.Api.S3.Protocol;
 using Synod.Blobs.Metadata;
+using Synod.Hosting.Audit;
 using Synod.KeyValue.Access;
 
 namespace Synod.Api.S3.Signatures;
@@ -25,6 +26,7 @@ internal static class AccessKeyOperations
         var (caller, access) = await authenticator.LogInAsync(call);
         var revoked = call.Method == "DELETE" ? Parse(Uri.UnescapeDataString(call.Target["id"] ?? "")) : null;
         var name = revoked?.User ?? (call.Target["user"] is { Length: > 0 } other ? other : caller.Name);
+        call.Subject = AuditObject.Of("user", name).And("id", $"{revoked?.Id:x16}");
         if (name != caller.Name && !access.RightsOf(caller).IsRoot)
         {
             throw S3Exception.Denied("Only the role root manages the keys of other users.");
@@ -64,6 +66,7 @@ internal static class AccessKeyOperations
         }
         var key = new AccessKey(
             BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))), user.PasswordStamp, call.Now, label);
+        call.Subject = call.Subject.And("id", $"{key.Id:x16}");
         await call.Catalog.UpdateAccessKeysAsync(name, keys => keys.Count < KeysPerUserMax
             ? [.. keys, key]
             : throw new S3Exception(409, "LimitExceeded", $"A user has at most {KeysPerUserMax} keys. Revoke one."));

@@ -84,6 +84,7 @@ internal sealed class RequestAuthenticator(ClientContext clients, bool needsUser
         {
             ThrowIfFailed((await login.LogInAsync(name, password, call.Http.RequestAborted)).Failure);
         }
+        call.Client = login.Audit;
         if (!login.IsRequired || !login.Rights.IsUser)
         {
             throw login.IsRequired
@@ -107,6 +108,7 @@ internal sealed class RequestAuthenticator(ClientContext clients, bool needsUser
             ?? throw S3Exception.Denied("Send name and password with basic authentication: curl -u NAME.");
         var login = await clients.LoginOf(call.Http).LogInAsync(name, password, call.Http.RequestAborted);
         ThrowIfFailed(login.Failure);
+        call.Client = call.Client with { User = login.Caller.Name };
         if (login.Caller.IsAnonymous)
         {
             throw S3Exception.Request("Authentication is off, so any key works.");
@@ -178,7 +180,7 @@ internal sealed class RequestAuthenticator(ClientContext clients, bool needsUser
         {
             return false;
         }
-        call.Rights = access.RightsOf(new Caller(name));
+        (call.Rights, call.Client) = (access.RightsOf(new Caller(name)), call.Client with { User = name });
         return true;
     }
 }

@@ -48,6 +48,14 @@ internal sealed class CallDispatcher(
             return false;
         }
         connection.Requests.Begin(request);
+        if (call.Name is "copyTransactions" or "iterator_start" or "record_iternext")
+        {
+            connection.Access.Begun("export");
+        }
+        else if (call.Name is "restoreTransactions" or "restorea" && !connection.IsReadOnly)
+        {
+            connection.Access.Begun("import");
+        }
         try
         {
             if (!call.MayBeLong && request.Arguments.Length > KeptArgumentsBytesMax)

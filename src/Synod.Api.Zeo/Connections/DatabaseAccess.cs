@@ -1,5 +1,6 @@
 using System.Text;
 using Synod.Api.Zeo.Protocol;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Serving;
 using Synod.KeyValue.Access;
 
@@ -11,6 +12,9 @@ namespace Synod.Api.Zeo.Connections;
 internal sealed class DatabaseAccess(ClientLogin login)
 {
     private const string KeyPrefix = "zeo/";
+
+    /// <summary>Only the connection's thread uses it.</summary>
+    private readonly HashSet<string> _begun = [];
 
     private volatile Registration? _registration;
 
@@ -25,12 +29,18 @@ internal sealed class DatabaseAccess(ClientLogin login)
 
     private Rights Rights => login.Rights;
 
+    private AuditObject Subject => AuditObject.Of("database", _registration!.Key.AsSpan(KeyPrefix.Length));
+
     public async ValueTask<bool> TryCatchUpAsync() => await login.CatchUpAsync().ConfigureAwait(false) is null;
 
     /// <summary>Returns null, or the answer that refuses the registration.</summary>
     public byte[]? Register(ReadOnlyMemory<byte> id, string database, bool isReadOnly, bool isWritable)
     {
         var key = Encoding.UTF8.GetBytes(KeyPrefix + database);
+        if (!Rights.MayRead(key) || (!isReadOnly && !Rights.MayWrite(key)))
+        {
+            login.Audit.Denied("register", AuditObject.Of("database", database));
+        }
         if (!Rights.MayRead(key))
         {
             return ZeoErrors.WithText(
@@ -44,6 +54,12 @@ internal sealed class DatabaseAccess(ClientLogin login)
         _registration = new Registration(key, isReadOnly);
         return null;
     }
+
+    public void Denied(string method) => login.Audit.Denied(method, Subject);
+
+    /// <summary>Records an export or import once for a connection, because it has a request for each part.</summary>
+    public void Begun(string action) =>
+        _ = _begun.Add(action) && login.Audit.Record(action, Subject, AuditResult.Begun);
 
     private sealed record Registration(byte[] Key, bool IsReadOnly);
 }

@@ -90,6 +90,7 @@ internal sealed class HistoryCalls(ZeoConnection connection)
     {
         if (!connection.Access.MayWrite)
         {
+            connection.Access.Denied(request.Method);
             connection.Answer(ZeoErrors.ReadOnly(request.Id));
             return;
         }

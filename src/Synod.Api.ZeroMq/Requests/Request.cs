@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text;
 using Synod.Api.ZeroMq.Connections;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
 using Synod.KeyValue.Outcomes;
@@ -184,6 +185,11 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
 
     private void Answer(ReadOnlySpan<byte> status, string reason, string text)
     {
+        if (reason == Reasons.Denied)
+        {
+            // Only known commands get here. The first argument of each is a name or a number, and never a value.
+            connection.Login?.Audit.Denied(Encoding.ASCII.GetString(Command), AuditObject.Of("argument", this[0].Span));
+        }
         var answer = Begin(status);
         answer.Frame(Encoding.ASCII.GetBytes(reason));
         answer.Frame(Encoding.UTF8.GetBytes(text));

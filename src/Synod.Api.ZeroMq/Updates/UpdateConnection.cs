@@ -2,6 +2,7 @@ using System.Text;
 using Synod.Api.ZeroMq.Messages;
 using Synod.Api.ZeroMq.Requests;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
@@ -220,6 +221,7 @@ internal sealed class UpdateConnection : WatchStream
             Close();
             return;
         }
+        Login?.Audit.Record("subscribe", AuditObject.Of("topic", topic.Span), AuditClient.ResultOf(failure));
         Refuse(topic, Reasons.Of(failure).Text);
     }
 

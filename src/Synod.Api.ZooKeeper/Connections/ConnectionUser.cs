@@ -3,11 +3,13 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
 using Synod.Transport.Tls;
 using Synod.ZooKeeper;
 using Synod.ZooKeeper.Clients;
+using Synod.ZooKeeper.Protocol;
 using Synod.ZooKeeper.Tree;
 
 namespace Synod.Api.ZooKeeper.Connections;
@@ -34,6 +36,8 @@ internal sealed class ConnectionUser(ClientLogin login, Authenticator users)
 
     public bool IsRequired => login.IsRequired;
 
+    public AuditClient Client => login.Audit;
+
     /// <summary>Whether <see cref="TryLogInAsync"/> must precede the next request.</summary>
     public bool MustLogIn => _early is not null || (_unchecked.Count > 0 && IsRequired);
 
@@ -57,6 +61,14 @@ internal sealed class ConnectionUser(ClientLogin login, Authenticator users)
 
     /// <summary>Returns false if this member cannot know the present users.</summary>
     public async ValueTask<bool> TryCatchUpAsync() => await login.CatchUpAsync().ConfigureAwait(false) is null;
+
+    /// <summary>Records a denied request, or a change of an ACL.</summary>
+    public void Audit(in Request request, AuditResult result)
+    {
+        var hasPath = request.Op is not (OpCode.Multi or OpCode.MultiRead or OpCode.SetWatches or OpCode.SetWatches2);
+        var path = hasPath ? new JuteReader(request.Body).Buffer() : default;
+        Client.Record(request.Op.ToString(), AuditObject.Of("path", path), result);
+    }
 
     /// <summary>Looks at an auth request, and keeps its password for <see cref="TryLogInAsync"/>.</summary>
     public void TakePassword(ReadOnlySpan<byte> body)

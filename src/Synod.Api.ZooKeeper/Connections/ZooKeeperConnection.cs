@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Synod.Api.ZooKeeper.Monitoring;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Http;
 using Synod.Hosting.Serving;
 using Synod.Paxos;
@@ -106,12 +107,29 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
             _ => RequestResult.ClientError,
         };
         _warnings.Ended(request.Op, error);
+        if (error == ErrorCode.NoAuth || request.Op == OpCode.SetAcl)
+        {
+            User.Audit(request, error switch
+            {
+                ErrorCode.Ok => AuditResult.Done,
+                ErrorCode.NoAuth => AuditResult.Denied,
+                _ => AuditResult.Failed,
+            });
+        }
         Figures.Ended(request);
         if ((request.ArrivedAt.Monotonic, result) != (_ended.ArrivedAt, _ended.Result))
         {
             CountEnded();
         }
         _ended = (request.ArrivedAt.Monotonic, result, _ended.Count + 1, _ended.Bytes + request.Frame.Length);
+    }
+
+    public void Abandoned(in Request request)
+    {
+        if (request.Op == OpCode.SetAcl)
+        {
+            User.Audit(request, AuditResult.Unknown);
+        }
     }
 
     public void Flush()

@@ -58,13 +58,18 @@ internal static class FourLetterWords
     public static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
     private static async Task<string?> RefusalAsync(
-        string word, ZooKeeperApi api, ConnectionUser user, bool showsSessions) =>
-        !api.IsServing || !await user.TryCatchUpAsync().ConfigureAwait(false) ? NotServing
-        : showsSessions && user.IsRequired && user.Access != TreeAccess.Root
-            ? $"{word} is not executed because authentication is on. Use a certificate of a user with the role root.\n"
-        : user.Access == TreeAccess.None
-            ? $"{word} is not executed because authentication is on. Use a certificate, or /metrics.\n"
-        : null;
+        string word, ZooKeeperApi api, ConnectionUser user, bool showsSessions)
+    {
+        if (!api.IsServing || !await user.TryCatchUpAsync().ConfigureAwait(false))
+        {
+            return NotServing;
+        }
+        var remedy = showsSessions && user.IsRequired && user.Access != TreeAccess.Root
+            ? "Use a certificate of a user with the role root."
+            : user.Access == TreeAccess.None ? "Use a certificate, or /metrics." : null;
+        _ = remedy is not null && user.Client.Denied(word);
+        return remedy is null ? null : $"{word} is not executed because authentication is on. {remedy}\n";
+    }
 
     /// <summary>Reads files at once. The tree and the connections are read when the lines are enumerated.</summary>
     private static IEnumerable<string> LinesOf(string word, ZooKeeperApi api, ZooKeeperConnection connection)

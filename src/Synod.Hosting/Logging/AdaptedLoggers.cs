@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Synod.Hosting.Audit;
 
 namespace Synod.Hosting.Logging;
 
@@ -12,7 +13,10 @@ internal sealed class AdaptedLoggers(ILoggerFactory loggers) : ILoggerFactory
 
     public Func<string, string> TextOf { get; init; } = static text => text;
 
-    public ILogger CreateLogger(string categoryName) => new Logger(loggers.CreateLogger(categoryName), this);
+    /// <summary>Audit lines stay as they are, because the names in them come from users.</summary>
+    public ILogger CreateLogger(string categoryName) => categoryName == AuditTrail.Category
+        ? loggers.CreateLogger(categoryName)
+        : new Logger(loggers.CreateLogger(categoryName), this);
 
     public void AddProvider(ILoggerProvider provider) => loggers.AddProvider(provider);
 

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Synod.Contracts;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.KeyValue;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Requests;
@@ -23,6 +24,8 @@ public readonly record struct Login(Caller Caller, Failure? Failure = null);
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Authenticator(INode node, AuthenticationOptions options, TimeProvider time, ILogger log)
 {
+    private const string LoginAction = "login";
+
     /// <summary>Longer names and passwords are refused at once, so that waiting logins use little memory.</summary>
     private const int CredentialCharactersMax = 1024;
 
@@ -53,6 +56,9 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
     /// </summary>
     public bool HasCaughtUp => _hasCaughtUp && (!(Access.IsEnabled || node.PeerNeedsLogin) || AreUsersRecent());
 
+    /// <summary>A host replaces it with one that has its own category.</summary>
+    internal AuditTrail Audit { get; init; } = new(log, time);
+
     internal long FailedLogins => Interlocked.Read(ref _failedLogins);
 
     /// <summary>Waits until this node has all acknowledged changes of users and roles.</summary>
@@ -75,10 +81,15 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
     /// <param name="password">The password.</param>
     /// <param name="address">The address of the client; null if it has none.</param>
     /// <param name="cancellation">Ends the wait for earlier logins.</param>
-    public async Task<Login> LogInAsync(string name, string password, IPAddress? address, CancellationToken cancellation)
+    public Task<Login> LogInAsync(string name, string password, IPAddress? address, CancellationToken cancellation) =>
+        LogInAsync(name, password, new AuditClient(Audit, "", address, ""), cancellation);
+
+    internal async Task<Login> LogInAsync(
+        string name, string password, AuditClient client, CancellationToken cancellation)
     {
         if (name is not { Length: <= CredentialCharactersMax } || password is not { Length: <= CredentialCharactersMax })
         {
+            client.Denied(LoginAction);
             return new Login(Caller.Anonymous, Failure.BadCredentials);
         }
         // Without a leader the local users count, so that an operator can save a snapshot of the last member.
@@ -89,16 +100,16 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
         {
             return new Login(Caller.Anonymous, failure);
         }
-        return await VerifyAsync(name, password, address, cancellation).ConfigureAwait(false);
+        return await VerifyAsync(name, password, client, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Checks a password against the users that this node has applied, also without authentication.</summary>
     internal async Task<Login> VerifyAsync(
-        string name, string password, IPAddress? address, CancellationToken cancellation)
+        string name, string password, AuditClient client, CancellationToken cancellation)
     {
         var user = Access.Users.GetValueOrDefault(name);
         var isRight = await _throttle
-            .AttemptAsync(address, name, () => Passwords.VerifyAsync(user, password, cancellation), cancellation)
+            .AttemptAsync(client.Address, name, () => Passwords.VerifyAsync(user, password, cancellation), cancellation)
             .ConfigureAwait(false);
         if (isRight is null)
         {
@@ -109,7 +120,11 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
             return new Login(new Caller(name) { PasswordStamp = user!.PasswordStamp });
         }
         Interlocked.Increment(ref _failedLogins);
-        log.LoginFailed(user is null ? "an unknown user" : name, address); // An unknown name can be a password.
+        var known = user is null ? null : name; // An unknown name can be a password.
+        if (client.Denied(LoginAction, AuditObject.Of("user", known)))
+        {
+            log.LoginFailed(known ?? "an unknown user", client.Address);
+        }
         return new Login(Caller.Anonymous, Failure.BadCredentials);
     }
 

@@ -29,8 +29,9 @@ public sealed class ClientContext(string api)
 
     /// <summary>Creates the login of a connection.</summary>
     public ClientLogin LoginOf(ConnectionContext connection) =>
-        new(Authenticator, connection.Features, (connection.RemoteEndPoint as IPEndPoint)?.Address);
+        new(Authenticator, api, connection.Features, (connection.RemoteEndPoint as IPEndPoint)?.Address);
 
     /// <summary>Creates the login of an HTTP request.</summary>
-    public ClientLogin LoginOf(HttpContext http) => new(Authenticator, http.Features, http.Connection.RemoteIpAddress);
+    public ClientLogin LoginOf(HttpContext http) =>
+        new(Authenticator, api, http.Features, http.Connection.RemoteIpAddress);
 }

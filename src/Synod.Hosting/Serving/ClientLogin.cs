@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Http.Features;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Security;
 using Synod.KeyValue.Access;
 
@@ -18,12 +19,13 @@ public sealed class ClientLogin
     private readonly Authenticator? _users;
     private readonly Caller _ofCertificate;
     private readonly IPAddress? _address;
+    private readonly string _api;
 
     /// <summary>The login that the client has sent while authentication was off.</summary>
     private volatile Credentials? _early;
 
-    internal ClientLogin(Authenticator? users, IFeatureCollection connection, IPAddress? address) =>
-        (_users, _ofCertificate, _address, Caller) = (users, CallerOf(connection), address, CallerOf(connection));
+    internal ClientLogin(Authenticator? users, string api, IFeatureCollection connection, IPAddress? address) =>
+        (_users, _api, _address, Caller) = (users, api, address, _ofCertificate = CallerOf(connection));
 
     /// <summary>The caller now.</summary>
     public Caller Caller { get; private set; }
@@ -46,6 +48,9 @@ public sealed class ClientLogin
     /// </summary>
     public bool HasEarlyPassword => _early is not null && IsRequired;
 
+    /// <summary>Records the actions of the present caller.</summary>
+    internal AuditClient Audit => new(_users?.Audit, _api, _address, Caller.Name);
+
     private AccessState Access => _users?.Access ?? AccessState.Initial;
 
     /// <summary>The caller before a login: the user of the certificate, or the anonymous one.</summary>
@@ -63,7 +68,7 @@ public sealed class ClientLogin
     {
         var login = _users is null
             ? new Login(Caller.Anonymous)
-            : await _users.LogInAsync(name, password, _address, cancellationToken).ConfigureAwait(false);
+            : await _users.LogInAsync(name, password, Audit, cancellationToken).ConfigureAwait(false);
         Caller = login.Caller.IsAnonymous ? Caller : login.Caller;
         return login;
     }
@@ -117,7 +122,7 @@ public sealed class ClientLogin
 
     private async Task<Login> VerifyAsync(Credentials given, CancellationToken cancellation)
     {
-        var login = await _users!.VerifyAsync(given.Name, given.Password, _address, cancellation).ConfigureAwait(false);
+        var login = await _users!.VerifyAsync(given.Name, given.Password, Audit, cancellation).ConfigureAwait(false);
         Caller = login.Caller.IsAnonymous ? Caller : login.Caller;
         return login;
     }

@@ -7,4 +7,16 @@ public static class CommandPeek
     /// <summary>Whether a well-formed command is a compaction.</summary>
     public static bool IsCompaction(ReadOnlySpan<byte> command) =>
         new CommandReader(command).Begin() == CommandKind.Compact;
+
+    /// <summary>The key of a put, or the first one of a deletion; empty for other commands.</summary>
+    internal static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> command)
+    {
+        var reader = new CommandReader(command);
+        return reader.Begin() switch
+        {
+            CommandKind.Put => reader.Put().Key,
+            CommandKind.DeleteRange => reader.DeleteRange().Key,
+            _ => default,
+        };
+    }
 }

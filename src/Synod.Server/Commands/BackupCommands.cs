@@ -2,9 +2,11 @@ using System.CommandLine;
 using System.Globalization;
 using Synod.Client.Commands;
 using Synod.Hosting;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Backup;
 using Synod.Server.Archives;
 using Synod.Server.CommandLine;
+using Synod.Server.Logging;
 using Synod.Storage.Disks;
 
 namespace Synod.Server.Commands;
@@ -87,6 +89,7 @@ internal static class BackupCommands
                         $"{(verified == 0 ? "verifying" : "writing")} {at.Store}", verified + last, 2 * stream.Length);
                 }
             }).ConfigureAwait(false);
+            CommandAudit.Done(parsed, node.Name, "restore", AuditObject.Of("file", path));
             if (summary.Warning is { } warning)
             {
                 await parsed.InvocationConfiguration.Error.WriteLineAsync($"synod: {warning}").ConfigureAwait(false);

@@ -1,11 +1,13 @@
 using System.CommandLine;
 using Synod.Engine.Membership;
 using Synod.Hosting;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Backup;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Machines;
 using Synod.Node.Backup;
 using Synod.Server.CommandLine;
+using Synod.Server.Logging;
 using Synod.Server.Serving.Apis;
 using Synod.Storage.Identity;
 
@@ -59,14 +61,15 @@ internal static class RecoverCommand
         HelpWithExamples.AddTo(command, Examples);
         command.SetAction((p, _) => RunAsync(
             UserPath.Resolve(p.GetValue(from)!), p.GetValue(peerUrl), p.GetValue(yes), p.GetValue(incomplete),
-            p.GetValue(skip), p.InvocationConfiguration.Output));
+            p.GetValue(skip), p));
         return command;
     }
 
     private static async Task<int> RunAsync(
         string path, string? peerUrl, bool isConfirmed, bool acceptsIncomplete, long skippedRevisions,
-        TextWriter output)
+        ParseResult parsed)
     {
+        var output = parsed.InvocationConfiguration.Output;
         try
         {
             using var survivor = new Survivor(new LocalMachine(), path);
@@ -86,6 +89,7 @@ internal static class RecoverCommand
             var revision = await survivor.RecoverAsync(
                 url, skippedRevisions, ApiDescriptor.All.SelectMany(static api => api.NumberingStores))
                 .ConfigureAwait(false);
+            CommandAudit.Done(parsed, name, "recover", AuditObject.Of("directory", path));
             output.WriteLine(
                 $"Done, at revision {revision}. Start {name} with its usual settings, then add members with synod "
                 + "member add.");

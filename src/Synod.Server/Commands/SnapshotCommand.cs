@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
 using Synod.Client.Commands;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Backup;
 using Synod.Server.Archives;
 using Synod.Server.CommandLine;
+using Synod.Server.Logging;
 using Synod.Storage.Disks;
 
 namespace Synod.Server.Commands;
@@ -103,6 +105,7 @@ internal static class SnapshotCommand
             var snapshot = ArchiveFile.Read(
                 parsed.GetRequiredValue(file), parsed.GetValue(ignoreHash) ? HashRule.Ignored : HashRule.Required,
                 state => BackupFile.RestoreSnapshot(state, node, parsed.GetValue(skip)));
+            CommandAudit.Done(parsed, node.Name, "restore", AuditObject.Of("file", parsed.GetRequiredValue(file)));
             var revision = snapshot.State.Revision + parsed.GetValue(skip);
             if (revision > BackupFile.RevisionOfTokensMax)
             {

@@ -2,7 +2,9 @@ using System.CommandLine;
 using System.Globalization;
 using Synod.Api.ZooKeeper.Import;
 using Synod.Hosting;
+using Synod.Hosting.Audit;
 using Synod.Server.CommandLine;
+using Synod.Server.Logging;
 
 namespace Synod.Server.Commands;
 
@@ -40,6 +42,8 @@ internal static class ZooKeeperCommand
             var summary = ZooKeeperFiles.Import(
                 parsed.GetRequiredValue(directories).Select(UserPath.Resolve), node, parsed.GetValue(options.Skip),
                 parsed.GetValue(allowsMissing));
+            CommandAudit.Done(
+                parsed, node.Name, "import", AuditObject.Of("directory", parsed.GetRequiredValue(directories)[0]));
             output.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
                 $"Imported {summary.Nodes} nodes and {summary.Sessions} sessions, up to the zxid 0x{summary.Zxid:x}."));

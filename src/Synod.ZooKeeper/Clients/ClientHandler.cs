@@ -217,6 +217,10 @@ internal sealed class ClientHandler
         {
             return;
         }
+        foreach (var write in _writes.OpenWrites)
+        {
+            Port.Abandoned(write);
+        }
         _service.Watches.RemoveAll(this);
         _service.Remove(Session.Id);
         // The protocol opens a session before the login. Otherwise anonymous clients could use up the sessions.

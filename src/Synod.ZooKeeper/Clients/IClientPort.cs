@@ -36,6 +36,11 @@ internal interface IClientPort
     /// <summary>The request is answered, and its memory is free. A multi has the error of its failed part.</summary>
     void Ended(in Request request, ErrorCode error);
 
+    /// <summary>The connection ends while this write is submitted, so its outcome is unknown.</summary>
+    void Abandoned(in Request request)
+    {
+    }
+
     /// <summary>The turn has ended: sends the queued frames.</summary>
     void Flush();
 

@@ -30,6 +30,8 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
 
     public bool HasRoom => _open.Count < CommandsMax;
 
+    public IEnumerable<Request> OpenWrites => _open.SelectMany(static command => command.Writes);
+
     /// <summary>Takes writes from the start of the queue, and submits them as one command.</summary>
     /// <returns>The last operation in the command.</returns>
     public OpCode Submit(Queue<Request> waiting, Func<Request, bool> isReady)
