@@ -1,10 +1,14 @@
+using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Apply;
+using Synod.Engine.Log;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
+using Synod.KeyValue.Apply;
 using Synod.KeyValue.Commands;
+using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Requests;
 using Synod.KeyValue.Watches;
 using Synod.Paxos;
@@ -87,9 +91,15 @@ public sealed class KeyValueNode : INode
         if (!LargeCommands.FitsAllMembers(request.Command.Length, this))
         {
             request.Fail(Failure.LimitExceeded);
-            return;
         }
-        Node.Submit(request);
+        else if (StoreWork.IsAlwaysLight(request.Command.Span, Figures.BytesUsed))
+        {
+            Node.Submit(request);
+        }
+        else
+        {
+            Node.Submit(new WorkCheck(Node, request));
+        }
     }
 
     /// <inheritdoc/>
@@ -117,6 +127,31 @@ public sealed class KeyValueNode : INode
 
     /// <inheritdoc/>
     public void TransferLeadership(NodeId to) => Node.TransferLeadership(to);
+
+    /// <summary>See <see cref="SessionOwners.OpeningMax"/>.</summary>
+    internal static int OpeningSessionsMax => SessionOwners.OpeningMax;
+
+    /// <summary>See <see cref="SessionOwners.Excess"/>. Call it within a read.</summary>
+    internal List<ulong> FindExcessSessions() => SessionOwners.Excess(Node.State.Sessions.Clients);
+
+    /// <summary>Proposes a transaction only if the keys of this member let it end in time.</summary>
+    private sealed class WorkCheck(StateMachineNode node, WriteRequest write) : QueryRequest(linearizable: false)
+    {
+        public override void Run(IStateMachine state)
+        {
+            var store = (OrderedStore)state;
+            if (store.IsLight(write.Command.Span))
+            {
+                node.Submit(write);
+            }
+            else
+            {
+                write.Applied(new ErrorOutcome(store.CurrentRevision, StoreError.TooMuchWork), store);
+            }
+        }
+
+        public override void Fail(Failure failure) => write.Fail(failure);
+    }
 }
 
 /// <summary>Gives access to the store in the state of a node.</summary>

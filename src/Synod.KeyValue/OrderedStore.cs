@@ -146,7 +146,7 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
         StoreOutcome? outcome = null;
         if (error == StoreError.None)
         {
-            _meter.Begin();
+            _meter.Begin(Steps);
             _leases.Slot = slot;
             _space.Begin();
             outcome = CarryOut(command, wantOutcome, out error);
@@ -170,11 +170,13 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
         {
             error = StoreError.NotReadOnly;
         }
-        _meter.Begin();
+        error = error == StoreError.None && !IsLight(command) ? StoreError.TooMuchWork : error;
+        _meter.Begin(Steps);
         var outcome = error == StoreError.None ? CarryOut(command, true, out error) : null;
         if (_meter.IsExceeded)
         {
-            return _meter.Damage is { } damage ? throw damage : TooLarge(StoreError.AnswerTooLarge, outcome);
+            return _meter.Damage is { } damage ? throw damage
+                : TooLarge(_meter.IsOverworked ? StoreError.TooMuchWork : StoreError.AnswerTooLarge, outcome);
         }
         return outcome ?? new ErrorOutcome(_space.Revision, error);
     }
@@ -260,6 +262,12 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
 
     /// <inheritdoc cref="PutPreloader.Preload"/>
     internal void Preload(ReadOnlySpan<ReadOnlyMemory<byte>> commands) => PutPreloader.Preload(_space, commands);
+
+    /// <inheritdoc cref="VersionTable.Steps"/>
+    internal long Steps => _space.Versions.Steps;
+
+    /// <summary>Whether the effect of a command is within the limit of <see cref="StoreWork"/> now.</summary>
+    internal bool IsLight(ReadOnlySpan<byte> command) => StoreWork.StepsOf(command, _space) <= StoreWork.StepsMax;
 
     internal bool Contains(ReadOnlySpan<byte> key) => _space.FindNow(key) != 0;
 

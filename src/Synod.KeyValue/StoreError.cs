@@ -62,6 +62,9 @@ public enum StoreError
     /// </summary>
     DoneWithoutAnswer = 15,
 
+    /// <summary>The request compares, reads or sorts so much that it would hold up the other clients.</summary>
+    TooMuchWork = 16,
+
     /// <summary>The time to live of a lease is longer than <see cref="LeaseLimits.TtlSecondsMax"/>.</summary>
     LeaseTtlTooLarge = 20,
 

@@ -38,6 +38,12 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
 
     public WatchTable Watches { get; private set; } = null!;
 
+    /// <summary>The work of the read or estimate in progress, which all connections share.</summary>
+    public TreeWork Work { get; } = new();
+
+    /// <summary>The checks for the events since the last turn.</summary>
+    public TreeWork EventChecks { get; } = new();
+
     public Renewals Renewals { get; private set; } = null!;
 
     /// <summary>The connections that have a session.</summary>
@@ -87,6 +93,7 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
         }
         _unflushed.ForEach(static client => client.Flush());
         _unflushed.Clear();
+        EventChecks.Restart();
         return Instant.Min(Renewals.Ask(now), _keeper.Turn(now, State));
     }
 

@@ -40,6 +40,9 @@ internal sealed class TreeState : IStateMachine, INumberedState
     /// <summary>The ballot of the leader whose verdicts count.</summary>
     public Ballot Keeper { get; set; }
 
+    /// <summary>The checks of the last command.</summary>
+    public TreeWork Work { get; } = new();
+
     public ITreeObserver? Observer { get; set; }
 
     public long Bytes => Nodes.Bytes + Sessions.Bytes;
@@ -80,6 +83,7 @@ internal sealed class TreeState : IStateMachine, INumberedState
             Silences.Restart(Sessions.All);
         }
         _replies.Clear();
+        Work.Restart();
         var reader = new JuteReader(command);
         Session? attached = null;
         var result = (CommandKind)reader.Byte() switch
@@ -177,7 +181,7 @@ internal sealed class TreeState : IStateMachine, INumberedState
             }
             else
             {
-                error = new WriteRunner(Nodes, _changes, _acl)
+                error = new WriteRunner(Nodes, _changes, _acl, Work)
                 {
                     Session = session.Id,
                     Caller = caller,

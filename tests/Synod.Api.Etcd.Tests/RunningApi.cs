@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Etcd.Hosting;
 using Synod.Hosting;
@@ -29,11 +30,12 @@ public sealed class RunningApi : IAsyncDisposable
 
     public static async Task<RunningApi> OpenAsync(
         Func<EtcdApiOptions>? options = null, WatchLimits? watchLimits = null, TimeProvider? time = null,
-        HttpHostOptions? http = null)
+        HttpHostOptions? http = null, ILoggerFactory? loggers = null)
     {
         var node = new SingleNode(watchLimits);
         var host = new HttpHost(
-            http ?? new HttpHostOptions { ListenUrls = ["http://127.0.0.1:0"] }, NullLoggerFactory.Instance, time);
+            http ?? new HttpHostOptions { ListenUrls = ["http://127.0.0.1:0"] }, loggers ?? NullLoggerFactory.Instance,
+            time);
         var api = new EtcdApi(node, options?.Invoke() ?? new EtcdApiOptions(), host);
         host.Add(api);
         try

@@ -62,7 +62,7 @@ public sealed class SettingTests(RunningStore store) : IClassFixture<RunningStor
     [InlineData("a*", "a", true)]
     [InlineData("a", "A", false)]
     public void Wildcards_match_whole_characters(string pattern, string text, bool matches) =>
-        Assert.Equal(matches, Wildcards.Match(pattern, text));
+        Assert.Equal(matches, Wildcards.MatchAny([pattern], text));
 
     [Theory]
     [InlineData("<Prefix>a</Prefix>", "a")]
@@ -124,6 +124,35 @@ public sealed class SettingTests(RunningStore store) : IClassFixture<RunningStor
         await Assert.AllAsync(
             refused, async each =>
                 Assert.Equal("403 AccessDenied", (await store.SendAsync(each[0], "", each[1..])).Outcome));
+    }
+
+    /// <summary>Each header is compared with all patterns, for a caller that needs no login.</summary>
+    [Theory]
+    [InlineData(100, "200")]
+    [InlineData(101, "403 AccessForbidden")]
+    [Checklist("30")]
+    public async Task A_preflight_names_no_more_headers_than_a_request_can_have(int headers, string outcome)
+    {
+        var bucket = await store.NewBucketAsync();
+        await store.SendAsync($"PUT /{bucket}?cors", "<CORSConfiguration><CORSRule><AllowedMethod>PUT</AllowedMethod>"
+            + "<AllowedOrigin>*</AllowedOrigin><AllowedHeader>X-*-a</AllowedHeader></CORSRule></CORSConfiguration>");
+        var names = string.Join(',', Enumerable.Range(0, headers).Select(static number => $"x-{number}-A"));
+        var answer = await store.SendAsync(
+            $"OPTIONS /{bucket}/k", "", Origin, "Access-Control-Request-Method: PUT",
+            $"Access-Control-Request-Headers: {names}");
+        Assert.Equal(outcome, answer.Outcome);
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public void Patterns_of_a_policy_are_not_compared_with_a_prefix_that_is_longer_than_any_key()
+    {
+        var policy = new BucketPolicy("bucket", """
+            {"Statement": {"Effect": "Allow", "Principal": "*", "Action": "s3:ListBucket",
+            "Resource": "arn:aws:s3:::bucket", "Condition": {"StringLike": {"s3:prefix": "*"}}}}
+            """);
+        Assert.True(policy.Allows(BucketPolicy.List, "", new string('a', RequestTarget.KeyBytesMax)));
+        Assert.False(policy.Allows(BucketPolicy.List, "", new string('a', RequestTarget.KeyBytesMax + 1)));
     }
 
     [Theory]

@@ -3,6 +3,9 @@ using Synod.Api.Zeo.Connections;
 using Synod.Api.Zeo.Databases;
 using Synod.Hosting;
 using Synod.Hosting.Cluster;
+using Synod.Hosting.Serving;
+using Synod.Objects;
+using Synod.Objects.Storage;
 
 namespace Synod.Api.Zeo.Tests;
 
@@ -87,6 +90,11 @@ public sealed class ServerUnderTest : IAsyncLifetime
     /// <summary>Until the task ends, the first database applies no commands and runs no queries.</summary>
     internal void HoldQueries(Task until) => _host!.Group(new ZeoDatabase(Names[0]).GroupName)
         .Submit(new ObjectQuery(linearizable: false, _ => until.Wait(), static _ => { }));
+
+    /// <summary>Reads the first database.</summary>
+    internal async Task<T> ReadAsync<T>(Func<ObjectTables, T> read) =>
+        (await _host!.Group(new ZeoDatabase(Names[0]).GroupName)
+            .QueryAsync(linearizable: true, state => read(((ObjectDatabase)state).Tables))).Value;
 
     internal static NodeUrl FreeUrl() => new("127.0.0.1", TestPorts.Take());
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using Synod.Client.ZeroMq;
 
 namespace Synod.Api.ZeroMq.Tests;
@@ -11,10 +12,11 @@ internal sealed class RawClient : IDisposable
 
     private RawClient(ZeroMqConnection connection) => _connection = connection;
 
-    public static async Task<RawClient> ConnectAsync(ServerUnderTest server, string socketType = "DEALER")
+    public static async Task<RawClient> ConnectAsync(
+        ServerUnderTest server, string socketType = "DEALER", NetworkCredential? login = null)
     {
         return new RawClient(
-            await ZeroMqConnection.OpenAsync(server.Url, socketType, null, Patience, CancellationToken.None));
+            await ZeroMqConnection.OpenAsync(server.Url, socketType, login, Patience, CancellationToken.None));
     }
 
     public Task SendAsync(params Frame[] frames) => _connection.SendAsync(frames, CancellationToken.None);

@@ -46,6 +46,22 @@ public sealed class RightsTests(ServerUnderTest server) : IClassFixture<ServerUn
     }
 
     [Fact]
+    public async Task Changes_of_ACLs_and_denials_are_audited()
+    {
+        const string Writer = "user=writer address=127.0.0.1 api=zookeeper";
+        using var client = await server.OpenAsync();
+        Call Protect(int version) => new(OpCode.SetAcl, "/audited", Ace.Open, version);
+        await client.RunAsync(Call.Digest("writer:secret"), Call.Create("/audited"), Protect(0));
+        await server.WaitForLineAsync($"{Writer} action=SetAcl object=path:/audited result=done");
+        await client.CallAsync(Protect(0));
+        await server.WaitForLineAsync($"{Writer} action=SetAcl object=path:/audited result=failed");
+        await client.RunAsync(Call.Create("/audited/closed", acl: [new(1, "ip", "10.0.0.1")]));
+        await ServerUnderTest.UntilAsync(async () => // Other tests can have used up the denials of this second.
+            await client.ErrorAsync(Call.Get("/audited/closed")) == ErrorCode.NoAuth
+            && server.HasLine($"{Writer} action=GetData object=path:/audited/closed result=denied"));
+    }
+
+    [Fact]
     public async Task A_password_after_the_login_counts_only_for_ACLs()
     {
         using var client = await server.OpenAsync();

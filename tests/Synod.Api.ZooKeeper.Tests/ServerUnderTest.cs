@@ -80,8 +80,9 @@ public sealed class ServerUnderTest : IAsyncLifetime, IAsyncDisposable
             _log);
     }
 
-    public Task WaitForLineAsync(string text) =>
-        UntilAsync(() => Task.FromResult(_log.All.Any(line => line.Contains(text, StringComparison.Ordinal))));
+    public bool HasLine(string text) => _log.All.Any(line => line.Contains(text, StringComparison.Ordinal));
+
+    public Task WaitForLineAsync(string text) => UntilAsync(() => Task.FromResult(HasLine(text)));
 
     public async Task DisposeAsync()
     {
@@ -106,7 +107,7 @@ public sealed class ServerUnderTest : IAsyncLifetime, IAsyncDisposable
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
 
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
 
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception,

@@ -74,6 +74,14 @@ public sealed class JwtTests : IDisposable
         Assert.Null(Read($"sign-method=HS256,priv-key={FileOf(Secret)}")
             .Verify(Foreign(method, claims), _store.Access));
 
+    /// <summary>Microsoft's library refuses these. See decision 0077.</summary>
+    [Theory]
+    [InlineData("""{"username":"alice","revision":2,"jti":17,"iss":17}""")]
+    [InlineData("""{"username":"alice","revision":2,"iat":"2026-01-01T00:00:00Z"}""")]
+    [InlineData("""{"username":"alice","revision":2,"exp":1e30}""")]
+    public void Unused_claims_can_have_any_type_and_a_token_any_end(string claims) => Assert.Equal(
+        Alice, Read($"sign-method=HS256,priv-key={FileOf(Secret)}").Verify(Foreign("HS256", claims), _store.Access));
+
     [Theory]
     [InlineData("sign-method=EdDSA,priv-key=PRIVATE", "not supported")]
     [InlineData("sign-method=none", "not supported")]

@@ -28,6 +28,8 @@ internal static class StoreErrors
         StoreError.NoSpace => EtcdErrors.NoSpace,
         StoreError.AnswerTooLarge => EtcdErrors.AnswerTooLarge,
         StoreError.DoneWithoutAnswer => EtcdErrors.DoneWithoutAnswer,
+        StoreError.TooMuchWork => Invalid(
+            "the request compares, reads or sorts too many keys; split it, narrow its ranges, or set a limit"),
         StoreError.Corrupt => EtcdErrors.Corrupt,
         StoreError.UnknownAlarm => EtcdErrors.UnknownAlarm,
         StoreError.NotAllowed => EtcdErrors.Of(Failure.NotAllowed),

@@ -12,7 +12,7 @@ internal sealed class RequestTarget
     /// <summary>Such a parameter replaces a header in the answer to a get.</summary>
     public const string OverridePrefix = "response-";
 
-    private const int KeyBytesMax = 1024;
+    public const int KeyBytesMax = 1024;
 
     private static readonly string[] OptionalParameters =
     [

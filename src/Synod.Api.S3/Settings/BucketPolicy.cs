@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Synod.Api.S3.Protocol;
 
 namespace Synod.Api.S3.Settings;
 
@@ -30,7 +31,7 @@ internal sealed class BucketPolicy
     /// <param name="prefix">The prefix of a listing.</param>
     public bool Allows(string action, string key, string prefix) => _statements.Any(statement =>
         statement.Actions.Contains(action)
-        && (key.Length == 0 ? statement.HasBucket : statement.Keys.Any(pattern => Wildcards.Match(pattern, key)))
+        && (key.Length == 0 ? statement.HasBucket : Wildcards.MatchAny(statement.Keys, key))
         && statement.Conditions.All(holds => holds(prefix)));
 
     private static string Literal(JsonElement value) =>
@@ -46,9 +47,10 @@ internal sealed class BucketPolicy
     private static Func<string, bool> ConditionOf(JsonProperty test)
     {
         string[] values = [.. test.Value.Only("s3:prefix").Needed("s3:prefix").Items().Select(Literal)];
+        // A longer prefix lists nothing, and would multiply the work of the patterns.
         return test.Name == "StringEquals"
             ? values.Contains
-            : prefix => values.Any(pattern => Wildcards.Match(pattern, prefix));
+            : prefix => prefix.Length <= RequestTarget.KeyBytesMax && Wildcards.MatchAny(values, prefix);
     }
 
     private Statement[] ReadAll(JsonElement policy) =>

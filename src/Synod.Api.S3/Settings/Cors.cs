@@ -12,6 +12,9 @@ internal static class Cors
 
     private const int RulesMax = 100;
 
+    /// <summary>No request can have more headers. Each one of a preflight is compared with all patterns.</summary>
+    private const int HeadersMax = 100;
+
     private static readonly string[] Methods = ["GET", "HEAD", "PUT", "POST", "DELETE"];
 
     public static void Check(XElement root) => Read(root);
@@ -31,7 +34,7 @@ internal static class Cors
             ? await call.Catalog.ReadBucketAsync(call.Target.Bucket)
             : null;
         var rules = bucket?.Settings.DocumentOf(Setting) is { } text ? Read(Xml.Parse(text)) : [];
-        if (!headers.Append(origin).All(IsToken) || rules.Find(Allows) is not { } rule)
+        if (headers.Length > HeadersMax || !headers.Append(origin).All(IsToken) || rules.Find(Allows) is not { } rule)
         {
             return false;
         }
@@ -46,8 +49,8 @@ internal static class Cors
         return isPreflight || rule.Methods.Contains(call.Method);
 
         bool Allows(Rule each) => each.Methods.Contains(announced ?? call.Method)
-            && each.Origins.Any(pattern => Wildcards.Match(pattern.ToLowerInvariant(), origin.ToLowerInvariant()))
-            && headers.All(header => each.Headers.Any(pattern => Wildcards.Match(pattern.ToLowerInvariant(), header)));
+            && each.Origins.Any(pattern => Wildcards.MatchEnds(pattern, origin))
+            && headers.All(header => each.Headers.Any(pattern => Wildcards.MatchEnds(pattern, header)));
     }
 
     /// <summary>

@@ -2,10 +2,23 @@ namespace Synod.Api.S3.Settings;
 
 internal static class Wildcards
 {
-    /// <summary>In the pattern, <c>*</c> stands for any characters, and <c>?</c> for one.</summary>
-    public static bool Match(string pattern, string text)
+    /// <summary>
+    /// In a pattern, <c>*</c> stands for any characters, and <c>?</c> for one. A pattern takes at most its length times
+    /// that of the text.
+    /// </summary>
+    public static bool MatchAny(string[] patterns, string text) =>
+        CodesOf(text) is var given && patterns.Any(pattern => Match(CodesOf(pattern), given));
+
+    /// <summary>For a pattern with at most one <c>*</c>, ignoring case. It reads only the ends of the text.</summary>
+    public static bool MatchEnds(string pattern, string text) =>
+        pattern.AsSpan().IndexOf('*') is >= 0 and var star
+        ? text.Length >= pattern.Length - 1
+            && text.AsSpan().StartsWith(pattern.AsSpan(0, star), StringComparison.OrdinalIgnoreCase)
+            && text.AsSpan().EndsWith(pattern.AsSpan(star + 1), StringComparison.OrdinalIgnoreCase)
+        : text.Equals(pattern, StringComparison.OrdinalIgnoreCase);
+
+    private static bool Match(int[] wanted, int[] given)
     {
-        var (wanted, given) = (CodesOf(pattern), CodesOf(text));
         var (p, t, afterStar, retryAt) = (0, 0, -1, 0);
         while (t < given.Length)
         {

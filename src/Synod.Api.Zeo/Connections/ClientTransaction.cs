@@ -84,6 +84,9 @@ internal sealed class ClientTransaction(
         return Problem is null;
     }
 
+    /// <summary>Counts the objects of an undo. <see cref="TryCount"/> follows, and counts one of them.</summary>
+    public void CountUndone(int objects) => _operations += Math.Max(0, objects - 1);
+
     /// <summary>Makes the next vote fail, and returns most of the transaction's memory.</summary>
     public void Refuse(string problem)
     {

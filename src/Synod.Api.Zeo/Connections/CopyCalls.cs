@@ -63,7 +63,7 @@ internal sealed class CopyCalls(ZeoConnection connection)
     {
         var reader = request.Read();
         var (tid, place) = (reader.ReadId(), checked((int)reader.ReadUInt32()));
-        connection.Query(request, linearizable: false, database =>
+        connection.Query(request, linearizable: false, isScan: true, answer: database =>
         {
             var parts = Collect(database, tid, place);
             return ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
@@ -100,8 +100,8 @@ internal sealed class CopyCalls(ZeoConnection connection)
                 if (database.Tables.TryGet(found.Oids[place], found.Tid, out var revision))
                 {
                     records.Add((found.Oids[place], revision));
-                    bytes += RecordBytes + revision.Data.GetValueOrDefault().Length;
                 }
+                bytes += RecordBytes + revision.Data.GetValueOrDefault().Length; // Also for a packed revision.
             }
             bytes += RecordBytes + found.Info.User.Length + found.Info.Description.Length + found.Info.Extension.Length;
             parts.Add(new Part(found, records, place < found.Oids.Count ? place : 0));

@@ -10,6 +10,9 @@ internal sealed class IteratorCalls(ZeoConnection connection)
 {
     private const int IteratorsMax = 10_000;
 
+    /// <summary>After so many packed revisions, the search for the next record continues in a further query.</summary>
+    private const int SkippedInScanMax = 4096;
+
     private sealed class Iterator
     {
         public ulong Next;
@@ -30,7 +33,7 @@ internal sealed class IteratorCalls(ZeoConnection connection)
         new("iterator_start", Start),
         new("iterator_next", Next),
         new("iterator_record_start", StartRecords),
-        new("iterator_record_next", NextRecord),
+        new("iterator_record_next", request => NextRecord(request, isScan: false)),
         ZeoCall.OneWay("iterator_gc", Forget),
     ];
 
@@ -46,7 +49,7 @@ internal sealed class IteratorCalls(ZeoConnection connection)
         }));
     }
 
-    private void Next(ZeoRequest request) => WithIterator(request, (database, iterator, id) =>
+    private void Next(ZeoRequest request) => WithIterator(request, isScan: true, (database, iterator, id) =>
     {
         if (!database.Tables.TryGetTransactionFrom(iterator.Next, out var found) || found.Tid > iterator.Stop)
         {
@@ -61,7 +64,7 @@ internal sealed class IteratorCalls(ZeoConnection connection)
         });
     });
 
-    private void StartRecords(ZeoRequest request) => WithIterator(request, (_, iterator, _) =>
+    private void StartRecords(ZeoRequest request) => WithIterator(request, isScan: false, (_, iterator, _) =>
     {
         var reader = request.Read();
         reader.Skip();
@@ -70,10 +73,16 @@ internal sealed class IteratorCalls(ZeoConnection connection)
             : UnknownIterator(request);
     });
 
-    private void NextRecord(ZeoRequest request) => WithIterator(request, (database, iterator, id) =>
+    private void NextRecord(ZeoRequest request, bool isScan) => WithIterator(request, isScan, (database, iterator, id) =>
     {
+        var end = iterator.Place + (isScan ? SkippedInScanMax : QueryQueue.SkippedMax);
         while (iterator is { Place: >= 0, Transaction: { } transaction } && iterator.Place < transaction.Oids.Count)
         {
+            if (iterator.Place == end)
+            {
+                NextRecord(request, isScan: true);
+                return null;
+            }
             var oid = transaction.Oids[iterator.Place++];
             if (database.Tables.TryGet(oid, transaction.Tid, out var revision))
             {
@@ -94,7 +103,8 @@ internal sealed class IteratorCalls(ZeoConnection connection)
     {
         var reader = request.Read();
         var ids = new List<int>();
-        for (var left = reader.ReadArrayHeader(); left > 0; left--)
+        // A client cannot have more iterators. If it names more, some stay until its connection ends.
+        for (var left = Math.Min(reader.ReadArrayHeader(), IteratorsMax); left > 0; left--)
         {
             ids.Add(reader.ReadInt32());
         }
@@ -124,11 +134,11 @@ internal sealed class IteratorCalls(ZeoConnection connection)
         return ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) => writer.Write(id));
     }
 
-    private void WithIterator(ZeoRequest request, Func<ObjectDatabase, Iterator, int, byte[]> answer)
+    private void WithIterator(ZeoRequest request, bool isScan, Func<ObjectDatabase, Iterator, int, byte[]?> answer)
     {
         var reader = request.Read();
         var id = reader.ReadInt32();
-        connection.Query(request, linearizable: false, database =>
+        connection.Query(request, linearizable: false, isScan: isScan, answer: database =>
             _iterators.TryGetValue(id, out var iterator) ? answer(database, iterator, id) : UnknownIterator(request));
     }
 

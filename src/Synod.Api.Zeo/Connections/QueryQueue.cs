@@ -11,6 +11,9 @@ namespace Synod.Api.Zeo.Connections;
 /// </summary>
 internal sealed class QueryQueue(ZeoConnection connection, ClientOutbox outbox)
 {
+    /// <summary>The most deleted objects or packed revisions that a query passes, unless it is a scan.</summary>
+    public const int SkippedMax = 16;
+
     /// <summary>Only the thread that answers queries uses it. Open requests and iterators limit its length.</summary>
     private readonly Queue<(Action<ObjectDatabase> Run, bool IsScan, Predicate<ObjectDatabase>? IsShort)> _waiting = [];
 

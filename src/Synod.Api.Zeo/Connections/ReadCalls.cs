@@ -159,18 +159,27 @@ internal sealed class ReadCalls(ZeoConnection connection)
         var reader = request.Read();
         var from = request.Count > 0 ? reader.ReadId() : 0;
         connection.Query(request, linearizable: false, database =>
-            database.Tables.TryGetObjectFrom(from, out var oid, out var revision)
-                ? ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
-                {
-                    writer.WriteArrayHeader(4);
-                    ZeoMessage.WriteId(ref writer, oid);
-                    ZeoMessage.WriteId(ref writer, revision.Tid);
-                    writer.Write(revision.Data!.Value.Span);
-                    ZeoMessage.WriteIdOrNil(
-                        ref writer, database.Tables.TryGetObjectFrom(oid + 1, out var next, out _) ? next : 0);
-                })
-                : ZeoErrors.Missing(request.Id, from));
+        {
+            if (database.Tables.HasObjectsNear(from, objects: 2, QueryQueue.SkippedMax))
+            {
+                return RecordFrom(request, database.Tables, from);
+            }
+            connection.Searches.Submit(request, (tables, _) => RecordFrom(request, tables, from));
+            return null;
+        });
     }
+
+    private static byte[] RecordFrom(in ZeoRequest request, ObjectTables tables, ulong from) =>
+        tables.TryGetObjectFrom(from, out var oid, out var revision)
+            ? ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
+            {
+                writer.WriteArrayHeader(4);
+                ZeoMessage.WriteId(ref writer, oid);
+                ZeoMessage.WriteId(ref writer, revision.Tid);
+                writer.Write(revision.Data!.Value.Span);
+                ZeoMessage.WriteIdOrNil(ref writer, tables.TryGetObjectFrom(oid + 1, out var next, out _) ? next : 0);
+            })
+            : ZeoErrors.Missing(request.Id, from);
 
     private void NewOids(ZeoRequest request)
     {

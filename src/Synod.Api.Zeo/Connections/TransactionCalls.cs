@@ -37,8 +37,7 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
             open.Operations.Delete(reader.ReadId(), reader.ReadId()))),
         ZeoCall.OneWay("restorea", request => Add(
             request, static (ref MessagePackReader reader, ClientTransaction open) => Restore(ref reader, open))),
-        ZeoCall.OneWay("undoa", request => Add(request, static (ref MessagePackReader reader, ClientTransaction open) =>
-            open.Operations.Undo(HistoryCalls.TidOf(reader.ReadData())))),
+        ZeoCall.OneWay("undoa", request => Add(request, Undo)),
         ZeoCall.OneWay("storeBlobShared", _ => TryRefuse(
             "the server has no directory for blobs that clients share; set shared-blob-dir off")),
         ZeoCall.OneWay("storeBlobStart", static _ => { }), // Some clients send it before the end of the last blob.
@@ -237,6 +236,19 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
     {
         connection.Database!.Hub.Counters.Stored();
         open.Operations.Store(reader.ReadId(), reader.ReadId(), reader.ReadData());
+    }
+
+    /// <summary>The vote visits all objects of the undone transaction, so they count as objects of this one.</summary>
+    private void Undo(ref MessagePackReader reader, ClientTransaction open)
+    {
+        var tid = HistoryCalls.TidOf(reader.ReadData());
+        if (connection.Tables is not { } tables)
+        {
+            open.Refuse("an undo needs the answer to the registration");
+            return;
+        }
+        open.Operations.Undo(tid);
+        open.CountUndone(tables.TryGetTransaction(tid, out var undone) ? undone.Oids.Count : 0);
     }
 
     private static ulong Restore(ref MessagePackReader reader, ClientTransaction open)

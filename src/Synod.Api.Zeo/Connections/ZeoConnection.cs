@@ -155,13 +155,16 @@ internal sealed class ZeoConnection
     /// <summary>Answers a request from the database.</summary>
     /// <param name="request">The request.</param>
     /// <param name="linearizable">Whether the answer must include everything that was committed anywhere before.</param>
-    /// <param name="answer">Creates the answer. It runs on the thread that also reports commits, so the order is right.</param>
+    /// <param name="answer">
+    /// Creates the answer. It runs on the thread that also reports commits, so the order is right. It returns null if
+    /// it has passed the rest of a long search on to another query.
+    /// </param>
     /// <param name="isScan">Whether the answer can take long, so that other clients must be served after it.</param>
     /// <param name="recordBytes">
     /// Returns the length of the record in the answer. Without it, the answer counts as long when memory is short.
     /// </param>
     public void Query(
-        in ZeoRequest request, bool linearizable, Func<ObjectDatabase, byte[]> answer, bool isScan = false,
+        in ZeoRequest request, bool linearizable, Func<ObjectDatabase, byte[]?> answer, bool isScan = false,
         Func<ObjectTables, int>? recordBytes = null)
     {
         var id = request.Id;
@@ -171,7 +174,11 @@ internal sealed class ZeoConnection
             {
                 try
                 {
-                    Send(answer(database));
+                    if (answer(database) is not { } message)
+                    {
+                        return;
+                    }
+                    Send(message);
                 }
                 catch (Exception e) when (CallDispatcher.IsMalformed(e))
                 {

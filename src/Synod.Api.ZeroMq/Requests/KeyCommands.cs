@@ -80,6 +80,7 @@ internal sealed class KeyCommands(StoreCalls calls, ZeroMqApiOptions options)
             RangeEnd = EndOf(prefix),
             Limit = limit + 1, // The additional key begins the next page.
             Revision = revision,
+            NeedsNoCount = true,
         };
         // The next key comes before the keys in the answer, so they are written to a buffer of their own first.
         var keys = new MessageWriter();

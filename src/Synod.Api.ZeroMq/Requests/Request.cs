@@ -37,6 +37,9 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
     /// <summary>The id of the command in the client's session; null if the request has no session.</summary>
     public ClientCommandId? Client { get; private set; }
 
+    /// <summary>Whether the connection is closed, so that the answer is discarded.</summary>
+    public bool IsAbandoned => connection.HasEnded;
+
     /// <summary>An argument.</summary>
     public ReadOnlyMemory<byte> this[int index] => Frame(HeadFrames + index);
 
@@ -116,7 +119,7 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
     /// <summary>Whether the client has room for the answer to a read. If not, the request is answered.</summary>
     public bool HasRoomForRead(int bytes = 0)
     {
-        if (!connection.HasEnded && connection.HasRoom(bytes))
+        if (!IsAbandoned && connection.HasRoom(bytes))
         {
             return true;
         }

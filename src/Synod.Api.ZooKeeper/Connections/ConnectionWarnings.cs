@@ -29,7 +29,9 @@ internal sealed class ConnectionWarnings(ClientLog log, EndPoint? address)
             ErrorCode.Unimplemented when op.IsWrite() =>
                 "quotas are not supported, so no node can be created below /zookeeper/quota",
             ErrorCode.ReconfigDisabled => "reconfig is not supported. Use synod member",
-            ErrorCode.Marshalling => $"its {op} is malformed, or the reply exceeds {ReadRunner.ReplyBytesMax} bytes",
+            ErrorCode.Marshalling =>
+                $"its {op} is malformed, needs too much work, or has a reply above {ReadRunner.ReplyBytesMax} bytes. "
+                + "Split a long multi",
             ErrorCode.QuotaExceeded =>
                 $"its {op} exceeds the memory for the tree or for watches. Delete nodes, or give the members more "
                 + "memory",

@@ -168,7 +168,7 @@ internal sealed class CommandSender(
         var client = request.Client;
         if (client?.Kind == EnvelopeKind.OpenClientSession)
         {
-            client = client with { Session = draws.Next() };
+            client = client with { Session = SessionOwners.NewId(request.Caller, draws.Next()) };
         }
         var envelope = new CommandEnvelope(
             client?.Kind ?? EnvelopeKind.Command, _session, _outstanding.Next, board.AnsweredBelow);

@@ -30,6 +30,10 @@ public sealed class ClientSessionTable
     /// <summary>The number of open sessions.</summary>
     public int Count => _sessions.Count;
 
+    /// <summary>Each session with the slot of its last command.</summary>
+    internal IEnumerable<(ulong Id, ulong UsedAt)> Uses =>
+        _sessions.Select(static each => (each.Key, each.Value.UsedAt));
+
     /// <summary>Opens a session.</summary>
     /// <param name="id">
     /// A random number that the node has chosen. A counter would repeat ids after a snapshot was restored. A client of

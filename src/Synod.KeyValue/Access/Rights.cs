@@ -84,12 +84,14 @@ public sealed class Rights
         }
         var reader = new CommandReader(command);
         var kind = reader.Begin();
+        SortedSet<long>? leases = null;
         // Only leaders propose these commands. No API creates them.
         return kind is CommandKind.LeaseLeader or CommandKind.LeaseCheckpoint or CommandKind.LeaseExpire
-            || (IsUser && MayRun(kind, ref reader, store));
+            || (IsUser && MayRun(kind, ref reader, store, ref leases));
     }
 
-    private bool MayRun(CommandKind kind, ref CommandReader reader, OrderedStore store)
+    /// <summary>Checks each lease once, because that visits all its keys.</summary>
+    private bool MayRun(CommandKind kind, ref CommandReader reader, OrderedStore store, ref SortedSet<long>? leases)
     {
         switch (kind)
         {
@@ -99,13 +101,14 @@ public sealed class Rights
             case CommandKind.Put:
                 var put = reader.Put();
                 return MayWrite(put.Key) && (!put.WantPrevious || MayRead(put.Key))
-                    && (put.Lease == 0 || MayUseLease(put.Lease, store));
+                    && (put.Lease == 0 || MayWriteAll || !(leases ??= []).Add(put.Lease)
+                        || MayUseLease(put.Lease, store));
             case CommandKind.DeleteRange:
                 var delete = reader.DeleteRange();
                 return MayWrite(delete.Key, delete.RangeEnd)
                     && (!delete.WantPrevious || MayRead(delete.Key, delete.RangeEnd));
             case CommandKind.Txn:
-                return MayRunTransaction(ref reader, store);
+                return MayRunTransaction(ref reader, store, ref leases);
             case CommandKind.LeaseRevoke:
                 return MayUseLease(reader.LeaseRevoke(), store);
             default:
@@ -113,7 +116,7 @@ public sealed class Rights
         }
     }
 
-    private bool MayRunTransaction(ref CommandReader reader, OrderedStore store)
+    private bool MayRunTransaction(ref CommandReader reader, OrderedStore store, ref SortedSet<long>? leases)
     {
         var shape = reader.Txn();
         var isAllowed = true;
@@ -124,7 +127,7 @@ public sealed class Rights
         }
         for (var index = 0; isAllowed && index < shape.Success + shape.Failure; index++)
         {
-            isAllowed = MayRun(reader.Kind(), ref reader, store);
+            isAllowed = MayRun(reader.Kind(), ref reader, store, ref leases);
         }
         return isAllowed;
     }

@@ -109,6 +109,11 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
         {
             return null;
         }
+        if (meter.WorkAt(space.Versions.Steps) > StoreWork.StepsMax)
+        {
+            meter.RefuseWork();
+            return null;
+        }
         var found = new KeyValueList(meter);
         RangeResult result;
         try
@@ -118,6 +123,11 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
         catch (DamagedValueException damage)
         {
             meter.Refuse(damage);
+            return null;
+        }
+        if (result.Error == StoreError.TooMuchWork)
+        {
+            meter.RefuseWork();
             return null;
         }
         return result.Error != StoreError.None

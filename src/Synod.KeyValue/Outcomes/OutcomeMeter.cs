@@ -1,3 +1,4 @@
+using Synod.KeyValue.Apply;
 using Synod.KeyValue.Versions;
 using Synod.Storage.Values;
 
@@ -21,6 +22,7 @@ internal sealed class OutcomeMeter
     private readonly VersionList _ofOperation = new();
     private long _taken;
     private long _named;
+    private long _stepsBefore;
 
     /// <summary>The most bytes that one outcome may copy.</summary>
     public long BytesMax { get; set; } = long.MaxValue;
@@ -31,6 +33,9 @@ internal sealed class OutcomeMeter
     /// <summary>Whether all versions so far are named.</summary>
     public bool HasNamedAll { get; private set; }
 
+    /// <summary>Whether the outcome is given up, because its reads need too much work.</summary>
+    public bool IsOverworked { get; private set; }
+
     /// <summary>Why the outcome lacks a value, or null.</summary>
     public DamagedValueException? Damage { get; private set; }
 
@@ -38,8 +43,10 @@ internal sealed class OutcomeMeter
     public static long SizeOf(int keyBytes, int valueBytes) => KeyOverheadBytes + keyBytes + valueBytes;
 
     /// <summary>Starts to count for a new outcome.</summary>
-    public void Begin()
+    /// <param name="steps">The <see cref="VersionTable.Steps"/> so far.</param>
+    public void Begin(long steps)
     {
+        (_stepsBefore, IsOverworked) = (steps, false);
         _taken = 0;
         IsExceeded = false;
         Damage = null;
@@ -55,6 +62,12 @@ internal sealed class OutcomeMeter
 
     /// <summary>Gives up the outcome, because one of its values is damaged. The command itself continues.</summary>
     public void Refuse(DamagedValueException damage) => (Damage, IsExceeded, HasNamedAll) = (damage, true, false);
+
+    /// <summary>Gives up the outcome for its work. The command itself continues.</summary>
+    public void RefuseWork() => (IsOverworked, IsExceeded, HasNamedAll) = (true, true, false);
+
+    /// <summary>The <see cref="StoreWork"/> since <see cref="Begin"/>, with the copies.</summary>
+    public long WorkAt(long steps) => steps - _stepsBefore + (Math.Min(_taken, BytesMax) / StoreWork.BytesPerStep);
 
     /// <summary>Counts bytes. Returns whether they may be copied.</summary>
     public bool TryTake(long bytes)

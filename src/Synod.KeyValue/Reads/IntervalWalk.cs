@@ -34,6 +34,7 @@ internal ref struct IntervalWalk
     {
         while (_leaf != 0)
         {
+            _space.Versions.Steps++;
             ref var leaf = ref _space.Index.Leaf(_leaf);
             var last = _leaf == _end.Leaf ? _end.Slot : leaf.Count;
             if (_revision == long.MaxValue)
@@ -52,6 +53,7 @@ internal ref struct IntervalWalk
             {
                 while (_slot < last)
                 {
+                    _space.Versions.Steps++;
                     number = _space.Versions.At(leaf.Newest[_slot++], _revision);
                     if (number != 0)
                     {

@@ -76,6 +76,9 @@ public readonly ref struct RangeQuery
     /// <summary>The greatest create revision of returned keys; 0 for no filter.</summary>
     public long MaxCreateRevision { get; init; }
 
+    /// <summary>Whether the count may stop at the first key above the limit, which saves a walk.</summary>
+    internal bool NeedsNoCount { get; init; }
+
     /// <summary>Whether a filter is set.</summary>
     public bool IsFiltered =>
         (MinModRevision | MaxModRevision | MinCreateRevision | MaxCreateRevision) != 0;
@@ -85,7 +88,9 @@ public readonly ref struct RangeQuery
 }
 
 /// <summary>The result of a range read, besides the returned keys.</summary>
-/// <param name="Error">None, Compacted or FutureRevision. After an error no keys were returned.</param>
+/// <param name="Error">
+/// None, Compacted, FutureRevision or TooMuchWork. After an error no keys were returned.
+/// </param>
 /// <param name="Revision">The current revision of the store, even if the read was at an older one.</param>
 /// <param name="Count">
 /// The number of keys in the interval at the revision of the read, regardless of limit and filters.

@@ -1,3 +1,5 @@
+using System.Numerics;
+using Synod.KeyValue.Apply;
 using Synod.KeyValue.Versions;
 using Synod.Storage.Values;
 
@@ -83,7 +85,10 @@ internal sealed class RangeReader(KeySpace space)
                 count = space.LiveKeysIn(interval);
                 break;
             }
-            count++;
+            if (++count > limit && query.NeedsNoCount)
+            {
+                break;
+            }
         }
         return new RangeResult(StoreError.None, now, count, !query.CountOnly && count > limit);
     }
@@ -103,12 +108,13 @@ internal sealed class RangeReader(KeySpace space)
                 _gathered.Add(number);
             }
         }
-        if (query.IsSorted)
-        {
-            Sort(new VersionOrder(space, query.SortTarget, query.SortOrder == SortOrder.Descending));
-        }
         var more = query.Limit > 0 && _gathered.Count > query.Limit;
         var emitted = more ? (int)query.Limit : _gathered.Count;
+        if (query.IsSorted && !TrySort(query.SortTarget, query.SortOrder == SortOrder.Descending, emitted))
+        {
+            _gathered.Clear();
+            return new RangeResult(StoreError.TooMuchWork, now, 0, false);
+        }
         for (var index = 0; index < emitted; index++)
         {
             Emit(in query, _gathered.All[index], ref sink);
@@ -117,11 +123,53 @@ internal sealed class RangeReader(KeySpace space)
         return new RangeResult(StoreError.None, now, count, more);
     }
 
-    private void Sort(VersionOrder order)
+    /// <summary>Sorts the first results to the start. Returns false if that needs too much work.</summary>
+    private bool TrySort(SortTarget target, bool isDescending, int count)
     {
+        var all = _gathered.All;
+        if (target == SortTarget.Key)
+        {
+            all.Reverse(); // They are gathered in ascending order.
+            return true;
+        }
+        long steps = all.Length;
+        for (var index = 0; target == SortTarget.Value && index < all.Length; index++)
+        {
+            steps += 2 * StoreWork.StepsOfValue(space, in space.Versions[all[index]]);
+        }
+        steps *= 1 + BitOperations.Log2((uint)count);
+        // Locks ask for the first of their queue, which is one further pass and is never refused.
+        if (steps > Math.Max(StoreWork.StepsMax, all.Length))
+        {
+            return false;
+        }
+        space.Versions.Steps += steps;
+        Sort(all, count, new VersionOrder(space, target, isDescending));
+        return true;
+    }
+
+    private static void Sort(Span<uint> all, int count, VersionOrder order)
+    {
+        if (count < all.Length)
+        {
+            var first = new PriorityQueue<uint, uint>(count, Comparer<uint>.Create((a, b) => order.Compare(b, a)));
+            foreach (var number in all[..count])
+            {
+                first.Enqueue(number, number);
+            }
+            foreach (var number in all[count..])
+            {
+                first.EnqueueDequeue(number, number);
+            }
+            for (var index = count - 1; index >= 0; index--)
+            {
+                all[index] = first.Dequeue();
+            }
+            return;
+        }
         try
         {
-            _gathered.All.Sort(order);
+            all.Sort(order);
         }
         catch (InvalidOperationException e) when (e.InnerException is DamagedValueException damage)
         {

@@ -19,7 +19,6 @@ internal readonly struct VersionOrder(KeySpace space, SortTarget target, bool de
             SortTarget.CreateRevision => NumbersOf(in one).CreateRevision.CompareTo(NumbersOf(in other).CreateRevision),
             SortTarget.ModRevision => one.ModRevision.CompareTo(other.ModRevision),
             SortTarget.Value => space.Values.Of(in one).SequenceCompareTo(space.Values.Of(in other)),
-            SortTarget.Key => space.Bytes[one.Key].SequenceCompareTo(space.Bytes[other.Key]),
             _ => 0,
         };
         if (order != 0)

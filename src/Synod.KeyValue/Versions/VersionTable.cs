@@ -29,6 +29,9 @@ internal sealed class VersionTable
 
     public long UsedBytes { get; private set; }
 
+    /// <summary>Counts the <see cref="Apply.StoreWork"/> of all reads. It is not replicated.</summary>
+    public long Steps { get; set; }
+
     /// <summary>The bytes of a version in this table.</summary>
     public static int SizeOf(in VersionRecord record) =>
         Unsafe.SizeOf<VersionRecord>() + (record.Extension != 0 ? Unsafe.SizeOf<VersionExtension>() : 0);
@@ -133,6 +136,7 @@ internal sealed class VersionTable
                 return record.IsDeleted ? 0 : number;
             }
             number = record.Previous;
+            Steps++;
         }
         return 0;
     }

@@ -7,6 +7,9 @@ namespace Synod.Objects.Storage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct ObjectTables(IMapReader map)
 {
+    /// <summary>Limits the work of <see cref="WrittenSince"/>.</summary>
+    private const int WritesPerObjectMax = 5;
+
     private const byte HasData = 1;
 
     /// <summary>The transaction that has written the newest revision; 0 if the object never existed.</summary>
@@ -111,9 +114,14 @@ public readonly struct ObjectTables(IMapReader map)
             return null;
         }
         var oids = new SortedSet<ulong>();
-        var transactions = 0;
+        var (transactions, writes) = (0, 0L);
         for (var next = tid + 1; TryGetTransactionFrom(next, out var found); next = found.Tid + 1)
         {
+            // Many transactions can write the same objects.
+            if ((writes += found.Oids.Count) > (long)WritesPerObjectMax * most)
+            {
+                return null;
+            }
             oids.UnionWith(found.Oids);
             if (oids.Count > most || ++transactions > most)
             {
@@ -140,6 +148,20 @@ public readonly struct ObjectTables(IMapReader map)
         }
         (oid, revision) = (0, default);
         return false;
+    }
+
+    /// <summary>Whether a search for the next objects with content ends within a number of entries.</summary>
+    internal bool HasObjectsNear(ulong from, int objects, int entriesMax)
+    {
+        for (; objects > 0 && TryGetNewestFrom(from, out var oid, out _, out var hasData); from = oid + 1)
+        {
+            objects -= hasData ? 1 : 0;
+            if (--entriesMax < 0)
+            {
+                return false;
+            }
+        }
+        return true;
     }
 
     /// <summary>Finds the newest revision of the first object whose number is not below another one.</summary>

@@ -17,7 +17,10 @@ internal sealed class ClientHandler
     /// <summary>After so many reads or commands, other connections and the log go first.</summary>
     private const int StepsPerTurnMax = 256;
 
-    /// <summary>Likewise after replies of so many bytes. Refused ones count too, because they were built.</summary>
+    /// <summary>
+    /// Likewise after so many bytes of requests and replies. Refused replies count too, because they were built. A step
+    /// of <see cref="TreeWork"/> counts as a byte.
+    /// </summary>
     private const int BytesPerTurnMax = 1 << 20;
 
     private readonly TreeService _service;
@@ -184,14 +187,15 @@ internal sealed class ClientHandler
     }
 
     /// <summary>Sends an event if the present rights of the client and this ACL let it read the node.</summary>
-    public void Notify(EventType type, ReadOnlySpan<byte> path, ReadOnlySpan<byte> acl)
+    public void Notify(EventType type, ReadOnlySpan<byte> path, byte[] acl)
     {
         var access = Port.Access;
         if (access == TreeAccess.None)
         {
             Disconnect("its user may no longer read the tree");
         }
-        else if (Acls.Allows(acl, Permissions.Read, new(Identities.List, access == TreeAccess.Root)))
+        else if (_service.EventChecks.Allows(
+            acl, Permissions.Read, new(Identities.List, access == TreeAccess.Root), client: this))
         {
             var frame = _service.BeginFrame();
             frame.Event(type, path);
@@ -282,7 +286,12 @@ internal sealed class ClientHandler
             && (next.Op == OpCode.Sync || _service.Options.HasLinearizableReads);
         if (IsAllowedWrite(next))
         {
-            IsEnding = _writes.HasRoom && _writes.Submit(_waiting, _isReadyWrite) == OpCode.CloseSession;
+            var last = _writes.HasRoom ? _writes.Submit(_waiting, _isReadyWrite) : next.Op;
+            IsEnding = last == OpCode.CloseSession && _waiting.Count < before;
+            if (last is null && _writes.IsEmpty)
+            {
+                Reply(_waiting.Dequeue(), ErrorCode.Marshalling, default);
+            }
         }
         else if (!_writes.IsEmpty)
         {
@@ -298,6 +307,8 @@ internal sealed class ClientHandler
         {
             Answer(_waiting.Dequeue());
         }
+        _turnBytes += next.Frame.Length + _service.Work.Steps;
+        _service.Work.Restart();
         _synced = Math.Max(0, _synced - (before - _waiting.Count));
         return _waiting.Count < before;
     }
@@ -314,8 +325,13 @@ internal sealed class ClientHandler
             OpCode.Auth => Identities.TryAuthenticate(request.Body) ? ErrorCode.Ok : ErrorCode.AuthFailed,
             OpCode.Sasl => RefuseSasl(body),
             _ when Access == TreeAccess.None || request.Op.IsWrite() => ErrorCode.NoAuth,
-            _ => new ReadRunner(this, _service.State.Nodes, _service.Watches, body).Run(request.Op, request.Body),
+            _ => new ReadRunner(this, _service.State.Nodes, _service.Watches, body, _service.Work)
+                .Run(request.Op, request.Body),
         };
+        if (request.Op == OpCode.Auth)
+        {
+            _service.EventChecks.Restart();
+        }
         _turnBytes += body.Length;
         if (error != ErrorCode.Ok && request.Op is OpCode.SetWatches or OpCode.SetWatches2)
         {

@@ -5,15 +5,19 @@ using Synod.ZooKeeper.Tree;
 namespace Synod.ZooKeeper.Clients;
 
 /// <summary>Answers the requests that need no command, from the tree of this member.</summary>
-internal readonly ref struct ReadRunner(ClientHandler client, NodeTable nodes, WatchTable watches, ByteWriter reply)
+internal readonly ref struct ReadRunner(
+    ClientHandler client, NodeTable nodes, WatchTable watches, ByteWriter reply, TreeWork work)
 {
     /// <summary>A longer reply is refused. Clients accept far less unless they are configured for it.</summary>
     public const int ReplyBytesMax = 32 << 20;
+
+    private const int StepsPerListedNode = 3;
 
     /// <summary>Runs a request and writes the body of its reply.</summary>
     public ErrorCode Run(OpCode op, ReadOnlySpan<byte> body)
     {
         var reader = new JuteReader(body);
+        work.Restart();
         var error = op switch
         {
             OpCode.MultiRead => ReadMany(ref reader),
@@ -80,7 +84,7 @@ internal readonly ref struct ReadRunner(ClientHandler client, NodeTable nodes, W
 
     private ErrorCode Find(ReadOnlySpan<byte> path, Permissions needed, out Znode node) =>
         (node = nodes.Find(path)!) is null ? ErrorCode.NoNode
-        : Acls.Allows(node.Acl, needed, client.Caller) ? ErrorCode.Ok : ErrorCode.NoAuth;
+        : work.Allows(node.Acl, needed, client.Caller) ? ErrorCode.Ok : ErrorCode.NoAuth;
 
     private void Write(OpCode op, Znode node)
     {
@@ -92,7 +96,7 @@ internal readonly ref struct ReadRunner(ClientHandler client, NodeTable nodes, W
             case OpCode.GetData:
                 reply.BufferOrNull(node.Data);
                 break;
-            case OpCode.GetAcl when Acls.Allows(node.Acl, Permissions.Admin, client.Caller):
+            case OpCode.GetAcl when work.Allows(node.Acl, Permissions.Admin, client.Caller):
                 reply.Raw(node.Acl);
                 break;
             case OpCode.GetAcl:
@@ -111,6 +115,7 @@ internal readonly ref struct ReadRunner(ClientHandler client, NodeTable nodes, W
     private void WriteChildren(Znode node)
     {
         reply.Int(node.Children);
+        work.Steps += (long)StepsPerListedNode * node.Children;
         foreach (var child in nodes.ChildrenOf(node))
         {
             if (reply.Length > ReplyBytesMax)
@@ -125,7 +130,7 @@ internal readonly ref struct ReadRunner(ClientHandler client, NodeTable nodes, W
     {
         while (reply.Length <= ReplyBytesMax && Frames.TryReadPart(ref reader, out var op))
         {
-            reader.Require(op is OpCode.GetData or OpCode.GetChildren);
+            reader.Require(op is OpCode.GetData or OpCode.GetChildren && work.Steps <= TreeWork.StepsMax);
             var error = Find(reader.Buffer(), Permissions.Read, out var node);
             reader.Bool(); // ZooKeeper sets no watches here.
             if (error == ErrorCode.Ok)
@@ -149,6 +154,7 @@ internal readonly ref struct ReadRunner(ClientHandler client, NodeTable nodes, W
         reply.Int(count);
         foreach (var path in nodes.EphemeralsOf(client.Session!.Id))
         {
+            work.Steps += StepsPerListedNode;
             if (path.AsSpan().StartsWith(prefix) && reply.Length <= ReplyBytesMax)
             {
                 reply.Buffer(path);

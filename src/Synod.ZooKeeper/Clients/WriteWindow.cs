@@ -21,26 +21,39 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
     /// <summary>These reads cannot wait for the socket, so few may be between the commands.</summary>
     private const int ReadsBetweenMax = 16;
 
+    /// <summary>Likewise, a read of more children waits until the commands have ended.</summary>
+    private const int ChildrenBetweenMax = 10_000;
+
+    /// <summary>With this much <see cref="TreeWork"/> in the log, further writes wait, so others go between.</summary>
+    private const long OpenStepsMax = TreeWork.StepsMax / 5;
+
     private readonly Queue<Command> _open = new();
     private Command? _last;
     private long _sequence;
+    private long _openSteps;
     private int _readsBetween;
 
     public bool IsEmpty => _open.Count == 0;
 
-    public bool HasRoom => _open.Count < CommandsMax;
+    public bool HasRoom => _open.Count < CommandsMax && _openSteps < OpenStepsMax;
 
     public IEnumerable<Request> OpenWrites => _open.SelectMany(static command => command.Writes);
 
     /// <summary>Takes writes from the start of the queue, and submits them as one command.</summary>
-    /// <returns>The last operation in the command.</returns>
-    public OpCode Submit(Queue<Request> waiting, Func<Request, bool> isReady)
+    /// <returns>The last operation in the command; null if the first is a multi that needs too much work.</returns>
+    public OpCode? Submit(Queue<Request> waiting, Func<Request, bool> isReady)
     {
+        var steps = StepsOf(waiting.Peek());
+        if (steps > TreeWork.StepsMax && waiting.Peek().Op == OpCode.Multi)
+        {
+            return null;
+        }
         List<Request> writes = [waiting.Dequeue()];
         var bytes = writes[0].Frame.Length;
         while (writes[^1].Op != OpCode.CloseSession && waiting.TryPeek(out var next) && isReady(next)
-            && (bytes += next.Frame.Length) <= CommandBytesMax)
+            && (bytes += next.Frame.Length) <= CommandBytesMax && steps + StepsOf(next) is <= OpenStepsMax and var sum)
         {
+            steps = sum;
             writes.Add(waiting.Dequeue());
         }
         var frees = writes.TrueForAll(static write => WriteRunner.OnlyDeletes(write.Op, write.Body));
@@ -49,7 +62,8 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
             command, frees ? CommandKind.Deletions : CommandKind.Writes, client.Session!, ++_sequence, client.Caller,
             service.Options.Clock.Now.UnixMilliseconds, service.Options.TreeBytesMax());
         writes.ForEach(write => command.Raw(write.Frame.Span));
-        _open.Enqueue(_last = new Command(this, command.Span.ToArray(), writes));
+        _open.Enqueue(_last = new Command(this, command.Span.ToArray(), writes) { Steps = steps });
+        _openSteps += steps;
         service.Node.Submit(_last);
         return writes[^1].Op;
     }
@@ -57,7 +71,7 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
     /// <summary>Lets a read run right after the last open command, so that later writes need not wait for it.</summary>
     public bool TryAddRead(in Request read)
     {
-        if (_readsBetween == ReadsBetweenMax)
+        if (_readsBetween == ReadsBetweenMax || MayTakeLong(read))
         {
             return false;
         }
@@ -65,6 +79,13 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
         (_last!.Reads ??= []).Add(read);
         return true;
     }
+
+    private long StepsOf(in Request write) =>
+        new WriteEstimate(service.State.Nodes, client.Caller, service.Work).StepsOf(write.Op, write.Body);
+
+    private bool MayTakeLong(in Request read) => read.Op is OpCode.MultiRead or OpCode.GetEphemerals
+        || (read.Op is OpCode.GetChildren or OpCode.GetChildren2
+            && service.State.Nodes.Find(new JuteReader(read.Body).Buffer()) is { Children: > ChildrenBetweenMax });
 
     private void Applied(Command command, TreeOutcome outcome)
     {
@@ -77,6 +98,7 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
         {
             Check.That(_open.Dequeue() == command);
             _last = IsEmpty ? null : _last;
+            _openSteps -= command.Steps;
             _readsBetween -= command.Reads?.Count ?? 0;
             client.Written(command.Writes, outcome.Replies.Span, command.Reads);
         }
@@ -103,6 +125,8 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
         public List<Request> Writes => writes;
 
         public List<Request>? Reads { get; set; }
+
+        public long Steps { get; init; }
 
         public bool WasEarly { get; set; }
 

@@ -9,7 +9,7 @@ namespace Synod.ZooKeeper.Tree;
 /// </summary>
 internal readonly struct StoredNode
 {
-    private const int PackedBytesMax = 1024;
+    public const int PackedBytesMax = 1024;
 
     private readonly object? _node;
 

@@ -9,11 +9,9 @@ namespace Synod.ZooKeeper.Tree;
 /// Runs the requests that change nodes. If a request has several faults, the order of the checks decides its error, so
 /// that order is ZooKeeper's.
 /// </summary>
-internal readonly ref struct WriteRunner(NodeTable nodes, TreeChanges changes, ByteWriter resolvedAcl)
+internal readonly ref struct WriteRunner(NodeTable nodes, TreeChanges changes, ByteWriter resolvedAcl, TreeWork work)
 {
     public const long TtlMax = (1L << 40) - 1;
-
-    private const int AnyVersion = -1;
 
     /// <summary>
     /// The nodes that one multi creates are kept for its undo, also if it deletes them. Only ACLs with the scheme
@@ -167,7 +165,7 @@ internal readonly ref struct WriteRunner(NodeTable nodes, TreeChanges changes, B
         }
         var node = nodes.Find(write.Path);
         error = node is null ? ErrorCode.NoNode
-            : write.Version != AnyVersion && write.Version != node.Version ? ErrorCode.BadVersion
+            : write.Version != Write.AnyVersion && write.Version != node.Version ? ErrorCode.BadVersion
             : node.Children > 0 ? ErrorCode.NotEmpty : ErrorCode.Ok;
         if (error == ErrorCode.Ok)
         {
@@ -204,8 +202,8 @@ internal readonly ref struct WriteRunner(NodeTable nodes, TreeChanges changes, B
     {
         node = nodes.Find(write.Path)!;
         return node is null ? Paths.IsValid(write.Path) ? ErrorCode.NoNode : ErrorCode.BadArguments
-            : !Acls.Allows(node.Acl, needed, Caller) ? ErrorCode.NoAuth
-            : write.Version == AnyVersion
+            : !work.Allows(node.Acl, needed, Caller) ? ErrorCode.NoAuth
+            : write.Version == Write.AnyVersion
                 || write.Version == (write.Op == OpCode.SetAcl ? node.AclVersion : node.Version) ? ErrorCode.Ok
             : ErrorCode.BadVersion;
     }
@@ -214,42 +212,9 @@ internal readonly ref struct WriteRunner(NodeTable nodes, TreeChanges changes, B
     {
         parent = nodes.Find(Paths.ParentOf(path))!;
         return parent is null ? ErrorCode.NoNode
-            : Acls.Allows(parent.Acl, needed, Caller) ? ErrorCode.Ok : ErrorCode.NoAuth;
+            : work.Allows(parent.Acl, needed, Caller) ? ErrorCode.Ok : ErrorCode.NoAuth;
     }
 
     private byte[]? Resolve(ReadOnlySpan<byte> acl) => Acls.IsOpen(acl) ? Acls.Open
         : Acls.TryResolve(acl, Caller, resolvedAcl) ? nodes.Share(resolvedAcl.Span) : null;
-
-    private readonly ref struct Write
-    {
-        public OpCode Op { get; init; }
-
-        public ReadOnlySpan<byte> Path { get; init; }
-
-        public byte[]? Data { get; init; }
-
-        public ReadOnlySpan<byte> Acl { get; init; }
-
-        public CreateMode Mode { get; init; }
-
-        public long Ttl { get; init; }
-
-        public int Version { get; init; }
-
-        public static Write Read(OpCode op, scoped ref JuteReader reader)
-        {
-            var creates = op.IsCreate();
-            reader.Require(creates || op is OpCode.Delete or OpCode.Check or OpCode.SetData or OpCode.SetAcl);
-            return new Write
-            {
-                Op = op,
-                Path = reader.Buffer(),
-                Data = creates || op == OpCode.SetData ? reader.ArrayOrNull() : null,
-                Acl = creates || op == OpCode.SetAcl ? Acls.Read(ref reader) : default,
-                Mode = creates ? (CreateMode)reader.Int() : default,
-                Ttl = op == OpCode.CreateTtl ? reader.Long() : -1,
-                Version = creates ? AnyVersion : reader.Int(),
-            };
-        }
-    }
 }

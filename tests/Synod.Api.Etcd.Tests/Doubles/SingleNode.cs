@@ -51,6 +51,9 @@ public sealed class SingleNode : INode, IDisposable
     /// <summary>The failure of every write and every linearizable read; null for none.</summary>
     public Failure? FailWith { get; set; }
 
+    /// <summary>The same for writes alone.</summary>
+    public Failure? FailWritesWith { get; set; }
+
     /// <summary>While this is reset, requests wait.</summary>
     public ManualResetEventSlim Open { get; } = new(initialState: true);
 
@@ -191,7 +194,7 @@ public sealed class SingleNode : INode, IDisposable
             case SnapshotStream snapshot:
                 SendSnapshot(snapshot);
                 break;
-            case WriteRequest when FailWith is { } failure:
+            case WriteRequest when (FailWritesWith ?? FailWith) is { } failure:
                 request.Fail(failure);
                 break;
             case ReadRequest { Linearizable: true } when FailWith is { } failure:

@@ -90,13 +90,19 @@ internal sealed class LoadedNode(TestCluster cluster, ClientPort[] ports, string
     public static Task StallInAnswersAsync(ClientPort port, int clients, TimeSpan lasts) =>
         StallAsync(port, clients, lasts, ManyReads(port));
 
-    /// <summary>Both kinds of stalled clients, until the token ends them.</summary>
-    public Task StallBothWaysAsync(ClientPort port, int clients, CancellationToken ends)
+    /// <summary>One client sends bytes, and then neither sends nor reads until the token ends it.</summary>
+    public static async Task StallAsync(ClientPort port, ReadOnlyMemory<byte> bytes, CancellationToken ends)
     {
-        var (reads, write) = (ManyReads(port), IncompleteWrite(port));
-        return Task.WhenAll(Enumerable.Range(0, clients)
-            .SelectMany(_ => new[] { StallAsync(port, reads, ends), StallAsync(port, write, ends) }));
+        using var client = new PortClient(port);
+        await client.BeginAsync([], bytes, ends);
+        await Task.Delay(Timeout.Infinite, ends).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    public static byte[] ManyReads(ClientPort port) =>
+        [.. Enumerable.Repeat(port.Read(LargeKey).Request, 200).SelectMany(static request => request)];
+
+    public ReadOnlyMemory<byte> IncompleteWrite(ClientPort port) =>
+        port.Write(NextKey(), LargeBytes)[0].Request.AsMemory(..^1000);
 
     /// <summary>One client writes and reads huge values, and a ZODB client also a huge transaction.</summary>
     public async Task WriteHugeAsync(ClientPort port, int[] lengthsInMegabytes)
@@ -178,19 +184,6 @@ internal sealed class LoadedNode(TestCluster cluster, ClientPort[] ports, string
 
     private static Task StallAsync(ClientPort port, int clients, TimeSpan lasts, ReadOnlyMemory<byte> bytes) =>
         WithinAsync(lasts, clients, ends => StallAsync(port, bytes, ends));
-
-    private static async Task StallAsync(ClientPort port, ReadOnlyMemory<byte> bytes, CancellationToken ends)
-    {
-        using var client = new PortClient(port);
-        await client.BeginAsync([], bytes, ends);
-        await Task.Delay(Timeout.Infinite, ends).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private static byte[] ManyReads(ClientPort port) =>
-        [.. Enumerable.Repeat(port.Read(LargeKey).Request, 200).SelectMany(static request => request)];
-
-    private ReadOnlyMemory<byte> IncompleteWrite(ClientPort port) =>
-        port.Write(NextKey(), LargeBytes)[0].Request.AsMemory(..^1000);
 
     private void AssertAlive()
     {

@@ -5,7 +5,7 @@ namespace Synod.EndToEnd.Tests.Overload;
 /// <summary>Every protocol without HTTP has the same rule. The ports wait for it together, on one node.</summary>
 public sealed class SlowClientTests(ITestOutputHelper output)
 {
-    private const int Clients = 40;
+    private const int ClientsMax = 40;
 
     [Fact]
     [Checklist("30")]
@@ -13,16 +13,25 @@ public sealed class SlowClientTests(ITestOutputHelper output)
     {
         await using var node = await LoadedNode.StartAsync(output);
         await node.PrepareAsync();
-        using var ends = new CancellationTokenSource();
-        var ports = node.Ports.Where(static port => port is not (EtcdPort or S3Port)).ToList();
-        var stalls = Task.WhenAll(ports.Select(port => node.StallBothWaysAsync(port, Clients, ends.Token)));
-        foreach (var port in ports)
+        await Task.WhenAll(node.Ports.Where(static port => port is not (EtcdPort or S3Port)).Select(async port =>
         {
-            await node.Node.WaitForLineAsync($"The {port.Name} client at", "it does not read its answers in time");
-            await node.Node.WaitForLineAsync($"The {port.Name} client at", "it does not complete its request");
-        }
-        await ends.CancelAsync();
-        await stalls;
+            await StallAsync(node, port, LoadedNode.ManyReads(port), "it does not read its answers in time");
+            await StallAsync(node, port, node.IncompleteWrite(port), "it does not complete its request");
+        }));
         await node.AssertReadsAsync("stalled clients");
+    }
+
+    /// <summary>The clients come one by one. Otherwise a port could refuse so many that its memory is free.</summary>
+    private static async Task StallAsync(LoadedNode node, ClientPort port, ReadOnlyMemory<byte> bytes, string reason)
+    {
+        using var ends = new CancellationTokenSource();
+        List<Task> clients = [];
+        await TestCluster.WaitAsync($"{port.Name}: {reason}", () =>
+        {
+            clients.AddRange(clients.Count < ClientsMax ? [LoadedNode.StallAsync(port, bytes, ends.Token)] : []);
+            return Task.FromResult(node.Node.HasLine($"The {port.Name} client at", reason));
+        });
+        await ends.CancelAsync();
+        await Task.WhenAll(clients);
     }
 }

@@ -1,0 +1,49 @@
+using System.Threading.Channels;
+using Microsoft.Extensions.Logging;
+using Synod.Engine.Membership;
+using Synod.Engine.Requests;
+using Synod.Protocol.Etcd;
+
+namespace Synod.Api.Etcd.Tests;
+
+public sealed class AuditTests
+{
+    [Theory]
+    [InlineData(Failure.TimedOut, "unknown")]
+    [InlineData(Failure.Stopped, "unknown")]
+    [InlineData(Failure.NoLeader, "failed")]
+    [InlineData(Failure.NotAllowed, "denied")]
+    public async Task A_change_is_recorded_with_the_outcome_that_the_node_knows(Failure failure, string result)
+    {
+        using var log = new AuditLines();
+        await using var api = await RunningApi.OpenAsync(loggers: log);
+        api.Node.Members = [api.Node.Members[0] with { Level = FeatureLevel.Membership }];
+        api.Node.FailWritesWith = failure;
+        await api.Client.FailAsync("/etcdserverpb.Auth/UserDelete", new AuthUserDeleteRequest { Name = "alice" });
+        Assert.EndsWith(
+            $"user=- address=127.0.0.1 api=etcd action=UserDelete object=user:alice result={result}",
+            await log.All.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1)));
+    }
+
+    private sealed class AuditLines : ILoggerFactory, ILogger
+    {
+        public Channel<string> All { get; } = Channel.CreateUnbounded<string>();
+
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+            Func<TState, Exception?, string> formatter) =>
+            _ = formatter(state, exception) is var line && line.StartsWith("audit ", StringComparison.Ordinal)
+                && All.Writer.TryWrite(line);
+
+        public void Dispose() => All.Writer.TryComplete();
+    }
+}

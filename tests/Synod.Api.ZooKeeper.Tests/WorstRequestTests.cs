@@ -1,0 +1,76 @@
+using Synod.Hosting.Serving;
+using Synod.ZooKeeper.Tree;
+
+namespace Synod.Api.ZooKeeper.Tests;
+
+/// <summary>No request holds up the others. The tests count steps, and read no clock.</summary>
+public sealed class WorstRequestTests(ServerUnderTest server) : IClassFixture<ServerUnderTest>
+{
+    [Fact]
+    [Checklist("30")]
+    public async Task A_multi_of_20000_checks_reads_its_long_ACL_once()
+    {
+        using var client = await server.OpenAsync();
+        await client.RunAsync(Call.Create("/checked", acl: LongAcl(0)));
+        var checks = Call.Multi([.. Enumerable.Repeat(new Call(OpCode.Check, "/checked", -1), 20_000)]);
+        Assert.Equal(ErrorCode.Ok, Frames.ErrorOfParts(new JuteReader((await client.RunAsync(checks)).Body)));
+        var (steps, _) = await server.Api.Store.Service.Node.QueryAsync(
+            linearizable: false, _ => server.Api.Store.Service.State.Work.Steps);
+        Assert.InRange(steps, Acls.EntriesMax, 20 * Acls.EntriesMax);
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task A_multi_above_the_limit_is_refused_in_its_turn_and_the_session_goes_on()
+    {
+        using var client = await server.OpenAsync();
+        var paths = Enumerable.Range(0, 16).Select(static number => $"/heavy{number}").ToList();
+        await client.RunAsync([.. paths.Select(static (path, number) => Call.Create(path, acl: LongAcl(number)))]);
+        await client.RunAsync([.. Enumerable.Range(0, 80).Select(static number => Call.Digest($"u{number}:secret"))]);
+        Call[] heavy =
+        [
+            Call.Multi([.. paths.Select(static path => new Call(OpCode.Check, path, -1))]),
+            Call.Multi([.. paths.Select(static path => Call.Get(path))]) with { Op = OpCode.MultiRead },
+            Call.Multi([.. Enumerable.Repeat(Call.Set(paths[0], ""), 20_000)]),
+            Call.Multi([.. paths.Select(static path => Call.Create($"{path}new", acl: LongAcl(0)))]),
+        ];
+        foreach (var call in heavy)
+        {
+            await client.SendAsync(Call.Set(paths[1], ""), call, Call.Exists(paths[0]));
+            Assert.Equal(ErrorCode.Ok, (await client.ReceiveAsync())!.Error);
+            Assert.Equal(ErrorCode.Marshalling, (await client.ReceiveAsync())!.Error);
+            Assert.Equal(0, (await client.ReceiveAsync())!.Stat.Version);
+        }
+        await server.WaitForLineAsync("needs too much work");
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task A_pipeline_of_heavy_writes_is_split_into_commands_within_the_limit()
+    {
+        const int Writes = 400;
+        using var client = await server.OpenAsync();
+        await client.RunAsync(Call.Create("/wide", data: new string('x', 1_000_000)));
+        var before = server.Api.Store.Service.Node.Status.AppliedUpTo.Number;
+        await client.RunAsync([.. Enumerable.Repeat(new Call(OpCode.SetAcl, "/wide", Ace.Open, -1), Writes)]);
+        await ServerUnderTest.UntilAsync(
+            () => Task.FromResult(server.Api.Store.Service.Node.Status.AppliedUpTo.Number - before >= 7));
+    }
+
+    [Fact]
+    public async Task A_multi_of_the_longest_request_passes_with_short_ACLs()
+    {
+        using var client = await server.OpenAsync();
+        Ace[] own = [new(31, "auth", "")];
+        await client.RunAsync(Call.Digest("owner:secret"), Call.Create("/many", acl: own));
+        var creates = Call.Multi([.. Enumerable.Range(0, 18_000).Select(i => Call.Create($"/many/{i}", acl: own))]);
+        Assert.Equal(18_000, (await client.RunAsync(creates, Call.Exists("/many"))).Stat.Children);
+    }
+
+    /// <summary>Only the last entry lets the client in.</summary>
+    private static Ace[] LongAcl(int variant) =>
+    [
+        .. Enumerable.Range(1, Acls.EntriesMax - 1).Select(i => new Ace(31, "digest", $"u{variant}-{i}:{i:d28}")),
+        .. Ace.Open,
+    ];
+}

@@ -1,0 +1,111 @@
+using Synod.KeyValue.Apply;
+using Synod.KeyValue.Commands;
+using Synod.KeyValue.Outcomes;
+using Synod.KeyValue.Reads;
+
+namespace Synod.KeyValue.Tests;
+
+/// <summary>No request of etcd or ZeroMQ holds up the others. The tests count steps, and read no clock.</summary>
+public sealed class WorstRequestTests
+{
+    private const int Keys = 20_000;
+
+    private static readonly Get s_firstByAge = new("k", "l") { Limit = 1, Target = SortTarget.CreateRevision };
+
+    private readonly TestStore _store = new();
+
+    public WorstRequestTests()
+    {
+        for (var i = 0; i < Keys; i++)
+        {
+            _store.RunUnwatched(new Put($"k{i:d5}", "v").ToCommand());
+        }
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public void Thousands_of_comparisons_of_all_keys_are_refused_before_their_proposal()
+    {
+        var all = new Is("k", ComparisonTarget.Version, ComparisonResult.Greater, End: "l");
+        var heavy = Nested(new Txn([.. Enumerable.Repeat(all, 64)], [], []));
+        Assert.Equal(StoreError.None, CommandValidation.Validate(heavy, CommandLimits.Default));
+        Assert.False(StoreWork.IsAlwaysLight(heavy, _store.Store.Size.TotalUsedBytes));
+        AssertBounded(() => Assert.False(_store.Store.IsLight(heavy)));
+        AssertBounded(() => Assert.Equal(StoreError.TooMuchWork, ErrorOf(_store.Store.ReadTransaction(heavy))));
+        Assert.True(_store.Store.IsLight(new Txn([all], [new Put("a")], []).ToCommand()));
+    }
+
+    [Fact]
+    public void A_comparison_of_one_key_needs_no_check_in_any_store() => Assert.True(StoreWork.IsAlwaysLight(
+        new Txn([new("k", ComparisonTarget.Value, ComparisonResult.Equal)], [new Put("k")], [s_firstByAge]).ToCommand(),
+        1L << 40));
+
+    [Fact]
+    [Checklist("30")]
+    public void Thousands_of_comparisons_of_a_long_value_are_refused()
+    {
+        _store.Run(new Put("long", new string('v', 1 << 20)));
+        var same = new Is("long", ComparisonTarget.Value, ComparisonResult.Greater);
+        Assert.False(_store.Store.IsLight(Nested(new Txn([.. Enumerable.Repeat(same, 64)], [], []))));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Checklist("30")]
+    public void Thousands_of_ranges_end_at_the_limit_and_change_no_effect(bool readsOldVersion)
+    {
+        for (var i = 0; readsOldVersion && i < Keys; i++)
+        {
+            _store.RunUnwatched(new Put("k00000", "again").ToCommand());
+        }
+        var range = readsOldVersion ? new Get("k00000") { Revision = 2 } : s_firstByAge;
+        var ranges = new Txn([.. Enumerable.Repeat(range, 64)]);
+        AssertBounded(() => Assert.Equal(StoreError.TooMuchWork, ErrorOf(_store.Store.ReadTransaction(Nested(ranges)))));
+        var write = new Txn([.. Enumerable.Repeat(ranges, 63), new Put("last")]);
+        AssertBounded(() => Assert.Equal(StoreError.DoneWithoutAnswer, ErrorOf(_store.Run(write))));
+        Assert.Equal("last", _store.Keys("last", ""));
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public void A_sort_of_too_many_bytes_needs_a_limit()
+    {
+        for (var i = 0; i < 16; i++)
+        {
+            _store.Run(new Put($"k{i}", new string('v', 1 << 20)));
+        }
+        var byValue = new Get("k", "l") { Target = SortTarget.Value, KeysOnly = true };
+        Assert.StartsWith("error TooMuchWork", _store.Read(byValue), StringComparison.Ordinal);
+        Assert.StartsWith("range [<k00000=", _store.Read(byValue with { Limit = 2 }), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public void A_page_of_an_old_revision_does_not_visit_the_later_keys()
+    {
+        var (before, sink) = (_store.Store.Steps, new NoSink());
+        var query = new Get("k", "l") { Limit = 10, Revision = Keys }.ToQuery() with { NeedsNoCount = true };
+        Assert.True(_store.Store.Range(in query, ref sink).More);
+        Assert.InRange(_store.Store.Steps - before, 10, 100);
+    }
+
+    private static byte[] Nested(Txn inner) => new Txn([.. Enumerable.Repeat(inner, 64)]).ToCommand();
+
+    private static StoreError ErrorOf(StoreOutcome outcome) => Assert.IsType<ErrorOutcome>(outcome).Error;
+
+    private void AssertBounded(Action request)
+    {
+        var before = _store.Store.Steps;
+        request();
+        Assert.InRange(_store.Store.Steps - before, Keys, StoreWork.StepsMax + (3 * Keys));
+    }
+
+    private readonly struct NoSink : IKeyValueSink
+    {
+        public void Take(in KeyValueView keyValue)
+        {
+            // Only the steps count.
+        }
+    }
+}
