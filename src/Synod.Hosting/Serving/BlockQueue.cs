@@ -28,6 +28,9 @@ internal sealed class BlockQueue : IBufferWriter<byte>
     /// <summary>A shorter message is cheaper to copy than to send with a write of its own.</summary>
     private const int SharedBytesMin = 16 << 10;
 
+    /// <summary>Shorter writes would cost thread switches, and the system queues this much anyway.</summary>
+    public const int SharedBlockBytesMax = 256 << 10;
+
     private readonly Queue<Block> _full = new();
     private byte[] _open = [];
     private int _openBytes;
@@ -44,9 +47,9 @@ internal sealed class BlockQueue : IBufferWriter<byte>
         }
         EndBlock();
         Bytes += bytes.Length;
-        for (var at = 0; at < bytes.Length; at += BlockBytesMax)
+        for (var at = 0; at < bytes.Length; at += SharedBlockBytesMax)
         {
-            _full.Enqueue(new Block(bytes.Slice(at, Math.Min(BlockBytesMax, bytes.Length - at)), null));
+            _full.Enqueue(new Block(bytes.Slice(at, Math.Min(SharedBlockBytesMax, bytes.Length - at)), null));
         }
     }
 

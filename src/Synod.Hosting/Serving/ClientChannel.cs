@@ -33,6 +33,9 @@ internal sealed class ClientChannel
 
     /// <summary>Exists while the client owes the rest of a request.</summary>
     private StallTimer? _stall;
+
+    /// <summary>What <see cref="TryReadAsync"/> has left of a read. Only its end advances the input.</summary>
+    private ReadOnlySequence<byte> _rest;
     private long _waitsSince;
     private int _isClosed;
     private bool _hasEnded;
@@ -106,6 +109,11 @@ internal sealed class ClientChannel
         {
             EndRequest();
         }
+        if (!_rest.IsEmpty)
+        {
+            Input.AdvanceTo(_rest.Start);
+            _rest = default;
+        }
         var reading = Input.ReadAsync(Ending);
         return !isInRequest || (reading.IsCompleted && _stall is null) ? reading : ReadRestAsync(reading);
     }
@@ -119,24 +127,31 @@ internal sealed class ClientChannel
     {
         for (var filled = 0L; filled < count;)
         {
-            var reading = ReadAsync(isInRequest);
-            var hasWaited = !reading.IsCompleted;
-            _waitsSince = hasWaited ? Environment.TickCount64 : 0;
-            var buffer = (await reading.ConfigureAwait(false)).Buffer;
-            _waitsSince = 0;
-            var part = buffer.Slice(0, Math.Min(buffer.Length, count - filled));
+            if (_rest.IsEmpty)
+            {
+                var reading = ReadAsync(isInRequest);
+                var hasWaited = !reading.IsCompleted;
+                _waitsSince = hasWaited ? Environment.TickCount64 : 0;
+                _rest = (await reading.ConfigureAwait(false)).Buffer;
+                _waitsSince = 0;
+                await YieldAsync(_rest.Length, hasWaited);
+            }
+            var part = _rest.Slice(0, Math.Min(_rest.Length, count - filled));
             var length = part.Length;
             if (into is not null)
             {
                 part.CopyTo(into.AsSpan((int)filled));
             }
-            Input.AdvanceTo(part.End);
+            (_rest, filled) = (_rest.Slice(part.End), filled + length);
+            if (_rest.IsEmpty)
+            {
+                _rest = default;
+                Input.AdvanceTo(part.End);
+            }
             if (length == 0)
             {
                 return false;
             }
-            filled += length;
-            await YieldAsync(length, hasWaited);
         }
         EndRequest();
         return true;

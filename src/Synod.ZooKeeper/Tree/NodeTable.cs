@@ -49,6 +49,10 @@ internal sealed class NodeTable
     public Znode? Find(ReadOnlySpan<byte> path) =>
         _places.TryGetValue(path, out var place) ? _nodes[place].Read(this) : null;
 
+    /// <summary>Like <see cref="Find"/>, but null for a short leaf, which would have to be unpacked.</summary>
+    public Znode? FindLarge(ReadOnlySpan<byte> path) =>
+        _places.TryGetValue(path, out var place) ? _nodes[place].Large : null;
+
     /// <summary>All nodes as they are now, with gaps.</summary>
     public StoredNode[] Copy() => [.. _nodes];
 

@@ -29,6 +29,9 @@ internal readonly struct StoredNode
 
     public bool IsNone => _node is null;
 
+    /// <summary>The node if it is not packed.</summary>
+    public Znode? Large => _node as Znode;
+
     public ReadOnlyMemory<byte> Path => _node is Znode node ? node.Path : NodeRecord.PathOf((byte[])_node!);
 
     public Znode Read(NodeTable nodes)

@@ -25,19 +25,21 @@ internal ref struct WriteEstimate(NodeTable nodes, Identities caller, TreeWork w
         work.Restart();
         if (op is not (OpCode.Multi or OpCode.CloseSession))
         {
-            Add(Write.Read(op, ref reader, copiesData: false));
+            Add(Write.Read(op, ref reader, copiesData: false), isPart: false);
         }
         while (op == OpCode.Multi && work.Steps <= TreeWork.StepsMax && Frames.TryReadPart(ref reader, out var part))
         {
-            Add(Write.Read(part, ref reader, copiesData: false));
+            Add(Write.Read(part, ref reader, copiesData: false), isPart: true);
         }
         return work.Steps;
     }
 
-    private void Add(scoped Write write)
+    private void Add(scoped Write write, bool isPart)
     {
         var usesParent = write.Op.IsCreate() || write.Op == OpCode.Delete;
-        var node = nodes.Find(usesParent && Paths.HasParent(write.Path) ? Paths.ParentOf(write.Path) : write.Path);
+        var path = usesParent && Paths.HasParent(write.Path) ? Paths.ParentOf(write.Path) : write.Path;
+        // A single write is never refused, so it assumes the longest ACL of a packed node instead of unpacking it.
+        var node = isPart ? nodes.Find(path) : nodes.FindLarge(path);
         var wanted = write.Op switch
         {
             OpCode.Check => Permissions.Read,
@@ -48,7 +50,8 @@ internal ref struct WriteEstimate(NodeTable nodes, Identities caller, TreeWork w
         };
         _ = node is not null && work.Allows(node.Acl, wanted, _caller);
         // The ACL of a packed node can be a new array at each read, so its verdict can be forgotten.
-        work.Steps += TreeWork.StepsOfCheck(Math.Min(_createdAclBytes, StoredNode.PackedBytesMax), _caller);
+        var packedBytes = isPart ? Math.Min(_createdAclBytes, StoredNode.PackedBytesMax) : StoredNode.PackedBytesMax;
+        work.Steps += TreeWork.StepsOfCheck(packedBytes, _caller);
         work.Steps += write.Op switch
         {
             OpCode.SetData => Math.Max(node?.Acl.Length ?? 0, _createdAclBytes) / ChecksumBytesPerStep,

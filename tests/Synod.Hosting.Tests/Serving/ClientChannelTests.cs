@@ -32,7 +32,7 @@ public sealed class ClientChannelTests
         var running = RunAsync();
         for (var i = 0; i < 200; i++)
         {
-            var message = new byte[random.Next(1, 1 << random.Next(1, 19))];
+            var message = new byte[random.Next(1, 1 << random.Next(1, 21))];
             random.NextBytes(message);
             sent.Write(message);
             Send(message, isShared: i % 2 == 0);
@@ -43,7 +43,7 @@ public sealed class ClientChannelTests
         while (received.WrittenCount < sent.WrittenCount)
         {
             var buffer = (await _wire.Output.Reader.ReadAsync()).Buffer;
-            Assert.InRange(buffer.Length, 1, 2 * Step);
+            Assert.InRange(buffer.Length, 1, Step + BlockQueue.SharedBlockBytesMax);
             received.Write(buffer.ToArray());
             _wire.Output.Reader.AdvanceTo(buffer.End);
         }
