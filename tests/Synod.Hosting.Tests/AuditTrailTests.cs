@@ -41,6 +41,7 @@ public sealed class AuditTrailTests : IDisposable
         Assert.Equal(
             $"user={shown} address=10.0.0.7 api=etcd action=UserAdd object=user:{shown} result=done",
             Assert.Single(_log.All).Split(' ', 3)[2]);
+        Assert.Equal(["Time", "User", "Address", "Api", "Action", "Object", "Result"], _log.Fields[..7]);
     }
 
     [Fact]
@@ -88,6 +89,8 @@ public sealed class AuditTrailTests : IDisposable
     {
         public ConcurrentQueue<string> All { get; } = new();
 
+        public string[] Fields { get; private set; } = [];
+
         public ManualResetEventSlim Open { get; } = new(initialState: true);
 
         public ILogger CreateLogger(string categoryName) => this;
@@ -104,6 +107,7 @@ public sealed class AuditTrailTests : IDisposable
             Func<TState, Exception?, string> formatter)
         {
             Open.Wait();
+            Fields = [.. ((IEnumerable<KeyValuePair<string, object?>>)state!).Select(field => field.Key)];
             All.Enqueue(formatter(state, exception));
         }
 

@@ -55,12 +55,12 @@ internal sealed partial class AuditTrail(ILogger log, TimeProvider time) : IDisp
     /// <summary>Writes the waiting lines and counts.</summary>
     public void Dispose() => Task.WaitAny([EndInterval()], LastLinesWithin);
 
+    /// <summary>A parameter <c>@object</c> would give its field the name with the at sign.</summary>
     [LoggerMessage(
         LogLevel.Information,
         "audit time={Time} user={User} address={Address} api={Api} action={Action} object={Object} result={Result}")]
     private static partial void Line(
-        ILogger log, string time, string user, string address, string api, string action, string @object,
-        string result);
+        ILogger log, string time, string user, string address, string api, string action, string Object, string result);
 
     private static string TextOf(string name) =>
         name.Length == 0 ? AuditObject.Nothing : AuditObject.Escape(Encoding.UTF8.GetBytes(name));

@@ -36,9 +36,6 @@ public sealed class ConnectionThreads(ConnectionContext connection)
     /// <summary>With TLS, an actor that sends would have to encrypt.</summary>
     private readonly bool _maySend = ThreadPolicy.RunsInline && connection.Features.Get<TlsConnection>() is null;
 
-    /// <summary>With Kestrel's transport, a write only copies the bytes, and another thread sends them.</summary>
-    private readonly bool _isBuffered = connection is not ClientConnection { IsOnDemand: true };
-
     private bool _isShort;
     private int _readsWithoutWait;
     private long _turnBytes;
@@ -48,6 +45,9 @@ public sealed class ConnectionThreads(ConnectionContext connection)
 
     /// <summary>Whether the connection may run on the thread for socket events and on an actor.</summary>
     public bool IsInline { get; private set; }
+
+    /// <summary>With Kestrel's transport, a write only copies the bytes, and another thread sends them.</summary>
+    internal bool IsBuffered { get; } = connection is not ClientConnection { IsOnDemand: true };
 
     private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
 
@@ -123,7 +123,7 @@ public sealed class ConnectionThreads(ConnectionContext connection)
     /// <summary>Like <see cref="Send"/>, but sends at once if that delays no other connection.</summary>
     internal void Flush(Action send, IThreadPoolWorkItem sendOnPool, bool isLight)
     {
-        if (_isBuffered && (_maySend || Thread.CurrentThread.IsThreadPoolThread))
+        if (IsBuffered && (_maySend || Thread.CurrentThread.IsThreadPoolThread))
         {
             send();
         }

@@ -208,7 +208,7 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
         {
             try
             {
-                var write = _isBroken ? default : _output.WriteAsync(block.Bytes);
+                var write = _isBroken ? default : WriteAsync(block.Bytes);
                 stall ??= write.IsCompleted
                     ? null
                     : _channel.Watch(IsBlockingOthers, StalledMax, "it does not read its answers in time");
@@ -232,6 +232,18 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
             }
         }
         stall?.Dispose();
+    }
+
+    private ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> bytes)
+    {
+        if (!_channel.Threads.IsBuffered)
+        {
+            return _output.WriteAsync(bytes);
+        }
+        // Kestrel's own write would split the bytes into segments of 4 KiB, which cost more to send.
+        bytes.Span.CopyTo(_output.GetSpan(bytes.Length));
+        _output.Advance(bytes.Length);
+        return _output.FlushAsync();
     }
 
     /// <summary>Frees a block that is sent, and takes the next one. That is empty at the end.</summary>
