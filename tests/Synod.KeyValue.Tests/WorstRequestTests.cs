@@ -61,7 +61,8 @@ public sealed class WorstRequestTests
         }
         var range = readsOldVersion ? new Get("k00000") { Revision = 2 } : s_firstByAge;
         var ranges = new Txn([.. Enumerable.Repeat(range, 64)]);
-        AssertBounded(() => Assert.Equal(StoreError.TooMuchWork, ErrorOf(_store.Store.ReadTransaction(Nested(ranges)))));
+        AssertBounded(
+            () => Assert.Equal(StoreError.TooMuchWork, ErrorOf(_store.Store.ReadTransaction(Nested(ranges)))));
         var write = new Txn([.. Enumerable.Repeat(ranges, 63), new Put("last")]);
         AssertBounded(() => Assert.Equal(StoreError.DoneWithoutAnswer, ErrorOf(_store.Run(write))));
         Assert.Equal("last", _store.Keys("last", ""));

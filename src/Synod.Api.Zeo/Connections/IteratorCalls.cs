@@ -33,7 +33,7 @@ internal sealed class IteratorCalls(ZeoConnection connection)
         new("iterator_start", Start),
         new("iterator_next", Next),
         new("iterator_record_start", StartRecords),
-        new("iterator_record_next", request => NextRecord(request, isScan: false)),
+        new("iterator_record_next", request => Record(request, isScan: false)),
         ZeoCall.OneWay("iterator_gc", Forget),
     ];
 
@@ -73,14 +73,14 @@ internal sealed class IteratorCalls(ZeoConnection connection)
             : UnknownIterator(request);
     });
 
-    private void NextRecord(ZeoRequest request, bool isScan) => WithIterator(request, isScan, (database, iterator, id) =>
+    private void Record(ZeoRequest request, bool isScan) => WithIterator(request, isScan, (database, iterator, id) =>
     {
         var end = iterator.Place + (isScan ? SkippedInScanMax : QueryQueue.SkippedMax);
         while (iterator is { Place: >= 0, Transaction: { } transaction } && iterator.Place < transaction.Oids.Count)
         {
             if (iterator.Place == end)
             {
-                NextRecord(request, isScan: true);
+                Record(request, isScan: true);
                 return null;
             }
             var oid = transaction.Oids[iterator.Place++];

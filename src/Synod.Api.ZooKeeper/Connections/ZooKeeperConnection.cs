@@ -22,7 +22,7 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
     /// <summary>A longer request that is incomplete counts in the budget while it arrives.</summary>
     private const int ShortFrameBytesMax = 16 << 10;
 
-    /// <summary>With this many unread bytes, the connection runs no further requests. Events are still queued.</summary>
+    /// <summary>With this many unread bytes, the connection runs no further requests. It still gets events.</summary>
     private const int AheadBytesMax = 1 << 20;
 
     private static readonly TimeSpan HandshakeWithin = TimeSpan.FromSeconds(10);

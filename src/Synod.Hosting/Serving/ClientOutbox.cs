@@ -144,7 +144,7 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Sends the bytes of <see cref="Writer"/> on this thread, and waits until the client takes them.</summary>
+    /// <summary>Sends the bytes of <see cref="Writer"/> on this thread. Ends when the client takes them.</summary>
     public Task SendWrittenAsync()
     {
         Count(_blocks.Bytes);

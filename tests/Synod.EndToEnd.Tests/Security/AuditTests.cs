@@ -27,7 +27,8 @@ public sealed class AuditTests(ITestOutputHelper output)
             });
 
         await ExpectAsync("-", "etcd", "UserAdd object=user:root result=done");
-        await ExpectAsync("root", "etcd", "RoleGrantPermission object=role:a,key:r/,end:r0,permission:Read result=done");
+        await ExpectAsync(
+            "root", "etcd", "RoleGrantPermission object=role:a,key:r/,end:r0,permission:Read result=done");
         await secured.PostAsync(await secured.TokenAsync("root"), "auth/role/add", "{'name':'x\\nforged line'}");
         await ExpectAsync("root", "etcd", "RoleAdd object=role:x%0Aforged%20line result=done");
         await secured.EtcdctlAsync("root", "member remove 1f");
