@@ -102,7 +102,9 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
         foreach (var (place, more) in flags.Index())
         {
             var target = Path.Combine(_directory, $"restored-{place}");
-            Assert.Equal((0, ""), await RunAsync(["snapshot", "restore", file, "--data-dir", target, .. more]));
+            var (exitCode, error) = await RunAsync(["snapshot", "restore", file, "--data-dir", target, .. more]);
+            Assert.Equal(0, exitCode);
+            Assert.Matches(@"^.* api=command action=restore object=file:\S+ result=done\n\z", error);
             Assert.True(File.Exists(Path.Combine(target, "identity")));
         }
         Assert.Equal(
