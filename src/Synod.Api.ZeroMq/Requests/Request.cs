@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text;
 using Synod.Api.ZeroMq.Connections;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
 using Synod.KeyValue.Outcomes;
@@ -35,6 +36,9 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
 
     /// <summary>The id of the command in the client's session; null if the request has no session.</summary>
     public ClientCommandId? Client { get; private set; }
+
+    /// <summary>Whether the connection is closed, so that the answer is discarded.</summary>
+    public bool IsAbandoned => connection.HasEnded;
 
     /// <summary>An argument.</summary>
     public ReadOnlyMemory<byte> this[int index] => Frame(HeadFrames + index);
@@ -99,17 +103,6 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
         }
     }
 
-    /// <summary>The length of the envelope and the sequence number, which every answer repeats.</summary>
-    public int RepeatedBytes()
-    {
-        var bytes = Frame(2).Length;
-        for (var index = 0; index < envelopeFrames; index++)
-        {
-            bytes += message[index].Length;
-        }
-        return bytes;
-    }
-
     /// <summary>Answers that the command changed nothing.</summary>
     /// <remarks>
     /// Authentication can be turned on while a request runs. The next attempt then has the client's checked password.
@@ -126,7 +119,7 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
     /// <summary>Whether the client has room for the answer to a read. If not, the request is answered.</summary>
     public bool HasRoomForRead(int bytes = 0)
     {
-        if (!connection.HasEnded && connection.HasRoom(bytes))
+        if (!IsAbandoned && connection.HasRoom(bytes))
         {
             return true;
         }
@@ -195,6 +188,11 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
 
     private void Answer(ReadOnlySpan<byte> status, string reason, string text)
     {
+        if (reason == Reasons.Denied)
+        {
+            // Only known commands get here. The first argument of each is a name or a number, and never a value.
+            connection.Login?.Audit.Denied(Encoding.ASCII.GetString(Command), AuditObject.Of("argument", this[0].Span));
+        }
         var answer = Begin(status);
         answer.Frame(Encoding.ASCII.GetBytes(reason));
         answer.Frame(Encoding.UTF8.GetBytes(text));

@@ -46,6 +46,9 @@ public sealed class ConnectionThreads(ConnectionContext connection)
     /// <summary>Whether the connection may run on the thread for socket events and on an actor.</summary>
     public bool IsInline { get; private set; }
 
+    /// <summary>With Kestrel's transport, a write only copies the bytes, and another thread sends them.</summary>
+    internal bool IsBuffered { get; } = connection is not ClientConnection { IsOnDemand: true };
+
     private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
 
     /// <summary>Counts the time until the result is disposed against <see cref="HasThreadTime"/>.</summary>
@@ -116,6 +119,19 @@ public sealed class ConnectionThreads(ConnectionContext connection)
     /// <summary>Continues on the thread pool, and stays there until <see cref="RunInline"/>.</summary>
     public ConfiguredTaskAwaitable MoveToPoolAsync() => Task.CompletedTask.ConfigureAwait(
         EndInline().IsCompleted ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
+
+    /// <summary>Like <see cref="Send"/>, but sends at once if that delays no other connection.</summary>
+    internal void Flush(Action send, IThreadPoolWorkItem sendOnPool, bool isLight)
+    {
+        if (IsBuffered && (_maySend || Thread.CurrentThread.IsThreadPoolThread))
+        {
+            send();
+        }
+        else
+        {
+            Send(send, sendOnPool, isLight);
+        }
+    }
 
     private ThreadChange EndInline()
     {

@@ -9,7 +9,7 @@ namespace Synod.ZooKeeper.Tree;
 /// </summary>
 internal readonly struct StoredNode
 {
-    private const int PackedBytesMax = 1024;
+    public const int PackedBytesMax = 1024;
 
     private readonly object? _node;
 
@@ -28,6 +28,9 @@ internal readonly struct StoredNode
     }
 
     public bool IsNone => _node is null;
+
+    /// <summary>The node if it is not packed.</summary>
+    public Znode? Large => _node as Znode;
 
     public ReadOnlyMemory<byte> Path => _node is Znode node ? node.Path : NodeRecord.PathOf((byte[])_node!);
 
