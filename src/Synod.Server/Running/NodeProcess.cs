@@ -71,10 +71,6 @@ internal static class NodeProcess
         try
         {
             NodeAssemblies.Load();
-            foreach (var api in options.Apis.Where(static api => api.Urls.Count > 0))
-            {
-                api.Check?.Invoke(log);
-            }
             var discovery = options.Node.Discovery is { } given ? given with { Waiting = reports.Waits } : null;
             node = await StartAsync(WithApis(options) with { Discovery = discovery }, loggers, stop)
                 .ConfigureAwait(false);

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Synod.Blobs;
 using Synod.Hosting;
 using Synod.Hosting.Http;
@@ -27,9 +26,6 @@ internal sealed record ApiParts(IReadOnlyList<string> Urls)
         get => field ?? ((number, name) => Groups.FirstOrDefault(each => each.Number == number && each.Name == name));
         init;
     }
-
-    /// <summary>Warns of what the API lacks on this machine, before any store opens and can fail.</summary>
-    public Action<ILogger>? Check { get; init; }
 
     public RegisterHostOptions? Registers { get; init; }
 
