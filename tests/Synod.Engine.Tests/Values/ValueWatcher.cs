@@ -1,3 +1,4 @@
+using Synod.KeyValue.Reads;
 using Synod.KeyValue.Watches;
 using static Synod.Engine.Tests.Values.FiledNode;
 
