@@ -168,6 +168,9 @@ public sealed class LanguageTests(RedisUnderTest synod, RealRedis redis)
     [InlineData(@"'\x41\u{e4}\z  b' == 'A\195\164b', table.pack(1, nil).n, math.log(8, 2)", "true 2 3")]
     [InlineData("(function() local n <const> = 0 for i = 1, 3 do goto next local a ::next:: end return n end)()", "0")]
     [InlineData("(function() local n = 0 ::again:: n = n + 1 if n < 3 then goto again end return n end)()", "3")]
+    [InlineData("5, table.pack((function() goto done local a, b ::done:: end)()).n, 6", "5 0 6")]
+    [InlineData("(function() local x, f = 5, function() goto done local a ::done:: end f() return x end)()", "5")]
+    [InlineData("(function() for i = 1, 2 do goto a local x ::a:: ; ; ::b:: end return 1 end)()", "1")]
     [InlineData("redis.call('incrby', KEYS[1], '9007199254740993'), redis.call('del', KEYS[1])", "9007199254740993 1")]
     public void Scripts_for_Lua_5_4_keep_their_results(string expressions, string texts)
     {

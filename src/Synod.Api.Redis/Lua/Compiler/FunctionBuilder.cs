@@ -154,7 +154,8 @@ internal sealed class FunctionBuilder(TokenReader tokens, Chunk chunk, FunctionB
 
     public Prototype Finish(int parameters)
     {
-        Emit(Op.Return, 0, Depth);
+        SetTop(0); // A goto to the end can skip local variables, so the real depth can be lower.
+        Emit(Op.Return, 0, 0);
         End(default);
         return _jumps is [var (label, _), ..] ? throw tokens.Error($"no visible label '{label}' for goto", near: false)
             : new Prototype(chunk, [.. _code], parameters, HasVarargs, HasArgTable, [.. _captures]);

@@ -117,12 +117,21 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
         tokens.Close("end", keyword);
     }
 
+    /// <summary>Reads all labels in a row, because each of them is at the end of the block if the last one is.</summary>
     private void ReadLabel(Scope block)
     {
-        var name = tokens.Take(Lexer.Name);
-        tokens.Take("::");
-        tokens.TryTake(";");
-        code.Label(block, name);
+        var names = new List<string>();
+        do
+        {
+            names.Add(tokens.Take(Lexer.Name));
+            tokens.Take("::");
+            while (tokens.Next.Kind == ";")
+            {
+                tokens.Take();
+            }
+        }
+        while (tokens.TryTake("::"));
+        names.ForEach(name => code.Label(block, name));
     }
 
     /// <summary>Turns the read of a variable into its assignment. A table and its key stay on the stack.</summary>
