@@ -197,7 +197,7 @@ internal static class LuaMachine
         return new LuaClosure(prototype, upvalues);
     }
 
-    /// <summary>A numeric loop keeps its counter, limit and step. The counter begins one step early.</summary>
+    /// <summary>A numeric loop keeps its next counter, its limit and its step.</summary>
     private static void PrepareCount(LuaState lua, int slot)
     {
         for (var i = 0; i < 3; i++)
@@ -205,21 +205,24 @@ internal static class LuaMachine
             lua[slot + i] = LuaNumbers.Of(lua, lua[slot + i])
                 ?? throw lua.Error($"'for' {(i == 0 ? "initial value" : i == 1 ? "limit" : "step")} must be a number");
         }
-        lua[slot] = LuaOperators.Apply(lua, Op.Subtract, lua[slot], lua[slot + 2]);
+        // Lua 5.1 begins one step early, which can round the first value.
+        var (first, step) = (lua[slot], lua[slot + 2]);
+        lua[slot] = !lua.HasIntegers ? first.Number - step.Number + step.Number : step.IsInteger ? first : first.Number;
     }
 
-    /// <summary>Advances the counter and pushes it. Returns whether the loop continues.</summary>
+    /// <summary>Pushes the counter and advances it. Returns whether the loop continues.</summary>
     private static bool TryCount(LuaState lua, int slot)
     {
-        var (limit, step) = (lua[slot + 1], lua[slot + 2]);
+        var (counter, limit, step) = (lua[slot], lua[slot + 1], lua[slot + 2]);
+        lua.Push(counter);
         if (!lua.HasIntegers)
         {
-            var next = lua[slot].Number + step.Number;
-            lua.Push(lua[slot] = next);
-            return step.Number > 0 ? next <= limit.Number : next >= limit.Number;
+            lua[slot] = counter.Number + step.Number;
+            return step.Number > 0 ? counter.Number <= limit.Number : counter.Number >= limit.Number;
         }
-        var counter = lua[slot] = LuaOperators.Apply(lua, Op.Add, lua[slot], step);
-        lua.Push(counter);
+        // An integer must not wrap. NaN takes its place, which ends the loop.
+        var next = LuaOperators.Apply(lua, Op.Add, counter, step);
+        lua[slot] = next.IsInteger && (next.Integer < counter.Integer) != (step.Integer < 0) ? double.NaN : next;
         return LuaOperators.Apply(lua, step.Number > 0 ? Op.LessOrEqual : Op.GreaterOrEqual, counter, limit).IsTrue;
     }
 }

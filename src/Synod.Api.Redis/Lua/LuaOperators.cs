@@ -84,6 +84,11 @@ internal static class LuaOperators
             return ApplyToIntegers(lua, op, WholeOf(lua, left), WholeOf(lua, right));
         }
         var (x, y) = (left.Number, right.Number);
+        if (lua.HasIntegers && op >= Op.Equal && left.IsInteger != right.IsInteger && x == y)
+        {
+            // Lua 5.4 compares an integer with a double exactly, although their doubles are the same.
+            return Holds(op, Int128.Sign(left.IsInteger ? left.Integer - (Int128)y : (Int128)x - right.Integer));
+        }
         return op switch
         {
             Op.Add => x + y,

@@ -40,9 +40,9 @@ internal static class Numbers
     /// <summary>The shortest text that gives the same number when it is read.</summary>
     public static string TextOf(double value)
     {
-        if (double.IsInfinity(value))
+        if (!double.IsFinite(value))
         {
-            return value > 0 ? "inf" : "-inf";
+            return value > 0 ? "inf" : value < 0 ? "-inf" : "nan";
         }
         return value == Math.Truncate(value) && Math.Abs(value) < 1e17
             ? ((long)value).ToString(CultureInfo.InvariantCulture)

@@ -55,6 +55,7 @@ public sealed class LanguageTests(RedisUnderTest synod, RealRedis redis)
             for w in ('ab c'):gmatch('%a*') do r[#r + 1] = w end return r
         return {cmsgpack.unpack_one(cmsgpack.pack(1, 'a'), 0)}
         return {cjson.encode(cjson.decode('[1e2, -0.5, 0x10, {"a": null}]')), select(2, pcall(cjson.decode, '[1,]'))}
+        return {redis.call('echo', 0 / 0), {double = 0 / 0}}
         local t return t.x
         local t = {} t.a.b = 1
         local t = {} return t.f()
@@ -171,6 +172,10 @@ public sealed class LanguageTests(RedisUnderTest synod, RealRedis redis)
     [InlineData("5, table.pack((function() goto done local a, b ::done:: end)()).n, 6", "5 0 6")]
     [InlineData("(function() local x, f = 5, function() goto done local a ::done:: end f() return x end)()", "5")]
     [InlineData("(function() for i = 1, 2 do goto a local x ::a:: ; ; ::b:: end return 1 end)()", "1")]
+    [InlineData("(function() local n for i = math.maxinteger - 1, math.huge do n = i % 10 end return n end)()", "7")]
+    [InlineData("(function() local n for i = 1 << 63 | 1, 1 << 63, -1 do n = i % 10 end return n end)()", "2")]
+    [InlineData("(function() for i = 0.1, 1 // 1 do return i == 0.1 end end)()", "true")]
+    [InlineData("math.maxinteger < 2 ^ 63, 2 ^ 53 == (1 << 53) + 1, 1 == 1.0, 1.0 <= 1", "true false true true")]
     [InlineData("redis.call('incrby', KEYS[1], '9007199254740993'), redis.call('del', KEYS[1])", "9007199254740993 1")]
     public void Scripts_for_Lua_5_4_keep_their_results(string expressions, string texts)
     {
