@@ -56,6 +56,10 @@ public sealed class LanguageTests(RedisUnderTest synod, RealRedis redis)
         return {cmsgpack.unpack_one(cmsgpack.pack(1, 'a'), 0)}
         return {cjson.encode(cjson.decode('[1e2, -0.5, 0x10, {"a": null}]')), select(2, pcall(cjson.decode, '[1,]'))}
         return {redis.call('echo', 0 / 0), {double = 0 / 0}}
+        local t = {} local u = t local function f() t = {} return 1 end t.x = f() return {u.x or 0, t.x or 0}
+        local t, n = {}, 1 local function f() n = n + 1 return 7 end t[n] = f() return {t[1] or 0, t[2] or 0}
+        local a, t = 1, {5} local function f() a, t = a * 2, {a} return 1 end
+            return {a + f(), (a) - f(), a < 4 + f(), a .. f(), t[f()], -a + f(), (a or 0) + f()}
         local t return t.x
         local t = {} t.a.b = 1
         local t = {} return t.f()

@@ -14,6 +14,12 @@ internal enum Ending
 /// <summary>A compiled expression, and the description of its variable for errors.</summary>
 internal readonly record struct Operand(Ending Ending = Ending.Other, string? Name = null)
 {
+    /// <summary>The slot of the local variable, if the expression is only that.</summary>
+    public int? Local { get; init; }
+
+    /// <summary>The same for the table and the key, if the expression is a field.</summary>
+    public (int? Table, int? Key) FieldLocals { get; init; }
+
     public bool HasSeveralValues => Ending is Ending.Call or Ending.Varargs;
 }
 
@@ -44,7 +50,9 @@ internal sealed class ExpressionParser(TokenReader tokens, FunctionBuilder code)
             }
             else
             {
+                var calls = code.Calls;
                 List<string?> names = [left.Name, Read(op == Op.Power ? own - 1 : own).Name];
+                code.Reload(op == Op.Concat ? null : left.Local, code.Depth - 2, calls);
                 while (op == Op.Concat && tokens.TryTake(".."))
                 {
                     names.Add(Read(own).Name);
@@ -96,13 +104,14 @@ internal sealed class ExpressionParser(TokenReader tokens, FunctionBuilder code)
         Operand operand;
         if (tokens.TryTake("("))
         {
-            operand = new(Name: Read().Name);
+            operand = Read() with { Ending = Ending.Other };
             tokens.Close(")", first);
         }
         else
         {
             operand = first.Kind == Lexer.Name ? new(Ending.Read, code.Load(tokens.Take().Text))
                 : throw tokens.Error("unexpected symbol");
+            operand = operand with { Local = code[code.Here - 1] is { Op: Op.Local } read ? read.A : null };
         }
         while (true)
         {
@@ -113,10 +122,11 @@ internal sealed class ExpressionParser(TokenReader tokens, FunctionBuilder code)
             else if (tokens.TryTake("["))
             {
                 var name = tokens.Next.Kind == Lexer.String && tokens.SecondKind == "]" ? tokens.Next.Text : "?";
-                Read();
+                var (calls, key) = (code.Calls, Read());
                 tokens.Take("]");
+                code.Reload(operand.Local, slot, calls);
                 code.Emit(Op.Index, -1, names: [operand.Name]);
-                operand = new(Ending.Read, $"field '{name}'");
+                operand = new(Ending.Read, $"field '{name}'") { FieldLocals = (operand.Local, key.Local) };
             }
             else if (tokens.TryTake(":"))
             {
@@ -141,7 +151,7 @@ internal sealed class ExpressionParser(TokenReader tokens, FunctionBuilder code)
         var name = tokens.Take(Lexer.Name);
         code.Emit(Op.Constant, 1, constant: name);
         code.Emit(Op.Index, -1, names: [table.Name]);
-        return new(Ending.Read, $"field '{name}'");
+        return new(Ending.Read, $"field '{name}'") { FieldLocals = (table.Local, null) };
     }
 
     /// <summary>Reads a function from its parameters on.</summary>
@@ -227,6 +237,7 @@ internal sealed class ExpressionParser(TokenReader tokens, FunctionBuilder code)
             Expand(tokens.Next.Kind == ")" ? default : ReadList());
             tokens.Close(")", opener);
         }
+        code.Calls++;
         var call = code.Emit(Op.Call, slot + 1 - code.Depth, slot, 1, names: [name]);
         code[call] = code[call] with { Line = opener.Line };
         return new(Ending.Call);

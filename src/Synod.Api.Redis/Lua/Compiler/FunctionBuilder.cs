@@ -33,6 +33,9 @@ internal sealed class FunctionBuilder(TokenReader tokens, Chunk chunk, FunctionB
 
     public int Loops { get; set; }
 
+    /// <summary>The number of calls in the expressions so far.</summary>
+    public int Calls { get; set; }
+
     public bool HasVarargs { get; set; }
 
     public bool HasArgTable { get; set; }
@@ -94,6 +97,19 @@ internal sealed class FunctionBuilder(TokenReader tokens, Chunk chunk, FunctionB
         var isLocal = variable.Owner == this;
         Emit(isLocal ? Op.Local : Op.Upvalue, 1, isLocal ? variable.Slot : UpvalueOf(variable));
         return isLocal ? $"local '{name}'" : $"upvalue '{name}'";
+    }
+
+    /// <summary>
+    /// Copies a local variable to its operand again, if a call may have changed it. Lua's instructions read local
+    /// variables in place, so <c>a + f()</c> and <c>t.x = f()</c> see what <c>f</c> has assigned to them.
+    /// </summary>
+    public void Reload(int? local, int operandSlot, int callsBefore)
+    {
+        if (local is { } slot && Calls > callsBefore)
+        {
+            Emit(Op.Local, 1, slot);
+            Emit(Op.SetLocal, -1, operandSlot);
+        }
     }
 
     /// <summary>Ends the variables and labels of a block. The caller removes its values from the stack.</summary>

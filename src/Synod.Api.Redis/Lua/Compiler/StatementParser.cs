@@ -87,8 +87,13 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
             targets.Push(TargetOf(_expressions.ReadSuffixed()));
         }
         tokens.Take("=");
-        var end = code.Depth + targets.Count;
+        var (end, calls) = (code.Depth + targets.Count, code.Calls);
         _expressions.Adjust(_expressions.ReadList(), end);
+        if (targets.Count == 1)
+        {
+            code.Reload(first.FieldLocals.Table, depth, calls);
+            code.Reload(first.FieldLocals.Key, depth + 1, calls);
+        }
         Assign(targets, depth);
     }
 
