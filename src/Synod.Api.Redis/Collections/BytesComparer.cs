@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 
 namespace Synod.Api.Redis.Collections;
 
@@ -7,18 +8,20 @@ internal sealed class BytesComparer : IEqualityComparer<byte[]>, IAlternateEqual
 {
     public static readonly BytesComparer Instance = new();
 
+    /// <summary>
+    /// The hash for all bytes that clients choose. It is that of strings, whose seed prevents collisions.
+    /// <see cref="HashCode"/> has inputs that collide with every seed, and their lookups would take unbounded time.
+    /// </summary>
+    public static int HashOf(ReadOnlySpan<byte> bytes) =>
+        string.GetHashCode(MemoryMarshal.Cast<byte, char>(bytes)) ^ (bytes.Length % 2 == 0 ? 0 : 1 + bytes[^1]);
+
     public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
 
     public bool Equals(ReadOnlySpan<byte> alternate, byte[] other) => alternate.SequenceEqual(other);
 
     public int GetHashCode([DisallowNull] byte[] bytes) => GetHashCode(bytes.AsSpan());
 
-    public int GetHashCode(ReadOnlySpan<byte> alternate)
-    {
-        var hash = default(HashCode);
-        hash.AddBytes(alternate);
-        return hash.ToHashCode();
-    }
+    public int GetHashCode(ReadOnlySpan<byte> alternate) => HashOf(alternate);
 
     public byte[] Create(ReadOnlySpan<byte> alternate) => alternate.ToArray();
 }

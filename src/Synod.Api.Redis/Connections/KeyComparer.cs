@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Synod.Api.Redis.Collections;
 
 namespace Synod.Api.Redis.Connections;
 
@@ -9,10 +10,5 @@ internal sealed class KeyComparer : IEqualityComparer<ReadOnlyMemory<byte>>
 
     public bool Equals(ReadOnlyMemory<byte> x, ReadOnlyMemory<byte> y) => x.Span.SequenceEqual(y.Span);
 
-    public int GetHashCode([DisallowNull] ReadOnlyMemory<byte> key)
-    {
-        var hash = default(HashCode);
-        hash.AddBytes(key.Span);
-        return hash.ToHashCode();
-    }
+    public int GetHashCode([DisallowNull] ReadOnlyMemory<byte> key) => BytesComparer.HashOf(key.Span);
 }

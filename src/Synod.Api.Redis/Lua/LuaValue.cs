@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Synod.Api.Redis.Collections;
 
 namespace Synod.Api.Redis.Lua;
 
@@ -103,5 +105,6 @@ internal readonly struct LuaValue
         : _reference is string text ? text == other.String
         : TryGetWhole(out var whole) && other.TryGetWhole(out var otherWhole) && whole == otherWhole;
 
-    private static int HashOf(long bits) => HashCode.Combine((int)bits, (int)(bits >> 32));
+    private static int HashOf(long bits) =>
+        BytesComparer.HashOf(MemoryMarshal.AsBytes(new ReadOnlySpan<long>(in bits)));
 }

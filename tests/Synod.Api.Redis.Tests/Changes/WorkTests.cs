@@ -1,4 +1,7 @@
 using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Collections;
+using Synod.Api.Redis.Connections;
+using Synod.Api.Redis.Lua;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Tests.Servers;
 
@@ -24,6 +27,22 @@ public sealed class WorkTests(RedisUnderTest server) : IClassFixture<RedisUnderT
         Assert.Equal(":1", _edit.Evaluate($"for i = 1, 100 do redis.call({call}) end return 1"));
         Assert.InRange(_edit.Steps, 60_000, 1_000_000); // Each decoding takes 60,000 or more.
         Assert.Equal(answer, _edit.Run(read.Split(' ')));
+    }
+
+    /// <summary>A lookup has a fixed price. The second half of these keys cancels the first in xxHash32.</summary>
+    [Fact]
+    public void Keys_that_collide_with_every_seed_of_HashCode_have_different_hashes()
+    {
+        const uint InverseOfPrime3 = 2828982549, Prime4 = 668265263;
+        var numbers = Enumerable.Range(0, 1000).Select(static i => unchecked(
+            ((long)((uint)-i * Prime4 * InverseOfPrime3) << 32) + (((uint)i << 15) * InverseOfPrime3))).ToList();
+        Assert.InRange(CountHashes(static n => HashCode.Combine((int)n, (int)(n >> 32))), 1, 2);
+        Assert.InRange(CountHashes(static n => ((LuaValue)n).Hash), 990, 1000);
+        Assert.InRange(CountHashes(static n => BytesComparer.Instance.GetHashCode(BytesOf(n))), 990, 1000);
+        Assert.InRange(CountHashes(static n => KeyComparer.Instance.GetHashCode(BytesOf(n))), 990, 1000);
+
+        int CountHashes(Func<long, int> hashOf) => numbers.Select(hashOf).Distinct().Count();
+        static byte[] BytesOf(long number) => BitConverter.GetBytes(number);
     }
 
     [Fact]
