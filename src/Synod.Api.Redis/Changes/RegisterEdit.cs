@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Collections;
 using Synod.Api.Redis.Protocol;
+using Synod.Api.Redis.Scripts;
 using Synod.Registers;
 
 namespace Synod.Api.Redis.Changes;
@@ -42,7 +43,6 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     /// <summary>Whether <see cref="Decoded"/> has changes that the payload lacks.</summary>
     private bool _isStale;
     private long _publishedBytes;
-    private RegisterEdit[]? _copiesOfKeys;
 
     /// <summary>A change that is repeated must have the same result, so its random numbers depend on the version.</summary>
     private ulong _seed = view.NextVersion;
@@ -61,6 +61,9 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
 
     /// <summary>The content, if a command has decoded it as a collection.</summary>
     public Collection? Decoded { get; set; }
+
+    /// <summary>The scripts that this change has already compiled.</summary>
+    public List<CompiledScript> Scripts => field ??= [];
 
     /// <summary>The edit of a key that the command, script or transaction has named.</summary>
     public RegisterEdit Of(ReadOnlySpan<byte> key) => Keys?.Find(key) ?? this;
@@ -212,9 +215,7 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     {
         Work.Spend(CopySteps);
         Encode();
-        var copy = (RegisterEdit)MemberwiseClone();
-        copy._copiesOfKeys = Keys is null ? null : Array.ConvertAll(Keys.All, static edit => edit.Copy());
-        return copy;
+        return (RegisterEdit)MemberwiseClone();
     }
 
     /// <summary>Undoes all changes that were made after the copy.</summary>
@@ -223,10 +224,6 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
         (_payload, _expiry, _writes, TimeToLive, Publications) =
             (copy._payload, copy._expiry, copy._writes, copy.TimeToLive, copy.Publications);
         (Decoded, _isStale) = (null, false);
-        for (var i = 0; i < copy._copiesOfKeys?.Length; i++)
-        {
-            Keys!.All[i].Restore(copy._copiesOfKeys[i]);
-        }
     }
 
     /// <summary>Creates the result of the edit: the new state of the register and the outcome.</summary>

@@ -7,10 +7,11 @@ using Synod.Api.Redis.Lua.Compiler;
 namespace Synod.Api.Redis.Scripts;
 
 /// <summary>A script that is ready to run. All threads share the recent ones.</summary>
+/// <param name="Source">Its text.</param>
 /// <param name="Chunk">Its code.</param>
 /// <param name="Hash">Its name for EVALSHA.</param>
 /// <param name="IsReadOnly">Whether its first line has the flag <c>no-writes</c>.</param>
-internal sealed record CompiledScript(Chunk Chunk, string Hash, bool IsReadOnly)
+internal sealed record CompiledScript(byte[] Source, Chunk Chunk, string Hash, bool IsReadOnly)
 {
     /// <summary>Above this size, all compiled scripts are forgotten.</summary>
     private const long KeptBytesMax = 8 << 20;
@@ -42,7 +43,8 @@ internal sealed record CompiledScript(Chunk Chunk, string Hash, bool IsReadOnly)
         try
         {
             var chunk = Chunk.Compile(text[end..], "user_script", isOfFirstRelease ? true : null);
-            script = new(chunk, ScriptCommands.HashOf(source), !isOfFirstRelease && flags.Contains("no-writes"));
+            var isReadOnly = !isOfFirstRelease && flags.Contains("no-writes");
+            script = new(source.ToArray(), chunk, ScriptCommands.HashOf(source), isReadOnly);
         }
         catch (LuaException wrong)
         {
@@ -57,7 +59,7 @@ internal sealed record CompiledScript(Chunk Chunk, string Hash, bool IsReadOnly)
                 Kept.Clear();
                 Volatile.Write(ref s_keptBytes, bytes);
             }
-            Kept[source.ToArray()] = script;
+            Kept[script.Source] = script;
         }
         return script;
     }

@@ -45,6 +45,33 @@ public sealed class WorkTests(RedisUnderTest server) : IClassFixture<RedisUnderT
         static byte[] BytesOf(long number) => BitConverter.GetBytes(number);
     }
 
+    [Theory]
+    [InlineData(1000, 0)]
+    [InlineData(2, 300)]
+    public void A_transaction_can_run_a_script_a_thousand_times(int keys, int statements)
+    {
+        using var client = new RespClient(server.Port);
+        var script = "local a = 0 " + string.Concat(Enumerable.Repeat("a = a + 1 ", statements))
+            + "return redis.call('incr', KEYS[1])";
+        var hash = client.Ask("SCRIPT", "LOAD", script).Trim('"');
+        var lines = Enumerable.Range(0, 1000).Select(i => $"EVALSHA {hash} 1 run{keys}:{i % keys}").Prepend("MULTI");
+        client.Send([.. lines.SelectMany(static line => RespClient.Encode(line.Split(' ')))]);
+        Assert.All(lines, _ => Assert.Matches("OK|QUEUED", client.Read()));
+        Assert.EndsWith($", {1000 / keys}]", client.Ask("EXEC"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_script_that_fails_in_a_transaction_restores_each_of_its_keys()
+    {
+        using var client = new RespClient(server.Port);
+        Array.ForEach(["MULTI", "APPEND first a", "APPEND first b", "SET other c"], line => client.Ask(line));
+        client.Ask(
+            "EVAL", "for _, key in ipairs(KEYS) do redis.call('setrange', key, 0, 'x') end error()", "3",
+            "first", "second", "first");
+        client.Ask("MGET first second other");
+        Assert.EndsWith("[\"ab\", nil, \"c\"]]", client.Ask("EXEC"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_script_that_fails_in_a_transaction_restores_the_decoded_collection()
     {
