@@ -44,6 +44,9 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     private bool _isStale;
     private long _publishedBytes;
 
+    /// <summary>Memory of <see cref="EditString"/> that only this edit uses: the payload, and then zeros.</summary>
+    private byte[]? _editable;
+
     /// <summary>A change that is repeated must have the same result, so its random numbers depend on the version.</summary>
     private ulong _seed = view.NextVersion;
 
@@ -151,6 +154,26 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     }
 
     /// <summary>
+    /// Returns the string for changes in place, extended with zeros to at least a length. A script or transaction
+    /// copies it once, and again when it has doubled.
+    /// </summary>
+    public Span<byte> EditString(int lengthMin = 0)
+    {
+        var old = Value;
+        var length = Math.Max(old.Length, lengthMin);
+        if (_editable is null || _editable.Length <= length)
+        {
+            var capacity = _editable is null ? length : 2 * length;
+            Work.SpendCopy(capacity);
+            _editable = new byte[1 + capacity];
+            _editable[0] = (byte)ValueKind.String;
+            old.CopyTo(_editable.AsSpan(1));
+        }
+        (_payload, _writes) = (_editable.AsMemory(0, 1 + length), true);
+        return _editable.AsSpan(1, length);
+    }
+
+    /// <summary>
     /// Replaces the content with a collection, or removes it for an empty one. The time to live stays. The collection
     /// is encoded when its bytes are needed, which is usually once at the end of the change.
     /// </summary>
@@ -173,13 +196,13 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
         }
         Work.Spend(_isStale
             ? 0 : (EncodeSteps * collection.Count) + (collection.Bytes / WorkBudget.CopiedBytesPerStep));
-        (Decoded, _isStale, _writes) = (collection, true, true);
+        (Decoded, _isStale, _writes, _editable) = (collection, true, true, null);
     }
 
     /// <summary>Removes the content and the time to live.</summary>
     public void Delete()
     {
-        (_payload, Decoded, _isStale) = (null, null, false);
+        (_payload, Decoded, _isStale, _editable) = (null, null, false, null);
         Persist();
     }
 
@@ -214,7 +237,7 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     public RegisterEdit Copy()
     {
         Work.Spend(CopySteps);
-        Encode();
+        Freeze();
         return (RegisterEdit)MemberwiseClone();
     }
 
@@ -223,18 +246,29 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     {
         (_payload, _expiry, _writes, TimeToLive, Publications) =
             (copy._payload, copy._expiry, copy._writes, copy.TimeToLive, copy.Publications);
-        (Decoded, _isStale) = (null, false);
+        (Decoded, _isStale, _editable) = (null, false, null);
     }
 
     /// <summary>Creates the result of the edit: the new state of the register and the outcome.</summary>
     public ChangeResult Result(ReadOnlyMemory<byte> outcome) => new()
     {
         Writes = _writes,
-        Payload = Encode(),
+        Payload = Freeze(),
         Expiry = _payload is null ? ExpiryChange.Clear : _expiry,
         TimeToLive = _expiry == ExpiryChange.Set && _payload is not null ? TimeToLive!.Value : default,
         Outcome = outcome,
     };
+
+    /// <summary>Returns a payload that never changes, and that keeps no spare memory.</summary>
+    private ReadOnlyMemory<byte>? Freeze()
+    {
+        if (_editable?.Length > _payload?.Length)
+        {
+            _payload = _payload.Value.ToArray();
+        }
+        _editable = null;
+        return Encode();
+    }
 
     private ReadOnlyMemory<byte>? Encode()
     {
@@ -249,7 +283,7 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     {
         var payload = GC.AllocateUninitializedArray<byte>(1 + length);
         payload[0] = (byte)kind;
-        (_payload, _isStale) = (payload, false);
+        (_payload, _isStale, _editable) = (payload, false, null);
         return payload.AsSpan(1);
     }
 }

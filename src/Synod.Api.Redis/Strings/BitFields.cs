@@ -36,29 +36,26 @@ internal static class BitFields
             return;
         }
         register.Work.Spend(OperationSteps * operations.Count);
-        register.Work.SpendCopy(length is null ? 0 : register.Value.Length);
-        var changed = length is null ? null : register.Value.ToArray();
         reply.Array(operations.Count);
         foreach (var operation in operations)
         {
-            var old = operation.Read(changed ?? register.Value);
+            var old = operation.Read(register.Value);
             if (operation.Name == "GET")
             {
                 reply.Integer(old);
             }
             else if (operation.ResultOf(old) is { } result)
             {
-                operation.Write(changed!, result);
+                if (result != old)
+                {
+                    operation.Write(register.EditString(), result);
+                }
                 reply.Integer(operation.Name == "SET" ? old : result);
             }
             else
             {
                 reply.Null();
             }
-        }
-        if (changed is not null && !register.Value.SequenceEqual(changed))
-        {
-            register.Write(ValueKind.String, changed);
         }
     }
 
@@ -117,12 +114,12 @@ internal static class BitFields
             return Wrap(value);
         }
 
-        public void Write(byte[] bytes, long value)
+        public void Write(Span<byte> bytes, long value)
         {
             for (var offset = Offset + Bits - 1; offset >= Offset; offset--, value >>= 1)
             {
-                bytes[offset >> 3] ^= (byte)((BitCommands.BitAt(
-                    bytes, offset) ^ (value & 1)) << (7 - (int)(offset & 7)));
+                var difference = BitCommands.BitAt(bytes, offset) ^ (value & 1);
+                bytes[(int)(offset >> 3)] ^= (byte)(difference << (7 - (int)(offset & 7)));
             }
         }
 

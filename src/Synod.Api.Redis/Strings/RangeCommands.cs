@@ -84,11 +84,7 @@ internal static class RangeCommands
             register.Refuse(Errors.TooLong, reply);
             return false;
         }
-        var old = register.Value;
-        register.Allocate(ValueKind.String, (int)Math.Max(offset + part.Length, old.Length), out var value);
-        old.CopyTo(value);
-        value[old.Length..].Clear();
-        part.CopyTo(value[(int)offset..]);
+        part.CopyTo(register.EditString((int)offset + part.Length)[(int)offset..]);
         return true;
     }
 }

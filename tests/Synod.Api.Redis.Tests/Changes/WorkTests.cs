@@ -72,6 +72,20 @@ public sealed class WorkTests(RedisUnderTest server) : IClassFixture<RedisUnderT
         Assert.EndsWith("[\"ab\", nil, \"c\"]]", client.Ask("EXEC"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("'append', KEYS[1], ('x'):rep(100)", "STRLEN k", ":800000")]
+    [InlineData("'setrange', KEYS[1], 200 * i, 'a'", "BITCOUNT k", ":9003")]
+    [InlineData("'setbit', KEYS[1], 2000 * i, 1", "BITCOUNT k", ":3003")]
+    [InlineData("'bitfield', KEYS[1], 'incrby', 'u8', 2000 * i, 1", "BITCOUNT k", ":3003")]
+    public void A_script_changes_a_large_string_in_place(string call, string read, string answer)
+    {
+        _edit.Run("SETRANGE", "k", "499999", "a");
+        Assert.StartsWith("-ERR", _edit.Evaluate($"local i = 7 redis.call({call}) error()"), StringComparison.Ordinal);
+        Assert.Equal(":3", _edit.Run("BITCOUNT", "k"));
+        Assert.Equal(":1", _edit.Evaluate($"for i = 1, 3000 do redis.call({call}) end return 1"));
+        Assert.Equal(answer, _edit.Run(read.Split(' ')));
+    }
+
     [Fact]
     public void A_script_that_fails_in_a_transaction_restores_the_decoded_collection()
     {
