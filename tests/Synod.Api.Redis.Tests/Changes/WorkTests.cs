@@ -167,9 +167,10 @@ public sealed class WorkTests(RedisUnderTest server) : IClassFixture<RedisUnderT
         Assert.EndsWith(WorkBudget.Exceeded, client.Ask("EXEC"), StringComparison.Ordinal);
         Assert.Equal("1000001", client.Ask("STRLEN large"));
 
-        client.Send([.. Enumerable.Repeat("BITFIELD large INCRBY u8 0 1", 250).SelectMany(static line =>
-            RespClient.Encode(line.Split(' ')).Concat(RespClient.Encode("BITCOUNT", "large")))]);
-        Assert.Equal("[250]", Enumerable.Range(0, 500).Select(_ => client.Read()).ToList()[^2]);
+        client.Ask("SADD", "long", LongName);
+        var scan = RespClient.Encode("SSCAN", "long", "0", "MATCH", $"*{new string('?', 200)}b"); // 3,000,000 steps.
+        client.Send([.. "wxyz".SelectMany(member => RespClient.Encode("SADD", "long", $"{member}").Concat(scan))]);
+        Assert.All(Enumerable.Range(0, 4), _ => Assert.Equal(("1", "[\"0\", []]"), (client.Read(), client.Read())));
     }
 
     [Fact]

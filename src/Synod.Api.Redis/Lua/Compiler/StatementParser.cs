@@ -122,7 +122,7 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
         tokens.Close("end", keyword);
     }
 
-    /// <summary>Reads all labels in a row, because each of them is at the end of the block if the last one is.</summary>
+    /// <summary>Reads all labels in a row, because all are at the end of the block if the last one is.</summary>
     private void ReadLabel(Scope block)
     {
         var names = new List<string>();
