@@ -1,4 +1,7 @@
 using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Collections;
+using Synod.Api.Redis.Connections;
+using Synod.Api.Redis.Lua;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Tests.Servers;
 
@@ -23,6 +26,63 @@ public sealed class WorkTests(RedisUnderTest server) : IClassFixture<RedisUnderT
         _edit.Run([creator, "k", .. Enumerable.Range(2, 20_000).Select(static i => $"{i / 2}")]);
         Assert.Equal(":1", _edit.Evaluate($"for i = 1, 100 do redis.call({call}) end return 1"));
         Assert.InRange(_edit.Steps, 60_000, 1_000_000); // Each decoding takes 60,000 or more.
+        Assert.Equal(answer, _edit.Run(read.Split(' ')));
+    }
+
+    /// <summary>A lookup has a fixed price. The second half of these keys cancels the first in xxHash32.</summary>
+    [Fact]
+    public void Keys_that_collide_with_every_seed_of_HashCode_have_different_hashes()
+    {
+        const uint InverseOfPrime3 = 2828982549, Prime4 = 668265263;
+        var numbers = Enumerable.Range(0, 1000).Select(static i => unchecked(
+            ((long)((uint)-i * Prime4 * InverseOfPrime3) << 32) + (((uint)i << 15) * InverseOfPrime3))).ToList();
+        Assert.InRange(CountHashes(static n => HashCode.Combine((int)n, (int)(n >> 32))), 1, 2);
+        Assert.InRange(CountHashes(static n => ((LuaValue)n).Hash), 990, 1000);
+        Assert.InRange(CountHashes(static n => BytesComparer.Instance.GetHashCode(BytesOf(n))), 990, 1000);
+        Assert.InRange(CountHashes(static n => KeyComparer.Instance.GetHashCode(BytesOf(n))), 990, 1000);
+
+        int CountHashes(Func<long, int> hashOf) => numbers.Select(hashOf).Distinct().Count();
+        static byte[] BytesOf(long number) => BitConverter.GetBytes(number);
+    }
+
+    [Theory]
+    [InlineData(1000, 0)]
+    [InlineData(2, 300)]
+    public void A_transaction_can_run_a_script_a_thousand_times(int keys, int statements)
+    {
+        using var client = new RespClient(server.Port);
+        var script = "local a = 0 " + string.Concat(Enumerable.Repeat("a = a + 1 ", statements))
+            + "return redis.call('incr', KEYS[1])";
+        var hash = client.Ask("SCRIPT", "LOAD", script).Trim('"');
+        var lines = Enumerable.Range(0, 1000).Select(i => $"EVALSHA {hash} 1 run{keys}:{i % keys}").Prepend("MULTI");
+        client.Send([.. lines.SelectMany(static line => RespClient.Encode(line.Split(' ')))]);
+        Assert.All(lines, _ => Assert.Matches("OK|QUEUED", client.Read()));
+        Assert.EndsWith($", {1000 / keys}]", client.Ask("EXEC"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_script_that_fails_in_a_transaction_restores_each_of_its_keys()
+    {
+        using var client = new RespClient(server.Port);
+        Array.ForEach(["MULTI", "APPEND first a", "APPEND first b", "SET other c"], line => client.Ask(line));
+        client.Ask(
+            "EVAL", "for _, key in ipairs(KEYS) do redis.call('setrange', key, 0, 'x') end error()", "3",
+            "first", "second", "first");
+        client.Ask("MGET first second other");
+        Assert.EndsWith("[\"ab\", nil, \"c\"]]", client.Ask("EXEC"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("'append', KEYS[1], ('x'):rep(100)", "STRLEN k", ":800000")]
+    [InlineData("'setrange', KEYS[1], 200 * i, 'a'", "BITCOUNT k", ":9003")]
+    [InlineData("'setbit', KEYS[1], 2000 * i, 1", "BITCOUNT k", ":3003")]
+    [InlineData("'bitfield', KEYS[1], 'incrby', 'u8', 2000 * i, 1", "BITCOUNT k", ":3003")]
+    public void A_script_changes_a_large_string_in_place(string call, string read, string answer)
+    {
+        _edit.Run("SETRANGE", "k", "499999", "a");
+        Assert.StartsWith("-ERR", _edit.Evaluate($"local i = 7 redis.call({call}) error()"), StringComparison.Ordinal);
+        Assert.Equal(":3", _edit.Run("BITCOUNT", "k"));
+        Assert.Equal(":1", _edit.Evaluate($"for i = 1, 3000 do redis.call({call}) end return 1"));
         Assert.Equal(answer, _edit.Run(read.Split(' ')));
     }
 
@@ -107,9 +167,10 @@ public sealed class WorkTests(RedisUnderTest server) : IClassFixture<RedisUnderT
         Assert.EndsWith(WorkBudget.Exceeded, client.Ask("EXEC"), StringComparison.Ordinal);
         Assert.Equal("1000001", client.Ask("STRLEN large"));
 
-        client.Send([.. Enumerable.Repeat("BITFIELD large INCRBY u8 0 1", 250).SelectMany(static line =>
-            RespClient.Encode(line.Split(' ')).Concat(RespClient.Encode("BITCOUNT", "large")))]);
-        Assert.Equal("[250]", Enumerable.Range(0, 500).Select(_ => client.Read()).ToList()[^2]);
+        client.Ask("SADD", "long", LongName);
+        var scan = RespClient.Encode("SSCAN", "long", "0", "MATCH", $"*{new string('?', 200)}b"); // 3,000,000 steps.
+        client.Send([.. "wxyz".SelectMany(member => RespClient.Encode("SADD", "long", $"{member}").Concat(scan))]);
+        Assert.All(Enumerable.Range(0, 4), _ => Assert.Equal(("1", "[\"0\", []]"), (client.Read(), client.Read())));
     }
 
     [Fact]

@@ -55,6 +55,11 @@ public sealed class LanguageTests(RedisUnderTest synod, RealRedis redis)
             for w in ('ab c'):gmatch('%a*') do r[#r + 1] = w end return r
         return {cmsgpack.unpack_one(cmsgpack.pack(1, 'a'), 0)}
         return {cjson.encode(cjson.decode('[1e2, -0.5, 0x10, {"a": null}]')), select(2, pcall(cjson.decode, '[1,]'))}
+        return {redis.call('echo', 0 / 0), {double = 0 / 0}}
+        local t = {} local u = t local function f() t = {} return 1 end t.x = f() return {u.x or 0, t.x or 0}
+        local t, n = {}, 1 local function f() n = n + 1 return 7 end t[n] = f() return {t[1] or 0, t[2] or 0}
+        local a, t = 1, {5} local function f() a, t = a * 2, {a} return 1 end
+            return {a + f(), (a) - f(), a < 4 + f(), a .. f(), t[f()], -a + f(), (a or 0) + f()}
         local t return t.x
         local t = {} t.a.b = 1
         local t = {} return t.f()
@@ -168,6 +173,13 @@ public sealed class LanguageTests(RedisUnderTest synod, RealRedis redis)
     [InlineData(@"'\x41\u{e4}\z  b' == 'A\195\164b', table.pack(1, nil).n, math.log(8, 2)", "true 2 3")]
     [InlineData("(function() local n <const> = 0 for i = 1, 3 do goto next local a ::next:: end return n end)()", "0")]
     [InlineData("(function() local n = 0 ::again:: n = n + 1 if n < 3 then goto again end return n end)()", "3")]
+    [InlineData("5, table.pack((function() goto done local a, b ::done:: end)()).n, 6", "5 0 6")]
+    [InlineData("(function() local x, f = 5, function() goto done local a ::done:: end f() return x end)()", "5")]
+    [InlineData("(function() for i = 1, 2 do goto a local x ::a:: ; ; ::b:: end return 1 end)()", "1")]
+    [InlineData("(function() local n for i = math.maxinteger - 1, math.huge do n = i % 10 end return n end)()", "7")]
+    [InlineData("(function() local n for i = 1 << 63 | 1, 1 << 63, -1 do n = i % 10 end return n end)()", "2")]
+    [InlineData("(function() for i = 0.1, 1 // 1 do return i == 0.1 end end)()", "true")]
+    [InlineData("math.maxinteger < 2 ^ 63, 2 ^ 53 == (1 << 53) + 1, 1 == 1.0, 1.0 <= 1", "true false true true")]
     [InlineData("redis.call('incrby', KEYS[1], '9007199254740993'), redis.call('del', KEYS[1])", "9007199254740993 1")]
     public void Scripts_for_Lua_5_4_keep_their_results(string expressions, string texts)
     {

@@ -87,8 +87,13 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
             targets.Push(TargetOf(_expressions.ReadSuffixed()));
         }
         tokens.Take("=");
-        var end = code.Depth + targets.Count;
+        var (end, calls) = (code.Depth + targets.Count, code.Calls);
         _expressions.Adjust(_expressions.ReadList(), end);
+        if (targets.Count == 1)
+        {
+            code.Reload(first.FieldLocals.Table, depth, calls);
+            code.Reload(first.FieldLocals.Key, depth + 1, calls);
+        }
         Assign(targets, depth);
     }
 
@@ -117,12 +122,21 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
         tokens.Close("end", keyword);
     }
 
+    /// <summary>Reads all labels in a row, because all are at the end of the block if the last one is.</summary>
     private void ReadLabel(Scope block)
     {
-        var name = tokens.Take(Lexer.Name);
-        tokens.Take("::");
-        tokens.TryTake(";");
-        code.Label(block, name);
+        var names = new List<string>();
+        do
+        {
+            names.Add(tokens.Take(Lexer.Name));
+            tokens.Take("::");
+            while (tokens.Next.Kind == ";")
+            {
+                tokens.Take();
+            }
+        }
+        while (tokens.TryTake("::"));
+        names.ForEach(name => code.Label(block, name));
     }
 
     /// <summary>Turns the read of a variable into its assignment. A table and its key stay on the stack.</summary>
