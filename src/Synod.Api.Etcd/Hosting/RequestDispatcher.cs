@@ -102,8 +102,8 @@ internal sealed class RequestDispatcher
             (context.Caller, context.Subject) = (login.Caller, default);
             context.Client = _admission.AuditOf(login.Caller, http.Connection.RemoteIpAddress);
             var status = login.Failure is { } failure ? EtcdErrors.Of(failure)
-                : await (route is null ? method.ServeAsync(http, context) : _gateway.ServeAsync(route, http, context))
-                    .ConfigureAwait(false);
+                : route is null ? await method.ServeAsync(http, context).ConfigureAwait(false)
+                : await _gateway.ServeAsync(route, http, context).ConfigureAwait(false);
             code = status.Code;
             _ = CallAudit.IsDenied(status) && context.Client.Denied(method.Name, context.Subject);
             if (login.Failure is not null)
