@@ -199,7 +199,7 @@ public abstract class FileDisk : IDisk, IDisposable
     /// <summary>Gives a complete and synced temporary file its final name.</summary>
     internal void Publish(string name)
     {
-        File.Move(PathOf(name + TemporaryEnding), PathOf(name), overwrite: true);
+        HeldFiles.Move(PathOf(name + TemporaryEnding), PathOf(name));
         SyncDirectory(_directory);
     }
 
@@ -273,7 +273,7 @@ public abstract class FileDisk : IDisk, IDisposable
                 });
                 break;
             case DiskOperation.Delete:
-                File.Delete(PathOf(request.Name));
+                HeldFiles.Delete(PathOf(request.Name));
                 SyncDirectory(_directory);
                 break;
             default:
@@ -327,9 +327,9 @@ public abstract class FileDisk : IDisk, IDisposable
             }
             Publish(name);
         }
-        catch (IOException)
+        catch (Exception e) when (DiskErrors.IsFailure(e))
         {
-            File.Delete(temporary); // Frees the space. The first error is the one that is reported.
+            HeldFiles.Delete(temporary); // Frees the space. The first error is the one that is reported.
             throw;
         }
     }

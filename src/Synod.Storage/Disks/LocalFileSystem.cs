@@ -32,7 +32,8 @@ internal sealed class LocalFileSystem(MemoryMedium? memory = null) : IFileSystem
     {
         try
         {
-            return new OpenFile(File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete));
+            return new OpenFile(
+                HeldFiles.Retry(() => File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete)));
         }
         catch (FileNotFoundException)
         {
@@ -42,7 +43,7 @@ internal sealed class LocalFileSystem(MemoryMedium? memory = null) : IFileSystem
 
     public void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> parts)
     {
-        using var file = File.OpenHandle(path, FileMode.Create, FileAccess.Write);
+        using var file = HeldFiles.Retry(() => File.OpenHandle(path, FileMode.Create, FileAccess.Write));
         RandomAccess.Write(file, parts, 0);
         FileSync.Run(file);
     }
@@ -51,19 +52,23 @@ internal sealed class LocalFileSystem(MemoryMedium? memory = null) : IFileSystem
     {
         if (Directory.Exists(from))
         {
-            Directory.Move(from, to);
+            HeldFiles.Retry(() => Directory.Move(from, to));
+            return;
         }
-        else
+        DateTime? created = OperatingSystem.IsWindows() ? File.GetCreationTimeUtc(from) : null;
+        HeldFiles.Move(from, to);
+        // NTFS can give a file the time of the one whose name it takes. FileBirth would then see a copy.
+        if (created is { } time && File.GetCreationTimeUtc(to) != time)
         {
-            File.Move(from, to, overwrite: true);
+            HeldFiles.Retry(() => File.SetCreationTimeUtc(to, time));
         }
     }
 
-    public void Delete(string path) => File.Delete(path);
+    public void Delete(string path) => HeldFiles.Delete(path);
 
     public void CreateDirectory(string path) => Directory.CreateDirectory(path);
 
-    public void DeleteDirectory(string path) => Directory.Delete(path, recursive: true);
+    public void DeleteDirectory(string path) => HeldFiles.Retry(() => Directory.Delete(path, recursive: true));
 
     public void Restrict(string directory)
     {

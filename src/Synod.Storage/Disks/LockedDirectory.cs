@@ -34,7 +34,7 @@ public sealed class LockedDirectory : IDataFiles
             _lock = Lock();
             foreach (var temporary in Directory.EnumerateFiles(Path, "*" + FileDisk.TemporaryEnding))
             {
-                File.Delete(temporary);
+                HeldFiles.Delete(temporary);
             }
             if (!_portable && OperatingSystem.IsLinux())
             {
@@ -72,8 +72,8 @@ public sealed class LockedDirectory : IDataFiles
         {
             var handle = !_portable && OperatingSystem.IsLinux()
                 ? LinuxCalls.OpenFile(path, create: true, truncate: false)
-                : File.OpenHandle(
-                    path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+                : HeldFiles.Retry(() => File.OpenHandle(
+                    path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
             var file = new UnsyncedFile(handle);
             _unsynced.Add(file);
             file.Reserve(bytes);
@@ -141,7 +141,7 @@ public sealed class LockedDirectory : IDataFiles
         {
             return File.OpenHandle(file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (IOException) when (File.Exists(file))
+        catch (IOException e) when (OperatingSystem.IsWindows() ? HeldFiles.IsInUse(e) : File.Exists(file))
         {
             throw new DirectoryRefusedException(inUse);
         }

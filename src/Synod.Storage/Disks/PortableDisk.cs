@@ -7,9 +7,9 @@ internal sealed class PortableDisk(string directory) : FileDisk(directory)
 {
     internal override SafeFileHandle OpenFile(string path, bool create)
     {
-        var handle = File.OpenHandle(
+        var handle = HeldFiles.Retry(() => File.OpenHandle(
             path, create ? FileMode.Create : FileMode.Open, FileAccess.ReadWrite,
-            FileShare.ReadWrite | FileShare.Delete);
+            FileShare.ReadWrite | FileShare.Delete));
         if (create && !OperatingSystem.IsWindows())
         {
             File.SetUnixFileMode(handle, UnixFileMode.UserRead | UnixFileMode.UserWrite);

@@ -41,7 +41,7 @@ internal sealed class TemporaryFile(FileDisk disk) : IDisposable
                     break;
             }
         }
-        catch (IOException)
+        catch (Exception e) when (DiskErrors.IsFailure(e))
         {
             Delete(request.Name); // Frees the space. The first error is the one that is reported.
             throw;
@@ -99,10 +99,10 @@ internal sealed class TemporaryFile(FileDisk disk) : IDisposable
         if (_name is { } open && open != name)
         {
             Close();
-            File.Delete(PathOf(open));
+            HeldFiles.Delete(PathOf(open));
         }
         Close();
-        File.Delete(PathOf(name));
+        HeldFiles.Delete(PathOf(name));
     }
 
     private void Close()
