@@ -24,6 +24,12 @@ internal static partial class JournalLog
         + "and its mount. The node keeps trying")]
     public static partial void IdentityNotRepaired(this ILogger log, string path, string why, string obstacle);
 
+    [LoggerMessage(
+        LogLevel.Error,
+        "this node stores no change of the members or of the format until its next start. Remove the cause, and "
+        + "restart it. {Fault}")]
+    public static partial void IdentityNotSaved(this ILogger log, string fault);
+
     [LoggerMessage(LogLevel.Information, "the journal of the store {Name} is repaired")]
     public static partial void JournalRepaired(this ILogger log, string name);
 }

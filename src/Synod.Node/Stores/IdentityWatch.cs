@@ -5,7 +5,8 @@ using Synod.Node.Logging;
 namespace Synod.Node.Stores;
 
 /// <summary>
-/// Verifies and repairs the identity files of one directory while the node runs. Dispose it before the directory.
+/// Verifies and repairs the identity files of one directory while the node runs, and logs a failed save. Dispose it
+/// before the directory.
 /// </summary>
 internal sealed class IdentityWatch : IDisposable
 {
@@ -23,12 +24,14 @@ internal sealed class IdentityWatch : IDisposable
     public IdentityWatch(NodeDirectory directory, NodeJournals node, TimeSpan pause)
     {
         (_directory, _node, _disk, _pause) = (directory, node, directory.Files.OpenDisk(), pause);
+        directory.Identity.SaveFailed += ReportFailedSave;
         _timer = node.Machine.Time.CreateTimer(_ => Verify(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _timer.Change(pause, Timeout.InfiniteTimeSpan);
     }
 
     public void Dispose()
     {
+        _directory.Identity.SaveFailed -= ReportFailedSave;
         lock (_verifying)
         {
             _isDisposed = true;
@@ -56,6 +59,8 @@ internal sealed class IdentityWatch : IDisposable
             _timer.Change(_pause, Timeout.InfiniteTimeSpan);
         }
     }
+
+    private void ReportFailedSave(string fault) => _node.Log.IdentityNotSaved(fault);
 
     private void Report(string file, string why, string? obstacle)
     {

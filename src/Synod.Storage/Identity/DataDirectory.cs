@@ -72,6 +72,9 @@ public sealed class DataDirectory
             or { Verdict: DirectoryText.Verdict.Intact, Record: { Active: true, JournalBegun: true } });
     }
 
+    /// <summary>Raised with the <see cref="Fault"/>, on the owner's thread. Some owners go on without the save.</summary>
+    internal event Action<string>? SaveFailed;
+
     /// <summary>The identity; null in an empty directory.</summary>
     public DirectoryRecord? Record { get; private set; }
 
@@ -135,6 +138,7 @@ public sealed class DataDirectory
             {
                 Fault = $"The identity of the data directory could not be saved: {completion.Error}.";
                 (_next, _lacksSpace) = (null, completion.OutOfSpace);
+                SaveFailed?.Invoke(Fault);
                 return true;
             }
             _copiesToWrite--;
