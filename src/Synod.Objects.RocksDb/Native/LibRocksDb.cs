@@ -13,6 +13,10 @@ internal static unsafe partial class LibRocksDb
 
     static LibRocksDb() => NativeLibrary.SetDllImportResolver(typeof(LibRocksDb).Assembly, Resolve);
 
+    /// <summary>Alpine's own build of .NET has the name of the distribution in its identifier.</summary>
+    private static bool UsesMusl => RuntimeInformation.RuntimeIdentifier.Split('-', '.') is
+        ["linux", "musl", ..] or ["alpine", ..];
+
     /// <summary>Frees the text that a function has left in its last parameter, and returns a copy.</summary>
     public static string TakeText(nint error)
     {
@@ -134,20 +138,21 @@ internal static unsafe partial class LibRocksDb
     [LibraryImport(Library, EntryPoint = "rocksdb_free")]
     private static partial void Free(nint memory);
 
-    /// <summary>The package has a second file for Linux with musl.</summary>
+    /// <summary>
+    /// The package has a second file for Linux with musl. Loading cannot tell which one fits: musl can load the file
+    /// for glibc, which then ends the process.
+    /// </summary>
     private static nint Resolve(string name, Assembly assembly, DllImportSearchPath? path)
     {
         try
         {
-            return NativeLibrary.Load(name, assembly, path);
+            return NativeLibrary.Load(UsesMusl ? $"{name}-musl" : name, assembly, path);
         }
         catch (DllNotFoundException e)
         {
-            return NativeLibrary.TryLoad($"{name}-musl", assembly, path, out var library)
-                ? library
-                : throw new DllNotFoundException(
-                    "RocksDB needs its library beside the program, and on Linux libgcc and either musl or glibc 2.34 "
-                    + $"(Debian 12, Ubuntu 22.04, RHEL 9) or later. {e.Message}");
+            throw new DllNotFoundException(
+                "RocksDB needs its library beside the program, and on Linux libgcc and either musl or glibc 2.34 "
+                + $"(Debian 12, Ubuntu 22.04, RHEL 9) or later. {e.Message}");
         }
     }
 }
