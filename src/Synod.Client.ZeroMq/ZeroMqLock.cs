@@ -57,7 +57,7 @@ public sealed class ZeroMqLock : IAsyncDisposable
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        var asked = TimeProvider.System.GetTimestamp();
+        var asked = LeaseStart.Now;
         var grant = await client.CallAsync("grant", [secondsToLive], cancellationToken).ConfigureAwait(false);
         var held = new ZeroMqLock(client, grant[0], TimeSpan.FromSeconds((long)grant[1]));
         held._renewing = held.RenewAsync(asked);
@@ -106,16 +106,16 @@ public sealed class ZeroMqLock : IAsyncDisposable
     /// <param name="asked">
     /// When the lease was requested. Its time to live can begin then, long before the answer arrives.
     /// </param>
-    private async Task RenewAsync(long asked)
+    private async Task RenewAsync(LeaseStart asked)
     {
         try
         {
             while (true)
             {
-                LeaseDeadlines.CancelAfter(_ended, LeftOf(_timeToLive * HeldPart, asked));
-                await Task.Delay(LeftOf(_timeToLive / RenewalsPerTimeToLive, asked), _ended.Token)
+                LeaseDeadlines.CancelAfter(_ended, _timeToLive * HeldPart, asked);
+                await Task.Delay(asked.RestOf(_timeToLive / RenewalsPerTimeToLive), _ended.Token)
                     .ConfigureAwait(false);
-                var now = TimeProvider.System.GetTimestamp();
+                var now = LeaseStart.Now;
                 await _client.CallAsync("keep", [_lease], _ended.Token).ConfigureAwait(false);
                 asked = now;
             }
@@ -159,11 +159,4 @@ public sealed class ZeroMqLock : IAsyncDisposable
 
     /// <summary>Not asynchronously, because the loss would then wait for the thread pool.</summary>
     private void MarkLost() => _ended.Cancel();
-
-    /// <summary>The rest of a time; zero if it is over, for example because the process was paused.</summary>
-    private static TimeSpan LeftOf(TimeSpan time, long since)
-    {
-        var left = time - TimeProvider.System.GetElapsedTime(since);
-        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
-    }
 }

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Synod.Client.Leases;
 
 /// <summary>
@@ -8,24 +6,23 @@ namespace Synod.Client.Leases;
 /// </summary>
 internal static class LeaseDeadlines
 {
-    private static readonly long s_began = Stopwatch.GetTimestamp();
+    /// <summary>A wait does not count the time in which the machine sleeps, so none is longer than this.</summary>
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(250);
+
     private static readonly object s_gate = new();
-    private static readonly Dictionary<CancellationTokenSource, TimeSpan> s_deadlines = [];
+    private static readonly Dictionary<CancellationTokenSource, Deadline> s_deadlines = [];
 
-    /// <summary>When the thread looks at the deadlines again; null if there is no thread.</summary>
-    private static TimeSpan? s_nextCheck;
+    private static bool s_hasThread;
 
-    private static TimeSpan Now => Stopwatch.GetElapsedTime(s_began);
-
-    /// <summary>Like <see cref="CancellationTokenSource.CancelAfter(TimeSpan)"/>. No callback may block.</summary>
-    public static void CancelAfter(CancellationTokenSource source, TimeSpan delay)
+    /// <summary>Sets or replaces the deadline of a source. No callback may block.</summary>
+    public static void CancelAfter(CancellationTokenSource source, TimeSpan duration, LeaseStart start)
     {
-        if (delay <= TimeSpan.Zero)
+        var deadline = new Deadline(start, duration);
+        if (deadline.Rest == TimeSpan.Zero)
         {
             source.Cancel(); // Otherwise the caller could return a lock that looks held.
             return;
         }
-        var deadline = Now + delay;
         lock (s_gate)
         {
             var isNew = !s_deadlines.ContainsKey(source);
@@ -34,12 +31,12 @@ internal static class LeaseDeadlines
             {
                 source.Token.UnsafeRegister(static source => Forget((CancellationTokenSource)source!), source);
             }
-            if (s_nextCheck is null)
+            if (!s_hasThread)
             {
                 new Thread(Run) { IsBackground = true, Name = "Synod leases" }.UnsafeStart();
-                s_nextCheck = deadline;
+                s_hasThread = true;
             }
-            else if (deadline < s_nextCheck)
+            else if (deadline.Rest < WaitMax)
             {
                 Monitor.Pulse(s_gate);
             }
@@ -79,18 +76,23 @@ internal static class LeaseDeadlines
         {
             while (s_deadlines.Count > 0)
             {
-                var (now, first) = (Now, s_deadlines.Values.Min());
-                if (first <= now)
+                var first = s_deadlines.Values.Min(static deadline => deadline.Rest);
+                if (first == TimeSpan.Zero)
                 {
-                    var due = s_deadlines.Where(pair => pair.Value <= now).Select(static pair => pair.Key).ToList();
+                    List<CancellationTokenSource> due =
+                        [.. from pair in s_deadlines where pair.Value.Rest == TimeSpan.Zero select pair.Key];
                     due.ForEach(static source => s_deadlines.Remove(source));
                     return due;
                 }
-                s_nextCheck = first;
-                Monitor.Wait(s_gate, (int)Math.Min(int.MaxValue, Math.Ceiling((first - now).TotalMilliseconds)));
+                Monitor.Wait(s_gate, (int)Math.Ceiling(Math.Min(first.TotalMilliseconds, WaitMax.TotalMilliseconds)));
             }
-            s_nextCheck = null;
+            s_hasThread = false;
             return null;
         }
+    }
+
+    private readonly record struct Deadline(LeaseStart Start, TimeSpan Duration)
+    {
+        public TimeSpan Rest => Start.RestOf(Duration);
     }
 }

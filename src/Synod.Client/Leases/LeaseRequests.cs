@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Synod.Client.Etcd;
 using Synod.Coordination;
 using Synod.Protocol.Etcd;
@@ -9,19 +8,19 @@ namespace Synod.Client.Leases;
 internal static class LeaseRequests
 {
     /// <summary>Creates a lease. Each attempt has a new id; a lease whose answer was lost expires unused.</summary>
-    /// <returns>The answer, and the <see cref="Stopwatch"/> timestamp of the attempt that got it.</returns>
+    /// <returns>The answer, and the start of the attempt that got it.</returns>
     /// <exception cref="SynodException">No server answered in time.</exception>
-    public static async Task<(LeaseGrantResponse Answer, long Sent)> GrantAsync(
+    public static async Task<(LeaseGrantResponse Answer, LeaseStart Sent)> GrantAsync(
         this Requests requests, TimeSpan timeToLive, CancellationToken cancellation)
     {
         var seconds = (long)Math.Ceiling(timeToLive.TotalSeconds);
-        long sent = 0;
+        var sent = LeaseStart.Now;
         try
         {
             var answer = await requests.ChangeRepeatedlyAsync(
                 (invoker, options) =>
                 {
-                    sent = Stopwatch.GetTimestamp();
+                    sent = LeaseStart.Now;
                     var id = Random.Shared.NextInt64(QueueKeys.ChosenLeaseMin, long.MaxValue);
                     return new Lease.LeaseClient(invoker).LeaseGrantAsync(new() { ID = id, TTL = seconds }, options);
                 },

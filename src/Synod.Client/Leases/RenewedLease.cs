@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
 
@@ -23,8 +22,8 @@ internal sealed class RenewedLease : ILease
     /// <summary>Begins to renew a lease.</summary>
     /// <param name="requests">The servers.</param>
     /// <param name="granted">The answer that created the lease.</param>
-    /// <param name="sent">When its request was sent, as a timestamp of <see cref="Stopwatch"/>.</param>
-    public RenewedLease(Requests requests, LeaseGrantResponse granted, long sent)
+    /// <param name="sent">When its request was sent.</param>
+    public RenewedLease(Requests requests, LeaseGrantResponse granted, LeaseStart sent)
     {
         _requests = requests;
         _timeToLive = TimeSpan.FromSeconds(granted.TTL);
@@ -63,15 +62,12 @@ internal sealed class RenewedLease : ILease
         return new ValueTask(_revoked.Value);
     }
 
-    private static TimeSpan RestOf(TimeSpan time, long began) =>
-        TimeSpan.FromTicks(Math.Max(0, (time - Stopwatch.GetElapsedTime(began)).Ticks));
-
     /// <summary>Counts from the sending of a request, because the servers cannot have begun to count earlier.</summary>
     /// <returns>The time until the next renewal.</returns>
-    private TimeSpan Extend(long sent)
+    private TimeSpan Extend(LeaseStart sent)
     {
-        LeaseDeadlines.CancelAfter(_ended, RestOf(_timeToLive * HolderShare, sent));
-        return RestOf(RenewalInterval, sent);
+        LeaseDeadlines.CancelAfter(_ended, _timeToLive * HolderShare, sent);
+        return sent.RestOf(RenewalInterval);
     }
 
     private async Task RenewAsync(TimeSpan pause)
@@ -81,7 +77,7 @@ internal sealed class RenewedLease : ILease
             try
             {
                 await Task.Delay(pause, Ended).ConfigureAwait(false);
-                var sent = Stopwatch.GetTimestamp();
+                var sent = LeaseStart.Now;
                 var answer = await _requests.Client.KeepAliveAsync(Id, RenewalInterval / 2, Ended)
                     .ConfigureAwait(false);
                 if (answer.TTL <= 0)
