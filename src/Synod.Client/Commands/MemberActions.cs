@@ -49,12 +49,13 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
             members = (await ChangeAsync((c, o) => c.MemberAddAsync(request, o)).ConfigureAwait(false)).Members;
         }
         var cluster = string.Join(',', members.Where(m => m.Name.Length > 0).Select(m => $"{m.Name}={m.PeerURLs[0]}"));
+        var own = $"{PeerSettingsFor(peerUrl)} --listen-client-urls URL --data-dir DIRECTORY";
+        // The shells of Windows have no common way to continue a line.
+        var next = OperatingSystem.IsWindows() ? "" : "\\\n    ";
         output.WriteLine($"""
             {name} is a member. Start it with an empty data directory, and with the same APIs and TLS as the others:
 
-              synod serve --name {name} --initial-cluster-state existing \
-                --initial-cluster {cluster} \
-                {PeerSettingsFor(peerUrl)} --listen-client-urls URL --data-dir DIRECTORY
+              synod serve --name {name} --initial-cluster-state existing {next}--initial-cluster {cluster} {next}{own}
 
             It keeps a copy of every store. To serve their clients too, add --listen-redis-urls, --listen-s3-urls,
             --listen-zeo-urls and --listen-zookeeper-urls as on the others.
