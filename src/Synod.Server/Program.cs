@@ -1,5 +1,12 @@
+using Microsoft.Extensions.Hosting.WindowsServices;
 using Synod.Hosting.Limits;
 using Synod.Server.CommandLine;
+using Synod.Server.Commands;
+using Synod.Server.Running;
 
 OpenFilesLimit.Raise();
+if (OperatingSystem.IsWindows() && args is [ServeCommand.Name, ..] && WindowsServiceHelpers.IsWindowsService())
+{
+    return WindowsService.Run(() => SynodCommandLine.RunAsync(args));
+}
 return await SynodCommandLine.RunAsync(args).ConfigureAwait(false);

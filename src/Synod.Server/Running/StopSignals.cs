@@ -19,6 +19,11 @@ internal static class StopSignals
     /// <summary>Never disposed. Otherwise a late signal would change the exit code of an orderly stop.</summary>
     private static readonly ConcurrentBag<PosixSignalRegistration> Registrations = [];
 
+    private static readonly TaskCompletionSource<string> Raised = new();
+
+    /// <summary>Acts like a first signal, also if it comes before <see cref="Handle"/>.</summary>
+    public static void Raise(string reason) => Raised.TrySetResult(reason);
+
     /// <summary>Handles the signals until the process ends.</summary>
     /// <param name="stop">Called with the name of the signal.</param>
     /// <param name="isSupervised">
@@ -30,6 +35,7 @@ internal static class StopSignals
         Listen(PosixSignal.SIGTERM, isIgnored: false, endsAtOnce: true);
         Listen(PosixSignal.SIGINT, isIgnored: isSupervised, endsAtOnce: true);
         Listen(PosixSignal.SIGHUP, isIgnored: isSupervised, endsAtOnce: false);
+        _ = Raised.Task.ContinueWith(raised => RequestStop(stop, raised.Result), TaskScheduler.Default);
 
         void Listen(PosixSignal signal, bool isIgnored, bool endsAtOnce)
         {
@@ -46,17 +52,17 @@ internal static class StopSignals
                 }
                 else if (!isIgnored)
                 {
-                    RequestStop(stop, signal);
+                    RequestStop(stop, signal.ToString());
                 }
             }));
         }
     }
 
-    private static void RequestStop(Action<string> stop, PosixSignal signal)
+    private static void RequestStop(Action<string> stop, string reason)
     {
         try
         {
-            stop(signal.ToString());
+            stop(reason);
         }
         catch (ObjectDisposedException)
         {
