@@ -1,0 +1,11 @@
+#!/bin/sh
+# The data directory and its owner stay, also after a purge: it can be the last copy of the data.
+set -e
+
+if [ "$1" = purge ]; then
+  rm -f /etc/systemd/system/multi-user.target.wants/synod.service
+  [ ! -d /var/lib/synod ] || echo "The data stays in /var/lib/synod."
+fi
+if [ -d /run/systemd/system ]; then
+  systemctl daemon-reload
+fi

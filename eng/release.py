@@ -1,0 +1,168 @@
+#!/usr/bin/env python3
+"""Builds what people download into artifacts/release, with SHA256SUMS. It publishes nothing.
+
+Each runtime identifier gets an archive that needs no .NET, and those of Linux with glibc also a Debian package.
+The target "nuget" is all packages. The libraries are compiled once for all targets. See docs/decisions/0078.
+"""
+import argparse
+import gzip
+import hashlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tarfile
+import tempfile
+import xml.etree.ElementTree as xml
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+OUTPUT = ROOT / "artifacts" / "release"
+SERVER = ROOT / "src" / "Synod.Server"
+DEBIAN = ROOT / "deploy" / "debian"
+RUNTIMES = ["linux-x64", "linux-arm64", "linux-musl-x64", "linux-musl-arm64", "win-x64", "osx-x64", "osx-arm64"]
+DEBIAN_ARCHITECTURES = {"linux-x64": "amd64", "linux-arm64": "arm64"}
+# A restore for another system would write its identifier into the committed lock files.
+OWN_LOCK_FILE = "-p:NuGetLockFilePath=obj/packages.release.lock.json"
+
+
+def run(*command: object) -> None:
+    subprocess.run([str(part) for part in command], cwd=ROOT, check=True)
+
+
+def output_of(*command: object) -> str:
+    return subprocess.check_output([str(part) for part in command], cwd=ROOT, text=True).strip()
+
+
+def server_property(name: str) -> str:
+    return output_of("dotnet", "msbuild", SERVER, "-t:CountCommits", f"-getProperty:{name}")
+
+
+def notices() -> str:
+    """Names the libraries of the last restore of the server, with their licenses."""
+    assets = json.loads((SERVER / "obj" / "project.assets.json").read_text(encoding="utf-8"))
+    shipped = {name for target in assets["targets"].values() for name, library in target.items()
+               if library["type"] == "package" and {"runtime", "native", "runtimeTargets"} & library.keys()}
+    lines = ["Synod contains these libraries.", "", ".NET and ASP.NET Core", "  .NET Foundation", "  MIT"]
+    for name in sorted(shipped):
+        path = assets["libraries"][name]["path"]
+        nuspec = xml.parse(next(file for folder in assets["packageFolders"]
+                                for file in pathlib.Path(folder, path).glob("*.nuspec")))
+        lines += ["", name.replace("/", " "),
+                  f"  {nuspec.findtext('.//{*}copyright') or nuspec.findtext('.//{*}authors')}",
+                  f"  https://www.nuget.org/packages/{name}/License"]
+    return "\n".join(lines) + "\n"
+
+
+def publish(runtime: str, native: pathlib.Path | None, folder: pathlib.Path) -> None:
+    if native:
+        run("dotnet", "restore", SERVER, "-v", "q", OWN_LOCK_FILE)
+        shutil.copytree(native, folder, ignore=shutil.ignore_patterns(".*"))
+    else:
+        run("dotnet", "publish", SERVER, "-c", "Release", "-v", "q", "-r", runtime, "--self-contained", "-o", folder,
+            "-p:NativeExecutable=false", "-p:PublishReadyToRun=false", OWN_LOCK_FILE)
+    shutil.copy(ROOT / "LICENSE", folder)
+    (folder / "THIRD-PARTY.txt").write_text(notices(), encoding="utf-8")
+    for file in folder.iterdir():
+        file.chmod(0o755 if file.is_dir() or file.name in ("synod", "createdump") else 0o644)
+
+
+def owned_by_root(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+    entry.uid, entry.gid, entry.uname, entry.gname = 0, 0, "root", "root"
+    return entry
+
+
+def pack_archive(runtime: str, folder: pathlib.Path) -> None:
+    symbols = folder / "synod.dbg"
+    if symbols.exists():  # Only a debugger needs them, and they are larger than all the rest.
+        with gzip.open(OUTPUT / f"{folder.name}.dbg.gz", "wb", compresslevel=6) as file:
+            file.write(symbols.read_bytes())
+        symbols.unlink()
+    if runtime.startswith("win"):
+        shutil.make_archive(str(OUTPUT / folder.name), "zip", folder.parent, folder.name)
+    else:
+        with tarfile.open(OUTPUT / f"{folder.name}.tar.gz", "w:gz", compresslevel=6) as archive:
+            archive.add(folder, folder.name, filter=owned_by_root)
+
+
+def glibc_needed(folder: pathlib.Path) -> str:
+    """The highest version among the symbols of all native files."""
+    minors = [int(minor) for file in [folder / "synod", *folder.glob("*.so")]
+              for minor in re.findall(rb"\0GLIBC_2\.(\d+)", file.read_bytes())]
+    return f"2.{max(minors)}"
+
+
+def pack_debian(architecture: str, version: str, folder: pathlib.Path) -> None:
+    root = folder.parent / "debian"
+    shutil.copytree(folder, root / "usr/lib/synod", ignore=shutil.ignore_patterns("LICENSE", "THIRD-PARTY.txt"))
+
+    def put(path: str, content: bytes, mode: int = 0o644) -> None:
+        (root / path).parent.mkdir(parents=True, exist_ok=True)
+        (root / path).write_bytes(content)
+        (root / path).chmod(mode)
+
+    unit = (ROOT / "deploy/synod.service").read_bytes()
+    put("lib/systemd/system/synod.service", unit.replace(b"/opt/synod/synod", b"/usr/bin/synod"))
+    put("etc/synod/synod.yaml", (ROOT / "deploy/synod.yaml").read_bytes())
+    put("usr/share/doc/synod/copyright",
+        (DEBIAN / "copyright").read_bytes() + b"\n" + (folder / "THIRD-PARTY.txt").read_bytes())
+    put("usr/share/doc/synod/changelog.gz", gzip.compress((ROOT / "CHANGELOG.md").read_bytes(), mtime=0))
+    (root / "usr/bin").mkdir()
+    (root / "usr/bin/synod").symlink_to("../lib/synod/synod")
+    kibibytes = sum(file.lstat().st_size for file in root.rglob("*")) // 1024
+    put("DEBIAN/control", (DEBIAN / "control").read_text().format(
+        version=version, architecture=architecture, kibibytes=kibibytes, glibc=glibc_needed(folder)).encode())
+    put("DEBIAN/conffiles", b"/etc/synod/synod.yaml\n")
+    for script in "postinst", "prerm", "postrm":
+        put(f"DEBIAN/{script}", (DEBIAN / f"{script}.sh").read_bytes(), 0o755)
+    run("dpkg-deb", "--root-owner-group", "-Zgzip", "-z6", "--build", root,
+        OUTPUT / f"synod_{version}_{architecture}.deb")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("targets", nargs="*", metavar="TARGET", help=f"{', '.join(RUNTIMES)} or nuget (default: all)")
+    parser.add_argument("--native", type=pathlib.Path, metavar="FOLDER",
+                        help="a native build for this machine (default on Linux: eng/publish.sh builds one)")
+    parser.add_argument("--no-native", action="store_true", help="build for the .NET runtime, also for this machine")
+    arguments = parser.parse_args()
+    targets = arguments.targets or [*RUNTIMES, "nuget"]
+    if unknown := set(targets) - {*RUNTIMES, "nuget"}:
+        parser.error(f"unknown target {min(unknown)}; choose from {', '.join(RUNTIMES)} and nuget")
+    if DEBIAN_ARCHITECTURES.keys() & targets and not shutil.which("dpkg-deb"):
+        parser.error("the Debian packages need dpkg-deb: build linux-x64 and linux-arm64 on Debian or Ubuntu")
+    if arguments.native and not (arguments.native / "synod").is_file():
+        parser.error(f"{arguments.native} has no file synod; eng/publish.sh builds artifacts/synod")
+
+    os.umask(0o022)
+    os.environ["RunAnalyzers"] = "false"  # ./test.sh runs them.
+    version, own_runtime = server_property("CountedVersion"), server_property("NETCoreSdkPortableRuntimeIdentifier")
+    shutil.rmtree(OUTPUT, ignore_errors=True)
+    OUTPUT.mkdir(parents=True)
+    for runtime in (target for target in RUNTIMES if target in targets):
+        print(f"Building {runtime} ...", flush=True)
+        native = None
+        if runtime == own_runtime and runtime.startswith("linux") and not arguments.no_native:
+            native = arguments.native or pathlib.Path(
+                output_of("env", "NativeExecutable=true", "eng/publish.sh").splitlines()[-1]).parent
+        with tempfile.TemporaryDirectory(prefix="synod-release-") as work:
+            folder = pathlib.Path(work, f"synod-{version}-{runtime}")
+            publish(runtime, native, folder)
+            pack_archive(runtime, folder)
+            if runtime in DEBIAN_ARCHITECTURES:
+                pack_debian(DEBIAN_ARCHITECTURES[runtime], version, folder)
+    if "nuget" in targets:
+        print("Building the NuGet packages ...", flush=True)
+        run("dotnet", "pack", "-c", "Release", "-v", "q", "-o", OUTPUT)
+    sums = "".join(f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}\n"
+                   for file in sorted(OUTPUT.iterdir()))
+    (OUTPUT / "SHA256SUMS").write_bytes(sums.encode())
+    print(sums, end="")
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except subprocess.CalledProcessError as failure:
+        raise SystemExit(f"release.py: exit code {failure.returncode} of: {' '.join(failure.cmd)}") from None
