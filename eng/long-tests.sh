@@ -47,7 +47,7 @@ check_kubernetes() { # script
 }
 
 run_long_tests() {
-  local slice=1000 first project
+  local slice=1000 first project check
   test_tools+=('libcurator-recipes-java|test -f /usr/share/java/curator-recipes.jar'
     'default-jdk-headless|command -v javac')
   need_test_packages
@@ -104,6 +104,9 @@ run_long_tests() {
   run_long "A rolling upgrade from data directories of format 3" eng/rolling-upgrade.py
   run_long "The Helm chart, with a real API server" check_kubernetes eng/kubernetes.py
   run_long "The control plane of Kubernetes on three members" check_kubernetes eng/kubernetes-store.py
+  for check in wine wine-service wine-tests musl arm64 downloads workflows; do
+    run_long "Other platforms: $check" eng/platforms/check.sh "$check"
+  done
   echo "Bugs planted in a copy of the source, and the seed that finds each:"
   if eng/source-bugs.py | tee "$long_log"; then
     passed=$((passed + 1))

@@ -4,6 +4,7 @@ using Synod.Paxos;
 
 namespace Synod.Hosting.Tests;
 
+[Trait("System", "Linux")] // The keys come from libzmq.
 public sealed class PeerKeyDirectoryTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("synod-test-").FullName;

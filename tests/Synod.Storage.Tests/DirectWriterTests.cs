@@ -6,6 +6,7 @@ using Synod.Storage.Disks;
 namespace Synod.Storage.Tests;
 
 [SupportedOSPlatform("linux")]
+[Trait("System", "Linux")]
 public sealed class DirectWriterTests
 {
     private const int FileBytes = 4 << 20;

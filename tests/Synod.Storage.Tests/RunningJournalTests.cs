@@ -64,7 +64,10 @@ public sealed class RunningJournalTests : IJournalObserver, IDisposable
     {
         Run(turns: 20);
         _disk.IsFull = true;
-        File.WriteAllBytes(PathOf(SegmentName.MarkFile), Enumerable.Repeat((byte)1, MarkSector.FileBytes).ToArray());
+        using (var mark = File.Open(PathOf(SegmentName.MarkFile), FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+        {
+            mark.Write(Enumerable.Repeat((byte)1, MarkSector.FileBytes).ToArray());
+        }
         RunUntil(() => _disk.Refused > 0);
         Run(turns: 100);
         Assert.Null(_journal.Fault);

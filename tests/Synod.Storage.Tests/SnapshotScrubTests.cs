@@ -82,6 +82,7 @@ public sealed class SnapshotScrubTests
     }
 
     [Fact]
+    [Trait("System", "Linux")]
     public void A_lack_of_file_descriptors_is_no_damage_and_only_delays_the_verification()
     {
         var disk = new DiskWithoutDescriptors(_medium.Open());

@@ -6,6 +6,7 @@ using Synod.Hosting.Threads;
 namespace Synod.Hosting.Tests.Http;
 
 /// <summary>Each test runs the poller itself, so it decides which input shares one event.</summary>
+[Trait("System", "Linux")]
 public sealed class PolledStreamTests : IDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);

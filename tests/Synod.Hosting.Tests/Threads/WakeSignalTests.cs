@@ -8,7 +8,9 @@ public sealed class WakeSignalTests
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(30);
 
     public static TheoryData<string> Kinds =>
-        SocketPoller.IsSupported ? ["futex", "event", "poller"] : ["futex", "event"];
+        SocketPoller.IsSupported ? ["futex", "event", "poller"]
+        : FutexWakeSignal.IsSupported ? ["futex", "event"]
+        : ["event"];
 
     [Theory]
     [MemberData(nameof(Kinds))]
