@@ -11,6 +11,7 @@ import hashlib
 import pathlib
 import shlex
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -218,6 +219,7 @@ def main() -> None:
     arguments = parser.parse_args()
     if not arguments.synod and not arguments.application:
         parser.error("give --synod, --application, or both")
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Otherwise the members would outlive this script.
     with tempfile.TemporaryDirectory(prefix="synod-life-", ignore_cleanup_errors=True) as folder:
         life = Life(pathlib.Path(folder), arguments.port_base)
         try:

@@ -10,7 +10,7 @@ namespace Synod.Server.Logging;
 [SupportedOSPlatform("windows")]
 internal sealed partial class EventLogWriter : TextWriter
 {
-    /// <summary>Every Windows has this source and id for plain text. A new source would need an administrator.</summary>
+    /// <summary>Windows has this source and id for plain text. A new source would need an administrator.</summary>
     private const string Source = ".NET Runtime";
     private const int PlainText = 1000;
 

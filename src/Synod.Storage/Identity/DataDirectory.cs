@@ -72,7 +72,7 @@ public sealed class DataDirectory
             or { Verdict: DirectoryText.Verdict.Intact, Record: { Active: true, JournalBegun: true } });
     }
 
-    /// <summary>Raised with the <see cref="Fault"/>, on the owner's thread. Some owners go on without the save.</summary>
+    /// <summary>Raised with the <see cref="Fault"/>, on the owner's thread. An owner may go on unsaved.</summary>
     internal event Action<string>? SaveFailed;
 
     /// <summary>The identity; null in an empty directory.</summary>

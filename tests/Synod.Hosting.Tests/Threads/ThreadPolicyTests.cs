@@ -28,7 +28,7 @@ public sealed class ThreadPolicyTests : IThreadPoolWorkItem, IDisposable
     {
         ThreadPolicy.RunsInline = runsInline;
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        Assert.Equal(runsInline, InlineCompletions.TryEnable(socket));
+        Assert.Equal(runsInline && !OperatingSystem.IsWindows(), InlineCompletions.TryEnable(socket));
         using var poller = SocketPoller.TryCreate();
         Assert.Equal(runsInline && SocketPoller.IsSupported, poller is not null);
 
