@@ -1,0 +1,31 @@
+# Runs the tests that need only the SDK, on any system. test.cmd starts it. It works in PowerShell 5.1.
+param([string] $Project, [string] $Filter)
+. "$PSScriptRoot/sdk.ps1"
+Assert-Sdk
+
+# The other projects need real clients and the tools of Linux, which ./test.sh installs.
+$names = if ($Project) { $Project } else { 'Paxos', 'Storage', 'Hosting', 'Embedding' }
+$folders = foreach ($name in $names) {
+    Get-ChildItem tests -Directory | Where-Object { $_.Name -in $name, "Synod.$name.Tests" }
+}
+if (-not $folders) {
+    [Console]::Error.WriteLine('usage: ./test [PROJECT [FILTER]], with a project such as paxos or storage')
+    exit 2
+}
+$conditions = @('Category!=Long')
+if (-not $IsLinux) { $conditions += 'System!=Linux' }
+if ($Filter) { $conditions += "FullyQualifiedName~$Filter" }
+
+$passed = $failed = 0
+foreach ($folder in $folders) {
+    dotnet test $folder.FullName -c Release --filter ($conditions -join '&') '-p:RunAnalyzers=false' `
+        --blame-hang-timeout 5m --blame-hang-dump-type none | Tee-Object -Variable lines
+    $good = $bad = 0
+    if ("$lines" -match '! +- Failed: +(\d+), Passed: +(\d+)') { $bad, $good = [int] $Matches[1], [int] $Matches[2] }
+    # A build that fails, or a crash, counts too.
+    if ($LASTEXITCODE -ne 0 -and $bad -eq 0) { $bad = 1 }
+    $passed += $good
+    $failed += $bad
+}
+"$passed passed, $failed failed"
+exit [int] ($failed -gt 0 -or $passed -eq 0)
