@@ -241,7 +241,7 @@ internal sealed class RedisConnection(
             : null;
         if ((problem ?? RefusalOf(command)) is { } refusal)
         {
-            session.Login.Refused(name, refusal);
+            session.Login.Refused(command.Arguments, refusal);
             session.Transaction.Refused(name, refusal);
             if (name == "exec")
             {

@@ -22,9 +22,14 @@ internal static class CommandRights
         CommandTable.Find(arguments[0]) switch
         {
             { Rule: { } rule } => rule(rights, arguments, session),
-            { Keys.IsNone: false } spec => AllowsKeys(rights, arguments, spec),
+            { Keys.IsNone: false } spec => RefusedKeyIn(rights, arguments, spec) is null,
             var spec => UsesNoData(spec, arguments),
         };
+
+    /// <summary>The first key of a command that a user may not use; empty if there is none.</summary>
+    public static ReadOnlySpan<byte> RefusedKeyOf(Rights rights, Arguments arguments) =>
+        CommandTable.Find(arguments[0]) is { Keys.IsNone: false } spec
+        && RefusedKeyIn(rights, arguments, spec) is { } index ? arguments[index] : default;
 
     public static bool MayReadEach(Rights rights, Arguments arguments, int first = 1)
     {
@@ -77,13 +82,15 @@ internal static class CommandRights
     /// A change also needs the right to read, because its answer can show the value. A command without its keys fails
     /// later with Redis's error.
     /// </summary>
-    private static bool AllowsKeys(Rights rights, Arguments arguments, CommandSpec spec)
+    private static int? RefusedKeyIn(Rights rights, Arguments arguments, CommandSpec spec)
     {
-        var isAllowed = true;
         foreach (var index in spec.Keys.IndexesIn(arguments))
         {
-            isAllowed &= rights.MayRead(arguments[index]) && (spec.IsRead || rights.MayWrite(arguments[index]));
+            if (!rights.MayRead(arguments[index]) || !(spec.IsRead || rights.MayWrite(arguments[index])))
+            {
+                return index;
+            }
         }
-        return isAllowed;
+        return null;
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.AspNetCore.Connections;
+using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Connections;
 using Synod.Engine.Requests;
@@ -68,9 +69,10 @@ internal sealed class SessionLogin(ClientLogin login, ConnectionContext connecti
     /// <summary>
     /// Records a command that lacks rights. Any argument can be a secret, and so can the first word of a stranger.
     /// </summary>
-    public void Refused(string command, string refusal) => _ = refusal.Split(' ', 2)[0] switch
+    public void Refused(Arguments command, string refusal) => _ = refusal.Split(' ', 2)[0] switch
     {
-        "NOPERM" => login.Audit.Denied(command),
+        "NOPERM" => login.Audit.Denied(
+            command.Name, AuditObject.Of("key", CommandRights.RefusedKeyOf(Rights, command))),
         "NOAUTH" => login.Audit.Denied("command"),
         _ => false,
     };

@@ -17,9 +17,12 @@ internal static class Unsupported
         .. Rows("move", "read the key, and write it in the other database"),
         .. Rows("sort sort_ro", "a script with declared keys can do the same"),
         .. Rows(
-            "save bgsave bgrewriteaof shutdown replicaof slaveof failover acl debug latency slowlog memory module "
-            + "object swapdb migrate dump restore psync sync lastsave monitor",
+            "save bgsave bgrewriteaof shutdown replicaof slaveof failover migrate dump restore psync sync lastsave",
             "it is managed with the synod command line"),
+        .. Rows("acl", "its users and roles are managed with etcdctl"),
+        .. Rows("debug latency slowlog memory object monitor", "see INFO, or the page /metrics of its client port"),
+        .. Rows("module swapdb function fcall fcall_ro", "a script with EVAL can use the keys of one database"),
+        .. Rows("hexpire hpexpire hexpireat hpexpireat httl hpttl hpersist", "only whole keys can expire"),
         .. Rows(
             "pfadd pfcount pfmerge geoadd geodist geohash geopos georadius geosearch geosearchstore",
             "only strings, small hashes, sets, sorted sets and lists"),

@@ -55,7 +55,7 @@ public sealed class AuditTests(ITestOutputHelper output)
         await DenyAsync("bob", "zeromq", "put object=argument:a/x", () => zeroMq.PutAsync("a/x", "value-secret"));
         await DenyAsync("-", "s3", "GET object=bucket:private,key:k", () => CurlAsync($"{s3}/private/k?token=secret"));
         await DenyAsync("-", "console", "GET object=page:/backup", () => CurlAsync($"{node.ClientUrl}/backup"));
-        await DenyAsync("bob", "redis", "set object=-", () => RedisAsync("bob", "bob-secret"));
+        await DenyAsync("bob", "redis", "set object=key:a/x", () => RedisAsync("bob", "bob-secret"));
         await DenyAsync("-", "redis", "login object=user:bob", () => RedisAsync("bob", "wrong-secret"));
         await DenyAsync("-", "redis", "login object=-", () => RedisAsync("swapped-secret", "bob"));
         await DenyAsync("-", "zeo", "register object=database:1", () =>
