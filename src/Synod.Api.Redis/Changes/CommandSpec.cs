@@ -120,6 +120,11 @@ internal sealed record CommandSpec(string Name, int Arity)
 
     public Release Release { get; init; }
 
+    /// <summary>
+    /// Whether the only work of the command on one key is to copy its arguments. It needs no <see cref="WorkShare"/>.
+    /// </summary>
+    public bool IsLight { get; init; }
+
     /// <summary>Whether a full disk accepts the command.</summary>
     public bool TakesNoSpace { get; init; }
 

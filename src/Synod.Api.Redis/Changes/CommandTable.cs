@@ -18,8 +18,8 @@ internal static class CommandTable
 
     private static readonly FrozenDictionary<string, CommandSpec> Commands = new[]
     {
-        StringCommands.All, RangeCommands.All, CounterCommands.All, BitCommands.All, BitFields.All,
-        CommonSubsequence.All, ExpiryCommands.All, KeyspaceCommands.All, CompareCommands.All, LockCommands.All,
+        Light(StringCommands.All, ExpiryCommands.All, KeyspaceCommands.All, CompareCommands.All, LockCommands.All),
+        RangeCommands.All, CounterCommands.All, BitCommands.All, BitFields.All, CommonSubsequence.All,
         CollectionCommands.All, HashCommands.All, SetCommands.All, SetCombinations.All, ListCommands.All,
         ListSearches.All, SortedSetCommands.All, SortedSetRanges.All, SortedSetCombinations.All,
         ScanCommands.All, ExportCommand.All, ScriptCommands.All, TransactionCommands.All, ChannelCommands.All,
@@ -44,6 +44,9 @@ internal static class CommandTable
     /// <summary>Finds the command of a change, which can be internal.</summary>
     public static CommandSpec? FindChange(ReadOnlySpan<byte> name) =>
         FindRow(name) is { } command ? command.Function is null ? command.ChangeOfSameName : command : null;
+
+    private static CommandSpec[] Light(params CommandSpec[][] groups) =>
+        [.. groups.SelectMany(static rows => rows).Select(static row => row with { IsLight = true })];
 
     private static CommandSpec? FindRow(ReadOnlySpan<byte> name)
     {

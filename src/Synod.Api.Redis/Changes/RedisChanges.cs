@@ -29,10 +29,10 @@ public sealed class RedisChanges : IChangeFunction
             return new ChangeResult { Outcome = Malformed };
         }
         var arguments = new Arguments(change);
-        var register = new RegisterEdit(current, arguments.Now);
+        var register = new RegisterEdit(current, arguments.Now) { Halvings = arguments.Halvings };
         return TryRun(register, arguments, s_outcome ??= new AnswerBuffer(RespLimits.OutcomeBytesMax), out var outcome)
             ? register.Result(outcome)
-            : new ChangeResult { Outcome = outcome };
+            : new() { Outcome = register is { Halvings: > 0, Work.Left: < 0 } ? WorkShare.Exceeded : outcome };
     }
 
     /// <inheritdoc/>
@@ -102,7 +102,8 @@ public sealed class RedisChanges : IChangeFunction
     public uint LinkLevelOf(ReadOnlySpan<byte> change)
     {
         var command = Find(change);
-        var level = command?.LinkLevel ?? 0;
+        var level = command is null ? 0
+            : Math.Max(command.LinkLevel, new Arguments(change).Halvings > 0 ? Contracts.LinkLevel.LockExpiry : 0);
         for (var i = command?.FirstCommand ?? int.MaxValue; command is not null && i < new Arguments(change).Count; i++)
         {
             level = Math.Max(level, Find(new Arguments(change)[i])?.LinkLevel ?? 0);

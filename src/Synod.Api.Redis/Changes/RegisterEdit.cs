@@ -39,6 +39,7 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     private ReadOnlyMemory<byte>? _payload = view.Payload;
     private ExpiryChange _expiry = view.Payload is null ? ExpiryChange.Clear : ExpiryChange.Keep;
     private bool _writes;
+    private WorkBudget? _work;
 
     /// <summary>Whether <see cref="Decoded"/> has changes that the payload lacks.</summary>
     private bool _isStale;
@@ -59,8 +60,14 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     /// <summary>If this edit is one of several: the edit that stands for all of them.</summary>
     public RegisterEdit? Whole { get; init; }
 
+    /// <summary>See <see cref="Arguments.Halvings"/>.</summary>
+    public int Halvings { get; init; }
+
     /// <summary>The work that the whole change may still do.</summary>
-    public WorkBudget Work => Whole?.Work ?? (field ??= new WorkBudget());
+    public WorkBudget Work => Whole?.Work ?? (_work ??= new WorkBudget(Halvings));
+
+    /// <summary>The work so far, if this edit is not one of several.</summary>
+    public long Steps => _work?.Spent ?? 0;
 
     /// <summary>The content, if a command has decoded it as a collection.</summary>
     public Collection? Decoded { get; set; }

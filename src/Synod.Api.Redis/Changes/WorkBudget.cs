@@ -14,7 +14,8 @@ internal sealed class LimitException(string error) : Exception(error);
 /// an instruction of Lua, or other work that takes about as long. The count does not depend on the machine, so a change
 /// has the same result on every member.
 /// </summary>
-internal sealed class WorkBudget
+/// <param name="halvings">Above 0, the budget is a <see cref="WorkShare"/>.</param>
+internal sealed class WorkBudget(int halvings = 0)
 {
     /// <summary>These steps take about a tenth of a second.</summary>
     public const int StepsMax = 10_000_000;
@@ -34,7 +35,9 @@ internal sealed class WorkBudget
     public static readonly string Exceeded =
         $"ERR the command, script or transaction was stopped at {StepsMax} steps of work; nothing was changed";
 
-    public long Left { get; private set; } = StepsMax;
+    public long Left { get; private set; } = StepsMax >> halvings;
+
+    public long Spent => (StepsMax >> halvings) - Left;
 
     /// <exception cref="LimitException">The budget is used up.</exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -157,6 +157,11 @@ internal sealed class ChannelCommands(MemberMessages members, Subscriptions subs
             reply.Error(message.IsTooLong ? Publication.TooLong : Publisher.NoMajority);
             return;
         }
+        if (!await publisher.CanCompareAsync(message).ConfigureAwait(false))
+        {
+            reply.Error($"ERR the command was not executed, because {Publisher.SlowChannel}");
+            return;
+        }
         Publisher.WriteCount(await publisher.SendAsync(message).ConfigureAwait(false), reply);
     }
 

@@ -25,10 +25,16 @@ internal sealed record Publication(
     public const int PayloadBytesMax = 1 << 20;
     public const string TooLong = "ERR a channel can have 16 KiB, and a message 1 MiB; the command was not executed";
 
+    /// <summary>Even the smallest share of work compares an ordinary pattern with a channel of this length.</summary>
+    private const int ShortChannelBytesMax = 256;
+
     /// <summary>Begins the outcome of a change that has published. No answer of the protocol begins with it.</summary>
     private const byte OutcomeMark = (byte)'P';
 
     public bool IsTooLong => Channel.Length > ChannelBytesMax || Payload.Length > PayloadBytesMax;
+
+    /// <summary>Whether the members must first confirm that they can compare the channel with their patterns.</summary>
+    public bool NeedsCheck => Kind == ChannelKind.Plain && Channel.Length > ShortChannelBytesMax;
 
     /// <summary>
     /// The outcome of a change with its messages. The node of the client sends them when the change is chosen.

@@ -21,7 +21,8 @@ internal sealed class PublishBatch(Publisher publisher)
         if (command.Arguments.Count != 3 || CommandTable.Find(command.Arguments[0])?.Publishes is not { } kind
             || _sent.Count == MessagesMax || _bytes + command.Bytes.Length > BytesMax
             || !publisher.HasMajority || publisher.IsBusy
-            || new Publication(kind, command.Memory(1), command.Memory(2)) is not { IsTooLong: false } message)
+            || new Publication(kind, command.Memory(1), command.Memory(2))
+                is not { IsTooLong: false, NeedsCheck: false } message)
         {
             return false;
         }

@@ -16,6 +16,9 @@ internal sealed class Publisher
         "CLUSTERDOWN messages need a majority of nodes that answer and are newer than 0.1.0; "
         + "the command was not executed";
 
+    public const string SlowChannel =
+        "a channel takes too long to compare with the patterns of subscribers; use a shorter name";
+
     /// <summary>Twice what the relay sends at once, so that it never runs dry.</summary>
     private const int WaitingBytesMax = 2 << 20;
 
@@ -71,6 +74,12 @@ internal sealed class Publisher
         return true;
     }
 
+    /// <summary>
+    /// Whether the message may be sent. A member that cannot compare it with a pattern would drop innocent subscribers.
+    /// </summary>
+    public async ValueTask<bool> CanCompareAsync(Publication message) => !message.NeedsCheck || Subscriptions.Sum(
+        await _members.SendAsync(MemberMessage.CheckChannel, message.Channel).ConfigureAwait(false), 0) == 0;
+
     /// <summary>Messages leave in the order of the calls.</summary>
     public async Task<RelayResult> SendAsync(Publication message)
     {
@@ -92,6 +101,14 @@ internal sealed class Publisher
     public async ValueTask CompleteAsync(ReadOnlyMemory<byte> outcome, ReplyWriter reply)
     {
         var (answer, publications) = Publication.FromOutcome(outcome);
+        foreach (var publication in publications)
+        {
+            if (!await CanCompareAsync(publication).ConfigureAwait(false))
+            {
+                reply.Error($"PARTIAL the change was made, but its messages were not sent, because {SlowChannel}");
+                return;
+            }
+        }
         var results = await Task.WhenAll(publications.ConvertAll(SendAsync)).ConfigureAwait(false);
         if (!Array.TrueForAll(results, static result => result.HasMajority))
         {

@@ -22,6 +22,9 @@ internal sealed class Subscriptions
 
     public const int PatternBytesMax = 1024;
 
+    /// <summary>A pattern that needs more steps for each byte of a channel is to blame, and not the channel.</summary>
+    private const int OrdinaryStepsPerByteMax = 64;
+
     /// <summary>The memory of a subscription beside its name.</summary>
     private const int EntryBytes = 320;
 
@@ -39,6 +42,7 @@ internal sealed class Subscriptions
     {
         (_members, _answers) = (members, answers);
         members.Handle(MemberMessage.Publish, Deliver);
+        members.Handle(MemberMessage.CheckChannel, Check);
         members.Handle(MemberMessage.CountSubscribers, Count);
         members.Handle(MemberMessage.ListChannels, List);
         members.HasMissed += DropAll;
@@ -46,6 +50,9 @@ internal sealed class Subscriptions
 
     /// <summary>The answer to <see cref="MemberMessage.ListChannels"/> if the names do not fit.</summary>
     public static ReadOnlySpan<byte> TooManyNames => [0];
+
+    /// <summary>The work of each pattern for one message.</summary>
+    private long ShareSteps => WorkBudget.StepsMax / Math.Max(1, _patterns.Count);
 
     /// <summary>Adds up one place of answers that are lists of numbers. A member without the API sends none.</summary>
     public static long Sum(RelayResult result, int place) => result.Answers
@@ -190,7 +197,7 @@ internal sealed class Subscriptions
         var matching = new List<Topic>();
         foreach (var (topic, pattern) in _patterns)
         {
-            long steps = WorkBudget.StepsMax / _patterns.Count;
+            var steps = ShareSteps;
             if (GlobPattern.Matches(pattern, channel, ref steps))
             {
                 matching.Add(topic);
@@ -204,6 +211,22 @@ internal sealed class Subscriptions
             }
         }
         return matching;
+    }
+
+    /// <summary>The field is a channel. The answer is 1 if its length could make an ordinary pattern fail.</summary>
+    private ReadOnlyMemory<byte> Check(IReadOnlyList<ReadOnlyMemory<byte>> fields)
+    {
+        lock (_gate)
+        {
+            return fields is [var channel] && ShareSteps < (long)OrdinaryStepsPerByteMax * channel.Length
+                && _patterns.Values.Any(pattern => ExceedsShare(pattern, channel.Span)) ? Encode([1]) : default;
+        }
+
+        bool ExceedsShare(byte[] pattern, ReadOnlySpan<byte> channel)
+        {
+            var steps = ShareSteps;
+            return !GlobPattern.Matches(pattern, channel, ref steps) && steps < 0;
+        }
     }
 
     /// <summary>The fields: kind, channels. The answer has a number for each channel.</summary>

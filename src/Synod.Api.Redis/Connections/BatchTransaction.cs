@@ -42,6 +42,9 @@ internal sealed class BatchTransaction
     /// <summary>Whether nothing has happened, and the commands must run separately.</summary>
     public bool MustBeSplit { get; private set; }
 
+    /// <summary>Whether the reason is a change that needs more than its <see cref="WorkShare"/>.</summary>
+    public bool HasExceededShare { get; private set; }
+
     private int CountFitting(out List<KeySequence> sequences)
     {
         var byKey = new Dictionary<ReadOnlyMemory<byte>, KeySequence>(Calls.Count, KeyComparer.Instance);
@@ -74,13 +77,14 @@ internal sealed class BatchTransaction
     }
 
     private sealed class Changes(BatchTransaction owner, List<KeySequence> sequences) : ChangesRequest(
-        sequences.ConvertAll(static sequence => sequence.Calls[0].Key), sequences.ConvertAll(ChangeOf))
+        sequences.ConvertAll(static sequence => sequence.Calls[0].Key), ChangesOf(sequences))
     {
         public override bool Accepts(ReadOnlySpan<byte> outcome) => outcome is [not (byte)'-', ..];
 
         public override void Done(IReadOnlyList<ReadOnlyMemory<byte>> outcomes, bool hasCommitted)
         {
             owner.MustBeSplit = !hasCommitted && !owner.IsOneCommand;
+            owner.HasExceededShare = owner.MustBeSplit && outcomes.Any(WorkShare.IsExceeded);
             var error = hasCommitted ? default : outcomes.First(outcome => !Accepts(outcome.Span));
             for (var i = 0; i < sequences.Count && !owner.MustBeSplit; i++)
             {
@@ -95,6 +99,13 @@ internal sealed class BatchTransaction
         }
 
         public override void Fail(RegisterFailure failure) => owner.Fail(failure);
+
+        private static List<ReadOnlyMemory<byte>> ChangesOf(List<KeySequence> sequences)
+        {
+            var share = new WorkShare(sequences.Count(static sequence => !sequence.IsLight));
+            return sequences.ConvertAll(
+                sequence => sequence.IsLight ? ChangeOf(sequence) : share.Limit(ChangeOf(sequence)));
+        }
 
         private static ReadOnlyMemory<byte> ChangeOf(KeySequence sequence)
         {

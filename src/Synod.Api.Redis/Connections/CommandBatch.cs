@@ -1,4 +1,5 @@
 using System.Threading.Tasks.Sources;
+using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 using Synod.Contracts;
 using Synod.Hosting.Limits;
@@ -43,6 +44,9 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     /// </summary>
     private const int WaitingBytesMax = 1 << 20;
 
+    /// <summary>After this much work for the answers of reads, other connections get the thread.</summary>
+    private const int ReadStepsMax = WorkBudget.StepsMax / 10;
+
     private readonly List<IPendingReply> _replies = [];
     private readonly List<IKeyCall> _waiting = [];
     private readonly List<KeySequence> _sequences = [];
@@ -59,6 +63,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     private bool _mayEndInline;
     private int _written;
     private long _heldBytes;
+    private long _readSteps;
 
     /// <summary>Whether there are no commands.</summary>
     public bool IsEmpty => _replies.Count == 0;
@@ -87,7 +92,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
             return false;
         }
         _ended.Reset();
-        _running = 1;
+        (_running, _readSteps) = (1, 0);
         var allowsTransactions = _waiting.Count > 1 && node.AllowsTransactions;
         if (!allowsTransactions && !_hasOlderMember && _waiting is [_, { ContinuesCommand: true }, ..])
         {
@@ -111,7 +116,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
             return true;
         }
         _order.Started(count);
-        if (HasRepeatedKeys(count))
+        if (HasRepeatedKeys(count) || NeedsShares(count))
         {
             CombineByKey(count);
             return true;
@@ -165,6 +170,19 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
         return true;
     }
 
+    /// <summary>Counts the work for the answer of a read.</summary>
+    public void CountRead(long steps) => _readSteps += steps;
+
+    /// <summary>Lets other connections run if the last answers took much work.</summary>
+    public async ValueTask YieldAfterWorkAsync()
+    {
+        if (_readSteps > ReadStepsMax)
+        {
+            _readSteps = 0;
+            await Task.Yield();
+        }
+    }
+
     /// <summary>Reserves memory for a value until <see cref="Release"/>. Any thread may call this method.</summary>
     /// <returns>False if the answers of other clients need too much memory.</returns>
     public bool TryHold(int bytes)
@@ -207,6 +225,9 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
         RequestEnded();
     }
 
+    private bool NeedsShares(int count) =>
+        count > 1 && _waiting.FindIndex(0, count, static call => !call.IsRead && !call.IsLight) >= 0;
+
     private bool HasRepeatedKeys(int count)
     {
         if (count == 1)
@@ -244,22 +265,24 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
             }
         }
         _waiting.RemoveRange(left, count - left);
+        var shared = new WorkShare(byKey.Values.Count(static sequence => !sequence.IsRead && !sequence.IsLight));
         foreach (var sequence in byKey.Values)
         {
-            if (sequence.HasOneCall)
+            var share = sequence.IsRead || sequence.IsLight ? default : shared;
+            if (sequence.HasOneCall && share.IsWhole)
             {
                 Submit(sequence.Calls[0]);
                 continue;
             }
             Interlocked.Increment(ref _running);
             _sequences.Add(sequence);
-            node.Submit(sequence.CreateRequest());
+            node.Submit(sequence.CreateRequest(share));
         }
     }
 
     /// <summary>
     /// The result of several calls together can exceed a limit that each of them respects. None of them has run then,
-    /// and they run again one by one.
+    /// and they run again one by one. Calls that have exceeded their share of the work run again with fewer others.
     /// </summary>
     private void TakeBackTooLarge()
     {
@@ -270,13 +293,23 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
                 sequence.Calls.ForEach(static call => call.MustRunAlone = true);
                 _waiting.InsertRange(0, sequence.Calls);
             }
+            else if (sequence.HasExceededShare)
+            {
+                _waiting.InsertRange(0, sequence.Calls);
+                _order.Narrow(sequence.Calls.Count);
+            }
         }
         _sequences.Clear();
     }
 
     private void TakeBackSplit()
     {
-        if (_transaction is { MustBeSplit: true })
+        if (_transaction is { HasExceededShare: true })
+        {
+            _waiting.InsertRange(0, _transaction.Calls);
+            _order.Narrow(_transaction.Calls.Count);
+        }
+        else if (_transaction is { MustBeSplit: true })
         {
             _waiting.InsertRange(0, _transaction.Calls);
             _order.Failed(_transaction.Calls.Count);

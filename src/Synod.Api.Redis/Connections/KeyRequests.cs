@@ -18,6 +18,9 @@ internal interface IKeyCall : IPendingReply
     /// <summary>Whether the command never changes the register.</summary>
     bool IsRead { get; }
 
+    /// <summary>See <see cref="CommandSpec.IsLight"/>.</summary>
+    bool IsLight { get; }
+
     /// <summary>Whether the command can free a lock.</summary>
     Release Release { get; }
 
@@ -67,6 +70,9 @@ internal sealed class KeyChange(CommandBatch batch, ReadOnlyMemory<byte> key, Co
 
     /// <inheritdoc/>
     public bool IsRead => false;
+
+    /// <inheritdoc/>
+    public bool IsLight => function.IsLight;
 
     /// <inheritdoc/>
     public bool MustRunAlone { get; set; } = function.UsesVersion;
@@ -150,6 +156,9 @@ internal sealed class KeyRead(
     public bool IsRead => true;
 
     /// <inheritdoc/>
+    public bool IsLight => function.IsLight;
+
+    /// <inheritdoc/>
     public Release Release => Release.None;
 
     /// <inheritdoc/>
@@ -228,6 +237,7 @@ internal sealed class KeyRead(
         {
             WriteLimited(register, reply);
         }
+        batch.CountRead(register.Steps);
         ReleaseValue();
     }
 

@@ -32,6 +32,15 @@ internal sealed class KeySequence(CommandBatch batch)
     /// <summary>Whether the change did not happen, because its result exceeds a limit.</summary>
     public bool IsTooLarge { get; private set; }
 
+    /// <summary>Whether the change did not happen, because it needs more than its <see cref="WorkShare"/>.</summary>
+    public bool HasExceededShare { get; private set; }
+
+    /// <summary>Whether all commands only read. Outside a transaction, the connection computes them.</summary>
+    public bool IsRead => Calls.TrueForAll(static call => call.IsRead);
+
+    /// <summary>Whether all commands are <see cref="CommandSpec.IsLight"/>.</summary>
+    public bool IsLight => Calls.TrueForAll(static call => call.IsLight);
+
     /// <summary>Adds a command, unless it has to wait for those before it.</summary>
     public bool TryAdd(IKeyCall call)
     {
@@ -48,12 +57,12 @@ internal sealed class KeySequence(CommandBatch batch)
     }
 
     /// <summary>Creates the request that runs all commands.</summary>
-    public RegisterRequest CreateRequest()
+    public RegisterRequest CreateRequest(WorkShare share) => IsRead
+        ? new Read(this, Calls[0].Key)
+        : new Change(this, Calls[0].Key, share.Limit(HasOneCall ? Calls[0].Command.Bytes : EncodePipeline()));
+
+    private byte[] EncodePipeline()
     {
-        if (Calls.TrueForAll(static call => call.IsRead))
-        {
-            return new Read(this, Calls[0].Key);
-        }
         var first = Calls[0].Command.Arguments;
         var arguments = new ReadOnlyMemory<byte>[2 + Calls.Count];
         (arguments[0], arguments[1]) = (PipelineChange.Name, Calls[0].Key);
@@ -61,12 +70,18 @@ internal sealed class KeySequence(CommandBatch batch)
         {
             arguments[2 + i] = Calls[i].Command.Bytes;
         }
-        return new Change(this, Calls[0].Key, Command.Of(first.Protocol, first.Now, arguments).Bytes);
+        return Command.Of(first.Protocol, first.Now, arguments).Bytes;
     }
 
     private void Done(ReadOnlyMemory<byte> outcome)
     {
-        if (outcome.Span.SequenceEqual(RedisChanges.AnswerTooLong))
+        if (WorkShare.IsExceeded(outcome))
+        {
+            HasExceededShare = true;
+            _batch.RequestEnded();
+            return;
+        }
+        if (!HasOneCall && outcome.Span.SequenceEqual(RedisChanges.AnswerTooLong))
         {
             Fail(RegisterFailure.TooLarge);
             return;
@@ -76,14 +91,14 @@ internal sealed class KeySequence(CommandBatch batch)
         var next = 0;
         foreach (var call in Calls)
         {
-            call.TakeAnswer(isError ? outcome : PartChange.TakeBulk(outcome, ref next));
+            call.TakeAnswer(isError || HasOneCall ? outcome : PartChange.TakeBulk(outcome, ref next));
         }
         _batch.RequestEnded();
     }
 
     private void Fail(RegisterFailure failure)
     {
-        IsTooLarge = failure is RegisterFailure.TooLarge or RegisterFailure.NoMemory;
+        IsTooLarge = !HasOneCall && failure is RegisterFailure.TooLarge or RegisterFailure.NoMemory;
         if (!IsTooLarge)
         {
             Calls.ForEach(call => call.TakeFailure(failure));

@@ -23,9 +23,17 @@ internal sealed class PipelineOrder(bool isOrdered)
 
     private const int PenaltyMax = 64;
 
+    /// <summary>After a change has exceeded its share of the work, a start has this part of the calls.</summary>
+    private const int NarrowDivisor = 4;
+
     /// <summary>So many calls run without a transaction, unless their command needs one.</summary>
     private int _stepwise;
     private int _penalty;
+
+    /// <summary>For so many calls, a start has at most <see cref="_narrowCallsMax"/> of them.</summary>
+    private int _narrowed;
+    private int _narrowCallsMax;
+    private int _lastStarted;
 
     /// <summary>The index after the last call of the command that a call belongs to.</summary>
     public static int EndOfCommand(List<IKeyCall> calls, int index)
@@ -64,7 +72,14 @@ internal sealed class PipelineOrder(bool isOrdered)
         return (next, false);
     }
 
-    public void Started(int count) => _stepwise = Math.Max(0, _stepwise - count);
+    public void Started(int count) =>
+        (_stepwise, _narrowed, _lastStarted) = (Math.Max(0, _stepwise - count), Math.Max(0, _narrowed - count), count);
+
+    /// <summary>
+    /// Calls of the last start have changed nothing, because a <see cref="WorkShare"/> was too small. They start again
+    /// in smaller groups, so at last one key has the whole budget.
+    /// </summary>
+    public void Narrow(int calls) => (_narrowed, _narrowCallsMax) = (_narrowed + calls, _lastStarted / NarrowDivisor);
 
     /// <summary>A transaction of several commands has committed.</summary>
     public void Committed() => _penalty /= 2;
@@ -80,14 +95,14 @@ internal sealed class PipelineOrder(bool isOrdered)
     }
 
     /// <summary>The calls that the limits allow. They end with a whole command.</summary>
-    private static int CountWindow(List<IKeyCall> calls, int readsMax)
+    private int CountWindow(List<IKeyCall> calls, int readsMax)
     {
-        var (count, reads) = (0, 0);
+        var (count, reads, callsMax) = (0, 0, _narrowed > 0 ? _narrowCallsMax : CallsMax);
         while (count < calls.Count)
         {
             var end = EndOfCommand(calls, count);
             reads += calls[count].IsRead ? end - count : 0;
-            if (count > 0 && (end > CallsMax || reads > readsMax))
+            if (count > 0 && (end > callsMax || reads > readsMax))
             {
                 break;
             }
@@ -97,7 +112,7 @@ internal sealed class PipelineOrder(bool isOrdered)
     }
 
     /// <summary>The calls for which a transaction is faster than a round for each key; 0 if there are none.</summary>
-    private static int CountTogether(List<IKeyCall> calls)
+    private int CountTogether(List<IKeyCall> calls)
     {
         var (reads, window) = (0, CountWindow(calls, SnapshotReadsMax));
         while (reads < window && calls[reads].IsRead)

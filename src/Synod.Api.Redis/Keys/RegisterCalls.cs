@@ -71,6 +71,7 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
     {
         if (key is null)
         {
+            await Task.Yield(); // Otherwise a pipeline of slow scripts would keep this thread from other connections.
             return new RedisChanges().Apply(default, change.Bytes).Outcome;
         }
         var batch = new CommandBatch(node, answers);

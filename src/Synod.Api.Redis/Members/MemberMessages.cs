@@ -16,6 +16,7 @@ internal enum MemberMessage : byte
     KeepCursor = 7,
     FindCursor = 8,
     KeepMasterNames = 9,
+    CheckChannel = 10,
 }
 
 /// <summary>Computes the answer to a message from its fields. It must accept any bytes in them.</summary>

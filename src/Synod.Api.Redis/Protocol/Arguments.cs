@@ -12,7 +12,10 @@ internal readonly ref struct Arguments(ReadOnlySpan<byte> bytes)
     private readonly ReadOnlySpan<byte> _bytes = bytes;
 
     /// <summary>The version of the protocol for the answer.</summary>
-    public int Protocol => _bytes[0];
+    public int Protocol => _bytes[0] & 0xF;
+
+    /// <summary>The budget of work for this change is halved so many times. The releases know only 0.</summary>
+    public int Halvings => _bytes[0] >> 4;
 
     /// <summary>When the command arrived, in Unix milliseconds.</summary>
     public long Now => BinaryPrimitives.ReadInt64LittleEndian(_bytes[1..]);
@@ -38,7 +41,7 @@ internal readonly ref struct Arguments(ReadOnlySpan<byte> bytes)
     /// </summary>
     public static bool AreValid(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length < HeaderBytes || bytes[0] is not (2 or 3))
+        if (bytes.Length < HeaderBytes || new Arguments(bytes).Protocol is not (2 or 3))
         {
             return false;
         }

@@ -5,7 +5,8 @@ namespace Synod.Api.Redis.Protocol;
 /// <summary>
 /// A command as one array of bytes. The same bytes are the change of a register, so nodes exchange them too:
 /// <list type="bullet">
-/// <item>1 byte: the version of the protocol for the answer, 2 or 3;</item>
+/// <item>1 byte: the version of the protocol for the answer, 2 or 3, plus 16 times
+/// <see cref="Arguments.Halvings"/>;</item>
 /// <item>8 bytes: the time at which the command arrived, in Unix milliseconds;</item>
 /// <item>4 bytes: the number of arguments; then 4 bytes for the end of each; then the arguments.</item>
 /// </list>
@@ -45,6 +46,10 @@ internal readonly struct Command(byte[] bytes)
         }
         return writer.Command;
     }
+
+    /// <summary>Copies a change, and sets its <see cref="Arguments.Halvings"/>.</summary>
+    public static byte[] WithHalvings(ReadOnlySpan<byte> change, int halvings) =>
+        [(byte)(new Arguments(change).Protocol | (halvings << 4)), .. change[1..]];
 
     /// <summary>Returns an argument as memory that the caller can keep.</summary>
     public ReadOnlyMemory<byte> Memory(int index)

@@ -10,10 +10,10 @@ internal static class CounterCommands
 {
     public static CommandSpec[] All =>
     [
-        new("incr", 2, false, (register, _, reply) => Add(register, 1, reply)),
-        new("decr", 2, false, (register, _, reply) => Add(register, -1, reply)),
-        new("incrby", 3, false, IncrementBy),
-        new("decrby", 3, false, DecrementBy),
+        new("incr", 2, false, (register, _, reply) => Add(register, 1, reply)) { IsLight = true },
+        new("decr", 2, false, (register, _, reply) => Add(register, -1, reply)) { IsLight = true },
+        new("incrby", 3, false, IncrementBy) { IsLight = true },
+        new("decrby", 3, false, DecrementBy) { IsLight = true },
         new("incrbyfloat", 3, false, IncrementByFloat),
     ];
 

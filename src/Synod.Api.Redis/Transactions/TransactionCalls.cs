@@ -74,7 +74,7 @@ internal sealed class ComputeCall(RegisterList list, int database, Command chang
 
 /// <summary>
 /// Runs a transaction in which each command has one key. The locks carry the commands, which saves the reads and a
-/// round.
+/// round. It ends with <see cref="WorkShare.Exceeded"/> if the commands of a key need more than their share.
 /// </summary>
 internal sealed class PartsCall : ChangesRequest
 {
@@ -101,9 +101,9 @@ internal sealed class PartsCall : ChangesRequest
         {
             // A changed watched key comes first, because no command would have run then.
             var reason = outcomes.Where(outcome => !Accepts(outcome.Span)).MinBy(static o => o.Span[0] == (byte)'-');
-            _ended.SetResult(reason.Span[0] != (byte)'-'
-                ? reason : ComputeCall.ErrorOf(
-                    TransactionChange.Aborted + Encoding.UTF8.GetString(reason.Span[1..^2])));
+            _ended.SetResult(reason.Span[0] != (byte)'-' ? reason
+                : outcomes.Any(WorkShare.IsExceeded) ? WorkShare.Exceeded
+                : ComputeCall.ErrorOf(TransactionChange.Aborted + Encoding.UTF8.GetString(reason.Span[1..^2])));
             return;
         }
         var (output, next) = (new ArrayBufferWriter<byte>(), new int[outcomes.Count]);
@@ -122,7 +122,8 @@ internal sealed class PartsCall : ChangesRequest
         RegisterList list, IReadOnlyList<Command> commands, IReadOnlyList<int> registerOf, Command exec)
     {
         var parts = Enumerable.Range(0, commands.Count).ToLookup(i => registerOf[i], i => commands[i]);
-        return [.. list.Watched.Select((watched, i) =>
-            PartChange.Encode(exec.Arguments.Protocol, exec.Arguments.Now, watched, parts[i]))];
+        var sharing = registerOf.Where((_, i) => !CommandTable.Find(commands[i].Arguments[0])!.IsLight).ToHashSet();
+        return [.. list.Watched.Select((watched, i) => new WorkShare(sharing.Contains(i) ? sharing.Count : 0).Limit(
+            PartChange.Encode(exec.Arguments.Protocol, exec.Arguments.Now, watched, parts[i])))];
     }
 }

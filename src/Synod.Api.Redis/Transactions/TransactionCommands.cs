@@ -194,7 +194,12 @@ internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommand
         }
         if (needsTransaction && !isReadOnly && registerOf.Count == queued.Count)
         {
-            return await registers.RunAsync(new PartsCall(list, queued, registerOf, exec)).ConfigureAwait(false);
+            var outcome = await registers.RunAsync(new PartsCall(list, queued, registerOf, exec)).ConfigureAwait(false);
+            if (!WorkShare.IsExceeded(outcome))
+            {
+                return outcome;
+            }
+            // Nothing has changed. Below, the commands can use the one budget in any proportion.
         }
         var key = needsTransaction || list.Registers.Count == 0 ? default(ReadOnlyMemory<byte>?) : list.Registers[0];
         List<ReadOnlyMemory<byte>> arguments =

@@ -21,15 +21,24 @@ internal sealed class Edit
     /// <summary>Runs a script with the key k.</summary>
     public string Evaluate(string script) => Run("run", script, "1", "k", "");
 
+    /// <summary>The work of a change, whose result is discarded.</summary>
+    public long StepsOf(ReadOnlyMemory<byte> change)
+    {
+        var before = _state;
+        Run(new Command(change.ToArray()));
+        _state = before;
+        return Steps;
+    }
+
     public string Run(Command change)
     {
-        var edit = new RegisterEdit(_state, now: 0);
+        var edit = new RegisterEdit(_state, now: 0) { Halvings = change.Arguments.Halvings };
         var output = new AnswerBuffer(RespLimits.AnswerBytesMax);
         if (RedisChanges.TryRun(edit, change.Arguments, output, out var outcome))
         {
             _state = _state with { Payload = edit.Result(outcome).Payload };
         }
-        Steps = WorkBudget.StepsMax - edit.Work.Left;
+        Steps = edit.Steps;
         return Encoding.Latin1.GetString(outcome.Span).TrimEnd();
     }
 }

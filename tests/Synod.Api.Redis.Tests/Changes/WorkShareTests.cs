@@ -1,0 +1,228 @@
+using System.Buffers;
+using System.Text;
+using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Connections;
+using Synod.Api.Redis.Protocol;
+using Synod.Api.Redis.Tests.Registers;
+using Synod.Api.Redis.Tests.Servers;
+using Synod.Contracts;
+using Synod.Hosting.Limits;
+using Synod.Registers.Requests;
+
+namespace Synod.Api.Redis.Tests.Changes;
+
+/// <summary>The changes that one client starts together have one budget of work.</summary>
+public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisUnderTest>
+{
+    /// <summary>A change passes its limit by the price of its last piece of work.</summary>
+    private const int StepsMax = WorkBudget.StepsMax / 10 * 11;
+
+    private static readonly string LongName = new('a', 16_000);
+
+    /// <summary>With <see cref="LongName"/>, it takes 2,000,000 steps.</summary>
+    private static readonly string SlowScan = $"SSCAN # 0 MATCH *{new string('?', 125)}b";
+
+    /// <summary>It has the same content as each key of a test, and counts the work of their changes.</summary>
+    private readonly Edit _twin = new();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_pipeline_with_slow_patterns_runs_in_pieces(bool isOrdered)
+    {
+        var (answers, steps) = RunPipeline(
+            isOrdered, ["SADD", "#", LongName], ForKeys("k", 8, SlowScan, "SADD # x", "SREM # x"));
+        Assert.Equal(string.Concat(Enumerable.Repeat("*2 $1 0 *0 :1 :1 ", 8)), answers);
+        Assert.InRange(steps.Max(), 2_000_000, StepsMax);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_pipeline_on_large_collections_runs_in_pieces(bool isOrdered)
+    {
+        var (answers, steps) = RunPipeline(
+            isOrdered, ["RPUSH", "#", .. Enumerable.Repeat("", 60_000)], ForKeys("k", 48, "RPUSH # x"));
+        Assert.Equal(string.Concat(Enumerable.Repeat(":60001 ", 48)), answers);
+        Assert.InRange(steps.Max(), 300_000, StepsMax);
+        Assert.InRange(steps.Count, 2, 6);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_pipeline_of_cheap_commands_starts_once(bool isOrdered)
+    {
+        var (answers, steps) = RunPipeline(isOrdered, ["HSET", "#", "a", "1"], ForKeys("k", 256, "HINCRBY # a 1"));
+        Assert.Equal(string.Concat(Enumerable.Repeat(":2 ", 256)), answers);
+        Assert.Single(steps);
+    }
+
+    [Fact]
+    public void Light_commands_leave_the_whole_budget_to_a_slow_one() => Assert.Single(RunPipeline(
+        true, ["SADD", "#", LongName], [.. ForKeys("slow", 1, SlowScan), .. ForKeys("k", 20, "SET # v")]).Steps);
+
+    [Theory]
+    [InlineData(8, "steps of work; nothing was changed", "0")]
+    [InlineData(2, "1, [\"0\", []]]", "1")]
+    public void A_transaction_has_one_budget_for_all_its_keys(int slowKeys, string ending, string isAdded)
+    {
+        using var client = new RespClient(server.Port);
+        var (prefix, most) = ($"multi{slowKeys}:", 0L);
+        _twin.Run("SADD", "k", LongName);
+        ForKeys(prefix, slowKeys, $"SADD # {LongName}").ForEach(line => client.Ask(line));
+        server.Registers.FailureOf = request =>
+        {
+            most = Math.Max(most, StepsOf(request));
+            return null;
+        };
+        var answer = Execute(
+            client, [.. ForKeys(prefix + "cheap", 8, "SADD # x"), .. ForKeys(prefix, slowKeys, "SADD # x", SlowScan)]);
+        server.Registers.FailureOf = static _ => null;
+        Assert.InRange(most, 1, StepsMax);
+        Assert.EndsWith(ending, answer, StringComparison.Ordinal);
+        Assert.Equal(isAdded, client.Ask($"SISMEMBER {prefix}0 x"));
+        Assert.Equal(isAdded, client.Ask($"SCARD {prefix}cheap0"));
+    }
+
+    [Fact]
+    public void A_transaction_can_have_the_most_commands_on_different_collections()
+    {
+        using var client = new RespClient(server.Port);
+        Assert.Equal(
+            $"[{string.Join(", ", Enumerable.Repeat(1, 16_384))}]",
+            Execute(client, ForKeys("many", 16_384, "HSET # a 1")));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_long_channel_fails_its_publisher_and_no_subscriber(bool isInScript)
+    {
+        using RespClient crowd = new(server.Port), reader = new(server.Port), publisher = new(server.Port);
+        ForKeys("crowd", 500, "PSUBSCRIBE #.*").ForEach(line => crowd.Ask(line));
+        reader.Ask("PSUBSCRIBE *:events");
+        var channel = new string(':', 16_000);
+        var answer = isInScript
+            ? publisher.Ask("EVAL", "redis.call('publish', ARGV[1], 'lost')", "0", channel)
+            : publisher.Ask("PUBLISH", channel, "lost");
+        Assert.Matches(isInScript ? "^-PARTIAL .*shorter" : "^-ERR .*shorter", answer);
+
+        // A long channel that is quick to compare still works.
+        Assert.NotEqual("0", publisher.Ask("PUBLISH", LongName + ":events", "news"));
+        Assert.EndsWith("\"news\"]", reader.Read(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_change_with_a_share_is_not_forwarded_to_a_release()
+    {
+        var change = Edit.CommandOf("SADD", "k", "x").Bytes;
+        Assert.InRange(new RedisChanges().LinkLevelOf(new WorkShare(1).Limit(change).Span), 0u, LinkLevel.Relay);
+        Assert.Equal(LinkLevel.LockExpiry, new RedisChanges().LinkLevelOf(new WorkShare(2).Limit(change).Span));
+    }
+
+    /// <summary>MSET and its kin cannot be repeated in smaller groups, so they must be light.</summary>
+    [Fact]
+    public void A_light_command_does_no_work_on_a_large_value()
+    {
+        var list = new Edit();
+        _ = (_twin.Run("SET", "k", LongName), list.Run("RPUSH", "k", LongName));
+        Assert.All(CommandTable.All.Where(static spec => spec.ForEachKey is not null), static spec =>
+            Assert.True(CommandTable.FindChange(spec.ForEachKey)!.IsLight));
+        var changes =
+            from spec in CommandTable.All
+            from count in Enumerable.Range(2, 3)
+            where spec.IsLight && spec.IsOnOneKey(count)
+            select Edit.CommandOf([spec.Name, "k", .. Enumerable.Repeat("1", count - 2)]).Bytes;
+        Assert.Equal([0], changes.Select(change => _twin.StepsOf(change) + list.StepsOf(change)).Distinct());
+    }
+
+    [Fact]
+    public void A_connection_leaves_its_thread_after_a_slow_read()
+    {
+        var registers = new MemoryRegisters(new RedisChanges(), TimeProvider.System);
+        string[] lines = [$"SADD # {LongName}", "SCARD #", "SCARD other", SlowScan, "SCARD other"];
+        var batch = BatchOf(registers, true, ForKeys("k", 1, lines).Select(line => Edit.CommandOf(line.Split(' '))));
+        var (context, before, yields) = (new Turns(), SynchronizationContext.Current, new List<int>());
+        SynchronizationContext.SetSynchronizationContext(context);
+        while (batch.TryStart())
+        {
+            while (batch.TryWriteReply(new ReplyWriter(new ArrayBufferWriter<byte>())))
+            {
+                _ = batch.YieldAfterWorkAsync().AsTask();
+                yields.Add(context.Count);
+            }
+        }
+        SynchronizationContext.SetSynchronizationContext(before);
+        Assert.Equal([0, 0, 0, 1, 1], yields);
+    }
+
+    private static List<string> ForKeys(string prefix, int count, params string[] lines) =>
+        [.. Enumerable.Range(0, count).SelectMany(i => lines.Select(line => line.Replace("#", $"{prefix}{i}")))];
+
+    private static string Execute(RespClient client, List<string> lines)
+    {
+        client.Ask("MULTI");
+        foreach (var chunk in lines.Chunk(1000))
+        {
+            client.Send([.. chunk.SelectMany(static line => RespClient.Encode(line.Split(' ')))]);
+            Assert.All(chunk, _ => Assert.Equal("+QUEUED", client.Read()));
+        }
+        return client.Ask("EXEC");
+    }
+
+    private static CommandBatch BatchOf(MemoryRegisters registers, bool isOrdered, IEnumerable<Command> commands)
+    {
+        var batch = new CommandBatch(registers, new ByteBudget(64 << 20), isOrdered);
+        foreach (var command in commands)
+        {
+            var (key, spec) = (command.Memory(1), CommandTable.Find(command.Arguments[0])!);
+            IKeyCall call = spec.IsRead
+                ? new KeyRead(batch, key, command, spec) : new KeyChange(batch, key, command, spec);
+            batch.Add((IPendingReply)call);
+            batch.Add(call);
+        }
+        return batch;
+    }
+
+    /// <returns>The answers, and the work of the changes of each start.</returns>
+    private (string Answers, List<long> Steps) RunPipeline(bool isOrdered, string[] setup, List<string> lines)
+    {
+        var registers = new MemoryRegisters(new RedisChanges(), TimeProvider.System);
+        var (commands, creator) = (lines.ConvertAll(line => Edit.CommandOf(line.Split(' '))), Edit.CommandOf(setup));
+        _twin.Run(creator);
+        foreach (var key in commands.Select(static command => command.Memory(1)).Distinct(KeyComparer.Instance))
+        {
+            registers.Submit(new KeyChange(BatchOf(registers, true, []), key, creator, CommandTable.Find("set"u8)!));
+        }
+        var (batch, steps) = (BatchOf(registers, isOrdered, commands), new List<long> { 0 });
+        registers.FailureOf = request =>
+        {
+            steps[^1] += StepsOf(request);
+            return null;
+        };
+        var output = new ArrayBufferWriter<byte>();
+        for (; batch.TryStart(); steps.Add(0))
+        {
+            while (batch.TryWriteReply(new ReplyWriter(output)))
+            {
+                // The registers in memory have ended all requests.
+            }
+        }
+        return (Encoding.ASCII.GetString(output.WrittenSpan).Replace("\r\n", " "), steps[..^1]);
+    }
+
+    private long StepsOf(RegisterRequest request) => request switch
+    {
+        ChangeRequest change => _twin.StepsOf(change.Change),
+        ChangesRequest changes => changes.Changes.Sum(_twin.StepsOf),
+        _ => 0,
+    };
+
+    private sealed class Turns : SynchronizationContext
+    {
+        public int Count { get; private set; }
+
+        public override void Post(SendOrPostCallback d, object? state) => Count++;
+    }
+}
