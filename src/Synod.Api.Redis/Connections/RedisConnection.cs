@@ -276,6 +276,7 @@ internal sealed class RedisConnection(
             }
             while (batch.TryWriteReply(_reply))
             {
+                await batch.YieldAfterWorkAsync().ConfigureAwait(false);
                 if (transport.Output.UnflushedBytes > UnsentBytesMax)
                 {
                     await TrySendAsync().ConfigureAwait(false);
