@@ -17,7 +17,9 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
         var client = clients.LoginOf(http).Audit with { User = caller.Name };
         if (refusal?.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden)
         {
-            client.Denied(http.Request.Method, AuditObject.Of("page", http.Request.Path.Value));
+            // A search for the action of a copy must find the refused attempts too.
+            var path = http.Request.Path.Value;
+            client.Denied(path == "/backup" ? "backup" : http.Request.Method, AuditObject.Of("page", path));
         }
         await (refusal is var (status, why) ? Answers.Error(http, status, why) : serve(client)).ConfigureAwait(false);
     }

@@ -279,6 +279,7 @@ internal sealed class RedisConnection(
             }
             while (batch.TryWriteReply(_reply))
             {
+                await batch.YieldAfterWorkAsync().ConfigureAwait(false);
                 if (channel.Outbox.WrittenBytes > UnsentBytesMax)
                 {
                     await TrySendAsync().ConfigureAwait(false);

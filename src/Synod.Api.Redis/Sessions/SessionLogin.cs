@@ -1,8 +1,8 @@
 using System.Text;
 using Microsoft.AspNetCore.Connections;
-using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Connections;
+using Synod.Api.Redis.Protocol;
 using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Serving;

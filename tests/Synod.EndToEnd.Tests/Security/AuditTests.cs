@@ -54,7 +54,7 @@ public sealed class AuditTests(ITestOutputHelper output)
         await DenyAsync("bob", "etcd", "AuthDisable object=-", () => secured.EtcdctlAsync("bob", "auth disable"));
         await DenyAsync("bob", "zeromq", "put object=argument:a/x", () => zeroMq.PutAsync("a/x", "value-secret"));
         await DenyAsync("-", "s3", "GET object=bucket:private,key:k", () => CurlAsync($"{s3}/private/k?token=secret"));
-        await DenyAsync("-", "console", "GET object=page:/backup", () => CurlAsync($"{node.ClientUrl}/backup"));
+        await DenyAsync("-", "console", "backup object=page:/backup", () => CurlAsync($"{node.ClientUrl}/backup"));
         await DenyAsync("bob", "redis", "set object=key:a/x", () => RedisAsync("bob", "bob-secret"));
         await DenyAsync("-", "redis", "login object=user:bob", () => RedisAsync("bob", "wrong-secret"));
         await DenyAsync("-", "redis", "login object=-", () => RedisAsync("swapped-secret", "bob"));
