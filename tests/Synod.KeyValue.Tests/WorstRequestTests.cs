@@ -1,3 +1,4 @@
+using System.Globalization;
 using Synod.KeyValue.Apply;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
@@ -79,6 +80,25 @@ public sealed class WorstRequestTests
         var byValue = new Get("k", "l") { Target = SortTarget.Value, KeysOnly = true };
         Assert.StartsWith("error TooMuchWork", _store.Read(byValue), StringComparison.Ordinal);
         Assert.StartsWith("range [<k00000=", _store.Read(byValue with { Limit = 2 }), StringComparison.Ordinal);
+    }
+
+    /// <summary>The cache of embedded nodes finds its oldest entries like this, and has up to 500,000.</summary>
+    [Fact]
+    public void A_sort_by_a_number_is_never_refused()
+    {
+        const int Entries = 320_000, Limit = 4096;
+        for (var i = Entries - 1; i >= 0; i--)
+        {
+            _store.RunUnwatched(new Put($"c{i:d6}").ToCommand());
+        }
+        var oldest = new Get("c", "d") { Target = SortTarget.ModRevision, Limit = Limit, KeysOnly = true };
+        Assert.Equal(Enumerable.Range(1, Limit).Select(static i => Entries - i), NumbersOf(oldest));
+        var newest = oldest with { Target = SortTarget.CreateRevision, Order = SortOrder.Descending };
+        Assert.Equal(Enumerable.Range(0, Limit), NumbersOf(newest));
+        Assert.Equal(Enumerable.Range(0, Limit), NumbersOf(newest with { Target = SortTarget.Version }));
+
+        IEnumerable<int> NumbersOf(Get get) => _store.Read(get).Split("<c").Skip(1)
+            .Select(static line => int.Parse(line.AsSpan(0, 6), CultureInfo.InvariantCulture));
     }
 
     [Fact]

@@ -8,6 +8,9 @@ namespace Synod.KeyValue.Reads;
 /// <summary>Range reads over a key space.</summary>
 internal sealed class RangeReader(KeySpace space)
 {
+    /// <summary>Fewer results, such as the first of a lock's queue, are selected without a copy of all.</summary>
+    private const int NumberSortMin = 4;
+
     private readonly VersionList _gathered = new();
 
     /// <summary>Executes a range read; see <see cref="OrderedStore.Range"/>.</summary>
@@ -132,14 +135,19 @@ internal sealed class RangeReader(KeySpace space)
             all.Reverse(); // They are gathered in ascending order.
             return true;
         }
+        if (target != SortTarget.Value && count >= NumberSortMin)
+        {
+            space.Versions.Steps += (long)NumberSort.StepsPerVersion * all.Length;
+            NumberSort.Sort(all, space.Versions, target, isDescending);
+            return true;
+        }
         long steps = all.Length;
         for (var index = 0; target == SortTarget.Value && index < all.Length; index++)
         {
             steps += 2 * StoreWork.StepsOfValue(space, in space.Versions[all[index]]);
         }
         steps *= 1 + BitOperations.Log2((uint)count);
-        // Locks ask for the first of their queue, which is one further pass and is never refused.
-        if (steps > Math.Max(StoreWork.StepsMax, all.Length))
+        if (target == SortTarget.Value && steps > StoreWork.StepsMax)
         {
             return false;
         }
