@@ -25,6 +25,9 @@ internal sealed class ClientInput(ClientChannel channel, ByteBudget budget)
     private long _restBytes;
     private bool _wasSliceFull;
 
+    /// <summary>The bytes that <see cref="Received"/> would have if no command had ended since the last read.</summary>
+    private long _takenBytes;
+
     /// <summary>A failed read ahead. It throws later, because the connection must not end during its flush.</summary>
     private Task<ReadResult>? _failed;
 
@@ -45,6 +48,11 @@ internal sealed class ClientInput(ClientChannel channel, ByteBudget budget)
     public ValueTask<ReadResult> ReadAsync()
     {
         ReleaseRest();
+        if (Received.Span.Length < _takenBytes)
+        {
+            _takenBytes = Received.Span.Length;
+            channel.ContinueWithNextRequest();
+        }
         return _failed is null ? channel.ReadAsync(isInRequest: Received.IsLarge) : new ValueTask<ReadResult>(_failed);
     }
 
@@ -54,6 +62,7 @@ internal sealed class ClientInput(ClientChannel channel, ByteBudget budget)
         var slice = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, SliceBytesMax));
         CountAhead(read.Buffer.Length - slice.Length);
         var fits = Received.TryAppend(slice, _aheadBytes + _restBytes);
+        _takenBytes += fits ? slice.Length : 0;
         (HasEnded, _wasSliceFull) = (fits && read.IsCompleted && _aheadBytes == 0, slice.Length == SliceBytesMax);
         channel.Input.AdvanceTo(fits ? slice.End : slice.Start);
         return fits;

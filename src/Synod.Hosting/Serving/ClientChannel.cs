@@ -169,6 +169,9 @@ internal sealed class ClientChannel
         _stall = null;
     }
 
+    /// <summary>Like <see cref="EndRequest"/>, if the memory stays in use. The client must still not stall.</summary>
+    public void ContinueWithNextRequest() => _stall?.Rule.EndDelay();
+
     /// <summary>Ends the connection after this time, unless it is called again before.</summary>
     public void SetDeadline(TimeSpan time) => _ending.CancelAfter(time);
 

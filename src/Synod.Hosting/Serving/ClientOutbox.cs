@@ -98,11 +98,15 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
     /// Admits a message that cannot wait for room, such as an event. It may exceed the budget, because stalled clients
     /// get some time. At twice the budget, a client with a backlog is disconnected instead.
     /// </summary>
-    /// <param name="copiedBytes">The memory that the message takes for this client alone.</param>
+    /// <param name="copiedBytes">
+    /// The memory that the message takes for this client alone. With 0, only the client's own backlog counts. The
+    /// budget counts a shared message once for each client, so one long message would disconnect them all.
+    /// </param>
     public bool Admit(long copiedBytes)
     {
         var unsent = UnsentBytes + copiedBytes;
-        if (unsent > OwnBytes && (unsent > 2 * BacklogBytesMax || _budget.Bytes / 2 > _budget.BytesMax))
+        var held = copiedBytes == 0 ? unsent : _budget.Bytes;
+        if (unsent > OwnBytes && (unsent > 2 * BacklogBytesMax || held / 2 > _budget.BytesMax))
         {
             _channel.Abort("this node has no memory for its unread answers and events");
         }
@@ -217,6 +221,10 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
                     _isBroken = true;
                 }
                 stall?.Rule.Moved(block.Bytes.Length);
+                if (UnsentBytes - block.Bytes.Length <= OwnBytes)
+                {
+                    stall?.Rule.EndDelay();
+                }
             }
             catch (Exception e) when (ClientChannel.IsDisconnect(e) || e is InvalidOperationException)
             {

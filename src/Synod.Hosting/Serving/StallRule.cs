@@ -39,7 +39,7 @@ public sealed class StallRule(Func<bool> blocksOthers)
 
     /// <summary>Whether the client must be disconnected.</summary>
     public bool IsBroken => Stalled >= StalledMax || Volatile.Read(ref _transferTicks) >= TransferMax.Ticks
-        || _delayingTicks >= DelayingMax?.Ticks || (Stalled >= BlockingMax && blocksOthers());
+        || Volatile.Read(ref _delayingTicks) >= DelayingMax?.Ticks || (Stalled >= BlockingMax && blocksOthers());
 
     /// <summary>Begins the next transfer.</summary>
     public void Restart() => (_stalledTicks, _transferTicks, _delayingTicks, _movedBytes) = (0, 0, 0, 0);
@@ -61,8 +61,18 @@ public sealed class StallRule(Func<bool> blocksOthers)
     {
         Interlocked.Add(ref _stalledTicks, time.Ticks);
         Interlocked.Add(ref _transferTicks, time.Ticks);
-        _delayingTicks = DelayingMax is not null && blocksOthers() ? _delayingTicks + time.Ticks : 0;
+        if (DelayingMax is not null && blocksOthers())
+        {
+            Interlocked.Add(ref _delayingTicks, time.Ticks);
+        }
+        else
+        {
+            EndDelay();
+        }
     }
+
+    /// <summary>The client has freed its memory. So a steady stream does not count as one endless transfer.</summary>
+    internal void EndDelay() => Volatile.Write(ref _delayingTicks, 0);
 
     /// <summary>Waits for a read or write, without its result. Returns false if the rule is broken before.</summary>
     public async Task<bool> TryWaitAsync(Task transfer, TimeProvider time)

@@ -80,6 +80,33 @@ public sealed class ClientInputTests
         Assert.True(input.HoldsScarceMemory);
     }
 
+    [Theory]
+    [InlineData(true, 200)]
+    [InlineData(false, 120)]
+    [Checklist("30")]
+    public async Task A_steady_pipeline_is_no_endless_command(bool endsCommands, int lastsSeconds)
+    {
+        var (time, wire, seconds) = (new ManualTimers(), new Wire(), 0);
+        var channel = new ClientChannel(wire.Connection, new(0), new("Redis", NullLogger.Instance), time)
+        {
+            HoldsScarceInput = static () => true,
+        };
+        var input = new ClientInput(channel, new(long.MaxValue));
+        Assert.True(input.Received.TryAppend(new(new byte[10_000])));
+        for (; seconds < 200 && !channel.IsClosed; seconds++)
+        {
+            var reading = input.ReadAsync().AsTask();
+            time.Pass(1);
+            if (!channel.IsClosed)
+            {
+                await wire.Input.Writer.WriteAsync(new byte[10_000]);
+                Assert.True(input.TryTake(await reading));
+                input.Received.Consume(endsCommands ? 10_000 : 0);
+            }
+        }
+        Assert.Equal(lastsSeconds, seconds);
+    }
+
     [Fact]
     [Checklist("30")]
     public async Task A_short_command_needs_no_free_memory()

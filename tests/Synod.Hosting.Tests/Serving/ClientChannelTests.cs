@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO.Pipelines;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -97,6 +98,27 @@ public sealed class ClientChannelTests
         Assert.True(_channel.IsClosed);
     }
 
+    [Fact]
+    [Checklist("30")]
+    public async Task A_reader_that_keeps_up_with_a_stream_stays_while_others_hold_the_memory()
+    {
+        const int Bytes = ClientOutbox.OwnBytes / 2;
+        var output = new Pipe(new(pauseWriterThreshold: 1, resumeWriterThreshold: 1, useSynchronizationContext: false));
+        _wire.Connection.Transport = new Pipes(_wire.Input.Reader, output.Writer);
+        var channel = new ClientChannel(_wire.Connection, _budget, new("test", NullLogger.Instance), _time);
+        _budget.Take(13 * MiB);
+        channel.Outbox.Add(new byte[Bytes]);
+        channel.Outbox.Flush();
+        for (var seconds = 0; seconds < 200; seconds++)
+        {
+            var read = await output.Reader.ReadAsync();
+            channel.Outbox.Add(new byte[Bytes]); // The queue is never empty.
+            _time.Pass(1);
+            Assert.False(channel.IsClosed);
+            output.Reader.AdvanceTo(read.Buffer.End);
+        }
+    }
+
     [Theory]
     [InlineData(true, 1, 10)]
     [InlineData(true, Step, 120)]
@@ -152,6 +174,20 @@ public sealed class ClientChannelTests
         Assert.Equal((33, 0, true), (admitted, _budget.Bytes, _wire.IsReset));
     }
 
+    /// <summary>Every client of ZEO gets the same array with the objects of a commit.</summary>
+    [Fact]
+    [Checklist("30")]
+    public void Shared_events_end_only_a_client_whose_own_backlog_is_twice_the_budget()
+    {
+        var (message, admitted) = (new byte[MiB], 0);
+        _budget.Take(100 * MiB); // A hundred other clients are reading the first one.
+        for (; admitted < 100 && Outbox.Admit(copiedBytes: 0); admitted++)
+        {
+            Send(message, isShared: true);
+        }
+        Assert.Equal(33, admitted);
+    }
+
     [Fact]
     public async Task The_last_messages_wait_for_a_limited_time()
     {
@@ -195,6 +231,8 @@ public sealed class ClientChannelTests
         }
         Outbox.Flush();
     }
+
+    private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     private sealed record SocketFeature(Socket Socket) : IConnectionSocketFeature;
 }
