@@ -1,4 +1,5 @@
 using Synod.Api.Zeo.Connections;
+using Synod.Hosting.Limits;
 using static Synod.Testing.ManualTimers;
 
 namespace Synod.Api.Zeo.Tests;
@@ -123,6 +124,16 @@ public sealed class OverloadTests : IAsyncLifetime
         clients.ForEach(client => client.Ask("tpc_abort", 1));
         clients.ForEach(client => client.Commit(2, Records()));
         clients.ForEach(client => client.Dispose());
+    }
+
+    /// <summary>The metrics of the releases have this share.</summary>
+    [Fact]
+    public void Answers_above_the_limit_show_in_the_share_for_short_answers()
+    {
+        var ledger = new MemoryLedger();
+        new ClientMemory(48 * MiB, ledger).Answers.Take(9 * MiB);
+        var share = ledger.Claim("zeo", "short_answers", 0, 0);
+        Assert.Equal((4L * MiB, (long?)MiB), (share.BytesMax, share.Used?.Invoke()));
     }
 
     [Fact]

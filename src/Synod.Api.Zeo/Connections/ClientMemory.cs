@@ -14,6 +14,7 @@ internal sealed class ClientMemory
     private const int MessagesMemoryParts = 32;
     private const int CommandsMemoryParts = 32;
     private const int AnswersMemoryParts = 6;
+    private const int ShortAnswersMemoryParts = 12;
     private const int TransactionsMemoryParts = 4;
 
     /// <summary>No share shrinks below what it would be with this much memory.</summary>
@@ -33,12 +34,16 @@ internal sealed class ClientMemory
     public ClientMemory(long memoryBytes, MemoryLedger? ledger = null)
     {
         _ledger = ledger ??= new();
-        Answers = new(
-            ledger.Claim("zeo", "answers", memoryBytes / AnswersMemoryParts, MemoryBytesLeast / AnswersMemoryParts));
+        Answers = new(Claim("answers", AnswersMemoryParts));
+        // Short answers and events pass a full budget, so other parts of the node must leave room for them.
+        Claim("short_answers", ShortAnswersMemoryParts).Used = () => Math.Max(0, -Answers.FreeBytes);
         Transactions = new(Reserve("transactions", TransactionsMemoryParts), () => Part(TransactionMemoryParts));
         _mediumMessages = new(Reserve("requests", MessagesMemoryParts));
         _longMessages = new(Reserve("long_requests", MessagesMemoryParts));
         CommandsBytesMax = Reserve("commands", CommandsMemoryParts);
+
+        MemoryShare Claim(string purpose, int parts) =>
+            ledger.Claim("zeo", purpose, memoryBytes / parts, MemoryBytesLeast / parts);
 
         long Reserve(string purpose, int parts) =>
             ledger.Reserve("zeo", purpose, memoryBytes / parts, MemoryBytesLeast / parts);
