@@ -22,6 +22,8 @@ internal static class HostedApis
         var (limits, keys, setup) = (life.Context.Limits, life.Keys, life.Context.Setup);
         var roundTrips = parts.Add(new RoundTripSampler(keys.Node));
         var audit = parts.Add(new AuditTrail(setup.Loggers.CreateLogger(AuditTrail.Category), TimeProvider.System));
+        var members = new MemberAudit(audit, keys.Service.Members);
+        keys.Observer.MemberListChanged += () => members.Learned(keys.Service.Members);
         var metrics = parts.Add(new OpenParts()); // They outlast the server, which reads them.
         var http = parts.Add(new HttpHost(HttpOptionsOf(options, limits, tls), setup.Loggers));
         metrics.Add(new NodeMetrics(keys.Service, keys.Observer, http.MeterScope)).AddShares(limits.Ledger);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Synod.Engine;
 using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Logging;
@@ -65,6 +66,31 @@ public sealed class AuditTrailTests : IDisposable
     }
 
     [Fact]
+    public void Failures_of_strangers_are_limited_like_denials_and_those_of_users_are_not()
+    {
+        int LinesOf(string user) => Enumerable.Range(0, 100)
+            .Count(_ => (_alice with { User = user }).Record("PutBucketPolicy", default, AuditResult.Failed));
+        Assert.Equal((AuditTrail.DenialsMax, 100), (LinesOf(""), LinesOf("alice")));
+    }
+
+    [Fact]
+    public void Each_change_of_a_member_gets_one_line()
+    {
+        Member first = new(new(1), 0xa, "n1", ["http://n1:1"], []), second = first with { PublicId = 0xb, Name = "n2" };
+        var members = new MemberAudit(_trail, [first, second with { IsLearner = true }]);
+        members.Learned([first with { ClientUrls = ["http://n1:2"] }, second]);
+        members.Learned([second with { PeerUrls = ["http://n2:1"] }]);
+        _trail.Dispose();
+        Assert.Equal(
+            [
+                "action=MemberChanged object=member:b,name:n2,url:http://n1:1,role:voter result=done",
+                "action=MemberRemoved object=member:a,name:n1,url:http://n1:1,role:voter result=done",
+                "action=MemberChanged object=member:b,name:n2,url:http://n2:1,role:voter result=done",
+            ],
+            _log.All.Select(static line => line.Split(' ', 6)[5]));
+    }
+
+    [Fact]
     public async Task A_blocked_logger_delays_no_caller_and_its_lost_lines_are_counted()
     {
         _log.Open.Reset();
@@ -85,7 +111,7 @@ public sealed class AuditTrailTests : IDisposable
     public void Only_a_change_that_cannot_happen_counts_as_failed(Failure failure, string result) =>
         Assert.Equal(result, AuditClient.ResultOf(failure).ToString());
 
-    private sealed class Lines : ILoggerFactory, ILogger
+    internal sealed class Lines : ILoggerFactory, ILogger
     {
         public ConcurrentQueue<string> All { get; } = new();
 
@@ -107,7 +133,7 @@ public sealed class AuditTrailTests : IDisposable
             Func<TState, Exception?, string> formatter)
         {
             Open.Wait();
-            Fields = [.. ((IEnumerable<KeyValuePair<string, object?>>)state!).Select(field => field.Key)];
+            Fields = [.. (state as IEnumerable<KeyValuePair<string, object?>> ?? []).Select(field => field.Key)];
             All.Enqueue(formatter(state, exception));
         }
 

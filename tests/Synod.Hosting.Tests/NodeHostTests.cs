@@ -32,6 +32,19 @@ public sealed class NodeHostTests : IDisposable
     }
 
     [Fact]
+    public async Task A_member_that_no_client_has_added_gets_an_audit_line()
+    {
+        using var log = new AuditTrailTests.Lines();
+        var options = Options("node");
+        await using var node = await NodeHost.StartAsync(options, log);
+        var peer = (await AddAsync(node, options, "added")).ListenPeerUrl;
+        await node.StopAsync();
+        Assert.Matches(
+            $" api=node action=MemberAdded object=member:[0-9a-f]+,url:{peer},role:learner result=done$",
+            Assert.Single(log.All, static line => line.StartsWith("audit ", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task A_stopped_node_leaves_its_directory_and_ports_to_the_next_one()
     {
         var options = Options("node");

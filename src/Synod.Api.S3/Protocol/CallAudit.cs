@@ -26,6 +26,7 @@ internal static class CallAudit
             null => AuditResult.Done,
             S3Exception { Status: 403 } => AuditResult.Denied,
             S3Exception or XmlException or BlobException { Failure: not BlobFailure.Unknown } => AuditResult.Failed,
+            _ when !call.IsUser && call.Client.User.Length == 0 => AuditResult.Failed, // Only users can change these.
             _ => AuditResult.Unknown, // Also a broken connection, because the answer follows the change.
         });
     }

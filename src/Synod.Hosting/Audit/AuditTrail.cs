@@ -33,12 +33,14 @@ internal sealed partial class AuditTrail(ILogger log, TimeProvider time) : IDisp
     /// <summary>Returns false if the line is only counted.</summary>
     public bool Record(in AuditClient client, string action, AuditObject subject, AuditResult result)
     {
+        // A request can fail before its rights are checked. Without a limit, a stranger could displace the changes.
+        var isDenial = result == AuditResult.Denied || (result == AuditResult.Failed && client.User.Length == 0);
         lock (_gate)
         {
-            var isSuppressed = result == AuditResult.Denied && ++_denials > DenialsMax;
+            var isSuppressed = isDenial && ++_denials > DenialsMax;
             var isDropped = !isSuppressed && Volatile.Read(ref _waiting) >= WaitingMax;
             _dropped += isDropped ? 1 : 0;
-            if (!_isCounting && (isDropped || result == AuditResult.Denied))
+            if (!_isCounting && (isDropped || isDenial))
             {
                 _isCounting = true;
                 _ = EndIntervalLaterAsync();
