@@ -8,7 +8,7 @@ public sealed class DisconnectWatchTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
-    // The watch has seen the bytes when a write returns.
+    // The watch has seen the bytes when a write returns, unless the writer has xunit's synchronization context.
     private readonly Pipe _client = new(new(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
     private readonly PipeReader _input;
 
@@ -19,7 +19,7 @@ public sealed class DisconnectWatchTests
     {
         var ended = new TaskCompletionSource<int>();
         var waiting = DisconnectWatch.RunAsync(_input, ended.Task.WaitAsync);
-        await _client.Writer.WriteAsync("PING"u8.ToArray());
+        await Task.Run(() => _client.Writer.WriteAsync("PING"u8.ToArray()).AsTask());
         ended.SetResult(1);
         await waiting.WaitAsync(Deadline);
         Assert.Equal("PING", Encoding.ASCII.GetString((await _input.ReadAsync().AsTask().WaitAsync(Deadline)).Buffer));
