@@ -9,6 +9,7 @@ using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Scripts;
 using Synod.Api.Redis.Sessions;
 using Synod.Hosting;
+using Synod.Hosting.Channels;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;

@@ -7,6 +7,7 @@ using Synod.Api.ZeroMq.Messages;
 using Synod.Api.ZeroMq.Requests;
 using Synod.Api.ZeroMq.Updates;
 using Synod.Hosting;
+using Synod.Hosting.Channels;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;

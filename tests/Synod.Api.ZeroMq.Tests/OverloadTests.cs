@@ -6,6 +6,7 @@ using Synod.Api.ZeroMq.Messages;
 using Synod.Api.ZeroMq.Requests;
 using Synod.Api.ZeroMq.Updates;
 using Synod.Client.ZeroMq;
+using Synod.Hosting.Channels;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
 using Synod.Protocol.ZeroMq;

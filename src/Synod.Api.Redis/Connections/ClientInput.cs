@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Synod.Hosting.Channels;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
 

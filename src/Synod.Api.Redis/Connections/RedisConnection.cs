@@ -5,6 +5,7 @@ using System.Text;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;
+using Synod.Hosting.Channels;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;

@@ -1,6 +1,7 @@
 using Synod.Api.Zeo.Databases;
 using Synod.Api.Zeo.Protocol;
 using Synod.Contracts;
+using Synod.Hosting.Channels;
 using Synod.Hosting.Serving;
 using Synod.Objects;
 using Synod.Objects.Storage;

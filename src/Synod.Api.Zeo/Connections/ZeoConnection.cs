@@ -6,6 +6,7 @@ using Synod.Api.Zeo.Databases;
 using Synod.Api.Zeo.Protocol;
 using Synod.Contracts;
 using Synod.Engine;
+using Synod.Hosting.Channels;
 using Synod.Hosting.Serving;
 using Synod.Objects;
 using Synod.Objects.Storage;

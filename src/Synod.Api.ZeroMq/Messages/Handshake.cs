@@ -1,4 +1,5 @@
 using Synod.Engine.Requests;
+using Synod.Hosting.Channels;
 using Synod.Hosting.Serving;
 using Synod.Protocol.ZeroMq;
 

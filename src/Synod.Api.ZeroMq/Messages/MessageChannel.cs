@@ -1,3 +1,4 @@
+using Synod.Hosting.Channels;
 using Synod.Hosting.Serving;
 using Synod.Protocol.ZeroMq;
 

@@ -7,6 +7,7 @@ using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Synod.Api.ZooKeeper.Monitoring;
 using Synod.Hosting.Audit;
+using Synod.Hosting.Channels;
 using Synod.Hosting.Http;
 using Synod.Hosting.Serving;
 using Synod.Paxos;

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Redis.Connections;
+using Synod.Hosting.Channels;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
 

@@ -8,6 +8,7 @@ using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Sessions;
 using Synod.Api.Redis.Tests.Registers;
+using Synod.Hosting.Channels;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
 

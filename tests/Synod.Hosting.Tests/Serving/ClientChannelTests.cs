@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Logging.Abstractions;
+using Synod.Hosting.Channels;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
 using static Synod.Testing.ManualTimers;

@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Synod.Hosting.Serving;
+namespace Synod.Hosting.Channels;
 
 /// <summary>The bytes of one write to a socket.</summary>
 /// <param name="Bytes">The bytes.</param>

@@ -2,8 +2,9 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
+using Synod.Hosting.Serving;
 
-namespace Synod.Hosting.Serving;
+namespace Synod.Hosting.Channels;
 
 /// <summary>
 /// The messages of a <see cref="ClientChannel"/> that its client has not read. They count in a budget that all clients

@@ -4,9 +4,10 @@ using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Connections;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
+using Synod.Hosting.Serving;
 using Synod.Hosting.Threads;
 
-namespace Synod.Hosting.Serving;
+namespace Synod.Hosting.Channels;
 
 /// <summary>
 /// The connection of one client, for every protocol but HTTP. It reads, sends through its <see cref="Outbox"/>, chooses
