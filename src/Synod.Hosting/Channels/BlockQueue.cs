@@ -1,4 +1,5 @@
 using System.Buffers;
+using Synod.Hosting.Serving;
 
 namespace Synod.Hosting.Channels;
 
