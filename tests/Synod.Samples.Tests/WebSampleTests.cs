@@ -11,6 +11,7 @@ public sealed class WebSampleTests
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task The_shop_survives_the_death_of_any_instance()
     {
         var port = NodeSampleTests.FreePorts();

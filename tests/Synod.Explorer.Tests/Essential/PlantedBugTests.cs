@@ -170,10 +170,14 @@ public class PlantedBugTests
     public void A_learner_with_a_quorum_minus_one_learns_a_value_that_is_not_chosen() =>
         AssertFound("learner's quorum minus one", PaxosProperties.OnlyChosenIsLearned, 5);
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public void The_checks_of_the_real_roles_stop_a_ballot_of_an_earlier_life() =>
+        The_checks_of_the_real_roles_prevent_a_second_chosen_value("continues a ballot of an earlier life");
+
     [Theory]
     [InlineData("P1 ballot reuse after restart")]
     [InlineData("P2 ballot of a timed-out accept used again")]
-    [InlineData("continues a ballot of an earlier life")]
     public void The_checks_of_the_real_roles_prevent_a_second_chosen_value(string bug)
     {
         var result = Exploration.Explore(

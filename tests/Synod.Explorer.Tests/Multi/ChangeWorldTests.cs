@@ -35,12 +35,12 @@ public class ChangeWorldTests
     [Trait("Category", "Long")]
     [InlineData("a removed voter campaigns", 135_680, 26)]
     [InlineData("three voters become one", 74_828, 20)]
+    [InlineData("a learner is promoted", 52_270, 25)]
     public void One_log_is_kept_in_the_slow_world(string world, int states, int depth) =>
         One_change_and_one_crash_keep_one_log_in_every_order(world, states, depth);
 
     [Checklist("36", "37")]
     [Theory]
-    [InlineData("a learner is promoted", 52_270, 25)]
     [InlineData("a voter becomes a learner", 13_962, 21)]
     [InlineData("a voter is removed", 4_172, 23)]
     [InlineData("a disk is replaced", 1_751, 17)]

@@ -16,9 +16,13 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     public void Instances_that_come_and_go_show_nothing_wrong() =>
         ShowNothingWrong(4, hasPlatform: true);
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public void A_slow_life_with_files_of_values_shows_nothing_wrong() =>
+        Nodes_with_files_of_values_show_nothing_wrong(21);
+
     [Theory]
     [InlineData(16)]
-    [InlineData(21)]
     [InlineData(26)]
     public void Nodes_with_files_of_values_show_nothing_wrong(ulong seed)
     {
