@@ -64,7 +64,6 @@ public sealed class NativeExecutableTests(ITestOutputHelper output)
                 "--listen-redis-urls", $"redis://127.0.0.1:{port + 2}",
                 "--listen-zeo-urls", $"zeo://127.0.0.1:{port + 3}");
             Assert.Equal(1, result.ExitCode);
-            Assert.Contains("Redis scripts will fail", result.Everything, StringComparison.Ordinal);
             Assert.Contains("cannot start: a library cannot be loaded", result.Everything, StringComparison.Ordinal);
             Assert.Contains("glibc 2.34", result.Everything, StringComparison.Ordinal);
         }

@@ -213,13 +213,15 @@ internal sealed class Election(
         CampaignIfNeeded(draw);
     }
 
-    /// <summary>
-    /// A configuration begins. The previous leader campaigns first, so that it usually stays leader. It does not wait
-    /// for heartbeats, which would delay every write by a round trip.
-    /// </summary>
-    public void Prefer(NodeId leader)
+    /// <summary>A configuration begins. The previous leader campaigns first, so that it usually stays leader.</summary>
+    /// <param name="leader">That leader.</param>
+    /// <param name="hasQuorum">
+    /// Whether this node has just heard a quorum of the new voters. The leader then does not wait for their next
+    /// heartbeats, which would delay every write by a round trip.
+    /// </param>
+    public void Prefer(NodeId leader, bool hasQuorum)
     {
-        _transferRequested = leader == context.Self && connectivity.Electable;
+        _transferRequested = leader == context.Self && hasQuorum && connectivity.Electable;
         if (leader != context.Self && context.Configuration.IsVoter(leader))
         {
             _rivalHasUntil = context.Now + context.Options.HeartbeatInterval * 2;

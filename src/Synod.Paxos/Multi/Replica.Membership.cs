@@ -63,8 +63,13 @@ public sealed partial class Replica
     {
         Check.That(_context.IsSealed && IsIdle);
         _learner.DiscardOpenSlots();
-        Enter(_context.Next!);
-        _election.Prefer(_lastLeader);
+        var (next, heard) = (_context.Next!, MemberSet.Empty);
+        for (var place = 0; place < next.Voters.Count; place++)
+        {
+            heard = KeepsUp(next.Voters[place]) ? heard.With(place) : heard;
+        }
+        Enter(next);
+        _election.Prefer(_lastLeader, next.Quorums.IsPhase1Quorum(heard));
         if (_learner.KnownChosen > ChosenUpTo)
         {
             _catchUp.ContinueAtOnce();

@@ -112,6 +112,8 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
             var line = Values * ValueBytes / (mbit * 125_000.0);
             output.WriteLine($"line {line:f1} s, refill {meter.Seconds():f1} s, longest write {longest:f2} s, "
                 + $"bytes {meter.Bytes() / (Values * ValueBytes):f2}");
+            // At worst, a write waits for a change of members, for phase 1 and for its own phase 2.
+            Assert.True(store != "keys" || longest < (3 * roundTrip / 1000.0) + 0.03, $"{longest}");
             // The admission, two changes of members and the last checks do not depend on the amount of data.
             Assert.InRange(meter.Seconds(), 0, (line * 1.1) + 2 + (roundTrip * 0.04));
             Assert.InRange(meter.Bytes() / (Values * ValueBytes), 0.9, 1.1);
