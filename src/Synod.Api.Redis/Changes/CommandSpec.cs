@@ -145,7 +145,7 @@ internal sealed record CommandSpec(string Name, int Arity)
     public bool IsOnOneKey(int count) => Function is not null && Accepts(count)
         && (Keys.IsOne || (ForEachKey is not null && count == 1 + Keys.Step));
 
-    /// <summary>The same command for every user who has logged in.</summary>
+    /// <summary>The same command, allowed for every authenticated user.</summary>
     public CommandSpec WithoutData() => this with { UsesNoData = static _ => true };
 
     /// <summary>The same command, which is not forwarded to the members of 0.1.0 and 0.2.0.</summary>

@@ -43,7 +43,7 @@ internal static class HeldFiles
             }
             catch (Exception e) when (MayPass(e) && Stopwatch.GetElapsedTime(began) < waitMax)
             {
-                Thread.Sleep(PauseMilliseconds);
+                Thread.Sleep(PauseMilliseconds); // Windows has no event for the end of another program's handle.
             }
         }
     }
