@@ -77,6 +77,7 @@ internal sealed class ScriptAnswer(LuaState lua, bool hasBooleans, ReplyWriter r
 
     private void WriteTable(LuaTable table, int depth)
     {
+        LuaState.RequireThreadStack();
         if (table.Get(lua, "err").String is { } error)
         {
             WriteError(Count(error), reply);

@@ -48,6 +48,7 @@ internal sealed class MessagePacker(LuaState lua)
 
     private void WriteTable(LuaTable table, int depth)
     {
+        LuaState.RequireThreadStack();
         var (count, highest) = JsonEncoder.Survey(lua, table);
         var places = highest == count ? null : JsonEncoder.SortedPlaces(lua, table);
         WriteLength(count, count < 16 ? places is null ? 0x90 : 0x80 : null, oneByte: null,

@@ -65,6 +65,7 @@ internal sealed class PatternMatcher(LuaState lua, string text, string pattern)
         {
             throw Error("pattern too complex");
         }
+        LuaState.RequireThreadStack();
         while (position >= 0)
         {
             lua.Work.Spend(2);
