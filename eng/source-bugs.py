@@ -160,9 +160,9 @@ REGISTER_BUGS = [
     ("ballot again after a restart", "a restarted node begins with low ballots again (P1)", [
         (REGISTER_RULES + "BallotCounter.cs", "private ulong _last = mark;", "private ulong _last = BUG ? 0 : mark;")]),
     ("ballot again after a timeout", "after an Accept timed out, its next ballot still counts as prepared (P2)", [
-        (REGISTERS + "Changes/ChangeRounds.cs", "            key.Proposer.Abandon();\n            Queue(key);",
-         "            if (BUG) { _prepared.Add(key.Hash, key.Accept.Next); }\n"
-         "            key.Proposer.Abandon();\n            Queue(key);")]),
+        (REGISTERS + "Changes/RoundPhases.cs", "        key.Proposer.Abandon();\n        table.Queue(key);",
+         "        if (BUG) { _prepared.Add(key.Hash, key.Accept.Next); }\n"
+         "        key.Proposer.Abandon();\n        table.Queue(key);")]),
     ("promise of a deleted key forgotten", "a deleted register is removed without raising the floor", [
         (REGISTERS + "Core/RegisterAcceptor.cs", "if (next != _floor)", "if (next != _floor && !BUG)")]),
     ("register accepted too early", "an acceptance leaves before it is durable", [
@@ -181,9 +181,9 @@ REGISTER_BUGS = [
         (REGISTERS + "Changes/ChangeApplication.cs", "change.WasForwarded || change.Request is null;",
          "change.WasForwarded || (change.Request is null && !BUG);")]),
     ("new number without proof", "a change gets a new number because of a value that was never chosen", [
-        (REGISTERS + "Changes/ChangeRounds.cs", "        key.WasRefused = true;\n        key.Proposer.Abandon();",
+        (REGISTERS + "Changes/RoundPhases.cs", "        key.WasRefused = true;\n        key.Proposer.Abandon();",
          "        key.WasRefused = true;\n"
-         "        if (key.Stage == Stage.Proposing && BUG) { _application.Renumber(key); }\n"
+         "        if (key.Stage == Stage.Proposing && BUG) { application.Renumber(key); }\n"
          "        key.Proposer.Abandon();")]),
     ("time to live of another value", "a version identifies the time to live, although competing proposals can share it", [
         (REGISTERS + "Changes/ChangeApplication.cs", "var stamp = flags | ExpiryStamp.Of(ballot);",
@@ -250,7 +250,7 @@ REGISTER_BUGS = [
         (REGISTERS + "Changes/ChangeApplication.cs", "!watches.HasOlder(key.Hash, horizons.Rises))",
          "!watches.HasOlder(key.Hash, horizons.Rises) || BUG)")]),
     ("horizon: repeated in one message", "a repeated change of an empty register gets a conditional Accept", [
-        (REGISTERS + "Changes/ChangeRounds.cs", "!(key.HasSentChanges ||", "!((key.HasSentChanges && !BUG) ||")]),
+        (REGISTERS + "Changes/RoundPhases.cs", "!(key.HasSentChanges ||", "!((key.HasSentChanges && !BUG) ||")]),
     ("horizon: read without locks", "a read of several registers trusts its passes although a horizon has risen", [
         (REGISTERS + "Transactions/StateReads.cs", "exchange.Rises != _risesBefore",
          "(exchange.Rises != _risesBefore && !BUG)")]),

@@ -40,7 +40,7 @@ internal static class BallotReuse
     private static void ProposeAgain(RegisterProcess process, ChangeRounds rounds)
     {
         var soon = process.Clock.Read(process.Scheduler.Now) + LookEvery;
-        var key = PartOf<AttemptTable<KeyProposer>>(rounds).Active
+        var key = PartOf<RoundTable>(rounds).Attempts.Active
             .FirstOrDefault(key => key is { Stage: Stage.Proposing, WasRefused: false } && key.Due <= soon);
         if (key is null || key.Known.AcceptedBallot.IsNone)
         {
@@ -49,7 +49,7 @@ internal static class BallotReuse
         key.Proposer.Resume(key.Accept.Ballot, key.Known.AcceptedBallot, key.Accept.Value);
         try
         {
-            typeof(ChangeRounds).GetMethod("Propose", Private)!.CreateDelegate<Action<KeyProposer>>(rounds)(key);
+            PartOf<RoundPhases>(rounds).Propose(key);
             process.WakeAll();
         }
         catch (InvariantViolatedException broken)

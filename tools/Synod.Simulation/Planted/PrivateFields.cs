@@ -6,7 +6,7 @@ namespace Synod.Simulation.Planted;
 /// <summary>Finds the private fields of real nodes by their types, so that bugs can be planted in them.</summary>
 internal static class PrivateFields
 {
-    public const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
 
     public static T PartOf<T>(object owner) => (T)FieldOf<T>(owner).GetValue(owner)!;
 
