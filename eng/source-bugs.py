@@ -252,8 +252,8 @@ REGISTER_BUGS = [
     ("horizon: repeated in one message", "a repeated change of an empty register gets a conditional Accept", [
         (REGISTERS + "Changes/RoundPhases.cs", "!(key.HasSentChanges ||", "!((key.HasSentChanges && !BUG) ||")]),
     ("horizon: read without locks", "a read of several registers trusts its passes although a horizon has risen", [
-        (REGISTERS + "Transactions/StateReads.cs", "exchange.Rises != _risesBefore",
-         "(exchange.Rises != _risesBefore && !BUG)")]),
+        (REGISTERS + "Transactions/StateReads.cs", "Exchange.Rises != _risesBefore",
+         "(Exchange.Rises != _risesBefore && !BUG)")]),
     ("horizon: lost with its members", "a change of members does not pass the horizons on", [
         (REGISTERS + "Membership/RegisterRescan.cs", "RaiseCommon(_horizonBefore);",
          "RaiseCommon(_horizonBefore != 0 && BUG ? 0 : _horizonBefore);")]),

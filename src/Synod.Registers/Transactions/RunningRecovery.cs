@@ -5,7 +5,8 @@ using Synod.Registers.Requests;
 namespace Synod.Registers.Transactions;
 
 /// <summary>Turns the steps of a <see cref="RecoveryCoordinator"/> into requests.</summary>
-internal sealed class RunningRecovery(TransactionExchange exchange, Ballot transaction, Value primary) : StepOwner
+internal sealed class RunningRecovery(TransactionExchange exchange, Ballot transaction, Value primary)
+    : StepOwner(exchange)
 {
     public Ballot Transaction => transaction;
 
@@ -22,16 +23,16 @@ internal sealed class RunningRecovery(TransactionExchange exchange, Ballot trans
 
     public override void Continue()
     {
-        while (Coordinator.Awaited < TransactionExchange.RequestsInFlightMax
+        while (Coordinator.Awaited < TransactionExchange.RequestsInFlightMax && Window.HasRoom
             && Coordinator.TryNext(out var kind, out var key))
         {
-            exchange.Send(
-                new StepRequest(exchange, this, key.Bytes, new TransactionStep(kind, transaction)) { StaysHere = true },
-                deadline: null);
+            var step = new TransactionStep(kind, transaction);
+            Exchange.Send(
+                Window.Add(new StepRequest(Exchange, this, key.Bytes, step) { StaysHere = true }), deadline: null);
         }
         if (Coordinator.Phase == RecoveryPhase.Ended)
         {
-            exchange.Remove(this);
+            Exchange.Remove(this);
         }
     }
 }

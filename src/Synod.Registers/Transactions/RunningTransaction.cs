@@ -10,7 +10,6 @@ namespace Synod.Registers.Transactions;
 /// </summary>
 internal sealed class RunningTransaction : StepOwner
 {
-    private readonly TransactionExchange _exchange;
     private readonly ClientTransaction _client;
     private readonly TransactionCoordinator _coordinator;
     private readonly ulong[] _versions;
@@ -23,9 +22,10 @@ internal sealed class RunningTransaction : StepOwner
     private bool _hasAnswered;
 
     public RunningTransaction(TransactionExchange exchange, ClientTransaction client, Ballot id)
+        : base(exchange)
     {
         var count = client.Request.Keys.Count;
-        (_exchange, _client, Id, _coordinator) = (exchange, client, id, new TransactionCoordinator(count));
+        (_client, Id, _coordinator) = (client, id, new TransactionCoordinator(count));
         (_versions, _outcomes) = (new ulong[count], new ReadOnlyMemory<byte>[count]);
     }
 
@@ -64,12 +64,12 @@ internal sealed class RunningTransaction : StepOwner
     {
         do
         {
-            while (_coordinator.Awaited < TransactionExchange.RequestsInFlightMax
+            while (_coordinator.Awaited < TransactionExchange.RequestsInFlightMax && Window.HasRoom
                 && _coordinator.TryNext(out var kind, out var register))
             {
                 _client.MayHaveCommitted |= kind == StepKind.Commit;
-                _exchange.Send(
-                    register < Request.Keys.Count ? StepOf(kind, register) : ListStepOf(kind, register),
+                Exchange.Send(
+                    Window.Add(register < Request.Keys.Count ? StepOf(kind, register) : ListStepOf(kind, register)),
                     kind is StepKind.Lock or StepKind.Stage ? _client.Deadline : null);
             }
         }
@@ -81,7 +81,7 @@ internal sealed class RunningTransaction : StepOwner
         }
         if (_coordinator.Phase == CoordinatorPhase.Ended)
         {
-            _exchange.Remove(this);
+            Exchange.Remove(this);
         }
     }
 
@@ -99,7 +99,7 @@ internal sealed class RunningTransaction : StepOwner
             _ => new TransactionStep(kind, Id),
         };
         var waits = Request.Waits && _coordinator.Phase == CoordinatorPhase.Waiting;
-        return new StepRequest(_exchange, this, Request.Keys[index], step, waits) { Register = register };
+        return new StepRequest(Exchange, this, Request.Keys[index], step, waits) { Register = register };
     }
 
     /// <summary>The <see cref="IntentReserve"/> has counted the memory of the lists.</summary>
@@ -108,7 +108,7 @@ internal sealed class RunningTransaction : StepOwner
         var list = register - Request.Keys.Count;
         var step = kind == StepKind.Lock
             ? new TransactionStep(kind, Id, Primary) : new TransactionStep(kind, Id, Data: _lists!.WriteOf(list));
-        return new StepRequest(_exchange, this, _lists!.KeyOf(list), step)
+        return new StepRequest(Exchange, this, _lists!.KeyOf(list), step)
         {
             Register = register,
             StaysHere = true,
@@ -128,7 +128,7 @@ internal sealed class RunningTransaction : StepOwner
             Decide(commits: !_isDeclined);
             return true;
         }
-        _reads ??= new StateReads(_exchange, this, _client, holdsRegisters: true);
+        _reads ??= new StateReads(Exchange, this, _client, holdsRegisters: true);
         if (!_reads.Continue())
         {
             return false;
@@ -157,7 +157,7 @@ internal sealed class RunningTransaction : StepOwner
             _lists = new KeyLists(Id, TransactionCodec.EncodeKeys(
                 Request.Order.Where((_, register) => register > 0 && _coordinator.Writes(register))
                     .Select(index => Request.Keys[index]),
-                _exchange.Options.RecordKeyBytesMax));
+                Exchange.Options.RecordKeyBytesMax));
             _coordinator.StageLists(_lists.Count);
         }
         _coordinator.Decide(commits);
@@ -178,7 +178,7 @@ internal sealed class RunningTransaction : StepOwner
         }
         else
         {
-            _exchange.Begin(_client);
+            Exchange.Begin(_client);
         }
     }
 }

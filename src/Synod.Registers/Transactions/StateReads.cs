@@ -30,15 +30,15 @@ internal sealed class StateReads(
     public bool Continue()
     {
         var request = (ComputeRequest)client.Request;
-        for (; Failure is null && _sent < States.Length && _awaited < TransactionExchange.ReadsInFlightMax; _sent++)
+        while (Failure is null && _sent < States.Length && _awaited < TransactionExchange.ReadsInFlightMax
+            && owner.Window.HasRoom)
         {
-            _awaited++;
-            exchange.Send(
-                new StepRead(exchange, owner, request.Keys[_sent], request.ReadsTimeToLive, holdsRegisters)
-                {
-                    Index = _sent,
-                },
-                client.Deadline);
+            var read = new StepRead(exchange, owner, request.Keys[_sent], request.ReadsTimeToLive, holdsRegisters)
+            {
+                Index = _sent,
+            };
+            (_sent, _awaited) = (_sent + 1, _awaited + 1);
+            exchange.Send(owner.Window.Add(read), client.Deadline);
         }
         return _awaited == 0;
     }
@@ -48,7 +48,7 @@ internal sealed class StateReads(
 /// Reads several registers at one moment without a write. If two passes find the same versions, all these states
 /// existed together between the passes.
 /// </summary>
-internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransaction client) : StepOwner
+internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransaction client) : StepOwner(exchange)
 {
     /// <summary>After this many passes, the request locks its registers. Otherwise writers could starve it.</summary>
     private const int PassesMax = 4;
@@ -62,7 +62,7 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
 
     public override void Continue()
     {
-        _reads ??= new StateReads(exchange, this, client, holdsRegisters: false);
+        _reads ??= new StateReads(Exchange, this, client, holdsRegisters: false);
         if (!_reads.Continue())
         {
             return;
@@ -70,7 +70,7 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
         var states = _reads.States;
         if (_reads.Failure is null && MayBeRemoved(states))
         {
-            exchange.Begin(client);
+            Exchange.Begin(client);
         }
         else if (_reads.Failure is not null || states.Length == 1 || IsUnchanged(states))
         {
@@ -83,7 +83,7 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
         }
         else if (++_passes == PassesMax)
         {
-            exchange.Begin(client);
+            Exchange.Begin(client);
         }
         else
         {
@@ -94,10 +94,10 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
     }
 
     /// <summary>Whether a majority can have removed a tombstone that the passes or a watch needed.</summary>
-    private bool MayBeRemoved(RegisterView[] states) => exchange.Rises > 0 && client.Request.Keys
+    private bool MayBeRemoved(RegisterView[] states) => Exchange.Rises > 0 && client.Request.Keys
         .Where((_, i) => states[i].Version == 0)
-        .Any(key => exchange.Rises != _risesBefore
-            || exchange.Serving?.Context.Watches.HasOlder(KeyHash.Of(key.Span), exchange.Rises) != false);
+        .Any(key => Exchange.Rises != _risesBefore
+            || Exchange.Serving?.Context.Watches.HasOlder(KeyHash.Of(key.Span), Exchange.Rises) != false);
 
     private bool IsUnchanged(RegisterView[] states)
     {

@@ -6,8 +6,13 @@ namespace Synod.Registers.Transactions;
 /// <summary>
 /// A transaction or a recovery. Its methods run in the turn of the <see cref="TransactionExchange"/>.
 /// </summary>
-internal abstract class StepOwner
+internal abstract class StepOwner(TransactionExchange exchange)
 {
+    /// <summary>Each of its requests is added before it is sent. The exchange removes it when it has ended.</summary>
+    public StepWindow Window { get; } = new(exchange);
+
+    protected TransactionExchange Exchange => exchange;
+
     /// <summary>Takes the result of one of its requests.</summary>
     public abstract void Take(RegisterRequest ended);
 
@@ -32,6 +37,15 @@ internal sealed class StepRequest(
     /// of other nodes, and would then keep an outdated intent.
     /// </summary>
     public bool StaysHere { get; init; }
+
+    /// <summary>Whether the step runs a change, whose result can have any length.</summary>
+    public bool Computes { get; } = step is { Kind: StepKind.Lock, Data: not null };
+
+    /// <summary>The bytes of the step and of the value before it.</summary>
+    public int KnownBytes { get; set; }
+
+    /// <summary>Its share of the <see cref="StepWindow"/>.</summary>
+    public int CountedBytes { get; set; }
 
     public StepReply Reply { get; private set; }
 
@@ -61,6 +75,9 @@ internal sealed class StepRead(
 {
     /// <summary>The index of the key in the request.</summary>
     public int Index { get; init; }
+
+    /// <summary>Its share of the <see cref="StepWindow"/>.</summary>
+    public int CountedBytes { get; set; }
 
     public RegisterView State { get; private set; }
 

@@ -22,9 +22,10 @@ internal sealed class TransactionExchange
 
     private const int RecoveriesMax = 1024;
 
-    /// <summary>A transaction gets the time of one more request for so many keys, or bytes of keys.</summary>
+    /// <summary>A transaction gets the time of one more request for so many keys, bytes of keys, or windows.</summary>
     private const int KeysPerTimeout = 512;
     private const int KeyBytesPerTimeout = 256 << 10;
+    private const int WindowsPerTimeout = 4;
     private const int TimeoutsMax = 10;
 
     /// <summary>Keys that share a counter of pins are not told apart, which only delays a removal.</summary>
@@ -85,8 +86,9 @@ internal sealed class TransactionExchange
 
     public void Add(TransactionRequest request)
     {
-        var timeouts = Math.Min(
-            TimeoutsMax, 1 + (request.Keys.Count / KeysPerTimeout) + (request.KeyBytes / KeyBytesPerTimeout));
+        var windows = request.Keys.Sum(key => (long)LengthOf(key.Span)) / Options.StepBytesMax;
+        var timeouts = Math.Min(TimeoutsMax, 1 + (request.Keys.Count / KeysPerTimeout)
+            + (request.KeyBytes / KeyBytesPerTimeout) + (windows / WindowsPerTimeout));
         var client = new ClientTransaction(this, request, Now + (Options.RequestTimeout * timeouts));
         client.Place = _clients.AddLast(client);
         if (request is ComputeRequest { IsReadOnly: true })
@@ -206,6 +208,9 @@ internal sealed class TransactionExchange
     /// <summary>What this node's acceptor holds. It is a hint, because the value may be old or not chosen.</summary>
     public TransactionState StateOf(ReadOnlySpan<byte> key) => _acceptor.TransactionsOf(key);
 
+    /// <summary>The length of the value in this node's acceptor. It is a hint too.</summary>
+    public int LengthOf(ReadOnlySpan<byte> key) => _acceptor.LengthOf(key);
+
     /// <summary>
     /// Begins a recovery if the coordinator has probably stopped. A wrong guess only costs an attempt. While no request
     /// waits, a connected coordinator gets the time of the largest transaction.
@@ -282,6 +287,7 @@ internal sealed class TransactionExchange
         {
             if (ended.Request is not null)
             {
+                ended.Owner.Window.Remove(ended.Request);
                 ended.Owner.Take(ended.Request);
             }
             ended.Owner.Continue();

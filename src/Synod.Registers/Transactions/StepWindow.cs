@@ -1,0 +1,44 @@
+using Synod.Registers.Requests;
+
+namespace Synod.Registers.Transactions;
+
+/// <summary>
+/// Limits the bytes of the requests that one transaction or recovery has in progress. Each step writes the whole value
+/// of its register. Hundreds of long ones in one turn would fill the journal and the links, and other clients
+/// would wait.
+/// </summary>
+internal sealed class StepWindow(TransactionExchange exchange)
+{
+    private long _bytes;
+
+    /// <summary>By how much the last changes have exceeded their estimate, on average. Null before the first.</summary>
+    private int? _growth;
+
+    public bool HasRoom => _bytes < exchange.Options.StepBytesMax;
+
+    /// <summary>Counts a step before it is sent.</summary>
+    public StepRequest Add(StepRequest step)
+    {
+        step.KnownBytes = exchange.LengthOf(step.Key.Span) + step.Change.Length;
+        _bytes += step.CountedBytes = step.KnownBytes + (step.Computes ? _growth ?? 0 : 0);
+        return step;
+    }
+
+    /// <summary>Counts a read before it is sent.</summary>
+    public StepRead Add(StepRead read)
+    {
+        _bytes += read.CountedBytes = exchange.LengthOf(read.Key.Span);
+        return read;
+    }
+
+    public void Remove(RegisterRequest ended)
+    {
+        _bytes -= ended is StepRead read ? read.CountedBytes : ((StepRequest)ended).CountedBytes;
+        if (ended is StepRequest { Computes: true } step)
+        {
+            // A short change can create a long value. The next changes of its transaction probably do the same.
+            var growth = Math.Max(0, exchange.LengthOf(step.Key.Span) - step.KnownBytes);
+            _growth = _growth is { } average ? average + ((growth - average) / 4) : growth;
+        }
+    }
+}

@@ -1,0 +1,95 @@
+using System.Text;
+using Synod.Paxos;
+using Synod.Registers.Requests;
+
+namespace Synod.Registers.Tests.Cluster;
+
+/// <summary>A transaction on many long values runs in slices. The work is counted in the bytes of one turn.</summary>
+public sealed class LongTransactionTests
+{
+    private const int ValueBytes = 10_000;
+    private const int WindowBytes = 8 * ValueBytes;
+
+    private static readonly string[] Keys = [.. Enumerable.Range(0, 200).Select(static number => $"{number:D3}")];
+
+    private readonly TestCluster _cluster = new(3, new RegisterOptions { StepBytesMax = WindowBytes });
+
+    /// <summary>By sender and turn: the bytes for node 3.</summary>
+    private readonly Dictionary<(NodeId, Instant), int> _sent = [];
+
+    [Theory]
+    [InlineData(true, "delete", null)]
+    [InlineData(true, "big 9000", 9000)]
+    [InlineData(false, "big 10000", 10_000)]
+    public void No_turn_writes_much_more_than_a_window_and_other_clients_go_on(bool exist, string change, int? length)
+    {
+        Prepare(exist);
+        var request = new Changes(change);
+        _cluster[1].Submit(request);
+        var others = 0;
+        for (; request.Result is null; others++)
+        {
+            _cluster.Change(1, "other", "set x");
+        }
+
+        Assert.Equal("Done", request.Result);
+        Assert.InRange(others, 10, int.MaxValue);
+        Assert.All(Keys, key => Assert.Equal(length, _cluster.Read(2, key)?.Length));
+        Assert.InRange(_sent.Values.Max(), WindowBytes / 2, 3 * WindowBytes);
+    }
+
+    [Fact]
+    public void A_recovery_has_the_same_window()
+    {
+        Prepare(exist: true);
+        var request = new Changes("big 9000");
+        _cluster[1].Submit(request);
+        _cluster.Run(() => request.Result is not null);
+        _cluster.Kill(1);
+
+        Assert.Equal(9000, _cluster.Read(2, Keys[^1])?.Length);
+        _cluster.Pass(500);
+        Assert.InRange(_cluster[2].Counters.Rounds, Keys.Length / 2, long.MaxValue);
+        Assert.InRange(_sent.Values.Max(), WindowBytes / 2, 3 * WindowBytes);
+    }
+
+    /// <summary>Each window needs a round trip, so the locks take longer than one request may last.</summary>
+    [Fact]
+    public void The_slices_do_not_make_a_transaction_time_out_on_a_long_link()
+    {
+        Prepare(exist: true);
+        _cluster.Network.Delay = static () => 150;
+        _cluster.Network.Measured = static (_, _) => new LinkDelay(TimeSpan.FromMilliseconds(300), default, default);
+        var request = new Changes("delete");
+        _cluster[1].Submit(request);
+        _cluster.Run(() => request.Result is not null);
+        Assert.Equal("Done", request.Result);
+    }
+
+    private static ReadOnlyMemory<byte>[] BytesOf(IEnumerable<string> texts) =>
+        [.. texts.Select(static text => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(text))];
+
+    private void Prepare(bool exist)
+    {
+        foreach (var key in exist ? Keys : [])
+        {
+            _cluster.Change(1, key, $"big {ValueBytes}");
+        }
+        _cluster.Network.Passes = (from, to, packet) =>
+        {
+            var turn = (from, _cluster.Now);
+            _sent[turn] = _sent.GetValueOrDefault(turn) + (to.Number == 3 ? packet.Length : 0);
+            return true;
+        };
+    }
+
+    private sealed class Changes(string change)
+        : ChangesRequest(BytesOf(LongTransactionTests.Keys), BytesOf(LongTransactionTests.Keys.Select(_ => change)))
+    {
+        public string? Result { get; private set; }
+
+        public override void Done(IReadOnlyList<ReadOnlyMemory<byte>> outcomes, bool hasCommitted) => Result = "Done";
+
+        public override void Fail(RegisterFailure failure) => Result = failure.ToString();
+    }
+}
