@@ -21,9 +21,10 @@ internal sealed class DistantCluster(NodeWorld world, OperatorTools tools)
 
     public NodeMachine Follower => Members.First(static member => !Leads(member));
 
-    public static void Run(Func<DistantCluster, Task> script, int members = 3)
+    public static void Run(Func<DistantCluster, Task> script, int members = 3, bool hasTree = false)
     {
-        var world = new NodeWorld(1, options: new() { Founders = members, Function = new RedisChanges() });
+        var world = new NodeWorld(
+            1, options: new() { Founders = members, Function = new RedisChanges(), HasTree = hasTree });
         var tools = new OperatorTools(world, new Chance(1));
         world.Stores.AddRange([StoreName.Registers, StoreName.Objects]);
         foreach (var (_, _, link) in world.Network.All())
