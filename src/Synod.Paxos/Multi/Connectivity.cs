@@ -112,6 +112,9 @@ internal sealed partial class Connectivity(ReplicaContext context)
         }
     }
 
+    /// <summary>Whether a heartbeat of a peer has arrived in this configuration since its link came up.</summary>
+    public bool IsKnown(int place) => _peers[place].IsKnown;
+
     /// <summary>Whether a heartbeat shows that its sender has started a campaign since the last one.</summary>
     public bool StartsCampaign(int place, in Heartbeat heartbeat)
     {

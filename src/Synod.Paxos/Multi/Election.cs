@@ -90,6 +90,13 @@ internal sealed class Election(
             // The peer's Prepare waits until its own promise is durable. A second candidate would outbid it.
             _rivalHasUntil = context.Now + context.Options.ElectionTimeout;
         }
+        if (proposer.Phase == ProposerPhase.Preparing && heartbeat.Promised < proposer.Ballot
+            && !connectivity.IsKnown(place))
+        {
+            // A Prepare can overtake the end of the previous configuration, and the peer then drops it. Before the
+            // timer repeats it, that peer would campaign itself.
+            proposer.ResendTo(place);
+        }
         connectivity.Step(place, heartbeat, learner.ChosenUpTo);
         _observed = Ballot.Max(_observed, heartbeat.Promised);
         GiveWayTo(heartbeat.Promised); // If its promise is higher, the peer refuses everything that this node proposes.
