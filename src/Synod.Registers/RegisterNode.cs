@@ -292,7 +292,7 @@ public sealed class RegisterNode : IRegisterNode
             if (e.Kind == PeerEventKind.Frame)
             {
                 UpdateTime(_acceptor.Now);
-                _membership.Actor?.TakePacket(e.From, e.Lane, e.Frame);
+                _membership.TakePacket(e);
             }
             else if (e.Lane == PeerLane.Data)
             {

@@ -137,7 +137,8 @@ internal sealed class RoundPhases(
             return;
         }
         var known = sender.KnownBallotOf(key, next);
-        key.BeginProposing(key.Proposer.Propose(next, context.Ballots.Next()), basis: null, known);
+        var following = RoundSender.ExpectsChange(key) ? context.Ballots.Next() : Ballot.None;
+        key.BeginProposing(key.Proposer.Propose(next, following), basis: null, known);
         SendAccept(key);
         AcceptOwn(key);
     }

@@ -20,6 +20,14 @@ internal sealed class RoundSender(RegisterContext context, ChangeApplication app
     /// <summary>The bytes that the last repairs have moved, on average. At first they count as long.</summary>
     public double RepairBytes { get; private set; } = context.Options.PayloadBytesMax / 2;
 
+    /// <summary>
+    /// Whether an Accept prepares a ballot for the next change. After a repair, that ballot would only outbid the
+    /// client of another node. But a repair that finds a newer value may have interrupted that client, which then
+    /// forwards its change.
+    /// </summary>
+    public static bool ExpectsChange(KeyProposer key) => key.Lane != PeerLane.Bulk
+        || (!key.Known.AcceptedBallot.IsNone && key.Proposer.ValueBallot > key.Known.AcceptedBallot);
+
     public void Prepare(KeyProposer key, bool isRepeated)
     {
         var (lane, receivers) = (key.Lane, ReceiversOf(key, isRepeated));

@@ -21,12 +21,14 @@ internal sealed class RegisterMembership(
     private readonly SplitMix64 _draws = new(environment.Seed);
     private readonly List<PeerEvent> _linksUp = [];
     private readonly WatchedKeys _watches = new();
+    private readonly EarlyPackets _early = new();
     private BallotSource? _ballots;
     private Configuration _members = null!;
     private Configuration? _configuration;
     private ulong _durableAfter;
     private ParkedRequests? _parked;
     private RescanProgress _progress;
+    private bool _isActorNew;
 
     /// <summary>Processes packets and requests; null before the node has a configuration, and while it changes.</summary>
     public RegisterActor? Actor { get; private set; }
@@ -89,6 +91,24 @@ internal sealed class RegisterMembership(
         Actor?.SetLink(link);
     }
 
+    /// <summary>Takes a packet of a peer.</summary>
+    public void TakePacket(in PeerEvent packet)
+    {
+        if (Actor is null)
+        {
+            _early.Add(packet);
+        }
+        else if (EarlyPackets.IsAfter(packet.Frame, _members.Number))
+        {
+            counters.PacketsRefused++;
+            _early.Add(packet);
+        }
+        else
+        {
+            Actor.TakePacket(packet.From, packet.Lane, packet.Frame);
+        }
+    }
+
     /// <summary>Continues a change of the configuration that is durable, or ends one that is complete.</summary>
     public void Turn()
     {
@@ -101,6 +121,14 @@ internal sealed class RegisterMembership(
         if (_configuration is not null && _durableAfter <= storage.Records.PersistedUpTo)
         {
             Begin(_configuration);
+        }
+        if (_isActorNew)
+        {
+            _isActorNew = false;
+            foreach (var packet in _early.TakeAll())
+            {
+                TakePacket(packet);
+            }
         }
     }
 
@@ -156,6 +184,7 @@ internal sealed class RegisterMembership(
         {
             Fail(parked, RegisterFailure.NotServing);
         }
+        _isActorNew = true;
     }
 
     private void Fail(ParkedRequests parked, RegisterFailure failure)

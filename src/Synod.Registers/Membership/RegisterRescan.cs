@@ -40,6 +40,8 @@ internal sealed class RegisterRescan(
     private Instant _pageDue;
     private bool _isRunning;
     private bool _hasFailed;
+    private bool _mayPostpone;
+    private bool _hasPostponed;
     private ulong _ticket = context.DrawTicket();
     private ulong _ownPageAfter;
     private ScanPage? _ownPage;
@@ -180,7 +182,11 @@ internal sealed class RegisterRescan(
         }
         while (Writes.HasRoom && _unwritten.TryDequeue(out var entry))
         {
-            if (!_hasFailed) // Otherwise the page is listed again.
+            if (_mayPostpone && context.Acceptor.AcceptedOf(entry.Key.Span) > entry.Accepted)
+            {
+                _hasPostponed = true; // A client has written it since. The next list probably shows it as done.
+            }
+            else if (!_hasFailed) // Otherwise the page is listed again.
             {
                 Writes.Begin(entry);
             }
@@ -193,9 +199,9 @@ internal sealed class RegisterRescan(
         {
             Ask(_repetitions.Repeat(context)); // Not enough members have answered.
         }
-        else if (_hasFailed)
+        else if (_hasFailed || _hasPostponed)
         {
-            BeginPage();
+            BeginPage(isRepeated: true);
         }
         else if (_isLastPage)
         {
@@ -210,10 +216,15 @@ internal sealed class RegisterRescan(
         }
     }
 
-    private void BeginPage()
+    /// <summary>
+    /// On a long link, a round that meets the write of a client delays it by several round trips. So the first pass
+    /// over a page leaves out busy registers. A later one does not, because they could stay busy forever.
+    /// </summary>
+    private void BeginPage(bool isRepeated = false)
     {
         Array.Clear(_pages);
-        (_isMerged, _hasFailed) = (false, false);
+        (_isMerged, _hasFailed, _hasPostponed) = (false, false, false);
+        _mayPostpone = !isRepeated && context.NearestRoundTrip() > TimeSpan.Zero;
         _ticket++;
         _ownPage = scans.PageOf(default, _from, PageKeys);
         _ownPageAfter = context.Acceptor.NewestRecord;

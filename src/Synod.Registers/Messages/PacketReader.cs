@@ -292,7 +292,10 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
             MessageWriter.ConditionHolds(context.Outbox, ticket, ballot);
             context.Outbox.Send(from, Math.Max(context.Ballots.Record, recordOfFormerValue));
         }
-        context.PeerChanges.Add(context.Now, hash);
+        if (_lane != PeerLane.Bulk) // A repair is no reason to forward the next change.
+        {
+            context.PeerChanges.Add(context.Now, hash);
+        }
         MessageWriter.Reply(context.Outbox, ticket, reply, Ballot.None);
         context.Outbox.Send(from, context.Acceptor.RecordOf(hash), _lane);
         return true;

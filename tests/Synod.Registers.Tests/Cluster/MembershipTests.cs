@@ -31,6 +31,28 @@ public sealed class MembershipTests
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_write_needs_no_timer_when_a_peer_adopts_the_configuration_later(bool waitsForDisk)
+    {
+        var cluster = new TestCluster(3);
+        cluster.Change(1, "key", "set a");
+        var next = new Configuration(2, [new NodeId(1), new NodeId(2)], QuorumSystem.Majority(2));
+        Assert.True(cluster[1].Configure(next, cluster.Configuration));
+        cluster.StalledDisks.Add(2);
+        Assert.True(!waitsForDisk || cluster[2].Configure(next, cluster.Configuration));
+        var write = cluster.Begin(1, "key", "append b");
+        cluster.Pass(20);
+        Assert.False(write.HasEnded);
+
+        Assert.True(waitsForDisk || cluster[2].Configure(next, cluster.Configuration));
+        cluster.StalledDisks.Clear();
+        cluster.Pass(50);
+
+        Assert.Equal("ab", write.Outcome);
+    }
+
     [Checklist("38")]
     [Fact]
     public void Three_members_become_five_and_three_again()

@@ -1,12 +1,13 @@
 using Synod.Engine.Lifecycle;
 using Synod.KeyValue;
 using Synod.KeyValue.Reads;
-using Synod.Simulation.Time;
+using Synod.Paxos.Multi;
+using Synod.Simulation.Network;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Life;
-using Synod.Simulation.WholeNodes.Operators;
 using Xunit.Abstractions;
+using static Synod.Simulation.Tests.SlowCluster;
 
 namespace Synod.Simulation.Tests;
 
@@ -15,11 +16,6 @@ namespace Synod.Simulation.Tests;
 /// <summary>Whole nodes with the timers of the product, on lines with a rate. All times are simulated.</summary>
 public sealed class SlowLinkTests(ITestOutputHelper output)
 {
-    private const int Megabyte = 1_000_000;
-
-    /// <summary>Heartbeats and reports on all six lines.</summary>
-    private const int IdleBytesPerSecond = 25_000;
-
     /// <summary>A line of 1 Mbit/s needs longer for one value than a request may last without progress.</summary>
     [Theory]
     [InlineData("keys", 20, 40, 1)]
@@ -155,6 +151,34 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
         Assert.InRange(longest.Max(), RoundTrip, 7 * RoundTrip);
     });
 
+    /// <summary>At worst, a write loses its round with the configuration, and then needs both phases.</summary>
+    [Theory]
+    [InlineData(43)]
+    [InlineData(100)]
+    public void A_refill_delays_a_busy_register_by_two_round_trips(int pause) => Run("registers", async cluster =>
+    {
+        for (var left = 60; left > 0; left--)
+        {
+            Assert.True(await cluster.WriteAsync(cluster.Leader, 20_000));
+        }
+        await cluster.SlowDownAsync(mbit: 10, roundTrip: 150);
+        var (store, wiped) = (cluster.Leader.Process!.Find(StoreName.Registers)!, cluster.Follower);
+        wiped.Stop();
+        wiped.Wipe();
+        cluster.Tools.Start(wiped);
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(async writer =>
+        {
+            await cluster.World.Routines.DelayAsync(1 + (writer * 37));
+            for (var all = cluster.Measure(); !wiped.IsReady; await cluster.World.Routines.DelayAsync(pause))
+            {
+                var meter = cluster.Measure();
+                Assert.True(await PlainWrites.WriteAsync(store, $"short{writer}", [1]));
+                Assert.InRange(meter.Seconds(), 0, 0.48);
+                Assert.InRange(all.Seconds(), 0, 20);
+            }
+        }));
+    });
+
     [Fact]
     public void A_returning_member_catches_up_at_the_rate_of_the_line() => Run("registers", async cluster =>
     {
@@ -260,6 +284,40 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
         }
     });
 
+    /// <summary>The Prepare takes the control lane, so it can overtake the end of the old configuration.</summary>
+    [Fact]
+    public void The_leader_stays_when_its_followers_learn_of_a_change_of_members_late() => Run("keys", async cluster =>
+    {
+        await cluster.SlowDownAsync(mbit: 100, roundTrip: 10);
+        var (leader, network) = (cluster.Leader, cluster.World.Network);
+        var lines = network.All().Where(link => link.From == leader.Index).ToList();
+        var (members, first) = (leader.Process!.Keys.Node.Membership, leader.Process.Keys.Node.Membership.List);
+        var wiped = cluster.Follower;
+        wiped.Stop();
+        wiped.Wipe();
+        cluster.Tools.Start(wiped);
+        network.OnSent = (from, _, lane, frame) => PacketText.ForEach(frame, (kind, _) =>
+        {
+            foreach (var (_, _, link) in lines.Where(_ => from == leader.Index && kind == MessageKind.Chosen))
+            {
+                (link.IsCut, link.OnlyLane, link.Keeps) = (true, lane, true);
+            }
+        });
+        while (members.List == first)
+        {
+            await cluster.World.Routines.DelayAsync(1);
+        }
+        network.OnSent = null;
+        var meter = cluster.Measure();
+        var write = cluster.WriteAsync(leader, 100);
+        await cluster.World.Routines.DelayAsync(15);
+        network.HealAll();
+
+        Assert.True(await write);
+        Assert.InRange(meter.Seconds(), 0, 0.1);
+        Assert.Equal(leader.Process.Record.Node, leader.Process.Keys.Node.Status.Leader);
+    });
+
     [Fact]
     public void A_lease_is_renewed_while_the_writes_of_a_new_leader_wait() => Run("keys", async cluster =>
     {
@@ -312,76 +370,10 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
         });
     });
 
-    private static void Run(string store, Func<Cluster, Task> script)
-    {
-        var name = store == "keys" ? StoreName.Keys : store == "objects" ? StoreName.Objects : StoreName.Registers;
-        var world = new NodeWorld(seed: 1, options: new NodeWorldOptions { MemoryBytes = 4L << 30 });
-        var tools = new OperatorTools(world, new Chance(1));
-        world.Stores.AddRange(name == StoreName.Keys ? [] : [name]);
-        world.Run(async () =>
-        {
-            await tools.FoundAsync();
-            await script(new Cluster(world, tools, name));
-        });
-        Assert.True(world.Violations.Count == 0, string.Join(Environment.NewLine, world.Violations));
-    }
-
     private struct FirstByte : IKeyValueSink
     {
         public byte Value { get; private set; }
 
         public void Take(in KeyValueView keyValue) => Value = keyValue.Value[0];
-    }
-
-    private sealed record Cluster(NodeWorld World, OperatorTools Tools, StoreName Store)
-    {
-        private long _serial;
-
-        public List<NodeMachine> Members => Tools.Members;
-
-        public NodeMachine Leader => Members.Single(IsLeader);
-
-        public NodeMachine Follower => Members.Last(static member => !IsLeader(member));
-
-        /// <summary>The members connect again, so that they do not remember the quick lines.</summary>
-        public async Task SlowDownAsync(int mbit, int roundTrip, NodeMachine? only = null)
-        {
-            await World.Routines.DelayAsync(1000);
-            foreach (var (from, to, link) in World.Network.All())
-            {
-                if (only is null || from == only.Index || to == only.Index)
-                {
-                    link.Line.BytesPerSecond = mbit * 125_000L;
-                    link.DelayLeast = link.DelayMost = TimeSpan.FromMilliseconds(roundTrip / 2);
-                    World.Network.Reset(from, to);
-                }
-            }
-            await World.Routines.DelayAsync(5000);
-        }
-
-        public Task<bool> WriteAsync(NodeMachine member, int bytes, int chunkBytes = 200_000)
-        {
-            var (value, store, key) = (new byte[bytes], member.Process!.Find(Store)!, $"key{_serial}");
-            for (var at = 0; at < bytes; at += 100_000)
-            {
-                BitConverter.TryWriteBytes(value.AsSpan(at), ++_serial); // Equal chunks would be stored once.
-            }
-            return Store == StoreName.Objects
-                ? PlainWrites.UploadAsync(store, StoreCalls.Bucket, key, value, chunkBytes)
-                : PlainWrites.WriteAsync(store, key, value);
-        }
-
-        /// <summary>The time from now on, and the bytes beyond those of an idle cluster.</summary>
-        public (Func<double> Seconds, Func<double> Bytes) Measure()
-        {
-            var (began, sent) = (World.Scheduler.Now, Sent());
-            return (Seconds, () => Sent() - sent - (Seconds() * IdleBytesPerSecond));
-
-            double Seconds() => (World.Scheduler.Now - began).TotalSeconds;
-            long Sent() => World.Network.All().Sum(static link => link.Conditions.Line.Bytes);
-        }
-
-        private static bool IsLeader(NodeMachine member) =>
-            member.Process!.Keys.Node.Status.Leader == member.Process.Record.Node;
     }
 }
