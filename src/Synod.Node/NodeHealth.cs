@@ -90,7 +90,8 @@ internal sealed class NodeHealth
             ? reports
             : _context.Links.Copies.Contains(peer) ? CopyReport.OfWaitingCopy : null;
 
-    private List<CopyReport> OwnReports() => [.. _stores.Statuses.Select(OwnReport)];
+    private List<CopyReport> OwnReports() =>
+        LineBacklog.AddTo(_stores.Statuses.Select(OwnReport), _keys.Membership.List, _context.Links.Peers.BacklogFrom);
 
     private CopyReport OwnReport(StoreStatus status)
     {

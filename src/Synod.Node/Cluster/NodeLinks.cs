@@ -48,7 +48,7 @@ internal sealed class NodeLinks : IAsyncDisposable
     public WaitingCopies Copies { get; }
 
     /// <summary>The connections.</summary>
-    public IMemberLinks Peers { get; }
+    public PacedLinks Peers { get; }
 
     /// <summary>The connections whose peers have checked this node's journals.</summary>
     public ProgressLinks Progress { get; }

@@ -18,13 +18,17 @@ internal sealed class ChangeForwarding(
 {
     private const int ChangesMax = 128;
 
+    /// <summary>A value up to this length fits into the first window of any link.</summary>
+    private const int ShortBytesMax = 64 << 10;
+
     /// <summary>Forwards the first changes that wait, if another node should propose them.</summary>
     /// <param name="key">The register.</param>
     /// <param name="state">Its state in this node's acceptor, which shows whether other nodes change it.</param>
     public bool TryForward(KeyProposer key, in RegisterState state)
     {
         var isShared = key.WasRefused || IsUsedByPeer(key, state);
-        if (!isShared || context.Peers.PreferredFor(key.Hash) is var preferred && preferred == context.Self)
+        if (!isShared || context.Peers.PreferredFor(key.Hash) is var preferred
+            && (preferred == context.Self || IsQuickerWithout(key, preferred)))
         {
             return false;
         }
@@ -61,10 +65,10 @@ internal sealed class ChangeForwarding(
     /// Whether to wait longer for outcomes. A node that processes this key sends messages, so a silent node has
     /// probably stopped. If this node took the changes back from a slow node, the two nodes would outbid each other.
     /// </summary>
-    public bool IsWorthWaiting(KeyProposer key) =>
-        MayMoveLongValue(key, key.ForwardedTo, out var waited) || waited < context.Options.ForwardPatience
-        || (waited < context.Options.ForwardPatienceMax
-            && context.Now - context.Peers.HeardAt(key.ForwardedTo) < context.Options.ForwardPatience);
+    public bool IsWorthWaiting(KeyProposer key) => !IsQuickerWithout(key, key.ForwardedTo)
+        && (MayMoveLongValue(key, key.ForwardedTo, out var waited) || waited < context.Options.ForwardPatience
+            || (waited < context.Options.ForwardPatienceMax
+                && context.Now - context.Peers.HeardAt(key.ForwardedTo) < context.Options.ForwardPatience));
 
     /// <summary>
     /// Whether a refused node lets the round of its rival end first. On a slow link a round takes far longer than a
@@ -75,7 +79,7 @@ internal sealed class ChangeForwarding(
         var rival = Ballot.Max(state.Promised, key.Proposer.HighestRefusal).Node;
         return key.Lane == Contracts.PeerLane.Data && state.AcceptedBallot <= key.Proposer.Ballot
             && context.Peers.IsUp(rival) && context.Peers.IsPreferredToSelf(rival, key.Hash)
-            && MayMoveLongValue(key, rival, out _);
+            && MayMoveLongValue(key, rival, out _) && !IsQuickerWithout(key, rival);
     }
 
     /// <summary>Takes the outcome of a forwarded change.</summary>
@@ -113,6 +117,29 @@ internal sealed class ChangeForwarding(
         waited = context.Now - key.WaitsSince - (delay.RoundTrip * 2) - delay.Progress;
         return delay.Progress > TimeSpan.Zero && waited < context.Options.RequestTimeout / 2;
     }
+
+    /// <summary>
+    /// Whether the line to a peer has a backlog, and a short round can pass it with the other voters. Otherwise one far
+    /// member that uses a lock would make the near ones wait for its whole backlog.
+    /// </summary>
+    private bool IsQuickerWithout(KeyProposer key, NodeId peer)
+    {
+        if (!HasBacklog(peer) || context.Acceptor.LengthOf(key.Key.Span) > ShortBytesMax
+            || key.Pending[0].Change.Length > ShortBytesMax)
+        {
+            return false;
+        }
+        var (voters, quick) = (context.Configuration.Voters, MemberSet.Empty);
+        for (var place = 0; place < voters.Count; place++)
+        {
+            quick = context.Peers.Reachable.Contains(place) && !HasBacklog(voters[place]) ? quick.With(place) : quick;
+        }
+        var quorums = context.Configuration.Quorums;
+        return quorums.IsPhase1Quorum(quick) && quorums.IsPhase2Quorum(quick);
+    }
+
+    private bool HasBacklog(NodeId peer) =>
+        context.Links.DelayOf(peer, Contracts.PeerLane.Data).Queued > context.Options.ForwardPatienceMax;
 
     /// <summary>If conditional Accepts are allowed, only a recent change counts, because they are faster.</summary>
     private bool IsUsedByPeer(KeyProposer key, in RegisterState state) =>
