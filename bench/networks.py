@@ -230,8 +230,10 @@ def main() -> None:
         harness.fail(problem)
     line = Line(options.mbit * 125_000, options.round_trip / 2000, options.queue / 1000, options.loss / 100)
     network.use(line)
-    line_rate = measure_line(network, 3_000_000 if options.loss else 10_000_000)
-    print(f"One TCP connection carries {line_rate / 125_000:.1f} Mbit/s.\n\n"
+    length = 3_000_000 if options.loss else 10_000_000
+    line_rate = measure_line(network, length)
+    print(f"One TCP connection carries {line_rate / 125_000:.1f} Mbit/s, "
+          f"with {network.bytes_sent() / length:.2f} bytes for each of the payload.\n\n"
           "| case | server | seconds | time / line | bytes / payload | failed | ballots | longest short write, s |\n"
           + "|---" * 8 + "|", flush=True)
     for case in options.cases:
