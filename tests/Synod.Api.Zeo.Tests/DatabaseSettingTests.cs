@@ -42,4 +42,35 @@ public sealed class DatabaseSettingTests : IAsyncLifetime
         Assert.Equal("[]", waiting.Ask("vote", 1));
         stopped.ReadToEnd();
     }
+
+    /// <summary>The held thread stands for the commit of millions of objects.</summary>
+    [Fact]
+    [Trait("Category", "Long")]
+    [Checklist("30")]
+    public async Task A_long_command_does_not_count_as_the_time_of_another_transaction()
+    {
+        var timeout = TimeSpan.FromSeconds(6);
+        var server = new ServerUnderTest
+        {
+            Databases = 1,
+            Create = name => new ZeoDatabase(name) { TransactionTimeout = timeout },
+        };
+        await server.InitializeAsync();
+        try
+        {
+            using var client = new TestClient(server, "t1");
+            client.Store(1, (5, 0, "a"));
+            Assert.Equal("[]", client.Ask("vote", 1));
+            foreach (var hold in new[] { timeout / 6, timeout, timeout / 60 })
+            {
+                server.HoldQueries(Task.Delay(hold));
+                await server.ReadAsync(static _ => true);
+            }
+            Assert.StartsWith("#", client.Ask("tpc_finish", 1), StringComparison.Ordinal);
+        }
+        finally
+        {
+            await server.DisposeAsync();
+        }
+    }
 }

@@ -36,6 +36,9 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
     private TransactionWatch _watch = null!;
     private ObjectDatabase _database = null!;
     private Instant _lookDue;
+
+    /// <summary>A clock that stands still during a long vote or commit, because no node can renew then.</summary>
+    private Instant _counted = new(1);
     private Instant? _lastLeader;
     private ulong _reportedTid;
 
@@ -118,6 +121,7 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
         var hasMore = _database.RemoveOldRevisions(isIdle ? EntriesWhenIdle : EntriesWhenBusy);
         if (now >= _lookDue)
         {
+            _counted += LookEvery + (now - _lookDue < LookEvery ? now - _lookDue : LookEvery);
             _lookDue = now + LookEvery;
             _lastLeader = _host.Status.Leader == NodeId.None ? _lastLeader ?? now : now;
             if (now - _lastLeader > NoLeaderMax)
@@ -130,7 +134,7 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
             }
             _connections.RemoveAll(static connection => connection.IsClosed);
             foreach (var (key, command) in _watch.Look(
-                now, _database.OpenTransactions, key => OwnerOf(key) is { IsClosed: false }))
+                _counted, _database.OpenTransactions, key => OwnerOf(key) is { IsClosed: false }))
             {
                 var owner = OwnerOf(key); // A failure is reported on another thread.
                 _host.Submit(new ObjectCommand(command, static _ => { }, failure =>

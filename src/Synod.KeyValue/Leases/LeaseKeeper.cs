@@ -25,6 +25,7 @@ internal sealed class LeaseKeeper(IServiceHost host)
     private readonly List<long> _ended = [];
     private readonly List<LeaseTimeLeft> _checkpoints = [];
     private (Ballot Leader, bool HasInherited) _term;
+    private TurnSilence _turn;
     private Ballot _proposedFor;
     private Ballot _keepsFor;
     private OrderedStore? _store;
@@ -32,12 +33,13 @@ internal sealed class LeaseKeeper(IServiceHost host)
 
     /// <summary>See <see cref="SilenceClock.Advance"/>.</summary>
     public void Advance(Instant now, OrderedStore store) => store.LeaseSchedule.Advance(
-        (ulong)(_clock.Advance(now, store.LeaseLeader).Ticks / TimeSpan.TicksPerMicrosecond));
+        (ulong)(_turn.Advance(_clock, now, store.LeaseLeader).Ticks / TimeSpan.TicksPerMicrosecond));
 
     /// <summary>Runs one turn.</summary>
     /// <returns>When the next turn is due.</returns>
     public Instant Turn(Instant now, OrderedStore store)
     {
+        _turn.EndTurn();
         var leader = host.LeaderBallot;
         _term = _term.Leader == leader ? _term : (leader, store.LeaseCount > 0);
         if (leader.IsNone || store.LeaseCount == 0)

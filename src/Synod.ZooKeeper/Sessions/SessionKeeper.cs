@@ -29,6 +29,9 @@ internal sealed class SessionKeeper(IServiceHost host, TreeOptions options)
 
     private const int SessionsPerCommandMax = 512;
 
+    /// <summary>Once its expired sessions have so many nodes, a command takes no further verdict.</summary>
+    private const int EphemeralsPerCommandMax = 4096;
+
     private static readonly TimeSpan ScanEvery = TimeSpan.FromMilliseconds(200);
 
     private readonly SilenceClock _clock = new(host);
@@ -37,13 +40,15 @@ internal sealed class SessionKeeper(IServiceHost host, TreeOptions options)
     /// <summary>The sessions whose renewal waits for a verdict, and those whose silence is to be recorded.</summary>
     private readonly SortedSet<long> _heard = [];
     private readonly SortedSet<long> _unrecorded = [];
+    private TurnSilence _turn;
     private Instant _scanAt;
     private Instant? _sweepAt;
     private Ballot _leader;
     private byte[] _proposed = [];
     private bool _isProposing;
 
-    public void Advance(Instant now, TreeState state) => state.Silences.Now += _clock.Advance(now, state.Keeper);
+    public void Advance(Instant now, TreeState state) =>
+        state.Silences.Now += _turn.Advance(_clock, now, state.Keeper);
 
     /// <summary>Forgets all deadlines, because the leader or the state has changed.</summary>
     public void Restart()
@@ -68,6 +73,7 @@ internal sealed class SessionKeeper(IServiceHost host, TreeOptions options)
     /// <returns>When the next turn is due.</returns>
     public Instant Turn(Instant now, TreeState state)
     {
+        _turn.EndTurn();
         Follow();
         _sweepAt ??= now + options.SweepEvery;
         if (_leader.IsNone || _isProposing)
@@ -174,17 +180,20 @@ internal sealed class SessionKeeper(IServiceHost host, TreeOptions options)
     private void Scan(Instant now, TreeState state)
     {
         List<(Session Session, Verdict Verdict)> verdicts = [];
+        var (ephemerals, hasRoom) = (0, true);
         foreach (var session in state.Sessions.All)
         {
             var (silence, life) = (state.Silences.Now - DeadlineOf(session, state).HeardAt, session.Life);
             var verdict = silence >= life ? Verdict.Expired : silence >= life / 2 ? Verdict.Silent : Verdict.Heard;
             var recorded = session.IsSilent ? Verdict.Silent : Verdict.Heard;
-            if (verdict != recorded && verdicts.Count < SessionsPerCommandMax)
+            if (verdict != recorded && hasRoom)
             {
                 verdicts.Add((session, verdict));
+                ephemerals += verdict == Verdict.Expired ? state.Nodes.CountEphemeralsOf(session.Id) : 0;
+                hasRoom = verdicts.Count < SessionsPerCommandMax && ephemerals < EphemeralsPerCommandMax;
             }
         }
-        _scanAt = verdicts.Count < SessionsPerCommandMax ? now + ScanEvery : now;
+        _scanAt = hasRoom ? now + ScanEvery : now;
         Propose(verdicts, state);
     }
 

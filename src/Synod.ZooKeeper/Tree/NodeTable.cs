@@ -25,6 +25,7 @@ internal sealed class NodeTable
     private readonly ByteWriter _record = new();
     private readonly SortedSet<(long Key, byte[] Path)> _ephemerals = new(s_order);
     private readonly SortedSet<(long Key, byte[] Path)> _expiring = new(s_order);
+    private readonly Dictionary<long, int> _ephemeralCounts = [];
 
     public NodeTable(BytesComparer comparer)
     {
@@ -69,6 +70,8 @@ internal sealed class NodeTable
 
     public IEnumerable<byte[]> EphemeralsOf(long session) =>
         _ephemerals.GetViewBetween((session, []), (session, [byte.MaxValue])).Select(static entry => entry.Path);
+
+    public int CountEphemeralsOf(long session) => _ephemeralCounts.GetValueOrDefault(session);
 
     /// <summary>A container or a node with a TTL that a sweep at this time deletes; null if there is none.</summary>
     public Znode? FirstExpired(long time) =>
@@ -198,6 +201,11 @@ internal sealed class NodeTable
         if (key is not null)
         {
             _ = sign > 0 ? set.Add((key.Value, node.Path)) : set.Remove((key.Value, node.Path));
+        }
+        if (node.Kind == NodeKind.Ephemeral
+            && (CollectionsMarshal.GetValueRefOrAddDefault(_ephemeralCounts, node.Owner, out _) += sign) == 0)
+        {
+            _ephemeralCounts.Remove(node.Owner);
         }
     }
 

@@ -18,6 +18,20 @@ public sealed class SilenceClockTests
         Assert.Equal(SilenceClock.TurnEvery, clock.Advance(start + SilenceClock.TurnEvery, s_keeper));
     }
 
+    /// <summary>The core posts a batch every 100 ms, while the apply actor deletes millions of keys.</summary>
+    [Fact]
+    public void A_long_command_counts_as_one_second_although_batches_arrive_during_it()
+    {
+        var (clock, now, turn) = (new SilenceClock(new Follower()), new Instant(1), default(TurnSilence));
+        var (step, counted) = (TimeSpan.FromMilliseconds(100), TimeSpan.Zero);
+        for (var batch = 0; batch < 100; batch++)
+        {
+            counted += turn.Advance(clock, now += step, s_keeper);
+        }
+        turn.EndTurn();
+        Assert.Equal((TimeSpan.FromSeconds(1), step), (counted, turn.Advance(clock, now + step, s_keeper)));
+    }
+
     private sealed class Follower : IServiceHost
     {
         public NodeStatus Status { get; } =
