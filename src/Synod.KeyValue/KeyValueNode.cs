@@ -103,7 +103,11 @@ public sealed class KeyValueNode : INode
     }
 
     /// <inheritdoc/>
-    public void Submit(ReadRequest request) => Node.Submit(request);
+    public void Submit(ReadRequest request)
+    {
+        request.Pauses = _service.Slices;
+        Node.Submit(request);
+    }
 
     /// <inheritdoc/>
     public void Submit(LeaseRequest request) => Node.Submit(request);
@@ -134,8 +138,12 @@ public sealed class KeyValueNode : INode
     /// <summary>See <see cref="SessionOwners.Excess"/>. Call it within a read.</summary>
     internal List<ulong> FindExcessSessions() => SessionOwners.Excess(Node.State.Sessions.Clients);
 
-    /// <summary>Proposes a transaction only if the keys of this member let it end in time.</summary>
-    private sealed class WorkCheck(StateMachineNode node, WriteRequest write) : QueryRequest(linearizable: false)
+    /// <summary>
+    /// Proposes a transaction only if the keys of this member let it end in time. Before the node has joined, the check
+    /// waits for a leader, as every other command does.
+    /// </summary>
+    private sealed class WorkCheck(StateMachineNode node, WriteRequest write)
+        : QueryRequest(linearizable: !node.Status.Serving)
     {
         public override void Run(IStateMachine state)
         {

@@ -49,6 +49,9 @@ internal sealed class KeyValueService : StateMachineService
     /// <summary>The readers of snapshots; null before the node has started.</summary>
     public SnapshotReaders? Readers { get; private set; }
 
+    /// <summary>The paused reads; null before the node has started.</summary>
+    public ReadSlices? Slices { get; private set; }
+
     /// <summary>The users and roles. Any thread may read them.</summary>
     public AccessState Access => Volatile.Read(ref _store)?.Access ?? AccessState.Initial;
 
@@ -77,6 +80,7 @@ internal sealed class KeyValueService : StateMachineService
             _options.Compaction.KeepsEverything);
         _release = new IdleRelease(SubmitAsRoot);
         Readers = new SnapshotReaders(_options, host);
+        Slices = new ReadSlices(read => ((StateMachineNode)host).Submit(read));
         Use((OrderedStore)state);
         Hub = new WatchHub(_options.Watches, _store);
         _store.Files?.Report = what => _observer?.ValueFileFailed(what);
@@ -95,7 +99,7 @@ internal sealed class KeyValueService : StateMachineService
         // these events first.
         if (Hub!.Watchers > 0 && CommandPeek.IsCompaction(command))
         {
-            Hub.GiveAllNew(_store);
+            Hub.GiveNewUpTo(_store, CommandPeek.CompactedBy(command));
         }
     }
 
@@ -135,6 +139,7 @@ internal sealed class KeyValueService : StateMachineService
         {
             Hub.Stop(); // Otherwise clients would take the silence for a store without changes.
         }
+        Slices!.Turn(_store);
         _store.Holds.RevokeUnused();
         // Each command reclaims some obsolete versions, and idle turns reclaim the rest. A busy turn requests another
         // turn at once if there are versions to reclaim. Otherwise occasional reads would prevent idle turns.
@@ -153,6 +158,7 @@ internal sealed class KeyValueService : StateMachineService
     public override void Stop(Failure failure)
     {
         Readers?.Stop(failure);
+        Slices?.Stop(failure);
         Hub?.Stop();
     }
 

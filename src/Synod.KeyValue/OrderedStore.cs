@@ -186,7 +186,7 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
     /// <param name="query">What to read.</param>
     /// <param name="sink">Receives each key in the requested order.</param>
     public RangeResult Range<TSink>(in RangeQuery query, ref TSink sink)
-        where TSink : IKeyValueSink, allows ref struct => _ranges.Read(in query, ref sink);
+        where TSink : IKeyValueSink, allows ref struct => Range(in query, ref sink, long.MaxValue, out _);
 
     /// <summary>Finds the position from which to read all events from a revision on.</summary>
     /// <param name="fromRevision">
@@ -259,6 +259,10 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
         _space.Reclaim(eventsMax);
         return _space.CanReclaim;
     }
+
+    /// <summary>See <see cref="RangeReader.Read"/>.</summary>
+    internal RangeResult Range<TSink>(in RangeQuery query, ref TSink sink, long stepsMax, out RangeScan? rest)
+        where TSink : IKeyValueSink, allows ref struct => _ranges.Read(in query, ref sink, stepsMax, out rest);
 
     /// <inheritdoc cref="PutPreloader.Preload"/>
     internal void Preload(ReadOnlySpan<ReadOnlyMemory<byte>> commands) => PutPreloader.Preload(_space, commands);

@@ -42,6 +42,62 @@ public sealed class WorstRequestTests
         1L << 40));
 
     [Fact]
+    public void One_comparison_of_a_range_is_allowed_in_any_store_and_a_second_one_is_counted()
+    {
+        var all = new Is("k", ComparisonTarget.CreateRevision, ComparisonResult.Equal, End: "l");
+        Assert.True(StoreWork.IsAlwaysLight(new Txn([all], [new Put("k")], []).ToCommand(), 1L << 40));
+        Assert.False(StoreWork.IsAlwaysLight(new Txn([all, all], [new Put("k")], []).ToCommand(), 1L << 40));
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public void A_range_in_slices_shows_its_revision_while_keys_change_and_are_compacted()
+    {
+        const int SliceSteps = 2_000;
+        var (random, all) = (new Random(1), new Get("k", "l"));
+        Get[] reads =
+        [
+            all, all with { Limit = 9_000 }, all with { Order = SortOrder.Descending, Limit = 9_000 },
+            all with { Target = SortTarget.Value }, all with { Target = SortTarget.Version, Limit = 100 },
+            all with { Target = SortTarget.ModRevision, Order = SortOrder.Descending, Limit = 5_000 },
+        ];
+        foreach (var read in reads)
+        {
+            var query = read.ToQuery();
+            var (whole, sliced) = (new Revisions([]), new Revisions([]));
+            var expected = _store.Store.Range(in query, ref whole);
+            _store.Store.Range(in query, ref sliced, SliceSteps, out var rest);
+            var hold = _store.Store.Holds.Take();
+            for (var hasEnded = false; !hasEnded;)
+            {
+                _store.Run(new Put($"k{random.Next(Keys):d5}", $"{random.Next()}"));
+                _store.Run(new Delete($"k{random.Next(Keys):d5}"));
+                _store.Run(new CompactAt(_store.Store.CurrentRevision));
+                _store.Store.Reclaim(int.MaxValue);
+                var before = _store.Store.Steps;
+                hasEnded = rest!.TryFinish(in query, ref sliced, SliceSteps);
+                Assert.InRange(_store.Store.Steps - before, 0, SliceSteps + 200);
+            }
+            hold.Release();
+            _store.Store.Holds.RevokeUnused();
+            Assert.Equal(expected, rest!.Result);
+            Assert.True(whole.All.SequenceEqual(sliced.All));
+        }
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public void A_range_pauses_also_between_deleted_keys()
+    {
+        _store.Run(new Delete("k", "l"));
+        var query = new Get("k", "l").ToQuery();
+        var sink = new Revisions([]);
+        _store.Store.Range(in query, ref sink, stepsMax: 10, out var rest);
+        Assert.True(rest!.TryFinish(in query, ref sink, long.MaxValue));
+        Assert.Empty(sink.All);
+    }
+
+    [Fact]
     [Checklist("30")]
     public void Thousands_of_comparisons_of_a_long_value_are_refused()
     {
@@ -71,15 +127,16 @@ public sealed class WorstRequestTests
 
     [Fact]
     [Checklist("30")]
-    public void A_sort_of_too_many_bytes_needs_a_limit()
+    public void A_sort_of_too_many_bytes_needs_a_limit_only_in_a_transaction()
     {
         for (var i = 0; i < 16; i++)
         {
             _store.Run(new Put($"k{i}", new string('v', 1 << 20)));
         }
         var byValue = new Get("k", "l") { Target = SortTarget.Value, KeysOnly = true };
-        Assert.StartsWith("error TooMuchWork", _store.Read(byValue), StringComparison.Ordinal);
-        Assert.StartsWith("range [<k00000=", _store.Read(byValue with { Limit = 2 }), StringComparison.Ordinal);
+        Assert.StartsWith("range [<k00000=", _store.Read(byValue), StringComparison.Ordinal);
+        Assert.Equal(StoreError.TooMuchWork, ErrorOf(_store.Store.ReadTransaction(new Txn([byValue]).ToCommand())));
+        Assert.IsType<TxnOutcome>(_store.Store.ReadTransaction(new Txn([byValue with { Limit = 2 }]).ToCommand()));
     }
 
     /// <summary>The cache of embedded nodes finds its oldest entries like this, and has up to 500,000.</summary>
@@ -105,7 +162,7 @@ public sealed class WorstRequestTests
     [Checklist("30")]
     public void A_page_of_an_old_revision_does_not_visit_the_later_keys()
     {
-        var (before, sink) = (_store.Store.Steps, new NoSink());
+        var (before, sink) = (_store.Store.Steps, new Revisions([]));
         var query = new Get("k", "l") { Limit = 10, Revision = Keys }.ToQuery() with { NeedsNoCount = true };
         Assert.True(_store.Store.Range(in query, ref sink).More);
         Assert.InRange(_store.Store.Steps - before, 10, 100);
@@ -122,11 +179,8 @@ public sealed class WorstRequestTests
         Assert.InRange(_store.Store.Steps - before, Keys, StoreWork.StepsMax + (3 * Keys));
     }
 
-    private readonly struct NoSink : IKeyValueSink
+    private readonly record struct Revisions(List<long> All) : IKeyValueSink
     {
-        public void Take(in KeyValueView keyValue)
-        {
-            // Only the steps count.
-        }
+        public void Take(in KeyValueView keyValue) => All.Add(keyValue.ModRevision);
     }
 }

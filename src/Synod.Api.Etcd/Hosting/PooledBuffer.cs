@@ -95,7 +95,8 @@ internal sealed class PooledBuffer(AnswerBudget? budget = null) : IBufferWriter<
     }
 
     /// <summary>Returns the streamed parts. Their hold lasts until the buffer is cleared.</summary>
-    public StreamedParts Stream(VersionHolds holds) => Streamed ??= new StreamedParts(holds.Take(), budget!);
+    public StreamedParts Stream(VersionHolds holds, VersionHold? older = null) =>
+        Streamed ??= new StreamedParts(older?.AddUser() ?? holds.Take(), budget!);
 
     /// <summary>
     /// Gives a buffer without memory a small array of its own. The pool keeps few arrays and takes a lock, so it is

@@ -26,6 +26,9 @@ internal abstract class ReadCall(bool linearizable, PooledBuffer answer)
     /// <inheritdoc/>
     public virtual AuditObject Subject => default;
 
+    /// <summary>Whether <see cref="Answer"/> has paused the read, and is called again.</summary>
+    protected virtual bool IsPaused => false;
+
     /// <inheritdoc/>
     public void Submit(INode node) => (_node = node).Submit(this);
 
@@ -50,19 +53,33 @@ internal abstract class ReadCall(bool linearizable, PooledBuffer answer)
         catch (AnswerTooLargeException e)
             when (e.Bytes <= _core.Answer.Budget?.AnswerBytesMax && e.Bytes <= _core.Answer.BytesMax)
         {
+            EndSlices();
             _core.Answer.Return();
             _ = RunAgainAsync(_core.Answer.Budget, e.Bytes);
             return;
         }
         catch (Exception e) when (e is AnswerTooLargeException or OutOfMemoryException)
         {
+            EndSlices();
             status = EtcdErrors.AnswerTooLarge;
         }
-        _core.End(status);
+        if (!IsPaused)
+        {
+            _core.End(status);
+        }
     }
 
     /// <inheritdoc/>
-    public sealed override void Fail(Failure failure) => _core.End(EtcdErrors.Of(failure));
+    public sealed override void Fail(Failure failure)
+    {
+        EndSlices();
+        _core.End(EtcdErrors.Of(failure));
+    }
+
+    /// <summary>Frees what a paused read keeps.</summary>
+    protected virtual void EndSlices()
+    {
+    }
 
     /// <summary>Every user may read the state of the cluster. A call that reads keys must check them.</summary>
     protected override bool IsAllowed(Rights rights, OrderedStore store) => rights.IsUser;

@@ -23,17 +23,6 @@ internal static class RequestParser
     }
 
     public static T? Parse<T>(MessageParser<T> parser, in ReadOnlySequence<byte> message, out GrpcStatus refusal)
-        where T : class, IMessage<T>
-    {
-        try
-        {
-            refusal = GrpcStatus.Ok;
-            return parser.ParseFrom(message);
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            refusal = EtcdErrors.Unparsable;
-            return null;
-        }
-    }
+        where T : class, IMessage<T> =>
+        Parse(parser, message.IsSingleSegment ? message.FirstSpan : message.ToArray().AsSpan(), out refusal);
 }

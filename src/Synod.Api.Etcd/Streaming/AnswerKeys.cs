@@ -2,12 +2,14 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.KeyValue;
 using Synod.KeyValue.Reads;
+using Synod.KeyValue.Versions;
 
 namespace Synod.Api.Etcd.Streaming;
 
 /// <summary>Adds keys to an answer: the first ones as copies, and the others as <see cref="StreamedParts"/>.</summary>
-internal readonly struct AnswerKeys(PooledBuffer answer, OrderedStore store, int field, bool withoutValues)
-    : IKeyValueSink
+/// <remarks>A read that has paused passes its hold, because a new one would not keep its versions.</remarks>
+internal readonly struct AnswerKeys(
+    PooledBuffer answer, OrderedStore store, int field, bool withoutValues, VersionHold? hold = null) : IKeyValueSink
 {
     /// <inheritdoc/>
     public void Take(in KeyValueView keyValue)
@@ -19,7 +21,7 @@ internal readonly struct AnswerKeys(PooledBuffer answer, OrderedStore store, int
             KeyValueCodec.Write(ref window, field, keyValue);
             return;
         }
-        answer.Stream(store.Holds).AddKey(answer.Length, field, keyValue, withoutValues, bytes);
+        answer.Stream(store.Holds, hold).AddKey(answer.Length, field, keyValue, withoutValues, bytes);
         if (answer.IsTooLong)
         {
             throw new AnswerTooLargeException(long.MaxValue);

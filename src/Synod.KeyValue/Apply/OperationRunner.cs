@@ -116,16 +116,19 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
         }
         var found = new KeyValueList(meter);
         RangeResult result;
+        RangeScan? rest;
         try
         {
-            result = ranges.Read(in query, ref found);
+            // A transaction cannot pause. One pass is allowed, but a sort reads each value many times.
+            var stepsMax = query.SortTarget == SortTarget.Value ? StoreWork.StepsMax : long.MaxValue;
+            result = ranges.Read(in query, ref found, stepsMax, out rest);
         }
         catch (DamagedValueException damage)
         {
             meter.Refuse(damage);
             return null;
         }
-        if (result.Error == StoreError.TooMuchWork)
+        if (rest is not null)
         {
             meter.RefuseWork();
             return null;

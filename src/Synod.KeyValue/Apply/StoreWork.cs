@@ -40,7 +40,7 @@ internal static class StoreWork
     private static long StepsOf(ReadOnlySpan<byte> command, KeySpace? space, long passSteps)
     {
         var reader = new CommandReader(command);
-        var (kind, steps) = (reader.Begin(), 0L);
+        var (kind, steps, hasPass) = (reader.Begin(), 0L, false);
         for (var left = kind == CommandKind.Txn ? 1L : 0; left > 0 && !reader.IsMalformed && steps <= StepsMax;)
         {
             steps += StepsPerOperation;
@@ -62,8 +62,13 @@ internal static class StoreWork
                     for (var i = 0; i < shape.Comparisons && !reader.IsMalformed && steps <= StepsMax; i++)
                     {
                         var each = reader.Compare();
-                        steps += StepsPerOperation + StepsOfKeys(
-                            new(each.Key, each.RangeEnd), each.Target == ComparisonTarget.Value, space, passSteps);
+                        var keys = new KeyInterval(each.Key, each.RangeEnd);
+                        var hasValues = each.Target == ComparisonTarget.Value;
+
+                        // One pass is free, as for deletions. "No key has this prefix" even ends at the first key.
+                        var isFree = !hasPass && !hasValues && !keys.IsPoint;
+                        hasPass |= isFree;
+                        steps += StepsPerOperation + (isFree ? 0 : StepsOfKeys(keys, hasValues, space, passSteps));
                     }
                     break;
             }

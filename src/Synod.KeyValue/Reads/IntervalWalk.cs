@@ -29,14 +29,24 @@ internal ref struct IntervalWalk
         _end = interval.IsUnbounded ? default : space.Index.Seek(interval.RangeEnd);
     }
 
-    /// <summary>The next version, if there is one.</summary>
+    /// <summary>The walk pauses when <see cref="VersionTable.Steps"/> reaches this number.</summary>
+    public long StepsEnd { get; init; } = long.MaxValue;
+
+    /// <summary>The first key that the walk has not visited; null unless it has paused.</summary>
+    public byte[]? PausedAt { get; private set; }
+
+    /// <summary>The next version, unless the walk ends or pauses.</summary>
     public bool Next(out uint number)
     {
         while (_leaf != 0)
         {
-            _space.Versions.Steps++;
             ref var leaf = ref _space.Index.Leaf(_leaf);
             var last = _leaf == _end.Leaf ? _end.Slot : leaf.Count;
+            if (_space.Versions.Steps++ > StepsEnd && _slot < last)
+            {
+                PausedAt = _space.Bytes[leaf.Keys[_slot]].ToArray();
+                break;
+            }
             if (_revision == long.MaxValue)
             {
                 // The Live bits mark the existing keys, so deleted keys are skipped without a look at their versions.

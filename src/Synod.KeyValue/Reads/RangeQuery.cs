@@ -88,9 +88,7 @@ public readonly ref struct RangeQuery
 }
 
 /// <summary>The result of a range read, besides the returned keys.</summary>
-/// <param name="Error">
-/// None, Compacted, FutureRevision or TooMuchWork. After an error no keys were returned.
-/// </param>
+/// <param name="Error">None, Compacted or FutureRevision. After an error no keys were returned.</param>
 /// <param name="Revision">The current revision of the store, even if the read was at an older one.</param>
 /// <param name="Count">
 /// The number of keys in the interval at the revision of the read, regardless of limit and filters.

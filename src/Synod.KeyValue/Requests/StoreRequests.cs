@@ -36,6 +36,9 @@ public abstract class WriteRequest(ReadOnlyMemory<byte> command) : CommandReques
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class ReadRequest(bool linearizable) : QueryRequest(linearizable)
 {
+    /// <summary>Lets a long read pause. The node sets it when it accepts the request.</summary>
+    internal ReadSlices? Pauses { get; set; }
+
     /// <inheritdoc/>
     public sealed override void Run(IStateMachine state)
     {

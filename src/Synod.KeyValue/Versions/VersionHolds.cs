@@ -24,7 +24,11 @@ internal sealed class VersionHold(KeySpace space)
     public EventView EventAt(long position) =>
         new(_space!, in _space!.Versions[_space.Events[position]]) { Position = position };
 
-    public void AddUser() => Interlocked.Increment(ref _users);
+    public VersionHold AddUser()
+    {
+        Interlocked.Increment(ref _users);
+        return this;
+    }
 
     /// <summary>Each user calls it once, on any thread.</summary>
     public void Release() => Interlocked.Decrement(ref _users);
@@ -48,8 +52,7 @@ internal sealed class VersionHolds(KeySpace space)
         {
             _holds.Add(new VersionHold(space));
         }
-        _holds[^1].AddUser();
-        return _holds[^1];
+        return _holds[^1].AddUser();
     }
 
     /// <summary>Lets the store reclaim the versions of released holds.</summary>

@@ -10,7 +10,9 @@ public sealed partial class WatchHub
 {
     private bool GiveHistory(OrderedStore store)
     {
-        var left = _limits.EventsPerTurnMax;
+        // While new events fill the turns, the history gets as much work. Otherwise its watchers would never catch up.
+        var (left, sendSteps) =
+            _steps >= StepsPerTurnMax / 2 ? (StepsPerTurnMax, SendSteps) : (_limits.EventsPerTurnMax, 0);
         var more = false;
         for (var visits = _behind.Count; visits > 0; visits--)
         {
@@ -24,7 +26,7 @@ public sealed partial class WatchHub
                 if (watcher.HasRoom)
                 {
                     watcher.StalledSince = Instant.Never;
-                    left -= GiveShare(watcher, store, Math.Min(left, _limits.EventsPerShareMax));
+                    left -= sendSteps + GiveShare(watcher, store, Math.Min(left, _limits.EventsPerShareMax));
                     more |= watcher.State == WatcherState.Behind && watcher.Position is not null;
                 }
                 else

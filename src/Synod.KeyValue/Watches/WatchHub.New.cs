@@ -6,12 +6,26 @@ namespace Synod.KeyValue.Watches;
 /// <summary>New events, for watchers that are up to date.</summary>
 public sealed partial class WatchHub
 {
+    /// <summary>A turn ends at the first revision above this work. A step gives one event to one watcher.</summary>
+    internal const int StepsPerTurnMax = 250_000;
+
+    private const int SendSteps = 32;
+    private const int ValueBytesPerStep = 512;
+
+    /// <summary>So many watchers of a key get a revision at once, however large it is.</summary>
+    private const int ShareMin = 2;
+
     private readonly List<Watcher> _found = [];
     private readonly List<Watcher> _run = [];
     private AccessState? _checkedAccess;
+    private long _steps;
+
+    /// <summary>A revision, and the position after its last event.</summary>
+    private (long Revision, long End) _measured;
 
     private bool GiveNew(OrderedStore store)
     {
+        _steps = 0;
         RemoveRefused(store.Access);
         if (_given == store.CurrentRevision)
         {
@@ -23,12 +37,16 @@ public sealed partial class WatchHub
             _position = store.HistoryEnd;
             return false;
         }
-        var sink = new NewEvents(this);
-        if (!store.TryReadEvents(ref _position, ref sink, _limits.EventsPerTurnMax))
+        var (sink, end) = (new NewEvents(this, store), _position.Number + _limits.EventsPerTurnMax);
+        do
         {
-            FallBehind(store);
-            return false;
+            if (!store.TryReadEvents(ref _position, ref sink, eventsMax: 1))
+            {
+                FallBehind(store);
+                return false;
+            }
         }
+        while (_position != store.HistoryEnd && _position.Number < end && _steps < StepsPerTurnMax);
         var isAll = _position == store.HistoryEnd;
         _given = isAll ? store.CurrentRevision : sink.Revision;
         EndRun();
@@ -61,11 +79,41 @@ public sealed partial class WatchHub
         return true;
     }
 
-    private void TakeNew(in EventView e)
+    /// <summary>
+    /// How many more watchers of an event may begin its revision. A revision is never split, so each of them can cost
+    /// all its further events. The others read it from the history, in later turns.
+    /// </summary>
+    /// <returns>The number, and whether it also limits the watchers of single keys.</returns>
+    private (long Watchers, bool HasSingles) ShareOf(in EventView e, OrderedStore store)
+    {
+        var revision = e.KeyValue.ModRevision;
+        if (_found.Count <= ShareMin)
+        {
+            return (ShareMin, false);
+        }
+        if (_measured.Revision != revision)
+        {
+            store.TryFindEvents(revision + 1, out var next);
+            _measured = (revision, next.Number);
+        }
+        var events = _measured.End - e.Position;
+        var share = Math.Max(ShareMin, StepsPerTurnMax / (SendSteps + (events * StepsOf(e))));
+        foreach (var watcher in _found)
+        {
+            share -= watcher.RoomFor == revision ? 1 : 0;
+        }
+        // In the history, the watcher of one key would examine all events of a large revision to find its own.
+        return (share, events <= _limits.EventsPerShareMax);
+    }
+
+    private static int StepsOf(in EventView e) => 1 + (e.KeyValue.ValueLength / ValueBytesPerStep);
+
+    private void TakeNew(in EventView e, OrderedStore store)
     {
         var revision = e.KeyValue.ModRevision;
         _found.Clear();
         _upToDate.Find(e.KeyValue.Key, _found);
+        var (share, hasSingles) = ShareOf(e, store);
         foreach (var watcher in _found)
         {
             if (watcher.Next > revision || watcher.State == WatcherState.Gone)
@@ -75,7 +123,7 @@ public sealed partial class WatchHub
             // A revision is never split, so the room is checked once per revision.
             if (watcher.RoomFor != revision)
             {
-                if (!watcher.HasRoom)
+                if (!watcher.HasRoom || ((hasSingles || !watcher.Range.IsSingle) && share-- <= 0))
                 {
                     Pause(watcher, revision);
                     continue;
@@ -86,7 +134,9 @@ public sealed partial class WatchHub
             {
                 watcher.IsInRun = true;
                 _run.Add(watcher);
+                _steps += SendSteps;
             }
+            _steps += StepsOf(e);
             EventsGiven++;
             if (TryGive(watcher, e) && watcher.HasDroppedRevision)
             {
@@ -138,33 +188,25 @@ public sealed partial class WatchHub
         var next = _given + 1;
         _given = store.CurrentRevision;
         _position = store.HistoryEnd;
-        _upToDate.Clear();
-        foreach (var watcher in _all)
+        foreach (var watcher in _all.Where(static watcher => watcher.State == WatcherState.UpToDate))
         {
-            if (watcher.State != WatcherState.UpToDate)
-            {
-                continue;
-            }
             watcher.Next = Math.Max(watcher.Next, next);
-            if (watcher.Next > _given)
+            if (watcher.Next <= _given)
             {
-                _upToDate.Add(watcher);
-            }
-            else
-            {
+                _upToDate.Remove(watcher);
                 PutBehind(watcher);
             }
         }
     }
 
-    private struct NewEvents(WatchHub hub) : IEventSink
+    private struct NewEvents(WatchHub hub, OrderedStore store) : IEventSink
     {
         public long Revision { get; private set; }
 
         public void Take(in EventView e)
         {
             Revision = e.KeyValue.ModRevision;
-            hub.TakeNew(e);
+            hub.TakeNew(e, store);
         }
     }
 }

@@ -164,9 +164,12 @@ public sealed partial class WatchHub
     /// compaction can remove events of earlier commands in the same batch, and watchers that are up to date must not
     /// miss these.
     /// </summary>
-    public void GiveAllNew(OrderedStore store)
+    public void GiveAllNew(OrderedStore store) => GiveNewUpTo(store, long.MaxValue);
+
+    /// <summary>Like <see cref="GiveAllNew"/>, but it can leave the events after a revision to later turns.</summary>
+    internal void GiveNewUpTo(OrderedStore store, long revision)
     {
-        while (GiveNew(store))
+        while (_given < revision && GiveNew(store))
         {
             // Each turn is limited, so a large batch needs several.
         }

@@ -111,6 +111,15 @@ public abstract class Watcher(WatchStream stream, WatchRange range, long startRe
 
     internal int PlaceInHub { get; set; }
 
+    /// <summary>The place among the watchers of the same single key.</summary>
+    internal int PlaceInIndex { get; set; }
+
+    /// <summary>Whether the <see cref="WatcherIndex"/> finds the watcher.</summary>
+    internal bool IsIndexed { get; set; }
+
+    /// <summary>Whether the index has an entry for its range. The entry can outlast <see cref="IsIndexed"/>.</summary>
+    internal bool HasEntry { get; set; }
+
     /// <summary>
     /// Whether the watcher is in the queue of watchers that are behind. The entry can be older than its current state.
     /// </summary>
