@@ -24,8 +24,8 @@ internal interface IPendingReply
 /// commands, as early as possible.
 /// </summary>
 /// <remarks>
-/// The order of calls is: <see cref="Add(IKeyCall)"/>; then <see cref="TryStart"/>, <see cref="WhenEnded"/> and
-/// <see cref="TryWriteReply"/> until nothing is left to start.
+/// The order of calls is: <see cref="Add(IKeyCall)"/>; then <see cref="TryStart"/>, <see cref="WhenEnded"/>,
+/// <see cref="TakeBackRefused"/> and <see cref="TryWriteReply"/> until nothing is left to start.
 /// </remarks>
 /// <param name="node">The registers.</param>
 /// <param name="answers">The memory for answers on all connections together.</param>
@@ -34,9 +34,6 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
 {
     /// <summary>The maximum number of commands in a batch.</summary>
     public const int CommandsMax = 1024;
-
-    /// <summary>The budget does not count shorter answers, so other clients get them when it is used up.</summary>
-    private const int SmallBytes = 4096;
 
     /// <summary>
     /// While longer answers wait for an earlier command, only the first command starts. So a batch holds little more
@@ -50,6 +47,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     private readonly List<IPendingReply> _replies = [];
     private readonly List<IKeyCall> _waiting = [];
     private readonly List<KeySequence> _sequences = [];
+    private readonly List<KeyRead> _started = [];
     private readonly KeyFilter _keys = new();
     private readonly Completion _ended = new();
     private readonly PipelineOrder _order = new(isOrdered);
@@ -62,8 +60,10 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     private int _running;
     private bool _mayEndInline;
     private int _written;
-    private long _heldBytes;
+    private bool _isOneCommand;
     private long _readSteps;
+
+    public HeldValues Held { get; } = new(answers);
 
     /// <summary>Whether there are no commands.</summary>
     public bool IsEmpty => _replies.Count == 0;
@@ -84,11 +84,13 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     /// <returns>False if no call is left.</returns>
     public bool TryStart()
     {
+        _started.Clear();
         TakeBackTooLarge();
         TakeBackSplit();
         if (_waiting.Count == 0)
         {
             _hasOlderMember = false;
+            Held.EndWait();
             return false;
         }
         _ended.Reset();
@@ -101,9 +103,17 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
             return true;
         }
         var (count, isTransaction) = _waiting.Count == 1 ? (1, false) : _order.Next(_waiting, allowsTransactions);
-        if (Interlocked.Read(ref _heldBytes) > WaitingBytesMax)
+        if (Held.Bytes > WaitingBytesMax)
         {
             count = Math.Min(count, PipelineOrder.EndOfCommand(_waiting, 0));
+        }
+        _isOneCommand = count <= PipelineOrder.EndOfCommand(_waiting, 0);
+        for (var i = 0; i < count; i++)
+        {
+            if (_waiting[i] is KeyRead read)
+            {
+                _started.Add(read);
+            }
         }
         IsShort = _waiting.Count <= ThreadPolicy.AnswersMax;
         if (isTransaction)
@@ -183,34 +193,31 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
         }
     }
 
-    /// <summary>Reserves memory for a value until <see cref="Release"/>. Any thread may call this method.</summary>
-    /// <returns>False if the answers of other clients need too much memory.</returns>
-    public bool TryHold(int bytes)
-    {
-        if (bytes <= SmallBytes)
-        {
-            return true;
-        }
-        if (!answers.TryTakeMore(bytes, Interlocked.Read(ref _heldBytes)))
-        {
-            return false;
-        }
-        Interlocked.Add(ref _heldBytes, bytes);
-        return true;
-    }
+    /// <summary>Reserves memory for the value of a started read. Any thread may call this method.</summary>
+    public bool TryHold(int bytes) => Held.TryHold(bytes, isOfPipeline: !_isOneCommand);
 
-    /// <summary>Frees the memory of a value that was written.</summary>
-    public void Release(int bytes)
+    /// <summary>
+    /// If a value has found no memory, the reads of its start run again: in smaller groups, or after a wait if they are
+    /// one command. All of them do, because otherwise a later read could show an earlier state.
+    /// </summary>
+    /// <returns>The bytes to wait for before the next start, or 0.</returns>
+    public long TakeBackRefused()
     {
-        if (bytes > SmallBytes)
+        if (!_started.Exists(static read => read.LacksMemory))
         {
-            answers.Return(bytes);
-            Interlocked.Add(ref _heldBytes, -bytes);
+            Held.EndWait();
+            return 0;
         }
+        if (_isOneCommand && Held.HasWaitedTooLong)
+        {
+            return 0;
+        }
+        var reads = _started.FindAll(static read => read.HasState);
+        var bytes = reads.Sum(static read => (long)read.Forget());
+        _waiting.InsertRange(0, reads);
+        _order.Narrow(reads.Count);
+        return _isOneCommand ? bytes : 0;
     }
-
-    /// <summary>Frees the memory of all values, because the connection has ended.</summary>
-    public void ReleaseAll() => answers.Return(Interlocked.Exchange(ref _heldBytes, 0));
 
     /// <summary>The next command has several keys. It fails if it is unknown whether they may run separately.</summary>
     private void TakeConfirmation(bool hasOlderMember)

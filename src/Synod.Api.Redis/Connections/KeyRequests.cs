@@ -139,6 +139,12 @@ internal sealed class KeyRead(
 
     private RegisterView _state;
     private ReadOnlyMemory<byte> _answer;
+    private int _bytes;
+
+    /// <summary>Whether the read has got the state of its register, even if it could not keep it.</summary>
+    public bool HasState { get; private set; }
+
+    public bool LacksMemory => HasState && Failure == RegisterFailure.TooManyRequests && !IsObsolete;
 
     /// <inheritdoc/>
     public override bool ReadsTimeToLive => function.ReadsTimeToLive(command.Arguments.Count);
@@ -182,13 +188,13 @@ internal sealed class KeyRead(
     /// <summary>Takes the state of the register.</summary>
     public void TakeState(in RegisterView state)
     {
-        var bytes = state.Payload.GetValueOrDefault().Length;
-        size?.Add(bytes);
+        (_bytes, HasState) = (state.Payload.GetValueOrDefault().Length, true);
+        size?.Add(_bytes);
         if (IsObsolete)
         {
             TakeFailure(RegisterFailure.TooLarge);
         }
-        else if (!batch.TryHold(bytes))
+        else if (!batch.TryHold(_bytes))
         {
             TakeFailure(RegisterFailure.TooManyRequests);
         }
@@ -241,10 +247,19 @@ internal sealed class KeyRead(
         ReleaseValue();
     }
 
+    /// <summary>Undoes <see cref="TakeState"/> for another attempt. Returns the length of its value.</summary>
+    public int Forget()
+    {
+        ReleaseValue();
+        size?.Add(-_bytes);
+        (Failure, HasEnded, HasState) = (null, false, false);
+        return _bytes;
+    }
+
     /// <summary>Frees the memory of the value, which is written or will not be.</summary>
     public void ReleaseValue()
     {
-        batch.Release(_state.Payload.GetValueOrDefault().Length);
+        batch.Held.Release(_state.Payload.GetValueOrDefault().Length);
         _state = default;
     }
 

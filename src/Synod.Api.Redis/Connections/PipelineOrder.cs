@@ -76,8 +76,8 @@ internal sealed class PipelineOrder(bool isOrdered)
         (_stepwise, _narrowed, _lastStarted) = (Math.Max(0, _stepwise - count), Math.Max(0, _narrowed - count), count);
 
     /// <summary>
-    /// Calls of the last start have changed nothing, because a <see cref="WorkShare"/> was too small. They start again
-    /// in smaller groups, so at last one key has the whole budget.
+    /// Calls of the last start have changed nothing, because a <see cref="WorkShare"/> or the memory was too small.
+    /// They start again in smaller groups, so at last one command has the whole budget.
     /// </summary>
     public void Narrow(int calls) => (_narrowed, _narrowCallsMax) = (_narrowed + calls, _lastStarted / NarrowDivisor);
 

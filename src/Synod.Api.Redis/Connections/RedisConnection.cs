@@ -58,6 +58,7 @@ internal sealed class RedisConnection(
     private async Task ServeAsync()
     {
         channel.HoldsScarceInput = () => _input.HoldsScarceMemory;
+        channel.Outbox.HeldBytes = () => batch.Held.Bytes;
         session.WriteMessagesAsync = WriteMessagesAsync;
         try
         {
@@ -91,7 +92,7 @@ internal sealed class RedisConnection(
         {
             await channel.Threads.MoveToPoolAsync();
             _input.Release();
-            batch.ReleaseAll();
+            batch.Held.ReleaseAll();
             session.Export?.Dispose();
             session.Transaction.Discard();
         }
@@ -278,6 +279,7 @@ internal sealed class RedisConnection(
             {
                 await channel.Threads.MoveToPoolAsync();
             }
+            var missingBytes = batch.TakeBackRefused();
             while (batch.TryWriteReply(_reply))
             {
                 await batch.YieldAfterWorkAsync().ConfigureAwait(false);
@@ -285,6 +287,11 @@ internal sealed class RedisConnection(
                 {
                     await TrySendAsync().ConfigureAwait(false);
                 }
+            }
+            if (missingBytes > 0)
+            {
+                await TrySendAsync().ConfigureAwait(false);
+                await batch.Held.WaitForRoomAsync(missingBytes, channel.Ending).ConfigureAwait(false);
             }
         }
     }

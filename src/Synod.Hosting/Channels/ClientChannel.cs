@@ -24,7 +24,7 @@ internal sealed class ClientChannel
     private const int QueuedBytesMax = 256 << 10;
 
     /// <summary>Otherwise a client that is slow but never stalls could delay the others for hours.</summary>
-    private static readonly TimeSpan DelayingMax = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan DelayingMax = TimeSpan.FromMinutes(2);
 
     private readonly Lock _gate = new();
     private readonly ConnectionContext _connection;
@@ -202,14 +202,14 @@ internal sealed class ClientChannel
     }
 
     /// <summary>Applies the rule for slow clients to one transfer, until the result is disposed.</summary>
-    public StallTimer Watch(Func<bool> blocksOthers, TimeSpan stalledMax, string reason) => new(
-        new StallRule(blocksOthers) { StalledMax = stalledMax, DelayingMax = DelayingMax }, _time,
-        () => Abort($"{reason}. Check its network, send less at a time, or give the node more memory"));
+    public StallTimer Watch(StallRule rule, string reason) => new(
+        rule, _time, () => Abort($"{reason}. Check its network, send less at a time, or give the node more memory"));
 
     private async ValueTask<ReadResult> ReadRestAsync(ValueTask<ReadResult> reading)
     {
         var stall = _stall ??= Watch(
-            HoldsScarceInput, TimeSpan.MaxValue, "it does not complete its request, and other clients need the memory");
+            new StallRule(HoldsScarceInput) { DelayingMax = DelayingMax },
+            "it does not complete its request, and other clients need the memory");
         stall.IsPaused = false;
         var read = await reading.ConfigureAwait(false);
         stall.IsPaused = true;

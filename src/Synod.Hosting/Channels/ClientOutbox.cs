@@ -18,6 +18,9 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
     /// <summary>A client with more counts as if memory were short. It is disconnected at twice as much.</summary>
     private const long BacklogBytesMax = 128 << 20;
 
+    /// <summary>A client is alone while the others hold at most this part of the budget.</summary>
+    private const int OthersDivisor = 16;
+
     private readonly Lock _gate = new();
     private readonly BlockQueue _blocks = new();
     private readonly ClientChannel _channel;
@@ -44,6 +47,9 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
     /// <summary>Follows a false of <see cref="CheckRoom"/> when there can be room, on the thread pool.</summary>
     public Action? RoomAgain { get; set; }
 
+    /// <summary>Further bytes that the API has taken from the budget for this client.</summary>
+    public Func<long> HeldBytes { get; set; } = static () => 0;
+
     public long UnsentBytes => Volatile.Read(ref _unsent);
 
     public bool IsAborted => Volatile.Read(ref _isAborted) != 0;
@@ -66,9 +72,16 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
     public bool HasRoom(long bytes = 0, long reserved = 0)
     {
         var ahead = UnsentBytes + (bytes == 0 ? 0 : Volatile.Read(ref _reserved) - reserved);
-        return ahead <= OwnBytes
-            ? bytes <= OwnBytes || _budget.Bytes - reserved <= _budget.BytesMax
-            : ahead < AheadBytesMax && !_budget.IsShortWithout(reserved);
+        if (ahead > OwnBytes)
+        {
+            return ahead < AheadBytesMax && !_budget.IsShortWithout(reserved);
+        }
+        var hasRoom = bytes <= OwnBytes || _budget.Bytes - reserved <= _budget.BytesMax;
+        if (!hasRoom)
+        {
+            _budget.Want();
+        }
+        return hasRoom;
     }
 
     /// <summary>Like <see cref="HasRoom"/>. After a false, <see cref="RoomAgain"/> follows.</summary>
@@ -214,9 +227,7 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
             try
             {
                 var write = _isBroken ? default : WriteAsync(block.Bytes);
-                stall ??= write.IsCompleted
-                    ? null
-                    : _channel.Watch(IsBlockingOthers, StalledMax, "it does not read its answers in time");
+                stall ??= write.IsCompleted ? null : _channel.Watch(NewRule(), "it does not read its answers in time");
                 if (await write.ConfigureAwait(false) is { IsCompleted: true } or { IsCanceled: true })
                 {
                     _isBroken = true;
@@ -274,7 +285,21 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
         }
     }
 
-    private bool IsBlockingOthers() => _budget.IsShort || UnsentBytes >= BacklogBytesMax || _channel.HoldsScarceInput();
+    private StallRule NewRule()
+    {
+        var isWanted = _budget.WatchDemand();
+        return new StallRule(() => _budget.IsShort || HoldsTooMuch())
+        {
+            StalledMax = StalledMax,
+            DelayingMax = ClientChannel.DelayingMax,
+            IsAwaited = () => isWanted() && Held() > OwnBytes,
+            IsAlone = () => _budget.Bytes - Held() <= _budget.BytesMax / OthersDivisor && !HoldsTooMuch(),
+        };
+
+        long Held() => UnsentBytes + Volatile.Read(ref _reserved) + HeldBytes();
+
+        bool HoldsTooMuch() => UnsentBytes >= BacklogBytesMax || _channel.HoldsScarceInput();
+    }
 
     private Task NextProgress()
     {

@@ -9,6 +9,7 @@ public class ByteBudget
 {
     private readonly Func<long> _bytesMax;
     private long _bytes;
+    private int _wants;
     private TaskCompletionSource? _room;
 
     /// <summary>Creates a budget with a constant limit.</summary>
@@ -82,6 +83,16 @@ public class ByteBudget
         {
             Interlocked.Exchange(ref _room, null)?.SetResult();
         }
+    }
+
+    /// <summary>Notes that a client cannot get memory, because other clients hold it.</summary>
+    internal void Want() => Interlocked.Increment(ref _wants);
+
+    /// <summary>Returns a check whether a client waits for memory, or has wanted some since the last check.</summary>
+    internal Func<bool> WatchDemand()
+    {
+        var seen = Volatile.Read(ref _wants);
+        return () => seen != (seen = Volatile.Read(ref _wants)) || (IsFull && Volatile.Read(ref _room) is not null);
     }
 
     internal bool IsShortWithout(long ownBytes) => Bytes - ownBytes > BytesMax / 4 * 3;

@@ -17,6 +17,10 @@ public sealed class StallRule(Func<bool> blocksOthers)
     /// <summary>The default of <see cref="BlockingMax"/>.</summary>
     public static readonly TimeSpan BlockingMaxDefault = TimeSpan.FromSeconds(10);
 
+    /// <summary>The limit while others wait. The first check can directly follow a progress, so it takes two.</summary>
+    private static readonly TimeSpan AwaitedMax = 2 * CheckInterval;
+
+    private bool _isAwaited;
     private long _stalledTicks;
     private long _transferTicks;
     private long _delayingTicks;
@@ -34,12 +38,19 @@ public sealed class StallRule(Func<bool> blocksOthers)
     /// <summary>The longest time for one transfer while other clients need the memory, even with progress.</summary>
     internal TimeSpan? DelayingMax { get; init; }
 
+    /// <summary>Whether other clients wait for the memory now. It is asked once for each check.</summary>
+    internal Func<bool>? IsAwaited { get; init; }
+
+    /// <summary>Whether no other client holds much memory, so that a slow transfer delays none.</summary>
+    internal Func<bool>? IsAlone { get; init; }
+
     /// <summary>The time since the last progress.</summary>
     public TimeSpan Stalled => new(Volatile.Read(ref _stalledTicks));
 
     /// <summary>Whether the client must be disconnected.</summary>
     public bool IsBroken => Stalled >= StalledMax || Volatile.Read(ref _transferTicks) >= TransferMax.Ticks
-        || Volatile.Read(ref _delayingTicks) >= DelayingMax?.Ticks || (Stalled >= BlockingMax && blocksOthers());
+        || Volatile.Read(ref _delayingTicks) >= DelayingMax?.Ticks || (Stalled >= BlockingMax && blocksOthers())
+        || (Stalled >= AwaitedMax && _isAwaited);
 
     /// <summary>Begins the next transfer.</summary>
     public void Restart() => (_stalledTicks, _transferTicks, _delayingTicks, _movedBytes) = (0, 0, 0, 0);
@@ -61,7 +72,8 @@ public sealed class StallRule(Func<bool> blocksOthers)
     {
         Interlocked.Add(ref _stalledTicks, time.Ticks);
         Interlocked.Add(ref _transferTicks, time.Ticks);
-        if (DelayingMax is not null && blocksOthers())
+        _isAwaited = IsAwaited?.Invoke() == true;
+        if (DelayingMax is not null && blocksOthers() && (_isAwaited || IsAlone?.Invoke() != true))
         {
             Interlocked.Add(ref _delayingTicks, time.Ticks);
         }

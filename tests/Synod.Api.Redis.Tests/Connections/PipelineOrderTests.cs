@@ -65,7 +65,7 @@ public sealed class PipelineOrderTests : IRegisterNode
     [Fact]
     public void No_further_read_starts_while_long_answers_wait_for_an_earlier_command()
     {
-        var batch = new CommandBatch(this, new ByteBudget(1 << 20), isOrdered: false);
+        var batch = new CommandBatch(this, new ByteBudget(64 << 20), isOrdered: false);
         foreach (var key in (string[])["a", "b"])
         {
             var command = Command.Of(2, 0, "get"u8.ToArray(), Encoding.ASCII.GetBytes(key));

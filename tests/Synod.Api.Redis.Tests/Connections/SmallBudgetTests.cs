@@ -19,6 +19,7 @@ public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
     private readonly HttpHost _host =
         new(new HttpHostOptions { ListenUrls = ["http://127.0.0.1:0"] }, NullLoggerFactory.Instance);
     private RespClient _client = null!;
+    private int _port;
 
     private MemoryShare Answers => _clients.Claim("answers", 0, 0);
 
@@ -34,7 +35,7 @@ public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
         var endpoint = _host.Add(new RedisApi(
             new MemoryRegisters(new RedisChanges(), TimeProvider.System), options, NullLoggerFactory.Instance));
         await _host.StartAsync();
-        _client = new RespClient(new Uri(endpoint.Addresses[0]).Port);
+        _client = new RespClient(_port = new Uri(endpoint.Addresses[0]).Port);
         _client.Ask("SET", "k", Value);
     }
 
@@ -71,6 +72,22 @@ public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
     {
         _client.Send([.. Enumerable.Repeat(RespClient.Encode("STRLEN", "k"), 200).SelectMany(static bytes => bytes)]);
         Assert.All(Enumerable.Range(0, 200), _ => Assert.Equal("1000000", _client.Read()));
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public void Clients_that_do_not_read_cause_no_error_for_another_one()
+    {
+        _client.Ask("SET", "part", Value[..100_000]);
+        var gets = Enumerable.Repeat(RespClient.Encode("GET", "part"), 500).SelectMany(static get => get).ToArray();
+        List<RespClient> stalled = [.. Enumerable.Range(0, 8).Select(_ => new RespClient(_port))];
+        stalled[0].Send(["MGET", .. Enumerable.Repeat("k", 20)]);
+        Assert.True(SpinWait.SpinUntil(() => Answers.Used!() > BudgetBytes, TimeSpan.FromMinutes(1)));
+        stalled[1..].ForEach(client => client.Send(gets));
+        _client.Send([.. RespClient.Encode("GET", "part"), .. RespClient.Encode("MGET", "part", "part")]);
+        Assert.Equal((100_002, 200_008), (_client.Read().Length, _client.Read().Length));
+        stalled.ForEach(static client => client.Dispose());
+        Assert.True(SpinWait.SpinUntil(() => Answers.Used!() == 0, TimeSpan.FromMinutes(1)));
     }
 
     [Fact]

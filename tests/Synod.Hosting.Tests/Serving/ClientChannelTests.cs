@@ -83,10 +83,31 @@ public sealed class ClientChannelTests
         Assert.True(_channel.IsClosed);
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     [Checklist("30")]
-    public async Task A_slow_reader_delays_others_for_two_minutes_at_most()
+    public void A_client_that_does_not_read_gets_two_seconds_while_another_one_waits(bool asksAgain)
     {
+        var other = new ClientChannel(new Wire().Connection, _budget, new("test", NullLogger.Instance), _time);
+        Send(new byte[17 * MiB]);
+        _ = asksAgain ? Task.CompletedTask : other.Outbox.WaitForRoomAsync(MiB);
+        for (var second = 0; second < 2; second++)
+        {
+            Assert.False(_channel.IsClosed || (asksAgain && other.Outbox.HasRoom(MiB)));
+            _time.Pass(1);
+        }
+        Assert.True(_channel.IsClosed);
+    }
+
+    [Theory]
+    [InlineData(2 * MiB, true)]
+    [InlineData(0, false)]
+    [Checklist("30")]
+    public async Task A_slow_reader_delays_others_for_two_minutes_at_most_and_stays_if_it_is_alone(
+        int bytesOfOthers, bool isClosed)
+    {
+        _budget.Take(bytesOfOthers);
         Send(new byte[15 * MiB]);
         for (var seconds = 0; seconds < 120; seconds += 5)
         {
@@ -96,7 +117,7 @@ public sealed class ClientChannelTests
             await UntilAsync(() => Outbox.UnsentBytes < unsent);
             _time.Pass(5);
         }
-        Assert.True(_channel.IsClosed);
+        Assert.Equal(isClosed, _channel.IsClosed);
     }
 
     [Fact]
