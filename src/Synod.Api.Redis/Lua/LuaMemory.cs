@@ -79,6 +79,11 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
                     Visit(closure.Prototype.Chunk);
                     Array.ForEach(closure.Upvalues, Visit);
                     break;
+                case GrowingString growing:
+                    bytes += GrowingString.OwnBytes;
+                    Visit(growing.Head);
+                    Visit(growing.Tail);
+                    break;
                 case Upvalue upvalue:
                     bytes += UpvalueBytes;
                     Visit(upvalue.Value.Reference);

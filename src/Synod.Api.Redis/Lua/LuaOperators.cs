@@ -12,13 +12,19 @@ internal static class LuaOperators
     private const int SlowSteps = 4;
 
     public static LuaValue MetamethodOf(LuaState lua, in LuaValue value, string name) =>
-        (value.String is null ? value.Table?.Metatable : lua.StringMetatable)?.Get(lua, name) ?? default;
+        (value.Length is null ? value.Table?.Metatable : lua.StringMetatable)?.Get(lua, name) ?? default;
 
     /// <summary>The error names the variable, if the value is that operand of the running instruction.</summary>
     public static LuaException TypeError(LuaState lua, string action, in LuaValue value, int operand) =>
-        lua.Error(lua.FrameAt(0)?.Running?.Names?.ElementAtOrDefault(operand) is { } name
-            ? $"attempt to {action} {name} (a {value.TypeName} value)"
-            : $"attempt to {action} a {value.TypeName} value");
+        lua.Error(lua.FrameAt(0)?.Running?.Names?.ElementAtOrDefault(operand) switch
+        {
+            null => $"attempt to {action} a {value.TypeName} value",
+
+            // Redis refuses to read an unknown global. Scripts for the releases may read it, so only its use fails.
+            var name when value.IsNil && lua.Missing is null && name.Split(' ', 2) is ["global", var quoted] =>
+                $"Script attempted to access nonexistent global variable {quoted}",
+            var name => $"attempt to {action} {name} (a {value.TypeName} value)",
+        });
 
     public static LuaValue Index(LuaState lua, LuaValue target, LuaValue key)
     {
@@ -64,7 +70,7 @@ internal static class LuaOperators
     public static LuaValue Apply(LuaState lua, Op op, LuaValue operand) => op switch
     {
         Op.Not => !operand.IsTrue,
-        Op.Length => operand.String?.Length
+        Op.Length => operand.Length
             ?? operand.Table?.Length(lua) ?? throw TypeError(lua, "get length of", operand, 0),
         Op.BitNot => Apply(lua, Op.BitXor, operand, -1),
         _ when LuaNumbers.Of(lua, operand) is { } number =>
@@ -114,18 +120,12 @@ internal static class LuaOperators
             var (start, length) = (last + 1, 0L);
             for (; start > first && lua[start - 1].Kind is LuaKind.String or LuaKind.Number; start--)
             {
-                length += lua[start - 1].String?.Length ?? 0;
+                length += lua[start - 1].Length ?? 0;
             }
             if (start < last)
             {
-                lua.Memory.Count(LuaMemory.StringBytes + length + (sizeof(double) * (last - start)));
-                var parts = new string[last - start + 1];
-                for (var i = 0; i < parts.Length; i++)
-                {
-                    parts[i] = lua[start + i].String
-                        ?? LuaNumbers.TextOf(lua, lua[start + i], showsKind: lua.HasIntegers);
-                }
-                lua[last = start] = string.Concat(parts);
+                var joined = Join(lua, start, last, length + (sizeof(double) * (last - start)));
+                lua[last = start] = joined;
                 continue;
             }
             var wrong = lua[last - 1].Kind is LuaKind.String or LuaKind.Number ? last : last - 1;
@@ -135,6 +135,21 @@ internal static class LuaOperators
             lua[--last] = result;
         }
         return lua[first];
+    }
+
+    /// <summary>Joins the strings and numbers between two places, which have about so many bytes.</summary>
+    private static LuaValue Join(LuaState lua, int start, int last, long bytes)
+    {
+        var head = lua[start].Length ?? 0;
+        var grows = GrowingString.Pays(head, bytes - head);
+        lua.Memory.Count(grows ? 0 : LuaMemory.StringBytes + bytes);
+        var parts = new string[last - start + 1];
+        for (var i = grows ? 1 : 0; i < parts.Length; i++)
+        {
+            parts[i] = lua[start + i].String ?? LuaNumbers.TextOf(lua, lua[start + i], showsKind: lua.HasIntegers);
+        }
+        return grows
+            ? GrowingString.Append(lua, lua[start], parts.AsSpan(1), bytes - head) : (LuaValue)string.Concat(parts);
     }
 
     private static long WholeOf(LuaState lua, in LuaValue number) =>

@@ -63,6 +63,9 @@ internal sealed class LuaState
     /// <summary>The memory of the stack and the calls.</summary>
     public long Bytes => (SlotBytes * (long)_stack.Length) + (FrameBytes * (long)_frames.Count);
 
+    /// <summary>The source and line of the innermost call that is no library function.</summary>
+    public string? Place => PlaceOf(_frames.Take(Depth).LastOrDefault(static frame => frame.Closure is not null));
+
     /// <summary>The reference is valid until the stack grows.</summary>
     public ref LuaValue this[int slot] => ref _stack[slot];
 

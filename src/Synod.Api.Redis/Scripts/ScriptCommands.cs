@@ -126,6 +126,7 @@ internal sealed class ScriptCommands
                 .ConfigureAwait(false)
             : await _registers.ComputeAsync(session.Database, command, keys, change, IsReadOnly(command.Arguments))
                 .ConfigureAwait(false);
+        session.Login.Evaluated(command, outcome.Span);
         await _publisher.CompleteAsync(outcome, reply).ConfigureAwait(false);
     }
 

@@ -89,12 +89,7 @@ internal static class ScriptGlobals
         {
             return call.Return(name == "KEYS" ? ScriptRun.Of(lua).Keys : ScriptRun.Of(lua).Values);
         }
-        if (name is "coroutine" or "load" or "getfenv" or "setfenv" or "newproxy")
-        {
-            return Note(call, name);
-        }
-        return lua.HasIntegers
-            ? 0 : throw call.Error($"Script attempted to access nonexistent global variable '{name}'");
+        return name is "coroutine" or "load" or "getfenv" or "setfenv" or "newproxy" ? Note(call, name) : 0;
     }
 
     private static LuaException Error(LuaCall call, string text) =>

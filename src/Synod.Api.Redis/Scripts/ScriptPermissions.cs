@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
+using System.Text;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Protocol;
+using Synod.Api.Redis.Sessions;
 using Synod.KeyValue.Access;
 
 namespace Synod.Api.Redis.Scripts;
@@ -13,6 +15,9 @@ namespace Synod.Api.Redis.Scripts;
 /// </summary>
 internal sealed class ScriptPermissions
 {
+    private const string Denial =
+        "NOPERM a script of this user can publish only on a permitted channel that is its key or an argument, not on '";
+
     private const byte ReadOnlyFlag = 1;
     private const byte MajorityFlag = 2;
     private const byte AnyChannelFlag = 4;
@@ -59,5 +64,13 @@ internal sealed class ScriptPermissions
     public string? RefusalOf(ReadOnlyMemory<byte> channel) =>
         (_flags & MajorityFlag) == 0 ? Publisher.NoMajority
         : (_flags & AnyChannelFlag) != 0 || _channels?.Contains(channel) == true ? null
-        : "NOPERM a script of this user can publish only on a permitted channel that is its key or an argument";
+        : $"{Denial}{CommandDispatch.Shorten(Encoding.UTF8.GetString(channel.Span))}'";
+
+    /// <summary>
+    /// The channel that the outcome of a script or transaction denies, or null. Another member can have run the script,
+    /// so the client's node learns of the denial only from the error.
+    /// </summary>
+    public static string? DeniedChannelIn(ReadOnlySpan<byte> outcome) =>
+        outcome is [(byte)'-', ..] && Encoding.UTF8.GetString(outcome).Split(Denial, 2) is [_, var rest]
+        && rest.LastIndexOf("', on @", StringComparison.Ordinal) is >= 0 and var end ? rest[..end] : null;
 }

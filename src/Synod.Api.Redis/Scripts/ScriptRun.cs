@@ -16,8 +16,6 @@ namespace Synod.Api.Redis.Scripts;
 /// </summary>
 internal sealed class ScriptRun : LibraryState
 {
-    private const string OtherKey = "CROSSSLOT a script of Synod can use only the keys that it was called with";
-
     /// <summary>The steps of a run and of a command, without their arguments.</summary>
     private const int RunSteps = 100;
     private const int CommandSteps = 30;
@@ -77,7 +75,7 @@ internal sealed class ScriptRun : LibraryState
         Keys = PushList(lua, change, ScriptChange.FirstKey, keys.Length);
         Values = PushList(lua, change, ScriptChange.FirstKey + keys.Length, end - ScriptChange.FirstKey - keys.Length);
         lua.Push(new LuaClosure(_script.Chunk.Main, []));
-        if (lua.TryCall(lua.Top - 1, 1) is { } error)
+        if (Call(lua) is { } error)
         {
             ScriptAnswer.WriteFailure(lua, error, _script.Hash, reply);
             return false;
@@ -109,6 +107,21 @@ internal sealed class ScriptRun : LibraryState
         isError = answer.Written[0] == (byte)'-';
         lua.Work.SpendCopy(answer.Written.Length);
         return new ScriptAnswerReader(lua, answer.Written).Read();
+    }
+
+    /// <summary>Calls the function on the stack. The error of a limit gets the line at which it has stopped.</summary>
+    private static LuaException? Call(LuaState lua)
+    {
+        string refusal;
+        try
+        {
+            return lua.TryCall(lua.Top - 1, 1);
+        }
+        catch (LimitException limit)
+        {
+            refusal = limit.Message; // A throw in this block would need stack beyond the deepest call of the script.
+        }
+        throw new LimitException(lua.Place is { } place ? $"{refusal}, on @{place}" : refusal);
     }
 
     private static LuaTable PushList(LuaState lua, Arguments change, int first, int count)
@@ -163,11 +176,10 @@ internal sealed class ScriptRun : LibraryState
         var spec = CommandTable.Find(arguments[0]);
         if (spec?.Function is null)
         {
-            throw new LimitException(
-                (spec is null ? "ERR Unknown Redis command called from script"
-                    : "ERR This Redis command is not allowed from script")
-                + $": '{CommandDispatch.Shorten(arguments.Name)}'. A script of Synod can use only commands on "
-                + "its declared keys, so it cannot list keys");
+            var name = CommandDispatch.Shorten(arguments.Name);
+            throw new LimitException(spec is null ? $"ERR Unknown Redis command called from script: '{name}'"
+                : $"ERR This Redis command is not allowed from script: '{name}'. A script of Synod can use only "
+                    + "commands on its declared keys");
         }
         if (!spec.Accepts(arguments.Count))
         {
@@ -182,7 +194,8 @@ internal sealed class ScriptRun : LibraryState
             _register.Work.SpendLookup(2 * arguments[index].Length);
             if (!_keys.Contains(command.Memory(index)))
             {
-                throw new LimitException(OtherKey);
+                throw new LimitException("CROSSSLOT a script of Synod can use only the keys that it was called with, "
+                    + $"not '{CommandDispatch.Shorten(Encoding.UTF8.GetString(arguments[index]))}'");
             }
         }
         return spec.Publishes is not null && _permissions.RefusalOf(command.Memory(1)) is { } refusal

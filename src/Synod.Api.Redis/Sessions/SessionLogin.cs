@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Connections;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Protocol;
+using Synod.Api.Redis.Scripts;
 using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Serving;
@@ -76,6 +77,11 @@ internal sealed class SessionLogin(ClientLogin login, ConnectionContext connecti
         "NOAUTH" => login.Audit.Denied("command"),
         _ => false,
     };
+
+    /// <summary>Records the outcome of a command with a script, if the script has lacked a right.</summary>
+    public void Evaluated(Command command, ReadOnlySpan<byte> outcome) =>
+        _ = ScriptPermissions.DeniedChannelIn(outcome) is { } channel
+            && login.Audit.Denied(command.Arguments.Name, AuditObject.Of("channel", channel));
 
     /// <summary>Records the start of an export of the keys with a prefix.</summary>
     public void Exports(ReadOnlySpan<byte> prefix) =>

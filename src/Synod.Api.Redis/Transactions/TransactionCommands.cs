@@ -161,6 +161,7 @@ internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommand
         }
         var outcome = await RunAsync(session, command).ConfigureAwait(false);
         transaction.Discard(); // The watches must last until the change has run.
+        session.Login.Evaluated(command, outcome.Span);
         await publisher.CompleteAsync(outcome, reply).ConfigureAwait(false);
     }
 

@@ -76,7 +76,7 @@ public sealed class LanguageTests(RedisUnderTest synod, RealRedis redis)
         return table.concat({{}})
         return ('a'):find('[a')
         return ('a'):gsub('.', '%2')
-        return unknown
+        return unknown.field
         unknown = 1
         redis.call = nil
         setmetatable(_G, nil)

@@ -8,6 +8,8 @@ public sealed class ScriptLimitTests
 {
     private const string Deep = "local t = {} for i = 1, 5000 do t = {t} end ";
 
+    private const string Line = ", on @user_script:1";
+
     private readonly Edit _edit = new();
 
     [Theory]
@@ -25,20 +27,21 @@ public sealed class ScriptLimitTests
     [InlineData("while true do pcall(error) end")]
     [InlineData("local function f() return f() end f()")]
     public void Work_ends_at_its_limit_also_inside_a_library(string script) =>
-        Assert.Equal("-" + WorkBudget.Exceeded, _edit.Evaluate($"pcall(function() {script} end)"));
+        Assert.Equal("-" + WorkBudget.Exceeded + Line, _edit.Evaluate($"pcall(function() {script} end)"));
 
     [Theory]
-    [InlineData("local s = ('x'):rep(1e6) local t = {} for i = 1, 20 do t[i] = s .. i end")]
+    [InlineData("local s = ('x'):rep(1e6) local t = {} for i = 1, 20 do t[i] = i .. s end")]
     [InlineData("local s = ('x'):rep(1e6) local t = {} for i = 1, 20 do t[i] = (s .. i):gmatch('.') end")]
-    [InlineData("local s, f = ('x'):rep(1e6) for i = 1, 20 do local u = {f, s .. i} f = function() return u end end")]
-    [InlineData("local s = ('x'):rep(1e6) local function f() return s .. 1 == f() end f()")]
+    [InlineData("local s, f = ('x'):rep(1e6) for i = 1, 20 do local u = {f, i .. s} f = function() return u end end")]
+    [InlineData("local s = ('x'):rep(1e6) local function f() return 1 .. s == f() end f()")]
     [InlineData("local s = ('x'):rep(1e6) local function f(c) return c == 'a' and s or ('ab'):gsub('.', f) end f()")]
     [InlineData("local s, t = ('x'):rep(1e6), {} for i = 1, 20 do t[i] = s end table.concat(t)")]
     [InlineData("local s, t = ('x'):rep(1e6), {} for i = 1, 20 do t[i] = s end cjson.encode(t)")]
+    [InlineData("local s, a = ('x'):rep(1e6), ('a'):rep(1e4) while true do s = s .. a end")]
     [InlineData("string.pack('c2000000000', '')")]
     [InlineData("string.byte(('x'):rep(4e6), 1, -1)")]
     public void Memory_ends_at_its_limit_wherever_a_script_keeps_it(string script) => Assert.Equal(
-        "-ERR the script was stopped at 16777216 bytes of memory; nothing was changed",
+        "-ERR the script was stopped at 16777216 bytes of memory; nothing was changed" + Line,
         _edit.Evaluate($"pcall(function() {script} end)"));
 
     [Theory]
@@ -57,7 +60,24 @@ public sealed class ScriptLimitTests
 
     [Fact]
     public void Garbage_does_not_count_as_memory() => Assert.Equal(
-        ":50000", _edit.Evaluate("local s = '' for i = 1, 5000 do s = s .. '0123456789' end return #s"));
+        ":50000", _edit.Evaluate("local s = '' for i = 1, 5000 do s = '0123456789' .. s end return #s"));
+
+    [Theory]
+    [InlineData("local a = ('a'):rep(50) for i = 1, 1e5 do s = s .. a end return #s:upper()", ":5002000")]
+    [InlineData("local a = s .. 'a' local b, c = a .. 1, a .. 2 return (b .. c):gsub('x', '') .. a:sub(-2)", "a1a2xa")]
+    [InlineData("local a = s .. 'a' return ({[a] = 7})[s:upper():lower() .. 'a']", ":7")]
+    [InlineData("return s .. 'a' == s .. 'a' and s .. 'a' < s .. 'b' and s .. '' == s and type(s .. 1)", "string")]
+    public void A_string_grows_without_copies_and_behaves_like_any_other(string script, string end) =>
+        Assert.EndsWith(end, _edit.Evaluate("local s = ('x'):rep(2000) " + script), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("pcall(redis.call, 'get', 'other')", "called with, not 'other', on @user_script:2")]
+    [InlineData("redis.call('nope')", "-ERR Unknown Redis command called from script: 'nope', on @user_script:2")]
+    public void A_refusal_names_its_cause_and_its_line(string script, string end) =>
+        Assert.EndsWith(end, _edit.Evaluate("\n" + script), StringComparison.Ordinal);
+
+    [Fact]
+    public void An_unknown_global_is_nil_as_in_the_releases() => Assert.Equal(":7", _edit.Evaluate("return x or 7"));
 
     /// <summary>The limits of nesting fit a thread with 1 MiB of stack. A smaller one refuses the script.</summary>
     [Theory]

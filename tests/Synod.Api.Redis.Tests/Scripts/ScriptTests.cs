@@ -13,7 +13,7 @@ public sealed class ScriptTests(RedisUnderTest server) : IClassFixture<RedisUnde
     [InlineData("redis.call('set', KEYS[1], ARGV[1]) return redis.call('get', KEYS[1])", "\"one\"")]
     [InlineData(
         "return redis.call('get', 'none')",
-        "-CROSSSLOT a script of Synod can use only the keys that it was called with")]
+        "-CROSSSLOT a script of Synod can use only the keys that it was called with, not 'none', on @user_script:1")]
     [InlineData("return redis.pcall('get')['err']", "\"ERR Wrong number of args calling Redis command from script\"")]
     [InlineData("return (string.gsub('a-b', '%a', function(x) return x .. x end))", "\"aa-bb\"")]
     [InlineData("local t = {3, 1, 2} table.sort(t, function(a, b) return a > b end) return t", "[3, 2, 1]")]
@@ -64,7 +64,7 @@ public sealed class ScriptTests(RedisUnderTest server) : IClassFixture<RedisUnde
     [Theory]
     [InlineData("redis.call('incr', KEYS[1])", "-ERR value is not an integer or out of range")]
     [InlineData("error('stop')", "-ERR user_script:1: stop")]
-    [InlineData("return x", "-ERR user_script:1: Script attempted to access nonexistent global variable 'x'")]
+    [InlineData("return x()", "-ERR user_script:1: Script attempted to access nonexistent global variable 'x'")]
     [InlineData("string.x = 1", "-ERR user_script:1: Attempt to modify a readonly table")]
     public void A_script_that_fails_changes_nothing(string script, string error)
     {

@@ -55,7 +55,7 @@ public sealed class RefusalTests(RedisUnderTest server) : IClassFixture<RedisUnd
 
         Assert.Equal(
             $"-EXECABORT Transaction discarded because of: {error[1..]}", Run("EXPIRE full 100", refused, "TYPE full"));
-        Assert.Equal(error, _client.Ask(
+        Assert.Equal($"{error}, on @user_script:1", _client.Ask(
             ["EVAL", "redis.call('expire', KEYS[1], 100) redis.pcall(unpack(ARGV)) return 1", "1", "full", .. refused.Split(' ')]));
         Assert.Equal("-1", _client.Ask("TTL full"));
     }
