@@ -52,13 +52,22 @@ public sealed class RightsTests(ServerUnderTest server) : IClassFixture<ServerUn
         using var client = await server.OpenAsync();
         Call Protect(int version) => new(OpCode.SetAcl, "/audited", Ace.Open, version);
         await client.RunAsync(Call.Digest("writer:secret"), Call.Create("/audited"), Protect(0));
-        await server.WaitForLineAsync($"{Writer} action=SetAcl object=path:/audited result=done");
+        await server.WaitForLineAsync(
+            $"{Writer} action=SetAcl object=path:/audited,acl:world:anyone:rwcda result=done");
         await client.CallAsync(Protect(0));
-        await server.WaitForLineAsync($"{Writer} action=SetAcl object=path:/audited result=failed");
+        await server.WaitForLineAsync("action=SetAcl object=path:/audited,acl:world:anyone:rwcda result=failed");
+        Ace[] secrets = [new(3, "digest", "ann:hash"), new(1, "digest", "password"), new(16, "auth", "ann:password")];
+        await client.CallAsync(new(OpCode.SetAcl, "/audited", secrets, 0));
+        await server.WaitForLineAsync("path:/audited,acl:digest:ann:rw,acl:digest::r,acl:auth::a result=failed");
         await client.RunAsync(Call.Create("/audited/closed", acl: [new(1, "ip", "10.0.0.1")]));
         await ServerUnderTest.UntilAsync(async () => // Other tests can have used up the denials of this second.
             await client.ErrorAsync(Call.Get("/audited/closed")) == ErrorCode.NoAuth
             && server.HasLine($"{Writer} action=GetData object=path:/audited/closed result=denied"));
+        await ServerUnderTest.UntilAsync(async () =>
+        {
+            await client.CallAsync(Call.Multi(Call.Set("/audited", ""), Call.Set("/audited/closed", "")));
+            return server.HasLine($"{Writer} action=Multi object=path:/audited/closed result=denied");
+        });
     }
 
     [Fact]

@@ -13,7 +13,8 @@ public sealed class WorstRequestTests(ServerUnderTest server) : IClassFixture<Se
         using var client = await server.OpenAsync();
         await client.RunAsync(Call.Create("/checked", acl: LongAcl(0)));
         var checks = Call.Multi([.. Enumerable.Repeat(new Call(OpCode.Check, "/checked", -1), 20_000)]);
-        Assert.Equal(ErrorCode.Ok, Frames.ErrorOfParts(new JuteReader((await client.RunAsync(checks)).Body)));
+        var reply = await client.RunAsync(checks);
+        Assert.Equal(ErrorCode.Ok, Frames.FailureOfParts(new JuteReader(reply.Body)).Error);
         var (steps, _) = await server.Api.Store.Service.Node.QueryAsync(
             linearizable: false, _ => server.Api.Store.Service.State.Work.Steps);
         Assert.InRange(steps, Acls.EntriesMax, 20 * Acls.EntriesMax);

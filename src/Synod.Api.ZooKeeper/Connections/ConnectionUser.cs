@@ -63,12 +63,8 @@ internal sealed class ConnectionUser(ClientLogin login, Authenticator users)
     public async ValueTask<bool> TryCatchUpAsync() => await login.CatchUpAsync().ConfigureAwait(false) is null;
 
     /// <summary>Records a denied request, or a change of an ACL.</summary>
-    public void Audit(in Request request, AuditResult result)
-    {
-        var hasPath = request.Op is not (OpCode.Multi or OpCode.MultiRead or OpCode.SetWatches or OpCode.SetWatches2);
-        var path = hasPath ? new JuteReader(request.Body).Buffer() : default;
-        Client.Record(request.Op.ToString(), AuditObject.Of("path", path), result);
-    }
+    public void Audit(in Request request, AuditResult result) =>
+        Client.Record(request.Op.ToString(), RequestSubject.Of(request), result);
 
     /// <summary>Looks at an auth request, and keeps its password for <see cref="TryLogInAsync"/>.</summary>
     public void TakePassword(ReadOnlySpan<byte> body)

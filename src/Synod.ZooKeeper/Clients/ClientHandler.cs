@@ -173,7 +173,9 @@ internal sealed class ClientHandler
         {
             var reply = new JuteReader(reader.Buffer());
             (_, _, var error) = (reply.Int(), reply.Long(), (ErrorCode)reply.Int());
-            Port.Ended(write, error == ErrorCode.Ok && write.Op == OpCode.Multi ? Frames.ErrorOfParts(reply) : error);
+            (var part, error) =
+                error == ErrorCode.Ok && write.Op == OpCode.Multi ? Frames.FailureOfParts(reply) : (0, error);
+            Port.Ended(write with { FailedPart = part }, error);
         }
         reads?.ForEach(Answer);
         if (writes[^1].Op == OpCode.CloseSession)
@@ -232,7 +234,7 @@ internal sealed class ClientHandler
         {
             _waiting.Clear();
             _waiting.Enqueue(new Request(Frames.CloseSession, 0, OpCode.CloseSession, default));
-            _writes.Submit(_waiting, _isReadyWrite);
+            _writes.Submit(_waiting, _isReadyWrite, out _);
         }
     }
 
@@ -286,11 +288,12 @@ internal sealed class ClientHandler
             && (next.Op == OpCode.Sync || _service.Options.HasLinearizableReads);
         if (IsAllowedWrite(next))
         {
-            var last = _writes.HasRoom ? _writes.Submit(_waiting, _isReadyWrite) : next.Op;
+            var refusal = ErrorCode.Ok;
+            var last = _writes.HasRoom ? _writes.Submit(_waiting, _isReadyWrite, out refusal) : next.Op;
             IsEnding = last == OpCode.CloseSession && _waiting.Count < before;
             if (last is null && _writes.IsEmpty)
             {
-                Reply(_waiting.Dequeue(), ErrorCode.Marshalling, default);
+                Reply(_waiting.Dequeue(), refusal, default);
             }
         }
         else if (!_writes.IsEmpty)

@@ -16,6 +16,9 @@ internal readonly record struct Request(ReadOnlyMemory<byte> Frame, int Xid, OpC
 {
     public const int HeaderBytes = 2 * sizeof(int);
 
+    /// <summary>The index of the part that has failed a multi.</summary>
+    public int FailedPart { get; init; }
+
     public ReadOnlySpan<byte> Body => Frame.Span[(Frames.LengthBytes + HeaderBytes)..];
 }
 
@@ -23,6 +26,9 @@ internal readonly record struct Request(ReadOnlyMemory<byte> Frame, int Xid, OpC
 internal interface IClientPort
 {
     TreeAccess Access { get; }
+
+    /// <summary>Whether further frames are discarded. The handler learns of that only in its next turn.</summary>
+    bool IsClosed => false;
 
     /// <summary>
     /// Whether further replies may be built. After a false, the port wakes the handler when it has room.

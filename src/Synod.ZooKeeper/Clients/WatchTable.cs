@@ -120,6 +120,10 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
             _notified.Remove(client);
             // Setting a watch needs no right, so its events would reveal the paths of protected nodes.
             client.Notify(type, node.Path, node.Acl);
+            if (client.Port.IsClosed)
+            {
+                RemoveAll(client); // So the memory for unread events also limits the work of a long multi.
+            }
         }
         _receivers.Clear();
     }

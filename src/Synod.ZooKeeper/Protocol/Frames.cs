@@ -71,15 +71,15 @@ internal static class Frames
         into.Int(-1);
     }
 
-    /// <summary>The error of the part that has failed a multi, from the body of its reply.</summary>
-    public static ErrorCode ErrorOfParts(JuteReader reply)
+    /// <summary>The part that has failed a multi and its error, from the body of its reply.</summary>
+    public static (int Part, ErrorCode Error) FailureOfParts(JuteReader reply)
     {
-        var error = ErrorCode.Ok;
+        var (part, error) = (-1, ErrorCode.Ok);
         while (error == ErrorCode.Ok && TryReadPart(ref reply, out var op) && op == OpCode.Error)
         {
-            error = (ErrorCode)reply.Int();
+            (part, error) = (part + 1, (ErrorCode)reply.Int());
         }
-        return error;
+        return (part, error);
     }
 
     /// <summary>Reads the header of a part. Returns false at the end of the parts, and for malformed bytes.</summary>
