@@ -42,7 +42,7 @@ public sealed class AuditTrailTests : IDisposable
         Assert.Equal(
             $"user={shown} address=10.0.0.7 api=etcd action=UserAdd object=user:{shown} result=done",
             Assert.Single(_log.All).Split(' ', 3)[2]);
-        Assert.Equal(["Time", "User", "Address", "Api", "Action", "Object", "Result"], _log.Fields[..7]);
+        Assert.Equal(["time", "user", "address", "api", "action", "object", "result"], _log.Fields[..7]);
     }
 
     [Fact]
@@ -51,15 +51,16 @@ public sealed class AuditTrailTests : IDisposable
         AuditObject.Of("key", [0, 255]).And("role", "").And("end", new string('e', 5000)).ToString());
 
     [Fact]
-    public async Task A_flood_of_denials_is_counted_and_hides_no_change()
+    public async Task A_flood_of_denials_is_counted_and_hides_no_change_and_no_failed_login()
     {
         for (var i = 0; i < 1000; i++)
         {
             _alice.Denied("Put");
         }
         _alice.Record("AuthDisable", default, AuditResult.Done);
+        Assert.True(_alice.Denied(AuditTrail.Login));
         _time.Pass(1);
-        await ManualTimers.UntilAsync(() => _log.All.Count == AuditTrail.DenialsMax + 2);
+        await ManualTimers.UntilAsync(() => _log.All.Count == AuditTrail.DenialsMax + 3);
         Assert.EndsWith("action=AuthDisable object=- result=done", _log.All.ElementAt(AuditTrail.DenialsMax));
         Assert.EndsWith("user=- address=- api=- action=suppressed object=lines:990 result=denied", _log.All.Last());
         Assert.True(_alice.Denied("Put"));

@@ -20,7 +20,9 @@ internal sealed class WaitingCall(
     private const int Abandoned = 2;
 
     private readonly TaskCompletionSource<GrpcStatus> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly CancellationTokenSource _cancel = CancellationTokenSource.CreateLinkedTokenSource(closing);
+
+    /// <summary>Created by <see cref="Submit"/>, because a call that is denied before never runs.</summary>
+    private CancellationTokenSource? _cancel;
     private int _end;
 
     /// <inheritdoc/>
@@ -31,8 +33,24 @@ internal sealed class WaitingCall(
     /// <summary>The name of the method.</summary>
     public string Action { get; set; } = "";
 
+    /// <summary>Finds the <see cref="Subject"/>. It can refuse an invalid request.</summary>
+    public Func<AuditObject>? Describe { get; init; }
+
     /// <inheritdoc/>
-    public AuditObject Subject { get; set; }
+    public AuditObject Subject
+    {
+        get
+        {
+            try
+            {
+                return Describe?.Invoke() ?? default;
+            }
+            catch (CallRefusedException)
+            {
+                return default; // The denial of an invalid request is recorded without an object.
+            }
+        }
+    }
 
     /// <inheritdoc/>
     public ValueTask<GrpcStatus> Ended => new(_ended.Task);
@@ -53,19 +71,20 @@ internal sealed class WaitingCall(
         {
             return false;
         }
-        _cancel.Cancel();
+        _cancel?.Cancel();
         _ended.SetResult(status);
         return true;
     }
 
     private async Task RunAsync()
     {
+        using var cancel = _cancel = CancellationTokenSource.CreateLinkedTokenSource(closing);
         IMessage? message = null;
         Exception? broken = null;
         var status = GrpcStatus.Ok;
         try
         {
-            message = await work(this, _cancel.Token).ConfigureAwait(false);
+            message = await work(this, cancel.Token).ConfigureAwait(false);
         }
         catch (CallRefusedException refused)
         {
@@ -86,7 +105,6 @@ internal sealed class WaitingCall(
         End(message, status, broken);
         // TryAbandon cancels the source before it completes the task, so the source can be disposed now.
         await ((Task)_ended.Task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _cancel.Dispose();
     }
 
     private void End(IMessage? message, GrpcStatus status, Exception? broken)

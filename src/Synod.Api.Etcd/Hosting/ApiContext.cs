@@ -24,6 +24,9 @@ internal sealed class ApiContext(AnswerBudget answers, AnswerBudget requests, Ac
     /// <summary>What the current call concerns, if it is denied.</summary>
     public AuditObject Subject { get; set; }
 
+    /// <summary>Whether the caller lacks the right. Its request is read only for the <see cref="Subject"/>.</summary>
+    public bool IsDenied { get; set; }
+
     /// <summary>Cancelled when the time of the current call is over.</summary>
     public CancellationToken Deadline { get; set; }
 

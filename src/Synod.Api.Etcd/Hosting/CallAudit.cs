@@ -20,8 +20,8 @@ internal static class CallAudit
     /// Runs a change, and records its outcome even if the client has left. Only steps before its proposal may be
     /// cancelled. The <see cref="RequestDispatcher"/> records the denials of all calls.
     /// </summary>
-    public static Task<T> AuditAsync<T>(this WaitingCall call, AuditObject subject, Func<Task<T>> change) =>
-        call.Client.RunAsync(call.Action, call.Subject = subject, change, static e => e switch
+    public static Task<T> AuditAsync<T>(this WaitingCall call, Func<Task<T>> change) =>
+        call.Client.RunAsync(call.Action, call.Subject, change, static e => e switch
         {
             CallRefusedException { Status: var status } => IsDenied(status) ? null : ResultOf(status),
             OperationCanceledException => AuditResult.Failed,

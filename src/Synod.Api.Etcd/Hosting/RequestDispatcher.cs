@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Gateway;
 using Synod.Api.Etcd.Protocol;
+using Synod.Engine.Requests;
 using Synod.Hosting.Http;
 
 namespace Synod.Api.Etcd.Hosting;
@@ -101,12 +102,15 @@ internal sealed class RequestDispatcher
             var login = await _admission.AdmitAsync(method.Audience, http, route is not null).ConfigureAwait(false);
             (context.Caller, context.Subject) = (login.Caller, default);
             context.Client = _admission.AuditOf(login.Caller, http.Connection.RemoteIpAddress);
-            var status = login.Failure is { } failure ? EtcdErrors.Of(failure)
+            context.IsDenied = login.Failure == Failure.NotAllowed && method is UnaryMethod { Audience: Audience.Root }
+                && !WebSocketGateway.IsWebSocketRequest(http);
+            var early = context.IsDenied ? null : login.Failure;
+            var status = early is { } failure ? EtcdErrors.Of(failure)
                 : route is null ? await method.ServeAsync(http, context).ConfigureAwait(false)
                 : await _gateway.ServeAsync(route, http, context).ConfigureAwait(false);
             code = status.Code;
             _ = CallAudit.IsDenied(status) && context.Client.Denied(method.Name, context.Subject);
-            if (login.Failure is not null)
+            if (early is not null)
             {
                 await RefuseAsync(http, route, status).ConfigureAwait(false);
             }

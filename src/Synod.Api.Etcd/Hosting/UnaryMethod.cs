@@ -6,6 +6,7 @@ using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Streaming;
+using Synod.Engine.Requests;
 using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Hosting;
@@ -67,6 +68,11 @@ internal sealed class UnaryMethod(
                 return Refuse(http, EtcdErrors.TooManyRequests);
             }
             reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+        }
+        if (context.IsDenied)
+        {
+            context.Subject = call?.Subject ?? default;
+            return Refuse(http, EtcdErrors.Of(Failure.NotAllowed));
         }
         if (call is null)
         {

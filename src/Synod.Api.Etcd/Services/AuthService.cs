@@ -6,6 +6,7 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Security;
 using Synod.KeyValue;
 using Synod.KeyValue.Access;
@@ -32,8 +33,9 @@ internal sealed class AuthService(
             static _ => new(AccessAction.Enable)),
         ["AuthDisable"] = Change<AuthDisableRequest, AuthDisableResponse>(
             static _ => new(AccessAction.Disable)),
-        ["UserAdd"] = Method<AuthUserAddRequest>(AddUserAsync),
-        ["UserChangePassword"] = Method<AuthUserChangePasswordRequest>(ChangePasswordAsync),
+        ["UserAdd"] = Method<AuthUserAddRequest>(AddUserAsync, static r => AuditObject.Of("user", r.Name)),
+        ["UserChangePassword"] =
+            Method<AuthUserChangePasswordRequest>(ChangePasswordAsync, static r => AuditObject.Of("user", r.Name)),
         ["UserList"] = Read<AuthUserListRequest>(
             static (_, access) => new AuthUserListResponse { Users = { access.Users.Keys } }),
         ["UserGet"] = Read<AuthUserGetRequest>(
@@ -107,12 +109,16 @@ internal sealed class AuthService(
             : throw AuthMessages.Invalid("the hashed password is not a bcrypt hash in base64");
     }
 
-    private BeginUnary Method<T>(Func<T, WaitingCall, CancellationToken, Task<IMessage>> work)
+    private BeginUnary Method<T>(
+        Func<T, WaitingCall, CancellationToken, Task<IMessage>> work, Func<T, AuditObject>? subjectOf = null)
         where T : class, IMessage<T>, new()
     {
         var parser = new MessageParser<T>(static () => new T()).WithDiscardUnknownFields(true);
         return (message, answer, out refusal) => RequestParser.Parse(parser, message, out refusal) is { } request
             ? new WaitingCall((call, ends) => work(request, call, ends), answer, closing)
+            {
+                Describe = () => subjectOf?.Invoke(request) ?? default,
+            }
             : null;
     }
 
@@ -131,12 +137,12 @@ internal sealed class AuthService(
 
     private BeginUnary Change<T, TResponse>(Func<T, AccessChange> change)
         where T : class, IMessage<T>, new()
-        where TResponse : IMessage, new() =>
-        Method<T>((request, call, _) => ChangeAsync<TResponse>(change(request), call));
+        where TResponse : IMessage, new() => Method<T>(
+            (request, call, _) => ChangeAsync<TResponse>(change(request), call),
+            request => AuthMessages.SubjectOf(change(request)));
 
     private Task<IMessage> ChangeAsync<TResponse>(AccessChange change, WaitingCall call)
-        where TResponse : IMessage, new() =>
-        call.AuditAsync(AuthMessages.SubjectOf(change), () => ProposeAsync<TResponse>(change, call));
+        where TResponse : IMessage, new() => call.AuditAsync(() => ProposeAsync<TResponse>(change, call));
 
     private async Task<IMessage> ProposeAsync<TResponse>(AccessChange change, WaitingCall call)
         where TResponse : IMessage, new()

@@ -94,10 +94,13 @@ internal sealed class ClusterService(INode node, ApiIdentity identity, Cancellat
             ? new WaitingCall(
                 async (call, ends) => done(await RunAsync(change(request), call, ends).ConfigureAwait(false)), answer,
                 closing)
+            {
+                Describe = () => SubjectOf(change(request)),
+            }
             : null;
 
     private Task<MemberList> RunAsync(MemberChange change, WaitingCall call, CancellationToken ends) =>
-        call.AuditAsync(SubjectOf(change), () => ProposeAsync(change, call, ends));
+        call.AuditAsync(() => ProposeAsync(change, call, ends));
 
     private AuditObject SubjectOf(MemberChange change) => change switch
     {

@@ -158,6 +158,8 @@ internal sealed class RequestAuthenticator(ClientContext clients, bool needsUser
             ThrowIfFailed(await Users.CatchUpAsync());
             if (!await TryVerifyAsync(call, id, hasSigned))
             {
+                var name = Users.Access.Users.ContainsKey(id) ? id : AccessKeyOperations.Parse(id)?.User ?? id;
+                Users.RecordFailedLogin(name, call.Client);
                 throw S3Exception.WrongSignature(); // Also for an unknown name, so that names cannot be guessed.
             }
         }

@@ -8,11 +8,16 @@ namespace Synod.Hosting.Audit;
 /// Writes one line for each change of rights or members, each copy of the data, and each denied request. Any thread may
 /// call it. The thread pool writes the lines in their order, because a logger can block. See docs/security.md.
 /// </summary>
-internal sealed partial class AuditTrail(ILogger log, TimeProvider time) : IDisposable
+internal sealed class AuditTrail(ILogger log, TimeProvider time) : IDisposable
 {
     public const string Category = "audit";
 
-    /// <summary>Any client can cause a denial, so further ones in an <see cref="Interval"/> are only counted.</summary>
+    public const string Login = "login";
+
+    /// <summary>
+    /// Any client can cause a denial, so further ones in an <see cref="Interval"/> are only counted. Failed logins have
+    /// this limit for themselves. Otherwise other denials could hide the guessing of passwords.
+    /// </summary>
     public const int DenialsMax = 10;
 
     /// <summary>The most lines that wait for the logger. Further ones are only counted.</summary>
@@ -27,6 +32,7 @@ internal sealed partial class AuditTrail(ILogger log, TimeProvider time) : IDisp
     private Task _written = Task.CompletedTask;
     private int _waiting;
     private long _denials;
+    private long _logins;
     private long _dropped;
     private bool _isCounting;
 
@@ -37,7 +43,7 @@ internal sealed partial class AuditTrail(ILogger log, TimeProvider time) : IDisp
         var isDenial = result == AuditResult.Denied || (result == AuditResult.Failed && client.User.Length == 0);
         lock (_gate)
         {
-            var isSuppressed = isDenial && ++_denials > DenialsMax;
+            var isSuppressed = isDenial && (action == Login ? ++_logins : ++_denials) > DenialsMax;
             var isDropped = !isSuppressed && Volatile.Read(ref _waiting) >= WaitingMax;
             _dropped += isDropped ? 1 : 0;
             if (!_isCounting && (isDropped || isDenial))
@@ -56,13 +62,6 @@ internal sealed partial class AuditTrail(ILogger log, TimeProvider time) : IDisp
 
     /// <summary>Writes the waiting lines and counts.</summary>
     public void Dispose() => Task.WaitAny([EndInterval()], LastLinesWithin);
-
-    /// <summary>A parameter <c>@object</c> would give its field the name with the at sign.</summary>
-    [LoggerMessage(
-        LogLevel.Information,
-        "audit time={Time} user={User} address={Address} api={Api} action={Action} object={Object} result={Result}")]
-    private static partial void Line(
-        ILogger log, string time, string user, string address, string api, string action, string Object, string result);
 
     private static string TextOf(string name) =>
         name.Length == 0 ? AuditObject.Nothing : AuditObject.Escape(Encoding.UTF8.GetBytes(name));
@@ -86,9 +85,10 @@ internal sealed partial class AuditTrail(ILogger log, TimeProvider time) : IDisp
     {
         lock (_gate)
         {
-            AddCount("suppressed", _denials - DenialsMax, AuditResult.Denied);
+            var suppressed = Math.Max(0, _denials - DenialsMax) + Math.Max(0, _logins - DenialsMax);
+            AddCount("suppressed", suppressed, AuditResult.Denied);
             AddCount("dropped", _dropped, AuditResult.Unknown);
-            (_denials, _dropped, _isCounting) = (0, 0, false);
+            (_denials, _logins, _dropped, _isCounting) = (0, 0, 0, false);
             return _written;
         }
     }
@@ -116,7 +116,11 @@ internal sealed partial class AuditTrail(ILogger log, TimeProvider time) : IDisp
             var stamp = at.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
             var (user, address) = (TextOf(client.User), TextOf(client.Address?.ToString() ?? ""));
             var (api, name, about, end) = (TextOf(client.Api), TextOf(action), subject.ToString(), TextOf(result));
-            Line(log, stamp, user, address, api, name, about, end);
+#pragma warning disable CA1727, CA1848, CA1873 // JSON has the names of the text. The generator cannot name one object.
+            log.LogInformation(
+                "audit time={time} user={user} address={address} api={api} action={action} object={object} "
+                + "result={result}", stamp, user, address, api, name, about, end);
+#pragma warning restore CA1727, CA1848, CA1873
         }
     }
 }

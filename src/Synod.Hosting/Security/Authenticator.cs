@@ -24,8 +24,6 @@ public readonly record struct Login(Caller Caller, Failure? Failure = null);
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Authenticator(INode node, AuthenticationOptions options, TimeProvider time, ILogger log)
 {
-    private const string LoginAction = "login";
-
     /// <summary>Longer names and passwords are refused at once, so that waiting logins use little memory.</summary>
     private const int CredentialCharactersMax = 1024;
 
@@ -89,7 +87,7 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
     {
         if (name is not { Length: <= CredentialCharactersMax } || password is not { Length: <= CredentialCharactersMax })
         {
-            client.Denied(LoginAction);
+            client.Denied(AuditTrail.Login);
             return new Login(Caller.Anonymous, Failure.BadCredentials);
         }
         // Without a leader the local users count, so that an operator can save a snapshot of the last member.
@@ -119,13 +117,19 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
         {
             return new Login(new Caller(name) { PasswordStamp = user!.PasswordStamp });
         }
+        RecordFailedLogin(name, client);
+        return new Login(Caller.Anonymous, Failure.BadCredentials);
+    }
+
+    /// <summary>Counts and logs a wrong name, password or signature.</summary>
+    internal void RecordFailedLogin(string name, AuditClient client)
+    {
         Interlocked.Increment(ref _failedLogins);
-        var known = user is null ? null : name; // An unknown name can be a password.
-        if (client.Denied(LoginAction, AuditObject.Of("user", known)))
+        var known = Access.Users.ContainsKey(name) ? name : null; // An unknown name can be a password.
+        if (client.Denied(AuditTrail.Login, AuditObject.Of("user", known)))
         {
             log.LoginFailed(known ?? "an unknown user", client.Address);
         }
-        return new Login(Caller.Anonymous, Failure.BadCredentials);
     }
 
     /// <summary>Creates a token that every member accepts. The first one also creates the key of the cluster.</summary>
