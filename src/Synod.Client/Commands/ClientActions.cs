@@ -159,7 +159,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
             var advice = exception.Status == StatusCode.DeadlineExceeded
                 ? "; synod status shows which members run and which one is the leader" : "";
             var prefix = unknown ? "unknown whether it was done: " : "";
-            await error.WriteLineAsync($"synod: {prefix}{exception.Message}{advice}").ConfigureAwait(false);
+            await error.WriteLineAsync($"synod: {prefix}{FailureText.Of(exception)}{advice}").ConfigureAwait(false);
             return unknown ? ExitCode.Unknown : ExitCode.Failed;
         }
         catch (OperationCanceledException)

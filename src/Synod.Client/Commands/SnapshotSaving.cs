@@ -62,7 +62,7 @@ internal static class SnapshotSaving
         catch (Exception e) when (
             e is EtcdException or IOException or UnauthorizedAccessException or OperationCanceledException)
         {
-            var reason = e is OperationCanceledException ? "interrupted" : e.Message;
+            var reason = e is OperationCanceledException ? "interrupted" : FailureText.Of(e);
             await error.WriteLineAsync($"synod: no snapshot was saved: {reason}").ConfigureAwait(false);
             return ExitCode.Failed;
         }

@@ -109,7 +109,7 @@ internal sealed class StatusTable(
         }
         catch (EtcdException exception)
         {
-            return new Row(endpoint, null, exception.Message);
+            return new Row(endpoint, null, FailureText.Of(exception));
         }
         catch (OperationCanceledException)
         {
