@@ -102,6 +102,9 @@ internal sealed class RedisPort(int number) : ClientPort("Redis", number, @"^-.*
 
     public override Step[] Delete(int key) => [new(Command("DEL", key), ":")];
 
+    public static Step Script(string script, string answer) =>
+        new(Bytes($"*3\r\n$4\r\nEVAL\r\n${script.Length}\r\n{script}\r\n$1\r\n0\r\n"), answer);
+
     public static byte[] Command(string name, int key, params byte[][] more)
     {
         using var output = new MemoryStream();
@@ -156,6 +159,9 @@ internal sealed class ZeroMqPort(int number) : ClientPort("ZeroMQ", number, "(no
     public override Step Read(int key) => new(Request("get", key), ValueStart);
 
     public override Step[] Delete(int key) => [new(Request("delete", key), Done)];
+
+    /// <summary>Lists the keys with the prefix <c>z0</c>. It succeeds with a page that names the next one.</summary>
+    public Step List(string nextKey) => new(Request("list", 0), nextKey);
 
     private byte[] Request(string command, int key, params byte[][] more)
     {
@@ -237,16 +243,28 @@ internal sealed class ZooKeeperPort(int number) : ClientPort("ZooKeeper", number
     public override Step[] Greeting =>
         [new(Sized([.. new byte[12], .. Int(40_000), .. new byte[8], .. Sized(new byte[16])]), "\0\0\0\u0010")];
 
-    public override Step[] Write(int key, int valueBytes) =>
-    [
-        new(Request(1, key, [
-            .. Sized(Value(valueBytes)), .. Int(1), .. Int(31), .. Sized(Bytes("world")), .. Sized(Bytes("anyone")),
-            .. Int(0)]), Xid),
-    ];
+    public static Step CloseSession { get; } = new(Sized([.. Bytes(Xid), .. Int(-11)]), Xid);
+
+    public override Step[] Write(int key, int valueBytes) => [new(Request(1, key, Node(valueBytes, mode: 0)), Xid)];
+
+    /// <summary>One multi that creates ephemeral nodes.</summary>
+    public static Step CreateEphemerals(int firstKey, int count) => new(
+        Sized([
+            .. Bytes(Xid), .. Int(14),
+            .. Enumerable.Range(firstKey, count).SelectMany(
+                static key => (byte[])[.. Int(1), 0, .. Int(-1), .. Sized(Bytes($"/{key}")), .. Node(0, mode: 1)]),
+            .. Int(-1), 1, .. Int(-1)]),
+        "\u00FF\u00FF\u00FF\u00FF\u0001\u00FF\u00FF\u00FF\u00FF");
 
     public override Step Read(int key) => new(Request(4, key, [0]), ValueStart);
 
     public override Step[] Delete(int key) => [new(Request(2, key, Int(-1)), Xid)];
+
+    private static byte[] Node(int valueBytes, int mode) =>
+    [
+        .. Sized(Value(valueBytes)), .. Int(1), .. Int(31), .. Sized(Bytes("world")), .. Sized(Bytes("anyone")),
+        .. Int(mode),
+    ];
 
     private static byte[] Request(int op, int key, byte[] rest) =>
         Sized([.. Bytes(Xid), .. Int(op), .. Sized(Bytes($"/{key}")), .. rest]);

@@ -27,6 +27,8 @@ internal sealed class LoadedNode(TestCluster cluster, ClientPort[] ports, string
 
     public NodeUnderTest Node => cluster.Nodes[0];
 
+    public EtcdClient PatientClient() => cluster.PatientClient(Node);
+
     public static async Task<LoadedNode> StartAsync(ITestOutputHelper output)
     {
         var first = TestPorts.Take(5);

@@ -28,13 +28,9 @@ internal sealed class PortClient(ClientPort port) : IDisposable
         try
         {
             await _socket.ConnectAsync(IPAddress.Loopback, port.Number, ends);
-            foreach (var step in port.Greeting.Concat(steps))
+            if (await ContinueAsync([.. port.Greeting, .. steps], ends) is { } error)
             {
-                await _socket.SendAsync(step.Request, ends);
-                if (await ReceiveAsync(step.Success, ends) is { } error)
-                {
-                    return error;
-                }
+                return error;
             }
             await _socket.SendAsync(then, ends);
             return null;
@@ -43,6 +39,20 @@ internal sealed class PortClient(ClientPort port) : IDisposable
         {
             return e.Message;
         }
+    }
+
+    /// <summary>Runs further steps. Returns null after success, and otherwise the error.</summary>
+    public async Task<string?> ContinueAsync(Step[] steps, CancellationToken ends)
+    {
+        foreach (var step in steps)
+        {
+            await _socket.SendAsync(step.Request, ends);
+            if (await ReceiveAsync(step.Success, ends) is { } error)
+            {
+                return error;
+            }
+        }
+        return null;
     }
 
     public void Dispose() => _socket.Dispose();

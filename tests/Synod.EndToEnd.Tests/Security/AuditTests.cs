@@ -52,6 +52,20 @@ public sealed class AuditTests(ITestOutputHelper output)
         await using var zeroMq = new ZeroMqClient($"ipc://{files}/zeromq") { Login = new("bob", "bob-secret") };
         await DenyAsync("bob", "etcd", "Put object=key:a/x", () => secured.EtcdctlAsync("bob", "put a/x value-secret"));
         await DenyAsync("bob", "etcd", "AuthDisable object=-", () => secured.EtcdctlAsync("bob", "auth disable"));
+        await DenyAsync(
+            "bob", "etcd", "UserGrantRole object=user:bob,role:root",
+            () => secured.EtcdctlAsync("bob", "user grant-role bob root"));
+        var bob = await secured.TokenAsync("bob");
+        await DenyAsync(
+            "bob", "etcd", "UserAdd object=user:eve",
+            () => secured.PostAsync(bob, "auth/user/add", "{'name':'eve','password':'eve-secret'}"));
+        await DenyAsync(
+            "bob", "etcd", "MemberRemove object=member:1f", () => secured.EtcdctlAsync("bob", "member remove 1f"));
+        await DenyAsync("-", "s3", "login object=user:root", () => RunningCommand.RunAsync("curl", [
+            .. signed[..4], $"{key[1]}:wrong-secret", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", $"{s3}/web"]));
+        await DenyAsync(
+            "bob", "redis", "eval object=channel:a/x",
+            () => RedisAsync("bob", "bob-secret", "eval", "redis.call('publish', 'a/x', 'value-secret')", "0"));
         await DenyAsync("bob", "zeromq", "put object=argument:a/x", () => zeroMq.PutAsync("a/x", "value-secret"));
         await DenyAsync("-", "s3", "GET object=bucket:private,key:k", () => CurlAsync($"{s3}/private/k?token=secret"));
         await DenyAsync("-", "console", "backup object=page:/backup", () => CurlAsync($"{node.ClientUrl}/backup"));
@@ -60,6 +74,7 @@ public sealed class AuditTests(ITestOutputHelper output)
         await DenyAsync("-", "redis", "login object=-", () => RedisAsync("swapped-secret", "bob"));
         await DenyAsync("-", "zeo", "register object=database:1", () =>
             SynodAsync($"objects export {files}/stolen.fs --endpoints unix://{files}/zeo"));
+        Assert.Contains("pass --user NAME:PASSWORD", await SynodAsync($"status --endpoints {node.ClientUrl}"));
         await secured.AdministerAsync("auth disable");
         await ExpectAsync("root", "etcd", "AuthDisable object=- result=done");
         var lines = node.Log.Split('\n').Where(static line => line.Contains(" audit ", StringComparison.Ordinal));
@@ -75,8 +90,9 @@ public sealed class AuditTests(ITestOutputHelper output)
         node.Start(secured.Flags);
         await ExpectAsync("-", "node", "restore object=directory:");
 
-        Task RedisAsync(string user, string password) => RunningCommand.RunAsync(
-            "redis-cli", ["-s", $"{files}/redis", "--user", user, "--pass", password, "set", "a/x", "value-secret"]);
+        Task RedisAsync(string user, string password, params string[] command) => RunningCommand.RunAsync("redis-cli", [
+            "-s", $"{files}/redis", "--user", user, "--pass", password,
+            .. command is [] ? ["set", "a/x", "value-secret"] : command]);
 
         static Task CurlAsync(string url) => RunningCommand.RunAsync("curl", ["-s", url]);
     }
