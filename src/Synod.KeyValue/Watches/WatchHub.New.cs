@@ -7,7 +7,7 @@ namespace Synod.KeyValue.Watches;
 public sealed partial class WatchHub
 {
     /// <summary>A turn ends at the first revision above this work. A step gives one event to one watcher.</summary>
-    internal const int StepsPerTurnMax = 250_000;
+    internal const int StepsPerTurnMax = 125_000;
 
     private const int SendSteps = 32;
     private const int ValueBytesPerStep = 512;
