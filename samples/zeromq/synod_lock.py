@@ -22,9 +22,10 @@ class Lease:
         self.lost, self.ended = threading.Event(), threading.Event()
 
     def __enter__(self):
-        asked = time.monotonic()
+        asked, self.renewed_at = time.monotonic(), time.time()
         self.lease = self.synod.call("grant", self.seconds)[0]
         threading.Thread(target=self.keep, args=[asked], daemon=True).start()
+        threading.Thread(target=self.notice_sleep, daemon=True).start()
         return self
 
     def __exit__(self, *_):
@@ -56,13 +57,19 @@ class Lease:
     def keep(self, asked):
         """The lease can begin when it is asked for, long before the answer. A tenth of it is left to stop the work."""
         while not self.ended.wait(max(0, asked + self.seconds / 3 - time.monotonic())):
-            now = time.monotonic()
+            now, wall = time.monotonic(), time.time()
             self.keeper.patience = asked + 0.9 * self.seconds - now
             try:
                 self.keeper.call("keep", self.lease)
-                asked = now
+                asked, self.renewed_at = now, wall
             except (Refused, TimeoutError):
                 return self.lost.set()  # Another client can have the lock now.
+
+    def notice_sleep(self) -> None:
+        """The monotonic clock stands still while the machine sleeps, but the wall clock and the lease go on."""
+        while not self.ended.wait(0.25) and not self.lost.is_set():
+            if time.time() > self.renewed_at + 0.9 * self.seconds:
+                self.lost.set()
 
 
 class Lock(Lease):

@@ -115,6 +115,22 @@ public sealed class ZeroMqClientTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(["lost"], await program.EndAsync());
     }
 
+    /// <summary>After a sleep, only the wall clock has advanced. The next renewal is minutes away.</summary>
+    [Fact]
+    public async Task A_lease_is_lost_after_its_machine_has_slept()
+    {
+        const string Program = """
+            import sys, time, synod_lock
+            synod_lock.Synod.call = lambda *_: [b"5"]
+            lease = synod_lock.Lease(sys.argv[1], seconds=600).__enter__()
+            awake = time.time
+            time.time = lambda: awake() + 600
+            print("lost" if lease.lost.wait(20) else "held")
+            """;
+        await using var program = SampleProgram.Start("-c", Program, $"ipc://{_sockets}/asleep");
+        Assert.Equal(["lost"], await program.EndAsync());
+    }
+
     /// <summary>Otherwise a barrier for three members could open although there were never more than two.</summary>
     [Fact]
     public async Task A_copy_that_starts_again_shows_no_mixture_of_two_states()
