@@ -14,6 +14,6 @@ public readonly record struct DiskSpace(long FreeBytes, ulong Inodes, ulong Free
         var (inodes, free) = OperatingSystem.IsLinux() && Environment.Is64BitProcess
             ? LinuxCalls.CountInodes(path)
             : default;
-        return new DiskSpace(new DriveInfo(path).AvailableFreeSpace, inodes, free);
+        return new DiskSpace(Volume.Of(path).FreeBytes, inodes, free);
     }
 }

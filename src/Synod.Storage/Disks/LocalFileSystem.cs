@@ -26,7 +26,7 @@ internal sealed class LocalFileSystem(MemoryMedium? memory = null) : IFileSystem
 
     public DiskSpace SpaceOf(string directory) => DiskSpace.Of(directory);
 
-    public long CapacityOf(string directory) => new DriveInfo(Path.GetFullPath(directory)).TotalSize;
+    public long CapacityOf(string directory) => Volume.Of(directory).TotalBytes;
 
     public IOpenFile? TryOpen(string path)
     {
