@@ -14,6 +14,7 @@ PORT = 27300
 STEP_SECONDS = 120
 STOPPED, RUNNING = 1, 4
 MISTAKE_IN_SETTINGS = 2
+TEXT = "Grüße, 日本".encode()  # No old code page of Windows has all of it.
 
 
 def wait_for(what: str, condition: collections.abc.Callable[[], object]) -> None:
@@ -47,11 +48,18 @@ def main() -> None:
         sc("create", "binPath=", subprocess.list2cmdline([arguments.synod, "serve", *settings]))
         sc("start")
 
+    def client(*words: str, given: bytes = b"") -> bytes:
+        return subprocess.run([*arguments.emulator, arguments.synod, *words, "--endpoints", f"{stores.HOST}:{PORT}"],
+                              input=given, stdout=subprocess.PIPE, check=True, timeout=STEP_SECONDS).stdout
+
     keys = stores.Keys(PORT)
     try:
         install("--data-dir", arguments.data, "--listen-client-urls", f"http://{stores.HOST}:{PORT}",
                 "--listen-peer-urls", f"http://{stores.HOST}:{PORT + 1}")
         wait_for("the service runs", lambda: status() == [RUNNING, 0] and keys.call("put", key=b"a", value=b"1"))
+        client("put", "text", given=TEXT)
+        if (found := [keys.read("text"), *client("get", "text").splitlines()]) != [TEXT, b"text", TEXT]:
+            sys.exit(f"service.py: put and get have changed a text: {found}")
         sc("stop")
         wait_for("it stops on request", lambda: status() == [STOPPED, 0])
         sc("start")

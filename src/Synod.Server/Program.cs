@@ -9,4 +9,8 @@ if (OperatingSystem.IsWindows() && args is [ServeCommand.Name, ..] && WindowsSer
 {
     return WindowsService.Run(() => SynodCommandLine.RunAsync(args));
 }
+if (OperatingSystem.IsWindows())
+{
+    WindowsConsole.Prepare();
+}
 return await SynodCommandLine.RunAsync(args).ConfigureAwait(false);

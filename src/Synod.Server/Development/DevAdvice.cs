@@ -49,14 +49,18 @@ internal static class DevAdvice
         var name = Path.GetFileName(executable);
         if (Path.GetFileNameWithoutExtension(name) == "dotnet")
         {
-            return $"{Quoted(executable)} {Quoted(AssemblyFile)}";
+            return $"{Called(executable)} {Quoted(AssemblyFile)}";
         }
-        return FindOnPath(name) == executable ? Path.GetFileNameWithoutExtension(name) : Quoted(executable);
+        return FindOnPath(name) == executable ? Path.GetFileNameWithoutExtension(name) : Called(executable);
     }
+
+    /// <summary>PowerShell takes a quoted path for a text, unless its call operator comes first.</summary>
+    private static string Called(string path) =>
+        OperatingSystem.IsWindows() && Quoted(path) != path ? $"& {Quoted(path)}" : Quoted(path);
 
     private static string Quoted(string path) =>
         path.All(c => char.IsAsciiLetterOrDigit(c) || c is '/' or '\\' or ':' or '.' or '-' or '_') ? path
-        : OperatingSystem.IsWindows() ? $"\"{path}\""
+        : OperatingSystem.IsWindows() ? $"'{path.Replace("'", "''", StringComparison.Ordinal)}'"
         : $"'{path.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 
     private static string? FindOnPath(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "")

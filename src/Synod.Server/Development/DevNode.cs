@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text;
 using Synod.Server.CommandLine;
 using Synod.Server.Serving;
 
@@ -151,6 +152,8 @@ internal sealed class DevNode : IDisposable
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            StandardOutputEncoding = Encoding.UTF8, // Windows would assume the code page of the console.
+            StandardErrorEncoding = Encoding.UTF8,
             UseShellExecute = false,
         };
         if (Path.GetFileNameWithoutExtension(executable) == "dotnet")
