@@ -92,7 +92,8 @@ internal sealed class ClientListener(
             {
                 return null; // The listener is closed.
             }
-            catch (SocketException e)
+            // On macOS, .NET throws the second type if the client has already reset the connection.
+            catch (Exception e) when (e is SocketException or ArgumentException)
             {
                 clients.AcceptFailed(e.Message);
                 await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(false);

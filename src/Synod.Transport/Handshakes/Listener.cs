@@ -101,7 +101,8 @@ internal sealed class Listener(
             {
                 return;
             }
-            catch (SocketException problem)
+            // On macOS, .NET throws the second type if the caller has already reset the connection.
+            catch (Exception problem) when (problem is SocketException or ArgumentException)
             {
                 if (_acceptFailures.MayWrite(out var suppressed))
                 {
