@@ -60,6 +60,10 @@ public sealed record GroupOptions
 
     internal StoreName StoreName => new(Number, Name, HasLog: true);
 
+    /// <summary>On Windows and macOS, names that differ only in their case would share one directory.</summary>
+    private static StringComparison NameComparison =>
+        OperatingSystem.IsLinux() ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase;
+
     /// <summary>Whether a text can be the name of a group, and so of its directory.</summary>
     internal static bool IsName(string text) =>
         text.Length > 0 && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
@@ -93,7 +97,7 @@ public sealed record GroupOptions
                 throw new NodeStartException($"the snapshots of group {group.Name}: {e.Message}", e);
             }
             if (groups.FirstOrDefault(other => other != group
-                && (other.Number == group.Number || other.Name == group.Name)) is { } other)
+                && (other.Number == group.Number || other.Name.Equals(group.Name, NameComparison))) is { } other)
             {
                 throw new NodeStartException(
                     $"the groups {group.Name} ({group.Number}) and {other.Name} ({other.Number}) need different names and "
