@@ -32,6 +32,19 @@ public sealed class HeldFilesTests : IDisposable
             () => ++attempts == 1 ? throw new IOException("", DiskFull) : 7, TimeSpan.FromMinutes(1)));
     }
 
+    [Fact]
+    public void A_program_that_reads_the_lock_file_is_not_taken_for_another_node()
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            return; // Elsewhere, only a reader that asks for a lock is in the way.
+        }
+        new LockedDirectory(_path).Dispose();
+        var scan = Scan(Path.Combine(_path, FileDisk.LockFile));
+        Assert.Null(Record.Exception(() => new LockedDirectory(_path).Dispose()));
+        scan.Join();
+    }
+
     [Theory]
     [InlineData(DiskOperation.ReplaceWhole)]
     [InlineData(DiskOperation.Delete)]
@@ -40,13 +53,7 @@ public sealed class HeldFilesTests : IDisposable
         using var directory = new LockedDirectory(_path);
         var (disk, file) = (directory.OpenDisk(), Path.Combine(_path, "a"));
         File.WriteAllBytes(file, [1]);
-        var scanner = File.OpenRead(file);
-        var scan = new Thread(() =>
-        {
-            Thread.Sleep(100); // The scan takes this long. The result does not depend on it.
-            scanner.Dispose();
-        });
-        scan.Start();
+        var scan = Scan(file);
 
         disk.Submit(new DiskRequest(1, operation, "a", 0, new byte[] { 2 }, 0));
         disk.TryWait();
@@ -56,5 +63,17 @@ public sealed class HeldFilesTests : IDisposable
         Assert.Null(completion.Error);
         byte[]? expected = operation == DiskOperation.Delete ? null : [2];
         Assert.Equal(expected, File.Exists(file) ? File.ReadAllBytes(file) : null);
+    }
+
+    private static Thread Scan(string file)
+    {
+        var scanner = File.OpenRead(file);
+        var scan = new Thread(() =>
+        {
+            Thread.Sleep(100); // The scan takes this long. The result does not depend on it.
+            scanner.Dispose();
+        });
+        scan.Start();
+        return scan;
     }
 }

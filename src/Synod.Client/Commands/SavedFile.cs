@@ -1,3 +1,5 @@
+using Synod.Storage.Disks;
+
 namespace Synod.Client.Commands;
 
 /// <summary>Writes a file that appears under its name only when it is complete and durable.</summary>
@@ -28,7 +30,7 @@ internal static class SavedFile
             {
                 result = await write(stream).ConfigureAwait(false);
                 stream.Flush(flushToDisk: true);
-                File.Move(unfinished, file, overwrite: force);
+                HeldFiles.Move(unfinished, file, overwrite: force);
             }
             catch
             {

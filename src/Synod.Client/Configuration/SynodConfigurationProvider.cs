@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Synod.Client.Hosting;
+using Synod.Storage.Disks;
 
 namespace Synod.Client.Configuration;
 
@@ -97,7 +98,7 @@ internal sealed class SynodConfigurationProvider(string prefix, string copyPath)
                 JsonSerializer.Serialize(file, data, typeof(Dictionary<string, string?>), CopyJson.Default);
                 file.Flush(flushToDisk: true);
             }
-            File.Move(temporary, copyPath, overwrite: true);
+            HeldFiles.Move(temporary, copyPath);
         }
         finally
         {

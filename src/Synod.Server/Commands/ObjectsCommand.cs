@@ -121,7 +121,7 @@ internal static class ObjectsCommand
                 export.Run();
                 FileSync.Run(stream);
             }
-            File.Move(unfinished, path);
+            HeldFiles.Move(unfinished, path, overwrite: false);
             DirectorySync.Run(Path.GetDirectoryName(Path.GetFullPath(path))!);
             Report(parsed, $"exported {copy.Summary}", export.MissingBlobs);
             return SynodCommandLine.ExitCodeDone;

@@ -1,4 +1,5 @@
 using Synod.Server.CommandLine;
+using Synod.Storage.Disks;
 
 namespace Synod.Server.Development;
 
@@ -31,7 +32,7 @@ internal sealed class DevNodeLog : IDisposable
             if (_writer.BaseStream.Position > FileBytesMax)
             {
                 _writer.Dispose();
-                File.Move(_path, _path + ".old", overwrite: true);
+                HeldFiles.Move(_path, _path + ".old");
                 _writer = OpenWriter();
             }
             _writer.WriteLine(line);

@@ -3,6 +3,7 @@ using Synod.Objects.FileStorage;
 using Synod.Objects.FileStorage.Blobs;
 using Synod.Objects.Storage;
 using Synod.Server.CommandLine;
+using Synod.Storage.Disks;
 
 namespace Synod.Server.ObjectFiles;
 
@@ -122,7 +123,7 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
             File.Delete(unfinished);
             return 0;
         }
-        File.Move(unfinished, path, overwrite: true);
+        HeldFiles.Move(unfinished, path);
         return bytes;
     }
 

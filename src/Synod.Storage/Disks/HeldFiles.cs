@@ -6,6 +6,7 @@ namespace Synod.Storage.Disks;
 /// Opens, renames and deletes files that another program may hold for a moment. Virus scanners and indexers open each
 /// new file, and Windows refuses these operations meanwhile. On other systems, each is tried once.
 /// </summary>
+/// <remarks>The client and the transport compile this file too, because they do not reference the storage.</remarks>
 internal static class HeldFiles
 {
     private const int WindowsAccessDenied = unchecked((int)0x80070005);
@@ -18,8 +19,9 @@ internal static class HeldFiles
     /// <summary>Whether Windows has refused a file because another handle does not share it.</summary>
     public static bool IsInUse(Exception e) => e.HResult == WindowsSharingViolation;
 
-    /// <summary>Renames a file. It replaces another one.</summary>
-    public static void Move(string from, string to) => Retry(() => File.Move(from, to, overwrite: true));
+    /// <summary>Renames a file. By default it replaces another one.</summary>
+    public static void Move(string from, string to, bool overwrite = true) =>
+        Retry(() => File.Move(from, to, overwrite));
 
     public static void Delete(string path) => Retry(() => File.Delete(path));
 

@@ -139,7 +139,9 @@ public sealed class LockedDirectory : IDataFiles
         }
         try
         {
-            return File.OpenHandle(file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            // A virus scanner looks like another node at first. So does a killed node whose files are still open.
+            return HeldFiles.Retry(
+                () => File.OpenHandle(file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
         }
         catch (IOException e) when (OperatingSystem.IsWindows() ? HeldFiles.IsInUse(e) : File.Exists(file))
         {

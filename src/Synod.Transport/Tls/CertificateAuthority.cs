@@ -2,6 +2,7 @@ using System.Net;
 using System.Numerics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Synod.Storage.Disks;
 
 namespace Synod.Transport.Tls;
 
@@ -175,7 +176,7 @@ public sealed class CertificateAuthority(string directory)
         {
             writer.WriteLine(pem);
         }
-        File.Move(temporary, path, overwrite: true);
+        HeldFiles.Move(temporary, path);
     }
 
     private void Create(string name, ECDsa key, DateTimeOffset now, TimeSpan validity)
