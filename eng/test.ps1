@@ -1,5 +1,5 @@
 # Runs the tests that need only the SDK, on any system. test.cmd starts it. It works in PowerShell 5.1.
-param([string] $Project, [string] $Filter)
+$Project, $Filter, $rest = $args | Where-Object { $_ -ne '--quick' } # Every run of this script is a quick one.
 . "$PSScriptRoot/sdk.ps1"
 Assert-Sdk
 
@@ -8,7 +8,7 @@ $names = if ($Project) { $Project } else { 'Paxos', 'Storage', 'Hosting', 'Embed
 $folders = foreach ($name in $names) {
     Get-ChildItem tests -Directory | Where-Object { $_.Name -in $name, "Synod.$name.Tests" }
 }
-if (-not $folders) {
+if (-not $folders -or $rest -or "$Filter" -like '-*') {
     [Console]::Error.WriteLine('usage: ./test [PROJECT [FILTER]], with a project such as paxos or storage')
     exit 2
 }
