@@ -1,6 +1,7 @@
 using System.Globalization;
 using Synod.Objects.RocksDb.Native;
 using Synod.Objects.Storage;
+using Synod.Storage.Disks;
 
 namespace Synod.Objects.RocksDb;
 
@@ -46,20 +47,8 @@ public sealed class RocksDbMap : IOrderedMap
     public static RocksDbMap Open(string directory, long memoryBytes) => Open(directory, memoryBytes, OpenFilesDefault);
 
     /// <summary>Opens a directory, or creates it, and keeps about this many of its files open at most.</summary>
-    public static RocksDbMap Open(string directory, long memoryBytes, int openFiles)
-    {
-        var shared = new Shared(directory, memoryBytes, openFiles);
-        try
-        {
-            shared.DropClosed();
-            return new RocksDbMap(shared, shared.InUse);
-        }
-        catch
-        {
-            shared.Database.Dispose(); // Otherwise the directory stays locked.
-            throw;
-        }
-    }
+    public static RocksDbMap Open(string directory, long memoryBytes, int openFiles) =>
+        HeldFiles.Retry(() => OpenOnce(directory, memoryBytes, openFiles)); // RocksDB repeats no refused rename.
 
     /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value) => _present.TryGet(key, out value);
@@ -106,6 +95,21 @@ public sealed class RocksDbMap : IOrderedMap
 
     /// <summary>RocksDB flushes when it is closed. If it cannot, the log has the commands.</summary>
     public void Dispose() => _present.Dispose();
+
+    private static RocksDbMap OpenOnce(string directory, long memoryBytes, int openFiles)
+    {
+        var shared = new Shared(directory, memoryBytes, openFiles);
+        try
+        {
+            shared.DropClosed();
+            return new RocksDbMap(shared, shared.InUse);
+        }
+        catch
+        {
+            shared.Database.Dispose(); // Otherwise the directory stays locked.
+            throw;
+        }
+    }
 
     private RocksDbReader OpenReader(bool isFrozen)
     {

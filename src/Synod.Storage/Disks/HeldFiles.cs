@@ -6,11 +6,12 @@ namespace Synod.Storage.Disks;
 /// Opens, renames and deletes files that another program may hold for a moment. Virus scanners and indexers open each
 /// new file, and Windows refuses these operations meanwhile. On other systems, each is tried once.
 /// </summary>
-/// <remarks>The client and the transport compile this file too, because they do not reference the storage.</remarks>
+/// <remarks>Projects that do not reference the storage compile this file too.</remarks>
 internal static class HeldFiles
 {
+    public const int WindowsSharingViolation = unchecked((int)0x80070020);
+
     private const int WindowsAccessDenied = unchecked((int)0x80070005);
-    private const int WindowsSharingViolation = unchecked((int)0x80070020);
     private const int WindowsDirectoryNotEmpty = unchecked((int)0x80070091);
     private const int PauseMilliseconds = 10;
 
