@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""Builds what people download into artifacts/release, with SHA256SUMS. It publishes nothing.
+"""Builds what people download into artifacts/release, which it empties first. It publishes nothing.
 
 Each runtime identifier gets an archive that needs no .NET, and those of Linux with glibc also a Debian package.
-The target "nuget" is all packages. The libraries are compiled once for all targets. See docs/decisions/0078.
+The target "nuget" is all packages. The libraries are compiled once for all targets. SHA256SUMS lists all files.
+See docs/decisions/0078.
 """
 import argparse
+import email.utils
 import gzip
 import hashlib
 import json
@@ -17,6 +19,8 @@ import tarfile
 import tempfile
 import xml.etree.ElementTree as xml
 
+import manual
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 OUTPUT = ROOT / "artifacts" / "release"
 SERVER = ROOT / "src" / "Synod.Server"
@@ -25,6 +29,7 @@ RUNTIMES = ["linux-x64", "linux-arm64", "linux-musl-x64", "linux-musl-arm64", "w
 DEBIAN_ARCHITECTURES = {"linux-x64": "amd64", "linux-arm64": "arm64"}
 # A restore for another system would write its identifier into the committed lock files.
 OWN_LOCK_FILE = "-p:NuGetLockFilePath=obj/packages.release.lock.json"
+FOR_THE_RUNTIME = ["-p:NativeExecutable=false", "-p:PublishReadyToRun=false", OWN_LOCK_FILE]
 
 
 def run(*command: object) -> None:
@@ -61,11 +66,28 @@ def publish(runtime: str, native: pathlib.Path | None, folder: pathlib.Path) -> 
         shutil.copytree(native, folder, ignore=shutil.ignore_patterns(".*"))
     else:
         run("dotnet", "publish", SERVER, "-c", "Release", "-v", "q", "-r", runtime, "--self-contained", "-o", folder,
-            "-p:NativeExecutable=false", "-p:PublishReadyToRun=false", OWN_LOCK_FILE)
+            *FOR_THE_RUNTIME)
     shutil.copy(ROOT / "LICENSE", folder)
     (folder / "THIRD-PARTY.txt").write_text(notices(), encoding="utf-8")
     for file in folder.iterdir():
         file.chmod(0o755 if file.is_dir() or file.name in ("synod", "createdump") else 0o644)
+
+
+def add_first_steps(runtime: str, folder: pathlib.Path) -> None:
+    """The user of an archive has no checkout. The paths are those of the manual."""
+    shutil.copy(ROOT / "deploy/archive.txt", folder / "README.txt")
+    (folder / "deploy").mkdir()
+    for name in ["synod.yaml", *["synod.service"] * (runtime in DEBIAN_ARCHITECTURES)]:
+        shutil.copy(ROOT / "deploy" / name, folder / "deploy")
+
+
+def manual_page(native: pathlib.Path | None, version: str) -> str:
+    """The help texts come from a build that runs on this machine, whatever the architecture of the package."""
+    if native:
+        return manual.page([str(native.resolve() / "synod")], version)
+    with tempfile.TemporaryDirectory(prefix="synod-help-") as folder:
+        run("dotnet", "publish", SERVER, "-c", "Release", "-v", "q", "-o", folder, *FOR_THE_RUNTIME)
+        return manual.page(["dotnet", f"{folder}/synod.dll"], version)
 
 
 def owned_by_root(entry: tarfile.TarInfo) -> tarfile.TarInfo:
@@ -93,9 +115,9 @@ def glibc_needed(folder: pathlib.Path) -> str:
     return f"2.{max(minors)}"
 
 
-def pack_debian(architecture: str, version: str, folder: pathlib.Path) -> None:
+def pack_debian(architecture: str, version: str, man_page: str, folder: pathlib.Path) -> None:
     root = folder.parent / "debian"
-    shutil.copytree(folder, root / "usr/lib/synod", ignore=shutil.ignore_patterns("LICENSE", "THIRD-PARTY.txt"))
+    shutil.copytree(folder, root / "usr/lib/synod", ignore=shutil.ignore_patterns("LICENSE", "*.txt", "deploy"))
 
     def put(path: str, content: bytes, mode: int = 0o644) -> None:
         (root / path).parent.mkdir(parents=True, exist_ok=True)
@@ -107,17 +129,43 @@ def pack_debian(architecture: str, version: str, folder: pathlib.Path) -> None:
     put("etc/synod/synod.yaml", (ROOT / "deploy/synod.yaml").read_bytes())
     put("usr/share/doc/synod/copyright",
         (DEBIAN / "copyright").read_bytes() + b"\n" + (folder / "THIRD-PARTY.txt").read_bytes())
-    put("usr/share/doc/synod/changelog.gz", gzip.compress((ROOT / "CHANGELOG.md").read_bytes(), mtime=0))
+    changes = (DEBIAN / "changelog").read_text().format(version=version, date=email.utils.formatdate(localtime=True))
+    for path, content in (("doc/synod/changelog", changes.encode()), ("man/man1/synod.1", man_page.encode()),
+                          ("doc/synod/NEWS", (ROOT / "CHANGELOG.md").read_bytes())):
+        put(f"usr/share/{path}.gz", gzip.compress(content, mtime=0))
+    put("usr/share/doc/synod/README", (ROOT / "deploy/archive.txt").read_bytes())
+    put("usr/share/lintian/overrides/synod", (DEBIAN / "lintian-overrides").read_bytes())
     (root / "usr/bin").mkdir()
     (root / "usr/bin/synod").symlink_to("../lib/synod/synod")
     kibibytes = sum(file.lstat().st_size for file in root.rglob("*")) // 1024
     put("DEBIAN/control", (DEBIAN / "control").read_text().format(
         version=version, architecture=architecture, kibibytes=kibibytes, glibc=glibc_needed(folder)).encode())
     put("DEBIAN/conffiles", b"/etc/synod/synod.yaml\n")
+    put("DEBIAN/md5sums", "".join(  # dpkg --verify needs them.
+        f"{hashlib.md5(file.read_bytes(), usedforsecurity=False).hexdigest()}  {file.relative_to(root)}\n"
+        for top in ("lib", "usr") for file in sorted((root / top).rglob("*"))
+        if file.is_file() and not file.is_symlink()).encode())
     for script in "postinst", "prerm", "postrm":
         put(f"DEBIAN/{script}", (DEBIAN / f"{script}.sh").read_bytes(), 0o755)
     run("dpkg-deb", "--root-owner-group", "-Zgzip", "-z6", "--build", root,
         OUTPUT / f"synod_{version}_{architecture}.deb")
+
+
+def build(target: str, version: str, native: pathlib.Path | None, man_page: str) -> None:
+    if target == "nuget":
+        run("dotnet", "pack", "-c", "Release", "-v", "q", "-o", OUTPUT, "-p:WarnOnPackingNonPackableProject=false")
+        return
+    with tempfile.TemporaryDirectory(prefix="synod-release-") as work:
+        folder = pathlib.Path(work, f"synod-{version}-{target}")
+        publish(target, native, folder)
+        add_first_steps(target, folder)
+        pack_archive(target, folder)
+        if target in DEBIAN_ARCHITECTURES:
+            pack_debian(DEBIAN_ARCHITECTURES[target], version, man_page, folder)
+
+
+def described(failure: subprocess.CalledProcessError) -> str:
+    return f"exit code {failure.returncode} of: {' '.join(failure.cmd)}"
 
 
 def main() -> None:
@@ -140,29 +188,27 @@ def main() -> None:
     version, own_runtime = server_property("CountedVersion"), server_property("NETCoreSdkPortableRuntimeIdentifier")
     shutil.rmtree(OUTPUT, ignore_errors=True)
     OUTPUT.mkdir(parents=True)
-    for runtime in (target for target in RUNTIMES if target in targets):
-        print(f"Building {runtime} ...", flush=True)
-        native = None
-        if runtime == own_runtime and runtime.startswith("linux") and not arguments.no_native:
-            native = arguments.native or pathlib.Path(
-                output_of("env", "NativeExecutable=true", "eng/publish.sh").splitlines()[-1]).parent
-        with tempfile.TemporaryDirectory(prefix="synod-release-") as work:
-            folder = pathlib.Path(work, f"synod-{version}-{runtime}")
-            publish(runtime, native, folder)
-            pack_archive(runtime, folder)
-            if runtime in DEBIAN_ARCHITECTURES:
-                pack_debian(DEBIAN_ARCHITECTURES[runtime], version, folder)
-    if "nuget" in targets:
-        print("Building the NuGet packages ...", flush=True)
-        run("dotnet", "pack", "-c", "Release", "-v", "q", "-o", OUTPUT)
+    native = None if arguments.no_native else arguments.native
+    if own_runtime in targets and own_runtime.startswith("linux") and not arguments.no_native and not native:
+        native = pathlib.Path(output_of("env", "NativeExecutable=true", "eng/publish.sh").splitlines()[-1]).parent
+    man_page = manual_page(native, version) if DEBIAN_ARCHITECTURES.keys() & targets else ""
+    failed = []
+    for target in (each for each in [*RUNTIMES, "nuget"] if each in targets):
+        print(f"Building {target} ...", flush=True)
+        try:
+            build(target, version, native if target == own_runtime else None, man_page)
+        except subprocess.CalledProcessError as failure:  # A feed can lack the runtime of one system.
+            failed.append(f"{target} is missing: {described(failure)}")
     sums = "".join(f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}\n"
                    for file in sorted(OUTPUT.iterdir()))
     (OUTPUT / "SHA256SUMS").write_bytes(sums.encode())
     print(sums, end="")
+    if failed:
+        raise SystemExit("\n".join(f"release.py: {line}" for line in failed))
 
 
 if __name__ == "__main__":
     try:
         main()
     except subprocess.CalledProcessError as failure:
-        raise SystemExit(f"release.py: exit code {failure.returncode} of: {' '.join(failure.cmd)}") from None
+        raise SystemExit(f"release.py: {described(failure)}") from None

@@ -10,7 +10,7 @@ usage() {
   cat <<'TEXT'
 usage: eng/platforms/check.sh CHECK...
   wine           The life of a cluster and of an application, with the build for Windows.
-  wine-service   The server as a service of Windows.
+  wine-service   The server as a service of Windows, and the text of its commands.
   wine-tests     The tests of Storage, Hosting and Embedding, after their build. TESTED_PROJECTS names others.
   musl           The life, with the build for Alpine.
   arm64          The life, with one member for arm64 beside two for x64.
@@ -93,6 +93,8 @@ check_arm64() {
 
 check_downloads() {
   download linux-x64
+  need 'lintian|command -v lintian'
+  lintian --allow-root --fail-on error,warning "$release"/synod_*_amd64.deb
   unshare --mount --net --pid --fork --mount-proc eng/platforms/installed.sh "$work" "$release"/synod_*_amd64.deb
 }
 

@@ -44,9 +44,11 @@ mount -t tmpfs none /run
 unset DOTNET_ROOT
 
 first_steps "$work/linux-x64/synod"
+ls "$work"/linux-x64/{README.txt,deploy/synod.service,deploy/synod.yaml} >/dev/null # The manual names them.
 
 dpkg --install "$package"
 systemd-analyze verify /lib/systemd/system/synod.service
+expect '' dpkg --verify synod
 expect 'synod 700' stat -c '%U %a' /var/lib/synod
 first_steps synod
 
