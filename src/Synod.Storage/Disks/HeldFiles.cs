@@ -6,10 +6,12 @@ namespace Synod.Storage.Disks;
 /// Opens, renames and deletes files that another program may hold for a moment. Virus scanners and indexers open each
 /// new file, and Windows refuses these operations meanwhile. On other systems, each is tried once.
 /// </summary>
+/// <remarks>Projects that do not reference the storage compile this file too.</remarks>
 internal static class HeldFiles
 {
+    public const int WindowsSharingViolation = unchecked((int)0x80070020);
+
     private const int WindowsAccessDenied = unchecked((int)0x80070005);
-    private const int WindowsSharingViolation = unchecked((int)0x80070020);
     private const int WindowsDirectoryNotEmpty = unchecked((int)0x80070091);
     private const int PauseMilliseconds = 10;
 
@@ -18,8 +20,9 @@ internal static class HeldFiles
     /// <summary>Whether Windows has refused a file because another handle does not share it.</summary>
     public static bool IsInUse(Exception e) => e.HResult == WindowsSharingViolation;
 
-    /// <summary>Renames a file. It replaces another one.</summary>
-    public static void Move(string from, string to) => Retry(() => File.Move(from, to, overwrite: true));
+    /// <summary>Renames a file. By default it replaces another one.</summary>
+    public static void Move(string from, string to, bool overwrite = true) =>
+        Retry(() => File.Move(from, to, overwrite));
 
     public static void Delete(string path) => Retry(() => File.Delete(path));
 
