@@ -58,7 +58,7 @@ public sealed class AuditTrailTests : IDisposable
             _alice.Denied("Put");
         }
         _alice.Record("AuthDisable", default, AuditResult.Done);
-        Assert.True(_alice.Denied(AuditTrail.Login));
+        Assert.True(_alice.Denied(AuditTrail.LoginAction));
         _time.Pass(1);
         await ManualTimers.UntilAsync(() => _log.All.Count == AuditTrail.DenialsMax + 3);
         Assert.EndsWith("action=AuthDisable object=- result=done", _log.All.ElementAt(AuditTrail.DenialsMax));

@@ -12,7 +12,7 @@ internal sealed class AuditTrail(ILogger log, TimeProvider time) : IDisposable
 {
     public const string Category = "audit";
 
-    public const string Login = "login";
+    public const string LoginAction = "login";
 
     /// <summary>
     /// Any client can cause a denial, so further ones in an <see cref="Interval"/> are only counted. Failed logins have
@@ -43,7 +43,7 @@ internal sealed class AuditTrail(ILogger log, TimeProvider time) : IDisposable
         var isDenial = result == AuditResult.Denied || (result == AuditResult.Failed && client.User.Length == 0);
         lock (_gate)
         {
-            var isSuppressed = isDenial && (action == Login ? ++_logins : ++_denials) > DenialsMax;
+            var isSuppressed = isDenial && (action == LoginAction ? ++_logins : ++_denials) > DenialsMax;
             var isDropped = !isSuppressed && Volatile.Read(ref _waiting) >= WaitingMax;
             _dropped += isDropped ? 1 : 0;
             if (!_isCounting && (isDropped || isDenial))

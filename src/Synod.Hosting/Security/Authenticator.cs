@@ -87,7 +87,7 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
     {
         if (name is not { Length: <= CredentialCharactersMax } || password is not { Length: <= CredentialCharactersMax })
         {
-            client.Denied(AuditTrail.Login);
+            client.Denied(AuditTrail.LoginAction);
             return new Login(Caller.Anonymous, Failure.BadCredentials);
         }
         // Without a leader the local users count, so that an operator can save a snapshot of the last member.
@@ -126,7 +126,7 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
     {
         Interlocked.Increment(ref _failedLogins);
         var known = Access.Users.ContainsKey(name) ? name : null; // An unknown name can be a password.
-        if (client.Denied(AuditTrail.Login, AuditObject.Of("user", known)))
+        if (client.Denied(AuditTrail.LoginAction, AuditObject.Of("user", known)))
         {
             log.LoginFailed(known ?? "an unknown user", client.Address);
         }
