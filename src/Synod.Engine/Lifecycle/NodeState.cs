@@ -74,9 +74,15 @@ public sealed record NodeState(
             : catalogue.IsRunningOn(voter)).ToList();
         var ready = running.FindAll(voter => voter == self ? phase == NodePhase.Ready : catalogue.IsReadyOn(voter));
         var ofEarlier = list.PreviousVoters is { } earlier && earlier.Voters.All(list.Voters.IsVoter)
-            ? Math.Min(BeyondMajority(earlier, ready), BeyondMajority(list.Voters, running))
+            ? Math.Min(BeyondMajority(earlier, ready), BeyondMajority(list.Voters, [.. running.Union(Added(earlier))]))
             : 0;
         return Math.Max(ofEarlier, BeyondMajority(list.Voters, ready));
+
+        // A member gets its vote only if it keeps up. This node can have the list before a heartbeat that shows that.
+        IEnumerable<NodeId> Added(Configuration before) =>
+            board.BeforeChange is null && board.View?.List.Number == list.Number
+                ? []
+                : list.Voters.Voters.Where(voter => !before.IsVoter(voter) && catalogue.IsRunningOn(voter));
 
         static int BeyondMajority(Configuration voters, List<NodeId> members) =>
             Math.Max(0, members.Count(voters.IsVoter) - (voters.Voters.Count / 2) - 1);
