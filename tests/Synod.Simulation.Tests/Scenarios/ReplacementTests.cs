@@ -131,6 +131,7 @@ public sealed class ReplacementTests
     {
         var world = new NodeWorld(1);
         var tools = new OperatorTools(world, new(1));
+        world.Clients.Start(StoreName.Keys);
         world.Run(async () =>
         {
             await tools.FoundAsync();
