@@ -13,6 +13,9 @@ public sealed class BlobCounters
     /// <summary>Unreferenced chunks that were deleted.</summary>
     public long Collected { get; internal set; }
 
+    /// <summary>Chunks that were deleted here after their owners had confirmed them.</summary>
+    internal long Given { get; set; }
+
     /// <summary>Chunks that the last pass could not repair.</summary>
     public long Missing { get; internal set; }
 

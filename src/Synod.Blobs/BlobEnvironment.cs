@@ -1,4 +1,5 @@
 using Synod.Blobs.Chunks;
+using Synod.Blobs.Placement;
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers;
@@ -36,4 +37,7 @@ public sealed record BlobEnvironment(
 
     /// <summary>See <see cref="BlobNode.AreMembersUpgraded"/>.</summary>
     public Func<bool> AreMembersUpgraded { get; init; } = static () => true;
+
+    /// <summary>Without it, every voter keeps every chunk.</summary>
+    internal PlacementEnvironment? Placement { get; init; }
 }

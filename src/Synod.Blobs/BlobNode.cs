@@ -3,6 +3,7 @@ using System.Globalization;
 using Synod.Blobs.Chunks;
 using Synod.Blobs.Maintenance;
 using Synod.Blobs.Metadata;
+using Synod.Blobs.Placement;
 using Synod.Contracts;
 using Synod.Paxos;
 
@@ -24,7 +25,10 @@ public sealed class BlobNode
     {
         (Options, Environment, _lastId) = (options, environment, environment.Seed);
         Actor = new ActorContext(environment.Wake);
-        Registers = new RegisterCalls(environment.Registers);
+        Placement = new LayoutKeeper(this);
+        Relay = new MetadataRelay(this);
+        Census = new Census(this);
+        Registers = new RegisterCalls(environment.Registers, Relay);
         Catalog = new Catalog(Registers);
         Local = new LocalChunks(environment.Disk);
         Calls = new PeerCalls(this);
@@ -56,7 +60,9 @@ public sealed class BlobNode
     public (ulong Under, IReadOnlyList<NodeId> Members) Holders => _maintenance.Holders;
 
     /// <summary>The used part of the memory for metadata; 1 means full.</summary>
-    public double MetadataFill => Environment.MetadataFill();
+    public double MetadataFill => Relay.IsNeeded && Placement.View is { } view
+        ? view.Members.Max(static member => member.Listed.IsVoter ? member.Report?.MetadataPercent ?? 0 : 0) / 100.0
+        : Environment.MetadataFill();
 
     /// <summary>
     /// Whether all members understand settings of buckets, grants and access keys. Write none of them before.
@@ -78,6 +84,12 @@ public sealed class BlobNode
     internal PeerCalls Calls { get; }
 
     internal ChunkCopies Copies { get; }
+
+    internal LayoutKeeper Placement { get; }
+
+    internal MetadataRelay Relay { get; }
+
+    internal Census Census { get; }
 
     /// <summary>The uploads that run in this process, by blob.</summary>
     internal ConcurrentDictionary<ulong, BlobUpload> Uploads { get; } = new();
@@ -110,7 +122,7 @@ public sealed class BlobNode
     /// <summary>Reads the list of chunks of a blob.</summary>
     public async Task<IReadOnlyList<ChunkId>> ChunksOfAsync(ObjectKey key, ulong blob)
     {
-        FirstDownloads?.TryAdd(key, true);
+        (Placement.IsOn ? null : FirstDownloads)?.TryAdd(key, true);
         return (await Registers.ReadAsync(RegisterKeys.OfList(key, blob))).Payload is { } list
             ? RecordCodec.ReadList(list)
             : throw new BlobException(BlobFailure.Missing, "The object was replaced or deleted while it was read.");

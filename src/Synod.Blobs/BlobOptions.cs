@@ -1,3 +1,5 @@
+using Synod.Blobs.Placement;
+
 namespace Synod.Blobs;
 
 /// <summary>Limits and times of the object store. No time affects safety.</summary>
@@ -24,4 +26,6 @@ public sealed record BlobOptions
     /// pass continues behind them.
     /// </summary>
     public int ScrubChunksPerPass { get; init; } = 1024;
+
+    internal PlacementOptions Placement { get; init; } = new();
 }

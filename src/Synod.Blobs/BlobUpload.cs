@@ -40,8 +40,8 @@ public sealed class BlobUpload : IDisposable
         node.Uploads[Blob] = this;
     }
 
-    /// <summary>The id of the blob.</summary>
-    public ulong Blob { get; }
+    /// <summary>The id of the blob. It can change while chunks are added.</summary>
+    public ulong Blob { get; private set; }
 
     internal ObjectKey Key => _key;
 
@@ -145,23 +145,71 @@ public sealed class BlobUpload : IDisposable
         for (var attempt = 0; attempt < CommitAttemptsMax; attempt++, _seen = null)
         {
             await WaitForStoresAsync(0);
-            var after = await _node.Catalog.UpdateAsync(
-                _key, commit, ignoresMemoryLimit: false, _seen is null ? null : await _seen);
+            ObjectRecord after;
+            try
+            {
+                after = await _node.Catalog.UpdateAsync(
+                    _key, commit, ignoresMemoryLimit: false, _seen is null ? null : await _seen);
+            }
+            catch (BlobException e) when (_chunks.Count > 0 && IsLostWithVoter(e))
+            {
+                after = await FindOutcomeAsync() ?? throw new BlobException(BlobFailure.Unknown, e.Message);
+            }
             if (!after.IsRunning(Blob))
             {
                 return;
             }
-            // The members have changed, and their repair has passed this object.
+            // The write was lost, or the members have changed and their repair has passed this object.
             _oldestConfiguration = ulong.MaxValue;
             await ConfirmAsync(_chunks);
         }
         throw new BlobException(BlobFailure.Unavailable, "The members changed too often during the upload.");
     }
 
+    /// <summary>The client of a member without a vote should not notice that another member has died.</summary>
+    private bool IsLostWithVoter(BlobException e) => e.Failure == BlobFailure.Unknown && _node.Relay.IsNeeded;
+
+    /// <summary>
+    /// Returns a record that shows whether a lost commit has happened, or null. The rewrite changes the version of the
+    /// register, so the commit cannot happen later.
+    /// </summary>
+    private async Task<ObjectRecord?> FindOutcomeAsync()
+    {
+        try
+        {
+            await _node.Registers.RewriteAsync(Register);
+            var record = await _node.Catalog.ReadAsync(_key);
+            return record.IsCommitted(Blob) || record.IsRunning(Blob) ? record : null;
+        }
+        catch (BlobException)
+        {
+            return null; // The caller reports that the outcome is unknown.
+        }
+    }
+
     private async Task ListAsync(IReadOnlyList<ChunkId> chunks)
     {
+        var earlier = _chunks.Count;
+        _chunks.AddRange(chunks);
+        try
+        {
+            await WriteListAsync(isFirst: earlier == 0);
+        }
+        catch (BlobException e) when (IsLostWithVoter(e))
+        {
+            // The lost write can still happen, and replace a later list. So the upload continues as another blob.
+            _node.Uploads.TryRemove(Blob, out _);
+            _node.Uploads[Blob = _node.NewId()] = this;
+            _announcing = null;
+            await WriteListAsync(isFirst: true);
+            await ConfirmAsync(_chunks[..earlier]);
+        }
+    }
+
+    private async Task WriteListAsync(bool isFirst)
+    {
         _seen = null; // It lacks this upload, or becomes too old in a long one.
-        if (_chunks.Count == 0)
+        if (isFirst)
         {
             _announcing ??= HasRival ? null : AnnounceAsync();
             if (await EndAnnouncementAsync())
@@ -174,7 +222,6 @@ public sealed class BlobUpload : IDisposable
                     _key, record => record.Begin(Blob, _node.Environment.Self, _node.Uploads.ContainsKey));
             }
         }
-        _chunks.AddRange(chunks);
         await _node.Registers.WriteAsync(RegisterKeys.OfList(_key, Blob), RecordCodec.Write(_chunks));
     }
 

@@ -34,6 +34,9 @@ public static class LinkLevel
     /// <summary>The members confirm what they receive, and an Accept can name a known value by its ballot.</summary>
     public const uint Flow = LockExpiry;
 
+    /// <summary>The members report their shares of the chunks.</summary>
+    public const uint Placement = LockExpiry;
+
     /// <summary>The level of this version of Synod.</summary>
     public const uint Own = LockExpiry;
 }

@@ -13,6 +13,7 @@ using Synod.Hosting.Serving;
 using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
 using Synod.Node;
+using Synod.Node.Strength;
 using Synod.Paxos;
 using Synod.Registers;
 
@@ -84,6 +85,9 @@ public sealed class HostedNode
 
     /// <summary>What keeps the stores of the cluster below full strength, as this node sees it.</summary>
     public IReadOnlyList<Weakness> Weaknesses => _life.Health.Weaknesses;
+
+    /// <inheritdoc cref="NodeHealth.Content"/>
+    internal ContentReport? Content => _life.Health.Content;
 
     /// <inheritdoc cref="NodeHost.BackupAsync"/>
     public Task<BackupSummary> BackupAsync(Stream destination, CancellationToken cancellationToken = default) =>

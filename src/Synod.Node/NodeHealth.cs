@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Globalization;
 using Synod.Engine;
 using Synod.Engine.Lifecycle;
+using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Node.Stores;
 using Synod.Node.Strength;
@@ -33,9 +34,36 @@ internal sealed class NodeHealth
     }
 
     /// <summary>The present state. Any thread may read it.</summary>
-    public NodeState State => NodeState.Of(
-        _keys.Status.Self, _keys.Membership, [.. _stores.Statuses],
-        _context.Fault.Reason is { IsCompleted: true } fault ? fault.Result : null);
+    public NodeState State
+    {
+        get
+        {
+            var state = NodeState.Of(
+                _keys.Status.Self, _keys.Membership, [.. _stores.Statuses],
+                _context.Fault.Reason is { IsCompleted: true } fault ? fault.Result : null);
+            return Content?.FailuresTolerated is { } failures && failures < state.FailuresTolerated
+                ? state with { FailuresTolerated = failures }
+                : state;
+        }
+    }
+
+    /// <summary>Null unless a store places its content on some of the members, or a member wants that.</summary>
+    public ContentReport? Content => Placed?.Content;
+
+    private (string Store, ContentReport Content)? Placed
+    {
+        get
+        {
+            foreach (var (name, store) in _stores.Entries)
+            {
+                if ((store as IStoreShortage)?.Content is { } content)
+                {
+                    return (name.Text, content);
+                }
+            }
+            return null;
+        }
+    }
 
     /// <summary>What keeps the stores of the cluster below full strength, as this node sees it.</summary>
     public IReadOnlyList<Weakness> Weaknesses
@@ -43,11 +71,16 @@ internal sealed class NodeHealth
         get
         {
             var own = OwnReports();
-            return _keys.Membership.List is not { } list ? [] : StrengthRules.Weaknesses(
-                list.Members, _context.Settings.Discovery?.Autopilot.Voters ?? 0,
-                own.ConvertAll(static report => report.Store),
-                member => member.Id == _keys.Status.Self ? own : ReportsOf(member.Id),
-                _keys.Membership.DelaysChanges?.Text);
+            return _keys.Membership.List is not { } list ? [] :
+            [
+                .. StrengthRules.Weaknesses(
+                    list.Members, _context.Settings.Discovery?.Autopilot.Voters ?? 0,
+                    own.ConvertAll(static report => report.Store), Reports, _keys.Membership.DelaysChanges?.Text),
+                .. Placed is var (store, content) ? StrengthRules.OfShares(list.Members, store, content, Reports) : [],
+            ];
+
+            IReadOnlyList<CopyReport>? Reports(MemberEntry member) =>
+                member.Id == _keys.Status.Self ? own : ReportsOf(member.Id);
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed class ScriptedCluster : IPeers, IChunkDisk
             {
                 Clock = () => Clock(null),
             });
-        _pass = new MaintenancePass(Node);
+        _pass = new MaintenancePass(Node, new DiskReview(Node));
         foreach (var peer in Voters.Voters.Skip(1))
         {
             _events.Enqueue(new PeerEvent(PeerEventKind.LinkUp, peer, PeerLane.Bulk, default, default, null));

@@ -2,6 +2,7 @@ using System.Globalization;
 using Synod.Engine;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting;
+using Synod.Node.Strength;
 
 namespace Synod.Api.Console.Status;
 
@@ -16,6 +17,8 @@ internal sealed record NodeReport(
     public IReadOnlyList<StoreSize> Stores { get; init; } = [];
 
     public IReadOnlyList<Weakness> Weaknesses { get; init; } = [];
+
+    public ContentReport? Content { get; init; }
 
     /// <summary>Reads counters only, so it works without a quorum and delays no request.</summary>
     public static NodeReport Of(HostedNode hosted)
@@ -40,6 +43,7 @@ internal sealed record NodeReport(
             state.PhaseText, state.Problem)
         {
             Weaknesses = hosted.Weaknesses,
+            Content = hosted.Content,
         };
     }
 

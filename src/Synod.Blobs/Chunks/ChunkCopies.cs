@@ -6,7 +6,8 @@ namespace Synod.Blobs.Chunks;
 internal sealed class ChunkCopies(BlobNode node)
 {
     /// <summary>
-    /// Sends a chunk to all voters and waits for a quorum. Without content, existing copies are used.
+    /// Sends a chunk to all voters, or to its owners, and waits for a majority. Without content, existing copies are
+    /// used.
     /// </summary>
     /// <returns>The number of the configuration whose quorum has the chunk.</returns>
     public async Task<ulong> StoreAsync(ChunkId id, ReadOnlyMemory<byte> content, Func<bool> isAbandoned)
@@ -14,8 +15,10 @@ internal sealed class ChunkCopies(BlobNode node)
         var deadline = node.Actor.Now + node.Options.TransferTimeout;
         while (true)
         {
-            var voters = node.Members.Voters;
-            switch (await AskVotersAsync(voters, new ChunkPacket(ChunkMessage.Keep, id, content), isAbandoned))
+            var (voters, request) = (node.Members.Voters, new ChunkPacket(ChunkMessage.Keep, id, content));
+            switch (await (await node.Placement.KnownAsync() is { Table: not null } layout
+                ? new PlacedCopies(node, layout, request, isAbandoned).StoreAsync()
+                : AskVotersAsync(voters, request, isAbandoned)))
             {
                 case ChunkStatus.Done:
                     return voters.Number;
@@ -33,16 +36,21 @@ internal sealed class ChunkCopies(BlobNode node)
         }
     }
 
-    /// <summary>Reads a chunk that this node lacks, and keeps it if possible.</summary>
+    /// <summary>Reads a chunk that this node lacks, and keeps it if it should have it.</summary>
     public async Task<ReadOnlyMemory<byte>> ReadAsync(ChunkId id)
     {
         var content = (await FetchAsync(id)).Content
             ?? throw new BlobException(BlobFailure.Missing, $"No reachable node has the chunk {id}.");
-        await KeepAsync(id, content);
+        if (!node.Placement.IsOn || node.Placement.Layout?.OwnersOf(id).Contains(node.Environment.Self) == true)
+        {
+            await KeepAsync(id, content);
+        }
         return content;
     }
 
-    /// <summary>Copies a chunk from another node. The status is Missing only if every voter has said so.</summary>
+    /// <summary>
+    /// Copies a chunk from another node. The status is Missing only if all that could have it say so.
+    /// </summary>
     public async Task<ChunkStatus> RepairAsync(ChunkId id) => await FetchAsync(id) switch
     {
         ({ } content, _) => await KeepAsync(id, content),
@@ -86,17 +94,33 @@ internal sealed class ChunkCopies(BlobNode node)
     }
 
     /// <summary>
-    /// Asks the voters in turn, the nearest first, and then the other members. A silent one delays the next only
-    /// briefly. One whose answers can be in the queue of a slow link is not silent.
+    /// A move can overtake the search: the new owner says Missing, and then the old one has deleted its copy.
     /// </summary>
     private async Task<(ReadOnlyMemory<byte>? Content, bool IsLost)> FetchAsync(ChunkId id)
     {
-        var members = node.Members;
+        var voters = node.Members.Voters.Voters;
+        if (!node.Placement.IsOn)
+        {
+            return await SearchAsync(id, voters, voters);
+        }
+        var members = node.Environment.Placement!.Roll()!.Members.Select(static member => member.Id);
+        var owners = node.Placement.Layout?.OwnersOf(id) ?? voters;
+        var first = await SearchAsync(id, owners, members);
+        return first.Content is null ? await SearchAsync(id, owners, members) : first;
+    }
+
+    /// <summary>
+    /// Asks the owners in turn, the nearest first, and then the other members. A silent one delays the next only
+    /// briefly. One whose answers can be in the queue of a slow link is not silent.
+    /// </summary>
+    private async Task<(ReadOnlyMemory<byte>? Content, bool IsLost)> SearchAsync(
+        ChunkId id, IReadOnlyList<NodeId> owners, IEnumerable<NodeId> couldHaveIt)
+    {
         var found = new TaskCompletionSource<ReadOnlyMemory<byte>>();
         List<Task> asked = [];
-        var isLost = true;
-        var voters = members.Voters.Voters.OrderBy(voter => node.Calls.DelayOf(voter).BeforeRepeat);
-        foreach (var peer in voters.Union(node.Calls.Connected).ToList())
+        List<NodeId> lacking = [node.Environment.Self];
+        var nearest = owners.OrderBy(owner => node.Calls.DelayOf(owner).BeforeRepeat);
+        foreach (var peer in nearest.Union(node.Calls.Connected).ToList())
         {
             if (peer != node.Environment.Self && !found.Task.IsCompleted)
             {
@@ -111,13 +135,17 @@ internal sealed class ChunkCopies(BlobNode node)
             }
         }
         await Task.WhenAny(found.Task, Task.WhenAll(asked));
-        return found.Task.IsCompleted ? (await found.Task, false) : (default(ReadOnlyMemory<byte>?), isLost);
+        return found.Task.IsCompleted ? (await found.Task, false)
+            : (default(ReadOnlyMemory<byte>?), !couldHaveIt.Except(lacking).Any());
 
         async Task AskAsync(NodeId peer)
         {
             var answer = await node.Calls.CallAsync(peer, new(ChunkMessage.Fetch, id), () => found.Task.IsCompleted);
-            isLost &= answer.Status == ChunkStatus.Missing || !members.Voters.IsVoter(peer);
-            if (answer.Status == ChunkStatus.Done && ChunkId.Of(answer.Content.Span) == id)
+            if (answer.Status == ChunkStatus.Missing)
+            {
+                lacking.Add(peer);
+            }
+            else if (answer.Status == ChunkStatus.Done && ChunkId.Of(answer.Content.Span) == id)
             {
                 found.TrySetResult(answer.Content);
             }

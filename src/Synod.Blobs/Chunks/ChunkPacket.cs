@@ -7,6 +7,22 @@ internal enum ChunkMessage : byte
     Keep = 1,
     Fetch = 2,
     Answer = 3,
+
+    /// <summary>Its content and that of its answer are pages of a census.</summary>
+    Census = 4,
+
+    /// <summary>Asks whether an upload still runs. The address is the id of its blob.</summary>
+    FindUpload = 5,
+}
+
+/// <summary>
+/// The first byte of the packets that are no <see cref="ChunkPacket"/>, and do not use the bulk lane.
+/// </summary>
+internal enum MemberMessage : byte
+{
+    Report = 16,
+    Request = 17,
+    Result = 18,
 }
 
 /// <summary>A request about one chunk, or the answer with the same ticket.</summary>

@@ -1,3 +1,4 @@
+using Synod.Blobs.Maintenance;
 using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
@@ -50,6 +51,13 @@ internal sealed class PeerCalls(BlobNode node)
     /// <summary>Whether a peer has had no link for at least this time.</summary>
     public bool IsAway(NodeId peer, TimeSpan time) =>
         !_connected.ContainsKey(peer) && node.Actor.Now - _lostAt.GetValueOrDefault(peer, _startedAt) >= time;
+
+    /// <summary>
+    /// With placement: whether a member answers. A link can outlast a machine that has lost its power.
+    /// </summary>
+    public bool Reaches(NodeId member) =>
+        member == node.Environment.Self
+            || (_connected.ContainsKey(member) && node.Placement.Reports.Of(member) is not null);
 
     public LinkDelay DelayOf(NodeId peer) => node.Environment.Peers.DelayOf(peer, PeerLane.Bulk);
 
@@ -168,6 +176,9 @@ internal sealed class PeerCalls(BlobNode node)
     {
         switch (e.Kind)
         {
+            case var _ when e.Lane == PeerLane.Control && node.Placement.Reports.Take(e):
+            case var _ when e.Lane == PeerLane.Data && node.Relay.Take(e):
+                break;
             case PeerEventKind.Frame when ChunkPacket.Read(e.Frame) is { } packet:
                 Take(e.From, packet);
                 break;
@@ -206,7 +217,18 @@ internal sealed class PeerCalls(BlobNode node)
         var answer = request with { Message = ChunkMessage.Answer, Content = default, Status = ChunkStatus.Missing };
         if (request.Message == ChunkMessage.Keep)
         {
-            answer = answer with { Status = await node.Local.KeepAsync(request.Id, request.Content) };
+            var status = node.Placement.IsClosed ? default : await node.Local.KeepAsync(request.Id, request.Content);
+            answer = answer with { Status = node.Placement.IsClosed ? ChunkStatus.Failed : status };
+        }
+        else if (request.Message == ChunkMessage.FindUpload)
+        {
+            var runs = node.Uploads.ContainsKey((ulong)request.Id.Low);
+            answer = answer with { Status = runs ? ChunkStatus.Done : ChunkStatus.Missing };
+        }
+        else if (request.Message == ChunkMessage.Census)
+        {
+            var page = CensusPage.Read(request.Content) is { } question ? node.Census.Answer(question) : null;
+            answer = page is null ? answer : answer with { Status = ChunkStatus.Done, Content = page.ToBytes() };
         }
         else if ((node.Clock.AnswerTo(request) ?? await node.Environment.Disk.ReadAsync(request.Id)) is { } content)
         {

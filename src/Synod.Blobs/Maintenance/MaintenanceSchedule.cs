@@ -3,10 +3,10 @@ using Synod.Paxos;
 
 namespace Synod.Blobs.Maintenance;
 
-/// <summary>Starts the passes of a voter, and finds out when a change of members is complete.</summary>
+/// <summary>Starts the passes of a member, and finds out when a change of members is complete.</summary>
 internal sealed class MaintenanceSchedule(BlobNode node)
 {
-    private readonly MaintenancePass _pass = new(node);
+    private readonly DiskReview _disk = new(node);
 
     public ulong CompleteAt { get; private set; }
 
@@ -21,6 +21,14 @@ internal sealed class MaintenanceSchedule(BlobNode node)
         ? members
         : null;
 
+    /// <summary>A pass follows each change of this; null while none can run.</summary>
+    private (ulong Voters, ulong Layout, long Links, bool IsClosed)? Occasion => node.Placement switch
+    {
+        { IsOn: true, Layout: { } layout } keeper => (0, layout.Number, node.Calls.LinksOpened, keeper.IsClosed),
+        { IsOn: false } when Ready is { } members => (members.Voters.Number, 0, node.Calls.LinksOpened, false),
+        _ => null,
+    };
+
     public void Start()
     {
         node.Actor.Start(RunPassesAsync);
@@ -29,25 +37,58 @@ internal sealed class MaintenanceSchedule(BlobNode node)
         {
             node.Actor.Start(node.Clock.RunAsync);
         }
+        if (node.Environment.Placement is { } host)
+        {
+            Repeat(() => node.Placement.FollowAsync(host));
+            Repeat(node.Census.RunIfDueAsync);
+            Repeat(() =>
+            {
+                node.Relay.Expire();
+                node.Placement.Exchange(host);
+                return Task.CompletedTask;
+            });
+        }
     }
+
+    private void Repeat(Func<Task> step) => node.Actor.Start(async () =>
+    {
+        while (true)
+        {
+            await node.Actor.DelayAsync(node.Options.RetryAfter);
+            try
+            {
+                await step();
+            }
+            catch (BlobException e)
+            {
+                node.Environment.Warn(e.Message);
+                await node.Actor.DelayAsync(node.Options.ResendAfter);
+            }
+        }
+    });
 
     private async Task RunPassesAsync()
     {
-        var (due, retry, seen) = (node.Actor.Now, node.Options.RetryAfter, (0UL, 0L));
+        var (pass, share) = (new MaintenancePass(node, _disk), new SharePass(node, _disk));
+        var (due, retry, seen) = (node.Actor.Now, node.Options.RetryAfter, Occasion);
         while (true)
         {
             await node.Actor.DelayAsync(node.Options.RetryAfter);
             var isFull = node.Environment.IsDiskFull();
             var hasSpaceAgain = (node.Counters.WasDiskFull |= isFull) && !isFull;
-            if (Ready is { Voters: var voters }
-                && (node.Actor.Now >= due || hasSpaceAgain || seen != (voters.Number, node.Calls.LinksOpened)))
+            if (Occasion is { } occasion && (node.Actor.Now >= due || hasSpaceAgain || seen != occasion))
             {
-                seen = (voters.Number, node.Calls.LinksOpened);
-                var isComplete = await TryAsync(() => _pass.RunAsync(voters));
+                seen = occasion;
+                var isComplete = await TryAsync(
+                    () => occasion.Layout > 0 ? share.RunAsync() : pass.RunAsync(node.Members.Voters));
                 node.Counters.WasDiskFull = isFull;
                 var interval = node.Options.CollectInterval;
                 retry = isComplete ? node.Options.RetryAfter : retry * 2 < interval ? retry * 2 : interval;
                 due = node.Actor.Now + (isComplete ? interval : retry);
+            }
+            else if (share.Handover.IsDue && !await TryAsync(share.Handover.RunAsync))
+            {
+                due = Instant.Min(due, node.Actor.Now + retry);
             }
         }
     }
@@ -57,7 +98,8 @@ internal sealed class MaintenanceSchedule(BlobNode node)
         while (true)
         {
             if (Ready is { } members && members.Voters.Number > CompleteAt
-                && (members.Previous is null || await TryAsync(() => IsQuorumRepairedAsync(members.Voters))))
+                && (members.Previous is null || node.Placement.IsOn
+                    || await TryAsync(() => IsQuorumRepairedAsync(members.Voters))))
             {
                 CompleteAt = members.Voters.Number;
             }

@@ -77,11 +77,12 @@ public sealed record ObjectRecord
     /// Cancels the uploads that have ended, or whose node no longer votes. The others must use these voters from now
     /// on, because repair copies only committed blobs.
     /// </summary>
-    internal ObjectRecord Review(Func<RunningUpload, bool> mayRun, Configuration voters) => this with
+    internal ObjectRecord Review(
+        Func<RunningUpload, bool> mayRun, Configuration voters, bool needsVote = true) => this with
     {
         Running =
         [
-            .. Running.Where(u => mayRun(u) && voters.IsVoter(u.Node))
+            .. Running.Where(u => mayRun(u) && (!needsVote || voters.IsVoter(u.Node)))
                 .Select(u => u with { ConfigurationMin = Math.Max(u.ConfigurationMin, voters.Number) }),
         ],
     };

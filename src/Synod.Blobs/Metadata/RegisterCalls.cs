@@ -5,7 +5,7 @@ using Synod.Registers.Requests;
 namespace Synod.Blobs.Metadata;
 
 /// <summary>Requests to the registers as async methods. Any thread may call them.</summary>
-internal sealed class RegisterCalls(IRegisterNode registers)
+internal sealed class RegisterCalls(IRegisterNode registers, MetadataRelay? relay = null)
 {
     /// <summary>
     /// The most keys of a page. Callers read all registers of a page together, so this bounds their memory.
@@ -130,35 +130,54 @@ internal sealed class RegisterCalls(IRegisterNode registers)
         throw new BlobException(BlobFailure.Busy, "Too many requests change this key at the same time.");
     }
 
-    private async Task<T> CallAsync<T>(Func<TaskCompletionSource<T>, RegisterRequest> create)
+    private async Task<T> CallAsync<T>(Func<Call<T>, RegisterRequest> create)
     {
-        var end = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        registers.Submit(create(end));
+        var end = new Call<T>(relay);
+        var request = create(end);
+        if (relay?.IsNeeded != true || !relay.TrySubmit(request))
+        {
+            registers.Submit(request);
+        }
         return await end.Task;
     }
 
-    private sealed class Read(string key, TaskCompletionSource<RegisterView> end)
+    private sealed class Call<T>(MetadataRelay? relay)
+        : TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        /// <summary>
+        /// The relay also serves while this node gets or loses its vote. It never reports that failure.
+        /// </summary>
+        public void Fail(RegisterRequest request, RegisterFailure failure)
+        {
+            if (failure != RegisterFailure.NotServing || relay?.TrySubmit(request) != true)
+            {
+                SetException(ErrorOf(failure));
+            }
+        }
+    }
+
+    private sealed class Read(string key, Call<RegisterView> end)
         : ReadRequest(Encoding.UTF8.GetBytes(key))
     {
         public override void Done(in RegisterView state) => end.SetResult(state);
 
-        public override void Fail(RegisterFailure failure) => end.SetException(ErrorOf(failure));
+        public override void Fail(RegisterFailure failure) => end.Fail(this, failure);
     }
 
-    private sealed class Change(string key, byte[] change, TaskCompletionSource<ReadOnlyMemory<byte>> end)
+    private sealed class Change(string key, byte[] change, Call<ReadOnlyMemory<byte>> end)
         : ChangeRequest(Encoding.UTF8.GetBytes(key), change)
     {
         public override void Done(ReadOnlyMemory<byte> outcome) => end.SetResult(outcome);
 
-        public override void Fail(RegisterFailure failure) => end.SetException(ErrorOf(failure));
+        public override void Fail(RegisterFailure failure) => end.Fail(this, failure);
     }
 
-    private sealed class Scan(string prefix, byte[] from, TaskCompletionSource<(string[], byte[]?)> end)
+    private sealed class Scan(string prefix, byte[] from, Call<(string[], byte[]?)> end)
         : ScanRequest(Encoding.UTF8.GetBytes(prefix), from, PageKeysMax)
     {
         public override void Done(IReadOnlyList<ReadOnlyMemory<byte>> keys, ReadOnlyMemory<byte>? next) =>
             end.SetResult(([.. keys.Select(static key => Encoding.UTF8.GetString(key.Span))], next?.ToArray()));
 
-        public override void Fail(RegisterFailure failure) => end.SetException(ErrorOf(failure));
+        public override void Fail(RegisterFailure failure) => end.Fail(this, failure);
     }
 }

@@ -10,6 +10,7 @@ internal static class RegisterKeys
     public const string Objects = "o";
     public const string Lists = "l";
     public const string AccessKeys = "k";
+    public const string Layout = "t";
 
     private const int IdDigits = 16;
 

@@ -18,6 +18,7 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
         + "alone. First add a third member, or remove this one and add it with the new address";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan DrainInterval = TimeSpan.FromSeconds(2);
 
     private string? _progress;
 
@@ -32,10 +33,9 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
                 m.Name, IdOf(m), m.IsLearner ? "learner" : "voter", m.PeerURLs[0], string.Join(',', m.ClientURLs),
             }),
         ];
-        foreach (var row in rows)
+        foreach (var line in Columns.Align(rows))
         {
-            var cells = row.Select((cell, column) => cell.PadRight(rows.Max(other => other[column].Length)));
-            output.WriteLine(string.Join("  ", cells).TrimEnd());
+            output.WriteLine(line);
         }
     }
 
@@ -76,9 +76,20 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
 
     public async Task RemoveAsync(string member)
     {
-        var request = new MemberRemoveRequest { ID = (await FindAsync(member).ConfigureAwait(false)).ID };
+        var found = await FindAsync(member).ConfigureAwait(false);
+        var content = await ReadContentAsync(found).ConfigureAwait(false);
+        if (content?.LacksRoomFor(found.Name) == true)
+        {
+            throw Refusal($"the other members have no room for the S3 content of {member}. First add a member, or "
+                + "delete objects");
+        }
+        var request = new MemberRemoveRequest { ID = found.ID };
         await ChangeAsync((c, o) => c.MemberRemoveAsync(request, o)).ConfigureAwait(false);
         output.WriteLine($"{member} is removed. If it runs, leave it running: it stops when it is no longer needed.");
+        if (content is { IsPlaced: true })
+        {
+            await AwaitDrainAsync(found).ConfigureAwait(false);
+        }
     }
 
     public async Task UpdateAsync(string member, string peerUrl)
@@ -114,6 +125,39 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
     private static string IdOf(Member member) => member.ID.ToString("x", CultureInfo.InvariantCulture);
 
     private static EtcdException Refusal(string why) => new(StatusCode.FailedPrecondition, RequestOutcome.NotDone, why);
+
+    /// <summary>Asks the members in turn, except one that leaves. Returns null if none reports shares.</summary>
+    private async Task<ContentState?> ReadContentAsync(Member leaving)
+    {
+        var urls = (await CurrentAsync().ConfigureAwait(false)).Where(member => member.ID != leaving.ID)
+            .SelectMany(static member => member.ClientURLs)
+            .Select(static url => Uri.TryCreate(url, UriKind.Absolute, out var endpoint) ? endpoint : null);
+        foreach (var endpoint in client.Endpoints.Union(urls.OfType<Uri>()))
+        {
+            if (await client.ReadPageAsync(endpoint, "/state", MemberState.Read, cancellation).ConfigureAwait(false)
+                is { Phase: "ready" or "joining" } state)
+            {
+                return state.Content;
+            }
+        }
+        return null;
+    }
+
+    private async Task AwaitDrainAsync(Member leaving)
+    {
+        output.WriteLine(
+            "Its S3 content moves to the others. Keep its disk until that is done. Ctrl+C ends only this wait.");
+        while (await ReadContentAsync(leaving).ConfigureAwait(false) is var content
+            && (content is null || content.ProgressOf(leaving.Name) is not null))
+        {
+            await WaitAsync(content is null
+                ? "Waiting for a member that reports the progress ..."
+                : $"{leaving.Name}: {content.ProgressOf(leaving.Name)}; the others fetch {content.ToFetch} more")
+                .ConfigureAwait(false);
+            await Task.Delay(DrainInterval, cancellation).ConfigureAwait(false);
+        }
+        output.WriteLine($"The others have the content of {leaving.Name}. You can switch it off.");
+    }
 
     private async Task AwaitVoteAsync(string name)
     {

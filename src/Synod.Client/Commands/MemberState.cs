@@ -17,6 +17,9 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
     /// <summary>One line for each of the <see cref="Weaknesses"/>.</summary>
     public IReadOnlyList<string?> WeaknessTexts { get; private init; } = [];
 
+    /// <summary>The shares of the S3 content, or null.</summary>
+    public ContentState? Content { get; private init; }
+
     /// <summary>Whether a member has a full disk. It then votes, but stores nothing new.</summary>
     public bool HasFullDisk => Weaknesses is { ValueKind: JsonValueKind.Array } all
         && all.EnumerateArray().Any(static each => each.GetProperty("cause").ValueEquals("disk_full"));
@@ -30,6 +33,7 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
         page.GetProperty("state").GetString() ?? "", page.GetProperty("problem").GetString() ?? "",
         page.GetProperty("failuresTolerated").GetInt32())
     {
+        Content = ContentState.Read(page),
         Connected = page.TryGetProperty("connected", out var ids)
             ? [.. ids.EnumerateArray().Select(static id => id.GetString())] : null,
         Weaknesses = page.TryGetProperty("weaknesses", out var weak) ? weak.Clone() : null,

@@ -133,12 +133,9 @@ internal sealed class StatusTable(
                 await error.WriteLineAsync($"synod: {row.Address} reports: {errors}").ConfigureAwait(false);
             }
         }
-        int[] widths = [.. Headings.Select((_, column) =>
-            lines.Max(line => column < line.Length ? line[column].Length : 0))];
-        foreach (var line in lines)
+        foreach (var line in Columns.Align(lines))
         {
-            var text = string.Join("  ", line.Select((cell, column) => cell.PadRight(widths[column])));
-            await output.WriteLineAsync(text.TrimEnd()).ConfigureAwait(false);
+            await output.WriteLineAsync(line).ConfigureAwait(false);
         }
         // Scripts read one member from each line of the output, so these lines go to the error stream.
         foreach (var note in NotesOn(rows))
@@ -149,6 +146,10 @@ internal sealed class StatusTable(
 
     private static IEnumerable<string> NotesOn(Row[] rows)
     {
+        foreach (var line in JudgeOf(rows)?.Content?.Describe() ?? [])
+        {
+            yield return line;
+        }
         foreach (var row in rows.Where(static row => row.State is { Problem.Length: > 0 }))
         {
             yield return $"{row.Name} is not ready: {row.State!.Problem}";
@@ -204,7 +205,7 @@ internal sealed class StatusTable(
             RoleOf(status),
             status.RaftTerm.ToString(culture),
             status.RaftIndex.ToString(culture),
-            SizeText(status.DbSize),
+            Columns.SizeText(status.DbSize),
             row.State?.Phase ?? "",
         ];
     }
@@ -216,19 +217,6 @@ internal sealed class StatusTable(
         _ when status.Leader == status.Header?.MemberId => "leader",
         _ => "follower",
     };
-
-    private static string SizeText(long bytes)
-    {
-        string[] units = ["B", "KiB", "MiB", "GiB", "TiB"];
-        double size = bytes;
-        var unit = 0;
-        while (size >= 1024 && unit < units.Length - 1)
-        {
-            size /= 1024;
-            unit++;
-        }
-        return size.ToString(unit == 0 ? "0" : "0.0", CultureInfo.InvariantCulture) + " " + units[unit];
-    }
 
     private static string Json(Row row) => JsonText.Write(json =>
     {
@@ -264,6 +252,11 @@ internal sealed class StatusTable(
         {
             json.WritePropertyName("weaknesses");
             weaknesses.WriteTo(json);
+        }
+        if (row.State?.Content is { } content)
+        {
+            json.WritePropertyName("content");
+            content.Json.WriteTo(json);
         }
     });
 

@@ -14,9 +14,12 @@ public sealed class ChunkCopy(RegisterCopy metadata)
         set => Volatile.Write(ref _writtenUnder, value);
     }
 
+    /// <summary>Whether the node gets chunks also as a learner.</summary>
+    internal Func<bool> HasShare { get; init; } = static () => false;
+
     /// <summary>Whether the node is not ready before a pass has found all chunks.</summary>
     /// <param name="hasCaughtUp">Whether a pass has done so since the start.</param>
-    public bool AwaitsChunks(bool hasCaughtUp) => !hasCaughtUp && metadata.IsWanted;
+    public bool AwaitsChunks(bool hasCaughtUp) => !hasCaughtUp && (metadata.IsWanted || HasShare());
 
     /// <summary>The present status.</summary>
     /// <param name="registers">The status of the metadata.</param>

@@ -8,7 +8,12 @@ internal static class LeaderSteps
 {
     /// <summary>The next list, or null if nothing is to be done.</summary>
     public static MemberList? Next(MembershipView view) =>
-        Admit(view) ?? (view.Target is { } target ? Follow(view, target) : Complete(view) ?? Autopilot.Next(view));
+        Admit(view) ?? (view.Target is { } target
+            ? Follow(view, target)
+            : Complete(view) ?? Autopilot.Next(view) ?? SetCopies(view));
+
+    private static MemberList? SetCopies(MembershipView view) =>
+        view.Content?.WantedCopies is { } copies ? view.List.WithContentCopies(copies) : null;
 
     /// <summary>
     /// Gives an empty data directory a new incarnation. A voter becomes a learner by the same decree, because it has
@@ -38,7 +43,7 @@ internal static class LeaderSteps
         .Select(member => member.Role switch
         {
             MemberRole.Joining when view.IsReady(member) => view.List.With(member with { Role = MemberRole.Voter }),
-            MemberRole.Leaving when !view.NeedsDiskOf(member.Id)
+            MemberRole.Leaving when !view.NeedsDiskOf(member.Id) && !view.NeedsShareOf(member)
                 && view.GroupLists.All(list => list is not null && list.Find(member.Id) is null) =>
                 view.List.Without(member),
             _ => null,

@@ -101,6 +101,13 @@ public sealed class MemberBoard
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>In group 0: the object store sets it, while the cluster places chunks or a member wants that.</summary>
+    internal ContentPlacement? Content
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>The voters that are connected and not far behind; empty while the node knows no leader.</summary>
     public IEnumerable<Paxos.NodeId> ReadyVoters =>
         _view is { } view ? view.KeepingUp.Where(view.List.Voters.IsVoter) : [];

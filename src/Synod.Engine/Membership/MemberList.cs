@@ -62,6 +62,12 @@ public sealed record MemberList
     /// <summary>No quorum has chosen this list: see <see cref="QuorumRecovery"/>.</summary>
     internal bool IsForced { get; init; }
 
+    /// <summary>
+    /// In group 0: how many members keep each chunk of the object store, which defines the values. It is 0 until the
+    /// cluster first places chunks. From then on, a removed member stays until the object store releases it.
+    /// </summary>
+    internal byte ContentCopies { get; init; }
+
     /// <summary>The member with this number, or null.</summary>
     public MemberEntry? Find(NodeId id)
     {
@@ -130,6 +136,9 @@ public sealed record MemberList
     /// <summary>The next list, in which this member is added or changed.</summary>
     internal MemberList With(MemberEntry member) =>
         Next([.. Members.Where(m => m.Id != member.Id).Append(member).OrderBy(static m => m.Id)]);
+
+    /// <summary>The next list, with the same members.</summary>
+    internal MemberList WithContentCopies(byte copies) => Next(_members) with { ContentCopies = copies };
 
     /// <summary>The next list, without this member.</summary>
     internal MemberList Without(MemberEntry member) => Next([.. Members.Where(m => m.Id != member.Id)]);

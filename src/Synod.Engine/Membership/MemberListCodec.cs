@@ -11,11 +11,14 @@ public static class MemberListCodec
 {
     private const byte Version = 1;
 
+    /// <summary>Only a list with <see cref="MemberList.ContentCopies"/> has it, so 0.2.0 reads all others.</summary>
+    private const byte PlacingVersion = 2;
+
     /// <summary>Encodes a list.</summary>
     public static ReadOnlyMemory<byte> Write(MemberList list)
     {
         var writer = new ByteWriter(512);
-        writer.U8(Version);
+        writer.U8(list.ContentCopies == 0 ? Version : PlacingVersion);
         writer.U32((uint)list.Members.Count);
         foreach (var member in list.Members)
         {
@@ -37,6 +40,10 @@ public static class MemberListCodec
         writer.U64(list.Followed);
         writer.U64(list.RequestId);
         writer.Flag(list.IsForced);
+        if (list.ContentCopies != 0)
+        {
+            writer.U8(list.ContentCopies);
+        }
         return writer.Memory;
     }
 
@@ -45,7 +52,7 @@ public static class MemberListCodec
     {
         var r = new ByteReader(bytes);
         var (version, count) = (r.U8(), r.U32());
-        if (version != Version || count > Configuration.MembersMax)
+        if (version is not (Version or PlacingVersion) || count > Configuration.MembersMax)
         {
             return null;
         }
@@ -71,6 +78,7 @@ public static class MemberListCodec
             Followed = r.U64(),
             RequestId = r.U64(),
             IsForced = r.Flag(),
+            ContentCopies = version == Version ? default : r.U8(),
         };
         return !r.IsBad && r.IsAtEnd && IsConsistent(list) ? list : null;
     }

@@ -220,6 +220,7 @@ internal sealed class MembershipExchange
             AreRegistersChanging =
                 isChanging && (holders is null || stores.NeedsPreviousVoters(list, StoreName.Objects)),
             ChunkHolders = isChanging ? holders ?? [] : null,
+            Content = _board.Content is { } content && content.Under == list.Number ? content : null,
             Target = _board.Followed?.List,
             Presence = _presence?.Presence,
         };

@@ -32,6 +32,9 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
     /// <summary>In group 0: the voters that are known to have all chunks; null if that is a majority.</summary>
     public IReadOnlyList<NodeId>? ChunkHolders { get; init; }
 
+    /// <summary>In group 0: what this node's object store says under this list, or null.</summary>
+    public ContentPlacement? Content { get; init; }
+
     /// <summary>In other groups: the list of group 0, which they follow.</summary>
     public MemberList? Target { get; init; }
 
@@ -57,6 +60,10 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
     /// </summary>
     public bool NeedsDiskOf(NodeId member) => AreRegistersChanging || (ChunkHolders is { } holders
         && 2 * holders.Count(holder => holder != member) < List.Voters.Voters.Count(voter => voter != member));
+
+    /// <summary>Whether a removed member may have placed chunks that are still needed.</summary>
+    public bool NeedsShareOf(MemberEntry member) =>
+        List.ContentCopies != 0 && member.Incarnation != 0 && Content?.Released.Contains(member.Id) != true;
 
     /// <summary>
     /// Whether the leader may propose a list. Another node may have made it seconds ago, before a voter failed.

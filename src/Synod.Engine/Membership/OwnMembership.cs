@@ -139,7 +139,10 @@ internal sealed class OwnMembership
         if (_unsaved is not null && _directory.Fault is null)
         {
             _unsaved = null;
-            _directory.BeginSave(RecordWith(list));
+            // 0.2.0 would take a list with placement for damage.
+            _directory.BeginSave(list.ContentCopies == 0
+                ? RecordWith(list)
+                : RecordWith(list) with { HasValueFiles = true, HasHorizons = true });
             if (!_directory.Turn())
             {
                 return;

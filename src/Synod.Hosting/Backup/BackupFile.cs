@@ -68,7 +68,8 @@ public static class BackupFile
         {
             history?.RefuseRepetition(options.Name);
         }
-        var summary = Restoration.Run(machine, options.ToSettings(), Open, skipped, without ?? []);
+        var summary =
+            Restoration.Run(machine, options.ToSettings(), Open, skipped, without ?? [], options.Standby.Find);
         return summary with { Warning = history?.Add(options.Name, skipped) };
 
         ArchiveReader Open()

@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http;
 using Synod.Node;
+using Synod.Node.Strength;
 
 namespace Synod.Hosting.Http;
 
@@ -39,6 +41,11 @@ internal sealed class StatePage(NodeHealth health) : PlainPage
                 Write(json, weakness);
             }
             json.WriteEndArray();
+            if (health.Content is { } content)
+            {
+                json.WritePropertyName("content");
+                JsonSerializer.Serialize(json, content, StateJson.Default.ContentReport);
+            }
             json.WriteStartArray("connected");
             foreach (var member in health.ConnectedMembers)
             {
@@ -67,3 +74,7 @@ internal sealed class StatePage(NodeHealth health) : PlainPage
         json.WriteEndObject();
     }
 }
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+[JsonSerializable(typeof(ContentReport))]
+internal sealed partial class StateJson : JsonSerializerContext;

@@ -5,6 +5,7 @@ using Synod.Hosting.Backup;
 using Synod.Node.Directories;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
+using Synod.Node.Stores;
 using Synod.Paxos;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
@@ -39,6 +40,11 @@ internal sealed class NewDirectory
 
     /// <summary>Founders with different contents must refuse each other.</summary>
     public ulong ContentId { get; set; }
+
+    /// <summary>Returns the settings that the node will have for a store, or null.</summary>
+    public Func<StoreName, StorePlan?> PlanOf { get; set; } = static _ => null;
+
+    public IReadOnlyList<InitialMember> Founders => _settings.Founders;
 
     public OfflineFiles Offline { get; }
 

@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Engine.Lifecycle;
 using Synod.Hosting.Backup;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
@@ -15,10 +16,11 @@ internal static class Restoration
     /// <param name="open">Returns a reader at the beginning of the backup.</param>
     /// <param name="skippedRevisions">The distance between the last saved revision and the first new one.</param>
     /// <param name="without">The names of stores that the new cluster shall not have.</param>
+    /// <param name="planOf">See <see cref="NewDirectory.PlanOf"/>.</param>
     /// <exception cref="BackupException">The backup is damaged, or the directory is not usable.</exception>
     public static BackupSummary Run(
         Machine machine, NodeSettings settings, Func<ArchiveReader> open, long skippedRevisions,
-        IReadOnlyCollection<string> without)
+        IReadOnlyCollection<string> without, Func<StoreName, StorePlan?> planOf)
     {
         var summary = open().ReadAll(static _ => { });
         var optional = summary.Stores.Skip(1).Select(static store => store.Name).ToList();
@@ -33,6 +35,7 @@ internal static class Restoration
             // Founders that leave out different stores must refuse each other, like those of different backups.
             directory.ContentId = archive.Header.Stores.Where(left => without.Contains(left.Text))
                 .Aggregate(archive.Header.Id, static (id, left) => SplitMix64.Mix(id + left.Number));
+            directory.PlanOf = planOf;
             if (store == archive.Header.Stores[0] || !without.Contains(store.Text))
             {
                 StoreKinds.Of(store)!.Restore(store, archive, directory);

@@ -36,6 +36,9 @@ internal sealed class Survivor : IDisposable
     /// <inheritdoc cref="QuorumRecovery.MayBeIncomplete"/>
     public bool MayBeIncomplete => _logs.Exists(static log => QuorumRecovery.MayBeIncomplete(log.Record));
 
+    /// <summary>Whether its cluster has placed content, so that other members can have the only copies.</summary>
+    public bool HasOnlyShare => MemberListCodec.Read(Record.MemberList) is { ContentCopies: not 0 };
+
     /// <param name="peerUrl">Where new members will reach it.</param>
     /// <param name="revisions">The number of revisions to skip.</param>
     /// <param name="code">The stores whose numbers this program can move. The directory may lack some.</param>

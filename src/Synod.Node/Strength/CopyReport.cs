@@ -16,6 +16,9 @@ internal interface IStoreShortage
 
     /// <summary>The free bytes that it needs for new data; 0 if it writes until the disk is full.</summary>
     long FreeBytesMin => 0;
+
+    /// <summary>Null if every voter keeps all of the store.</summary>
+    ContentReport? Content => null;
 }
 
 /// <summary>What a member says about its copy of a store.</summary>

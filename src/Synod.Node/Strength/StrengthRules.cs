@@ -36,6 +36,17 @@ internal static class StrengthRules
         return found;
     }
 
+    /// <summary>A learner counts for a store of whose content it has a share.</summary>
+    public static IEnumerable<Weakness> OfShares(
+        IReadOnlyList<MemberEntry> members, string store, ContentReport content,
+        Func<MemberEntry, IReadOnlyList<CopyReport>?> reportsOf) =>
+        from member in members
+        where member.Role == MemberRole.Learner && content.Shares.Any(s => s.Number == member.Id.Number && s.Share > 0)
+        let reports = reportsOf(member)?.Where(report => report.Store == store).ToList()
+        where reports?.TrueForAll(static report => report.IsSound) != true
+        from weakness in OfMember(member, [store], reports, "run synod member remove")
+        select weakness;
+
     private static IEnumerable<Weakness> OfMember(
         MemberEntry member, IReadOnlyList<string> stores, IReadOnlyList<CopyReport>? reports, string ifLost)
     {

@@ -35,6 +35,11 @@ internal static class RecoverCommand
           - This cannot be undone. Copy the directory first.
         """;
 
+    private const string SharesAdvice = """
+          - It may have only its share of the S3 content. KEEP the folder "chunks" in the data directory of every other
+            member, learners too. Delete all else there, and add these machines again: they bring their shares back.
+        """;
+
     public static Command Build()
     {
         var from = new Option<string>("--from-node")
@@ -81,6 +86,10 @@ internal static class RecoverCommand
                     + "If there is neither, add --accept-incomplete");
             }
             output.WriteLine($"{name} becomes the only member of a new cluster.\n{Consequences}");
+            if (survivor.HasOnlyShare)
+            {
+                output.WriteLine(SharesAdvice);
+            }
             if (!isConfirmed)
             {
                 output.WriteLine("Nothing was changed. To go on, run the same command with --yes.");

@@ -11,11 +11,11 @@ namespace Synod.Server.Serving;
 internal static class DiscoverySettings
 {
     public const string Discover = "discover";
+    public const string Zone = "zone";
 
     private const string Secret = "cluster-secret";
     private const string Voters = "voters";
     private const string Founders = "founders";
-    private const string Zone = "zone";
     private const string ReplaceAfter = "replace-after";
 
     public static readonly IReadOnlyList<ServeSetting> All =
@@ -28,7 +28,9 @@ internal static class DiscoverySettings
             + "other users see flags. [default: use certs]"),
         new(Voters, "N", "With discover: the wanted number of voters; further instances are learners. [default: 3]"),
         new(Founders, "N", "With discover: the empty instances that found a cluster together. [default: voters]"),
-        new(Zone, "NAME", "With discover: the voters are spread over the zones. [default: none]"),
+        new(Zone, "NAME",
+            "Members that can fail together have the same zone. Three copies of S3 content lie in different zones, and "
+            + "with discover so do the voters. [default: none]"),
         new(ReplaceAfter, "TIME", "With discover: the time after which a dead voter is replaced. [default: 10s]"),
     ];
 
@@ -38,7 +40,8 @@ internal static class DiscoverySettings
         if (reader.ReadText(Discover) is not { } text)
         {
             // Each instance would otherwise be a cluster of its own.
-            foreach (var setting in All.Where(setting => reader.ReadText(setting.Name) is not null))
+            foreach (var setting in All.Where(
+                setting => setting.Name != Zone && reader.ReadText(setting.Name) is not null))
             {
                 reader.Refuse(setting.Name, $"it needs --{Discover}");
             }

@@ -61,7 +61,7 @@ internal sealed partial class ServeOptionsReader : ISettingReader
         SettingSources sources, out IReadOnlyList<string> errors, out IReadOnlyList<string> warnings)
     {
         var reader = new ServeOptionsReader(sources);
-        var node = reader.ReadIdentity();
+        var node = reader.ReadIdentity() with { Standby = S3Descriptor.ForRestore(reader) };
         (errors, warnings) = (reader._errors, reader._warnings);
         return errors.Count == 0 ? node : null;
     }

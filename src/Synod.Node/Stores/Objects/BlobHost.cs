@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Synod.Blobs;
 using Synod.Blobs.Metadata;
+using Synod.Blobs.Placement;
 using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
@@ -32,6 +33,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
     private readonly StoreContext _context;
     private readonly RegisterHost _registers;
     private readonly ChunkCopy _copy;
+    private readonly PlacementHost _placement;
     private readonly ILogger _logger;
     private readonly IActor _actor;
     private IDataFiles? _files;
@@ -44,7 +46,13 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
     private BlobHost(RegisterHost registers, StoreContext context)
     {
         (_registers, _context, _logger) = (registers, context, context.Setup.Loggers.CreateLogger("Synod.Blobs"));
-        _copy = new ChunkCopy(registers.Copy);
+        _placement = new PlacementHost(context.Keys.Node);
+        _copy = new ChunkCopy(registers.Copy)
+        {
+            // A learner that was ready before the cluster began to place chunks stays so.
+            HasShare = () =>
+                Node.Placement.WasOnAtStart && context.Board.List?.ContentCopies == (byte)ContentCopies.Three,
+        };
         _actor = context.Machine.CreateActor("chunks", Turn, context.Fault.ActorFailed);
     }
 
@@ -58,6 +66,8 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
     public long MissingChunks => Node.Counters.Missing;
 
     public long FreeBytesMin => _chunks!.FreeBytesMin;
+
+    public ContentReport? Content => _placement.Describe(Node.Placement.View);
 
     private bool AwaitsChunks => _copy.AwaitsChunks(Node.Counters.HasCaughtUp);
 
@@ -88,7 +98,9 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
 
     public void Wake() => _registers.Wake();
 
-    public long EstimateBytes() => _registers.EstimateBytes() + _context.Machine.Files.BytesBelow(_files!.Path);
+    public long EstimateBytes() => _registers.EstimateBytes() + (Node.Placement.View is { Layout: not null } view
+        ? view.ContentBytes
+        : _context.Machine.Files.BytesBelow(_files!.Path));
 
     public Task<string> SaveAsync(ArchiveWriter archive) => new ObjectPart(archive).SaveAsync(Node, _registers.Node);
 
@@ -111,6 +123,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         meter.CreateObservableGauge(
             "synod.blobs.metadata.percent", () => (long)(100 * Node.MetadataFill),
             description: "The used part of the memory for the metadata of objects.");
+        PlacementHost.Measure(meter, Node);
     }
 
     public void Start()
@@ -134,9 +147,10 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         _files = _context.Directory.OpenBelow(ObjectKind.ChunksName);
         _chunks = new ChunkFiles(
             _context.Machine, _files.Path, () => registers.Bytes, _logger, _context.Fault.ActorFailed,
-            allowsPacks: () => Node.AreMembersUpgraded && _context.Board.RequestFormat5());
+            allowsPacks: () => Node.AreMembersUpgraded && _context.Board.RequestFormat5(),
+            options.Placement.CapacityBytes);
         var peers = _context.Links.Share().Open(ChunksGroup, record.Identity, _actor.Wake);
-        Node = new BlobNode(options, new BlobEnvironment(
+        Node = new BlobNode(options, _context.Machine.Tune(new BlobEnvironment(
             record.Node, registers, peers, _chunks, Members, _context.Machine.NextRandom(), _actor.Wake)
         {
             Warn = _logger.RepairIncomplete,
@@ -145,7 +159,8 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
             Clock = _context.Machine.Time.GetUtcNow,
             AreMembersUpgraded = () => _context.Keys.Node.Members is [_, ..] members
                 && members.All(static member => member.Level >= FeatureLevel.Transactions),
-        });
+            Placement = _placement.EnvironmentWith(_chunks.MeasureSpace),
+        }));
     }
 
     private BlobMembers? Members() => _context.Board.List is { } list
@@ -160,6 +175,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         {
             _context.Board.ChunkHolders = new ChunkHolders(under, holders);
         }
+        _placement.Publish(Node.Placement.View);
         LogCompletePass(Node.Counters);
         return next;
     }

@@ -5,6 +5,7 @@ using Synod.Blobs;
 using Synod.Blobs.Chunks;
 using Synod.Blobs.Maintenance;
 using Synod.Blobs.Metadata;
+using Synod.Blobs.Placement;
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
 using Synod.Node.Stores.Objects.Files;
@@ -48,6 +49,7 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
                 directory.Machine, locked.Path, static () => 0, NullLogger.Instance,
                 static (_, e) => ExceptionDispatchInfo.Throw(e));
             Queue<Task<ChunkStatus>> writes = [];
+            var table = FirstTable(directory);
             for (; archive.Kind is RegisterRecords.Several or Chunk; archive.Next())
             {
                 if (archive.Kind == RegisterRecords.Several)
@@ -61,8 +63,12 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
                     });
                     continue;
                 }
-                writes.Enqueue(chunks.KeepAsync(ChunkId.Of(archive.Record.Span), archive.Record.ToArray()));
-                Await(writes, WritesInFlightMax, locked.Path);
+                var id = ChunkId.Of(archive.Record.Span);
+                if (table?[ChunkTable.PartitionOf(id)].Contains(directory.Record.Node) != false)
+                {
+                    writes.Enqueue(chunks.KeepAsync(id, archive.Record.ToArray()));
+                    Await(writes, WritesInFlightMax, locked.Path);
+                }
             }
             Await(writes, 0, locked.Path);
             RegisterRecords.Finish(archive, files, directory.SkippedRevisions);
@@ -74,6 +80,15 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
 
     Task<T> IBlobSink.ReadAsync<T>(Func<Task<T>> read) =>
         archive.RetryAsync(read, static e => e is BlobException { Failure: not BlobFailure.Missing });
+
+    /// <summary>
+    /// With three copies, each founder restores an equal share. All compute the same table from their numbers, and move
+    /// chunks later if their disks or zones differ.
+    /// </summary>
+    private static ChunkTable? FirstTable(NewDirectory directory) =>
+        directory.PlanOf(ObjectKind.Metadata.Store) is ObjectPlan { Options.Placement.Copies: ContentCopies.Three }
+            ? TableBalance.Run(null, [.. directory.Founders.Select(static founder => new Holder(founder.Id, 1))])
+            : null;
 
     private static void Await(Queue<Task<ChunkStatus>> writes, int leftMax, string path)
     {

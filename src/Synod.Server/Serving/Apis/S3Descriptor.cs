@@ -1,5 +1,7 @@
 using Synod.Api.S3;
 using Synod.Blobs;
+using Synod.Blobs.Placement;
+using Synod.Hosting.Stores;
 
 namespace Synod.Server.Serving.Apis;
 
@@ -8,6 +10,9 @@ internal sealed class S3Descriptor() : ApiDescriptor("s3", "http", 9000)
     private const string Domains = "s3-domains";
     private const string CollectInterval = "s3-collect-interval";
     private const string KeysOnly = "s3-keys-only";
+    private const string Copies = "s3-copies";
+    private const string Capacity = "s3-capacity";
+    private const string ReplaceAfter = "s3-replace-after";
 
     public override string Clients => "S3 clients";
 
@@ -26,6 +31,14 @@ internal sealed class S3Descriptor() : ApiDescriptor("s3", "http", 9000)
             "How often the object store repairs and collects chunks. Deleted content stays at least this long. "
             + "[default: 10m]"),
         new(KeysOnly, ServeSetting.Switch, "S3 clients need an access key, but no certificate."),
+        new(Copies, "3|all",
+            "How many members keep the content of an object. With 3, each member and learner adds capacity. The "
+            + "cluster takes the value when all members with one agree. [default: that of the cluster, at first all]"),
+        new(Capacity, "SIZE",
+            "The most content of objects on this member, e.g. 500GB or 2TiB. With three copies, it decides the "
+            + "member's share. [default: all that the disk takes]"),
+        new(ReplaceAfter, "TIME",
+            "With three copies: the time after which the share of a dead member is copied to others. [default: 10m]"),
     ];
 
     public static string[] ReadDomains(ISettingReader settings)
@@ -52,8 +65,40 @@ internal sealed class S3Descriptor() : ApiDescriptor("s3", "http", 9000)
         var interval = settings.ReadInterval(CollectInterval, new BlobOptions().CollectInterval);
         return new(urls)
         {
-            Blobs = new BlobOptions { CollectInterval = interval },
+            Blobs = new BlobOptions { CollectInterval = interval, Placement = ReadPlacement(settings) },
             Http = node => new S3Api(node, urls, node.Http.Loggers, isKeysOnly) { Domains = domains },
         };
+    }
+
+    /// <summary>With three copies, a restore writes only the member's share of the content.</summary>
+    public static StandbyStores ForRestore(ISettingReader settings) =>
+        new() { Blobs = new BlobOptions { Placement = ReadPlacement(settings) } };
+
+    private static PlacementOptions ReadPlacement(ISettingReader settings)
+    {
+        var (copies, capacity) = (settings.ReadText(Copies)?.Trim(), settings.ReadText(Capacity));
+        var options = new PlacementOptions
+        {
+            Copies = copies == "3" ? ContentCopies.Three
+                : "all".Equals(copies, StringComparison.OrdinalIgnoreCase) ? ContentCopies.All
+                : ContentCopies.Unset,
+            CapacityBytes = capacity is null ? null : SizeSetting.Parse(capacity),
+            Zone = settings.ReadText(DiscoverySettings.Zone)?.Trim() ?? "",
+            ReplaceAfter = settings.ReadInterval(ReplaceAfter, new PlacementOptions().ReplaceAfter),
+        };
+        if (copies is not null && options.Copies == ContentCopies.Unset)
+        {
+            settings.Refuse(Copies, $"\"{copies}\" is neither 3 nor all");
+        }
+        if (capacity is not null && options.CapacityBytes is not >= PlacementOptions.CapacityBytesMin)
+        {
+            settings.Refuse(Capacity, $"\"{capacity}\" is not a size of at least 4MiB, such as 500GB or 2TiB");
+        }
+        if (options.Zone.Length > PlacementOptions.ZoneCharactersMax || options.Zone.Any(char.IsControl))
+        {
+            settings.Refuse(DiscoverySettings.Zone,
+                $"a zone is one line of at most {PlacementOptions.ZoneCharactersMax} characters");
+        }
+        return options;
     }
 }

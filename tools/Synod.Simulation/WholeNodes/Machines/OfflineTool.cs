@@ -28,7 +28,7 @@ internal sealed class OfflineTool(NodeMachine host) : SimulatedProcess(host)
     /// <summary>Fills the empty disk of a founder, as <c>synod restore</c> does.</summary>
     public void Restore(byte[] backup, params string[] without) => Restoration.Run(
         this, Host.Settings.ToSettings(Host), () => new ArchiveReader(new MemoryStream(backup), null, default),
-        SkippedRevisions, without);
+        SkippedRevisions, without, store => Host.World.Options.PlanOf(store, this));
 
     /// <summary>Makes a member a cluster of its own, as <c>synod recover</c> does.</summary>
     public void Recover()

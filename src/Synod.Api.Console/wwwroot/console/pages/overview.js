@@ -3,13 +3,14 @@ import { chart } from '../chart.js';
 import { ballotOf, cluster } from '../cluster.js';
 import { clock, number, size } from '../format.js';
 import { map } from '../map.js';
+import { shares } from '../shares.js';
 import { card, heading, refresh } from '../widgets.js';
 
 const sum = numbers => numbers.reduce((total, each) => total + each, 0);
 
 export function overview(signal) {
   const [tiles, picture, events] = [h('div', { class: 'tiles' }), h('div'), h('ul', { class: 'feed' })];
-  const [viewpoint, weaknesses] = [h('span'), h('div', { class: 'stack' })];
+  const [viewpoint, weaknesses, content] = [h('span'), h('div', { class: 'stack' }), h('div', { hidden: true })];
   const charts = [
     { title: 'Writes', field: 'writes', unit: '/ s', digits: 0 },
     { title: 'Disk sync', field: 'sync', unit: 'ms', tone: 'good' },
@@ -19,6 +20,7 @@ export function overview(signal) {
     content: [
       heading('Overview', viewpoint), weaknesses, tiles,
       h('div', { class: 'split' }, card('Cluster map', picture), card('Events since this page was opened', events)),
+      content,
       h('div', { class: 'charts' }, charts.map(each => each.element)),
     ],
     update(report) {
@@ -32,6 +34,8 @@ export function overview(signal) {
         Data: size(sum(stores.map(each => each.bytes))),
       }).map(([name, value]) => h('div', { class: 'card' }, h('span', { class: 'muted' }, name), h('b', {}, value))));
       fill(picture, map(report));
+      content.hidden = !report.content;
+      refresh(content, report.content && shares(report.content));
       refresh(events, cluster.events.map(({ time, tone, text }) =>
         h('li', {}, h('span', { class: 'muted' }, clock(time)), h('span', { class: `dot ${tone}` }), text)));
       charts.forEach(each => each.show(cluster.points));

@@ -22,6 +22,13 @@ internal static class ChunkFile
         files.Move(unfinished, path);
     }
 
+    /// <summary>Returns 0 for a missing file.</summary>
+    public static long LengthOf(IFileSystem files, string path)
+    {
+        using var file = files.FileExists(path) ? files.TryOpen(path) : null;
+        return file?.Length ?? 0;
+    }
+
     /// <summary>After an error the result is the default value, which means failure for every operation.</summary>
     public static T? Guarded<T>(ILogger log, Func<T> work)
     {

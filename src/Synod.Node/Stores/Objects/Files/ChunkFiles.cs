@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
 using Synod.Blobs.Chunks;
+using Synod.Blobs.Placement;
 using Synod.Node.Machines;
 using Synod.Storage.Disks;
 
@@ -23,6 +24,10 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
     private readonly List<FileWorker> _workers = [];
     private readonly ChunkPacks _packs;
     private readonly PackWriter? _packWriter;
+    private readonly long? _bytesMax;
+
+    /// <summary>The directory of the packs is the last one.</summary>
+    private readonly ChunkUsage _usage = new(Directories + 1);
 
     /// <param name="machine">Has the files and the threads.</param>
     /// <param name="root">The directory.</param>
@@ -30,17 +35,18 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
     /// <param name="log">Gets the errors.</param>
     /// <param name="failed">Gets an exception that does not come from the disk.</param>
     /// <param name="allowsPacks">Whether the data directory may have packs by now; null if none are written.</param>
+    /// <param name="bytesMax">The most bytes of chunks; null for all that the disk takes.</param>
     public ChunkFiles(
         Machine machine, string root, Func<long> metadataBytes, ILogger log, Action<IActor, Exception> failed,
-        Func<bool>? allowsPacks = null)
+        Func<bool>? allowsPacks = null, long? bytesMax = null)
     {
-        (_files, _root, _metadataBytes, _log) = (machine.Files, root, metadataBytes, log);
+        (_files, _root, _metadataBytes, _log, _bytesMax) = (machine.Files, root, metadataBytes, log, bytesMax);
         for (var number = 0; number < Directories; number++)
         {
             _files.CreateDirectory(DirectoryOf(number));
             _files.Delete(Path.Combine(DirectoryOf(number), ChunkFile.Unfinished));
         }
-        _packs = new ChunkPacks(_files, Path.Combine(root, PacksName), log);
+        _packs = new ChunkPacks(_files, DirectoryOf(Directories), log, bytes => _usage.Add(Directories, bytes));
         _files.SyncDirectory(root);
         for (var i = 0; i < Threads; i++)
         {
@@ -51,6 +57,10 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
             id => _packs.Contains(id) || _files.FileExists(PathOf(id)), KeepSingle,
             bytes => HasRoomFor(bytes) && allowsPacks!());
         _packWriter = allowsPacks is null ? null : new PackWriter(machine, _packs, singles, log, failed);
+        if (bytesMax is not null)
+        {
+            BeginMeasurement();
+        }
     }
 
     /// <summary>The free bytes that <see cref="HasRoom"/> needs.</summary>
@@ -70,6 +80,15 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
                 return false; // Each write fails in the same way, and logs the reason.
             }
         }
+    }
+
+    /// <summary>Returns null until the files are measured, and while the disk fails. Any thread may call it.</summary>
+    public ChunkSpace? MeasureSpace()
+    {
+        BeginMeasurement();
+        return _usage.Bytes is not { } used ? null : ChunkFile.Guarded<ChunkSpace?>(_log, () => new(used, Math.Min(
+            _files.SpaceOf(_root).FreeBytes - ChunkReserve.FreeBytesMin(_metadataBytes(), 0),
+            _bytesMax - used ?? long.MaxValue)));
     }
 
     public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id) => ReadAsync(id, default);
@@ -94,7 +113,9 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         _packs.Remove(id); // Not on the directory's thread, where it could remove the copy of a later write.
         return RunAsync(NumberOf(id), () =>
         {
+            var length = _usage.IsWanted ? ChunkFile.LengthOf(_files, PathOf(id)) : 0;
             _files.Delete(PathOf(id));
+            _usage.Add(NumberOf(id), -length);
             return ChunkStatus.Done;
         });
     }
@@ -107,6 +128,7 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
             var directory = DirectoryOf(number);
             all.AddRange(await RunAsync(number, () => List(directory)) ?? []);
         }
+        await (_usage.IsWanted ? MeasureAsync() : Task.CompletedTask);
         return all;
     }
 
@@ -115,6 +137,25 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
     {
         _packWriter?.Dispose();
         _workers.ForEach(static worker => worker.Dispose());
+    }
+
+    private void BeginMeasurement()
+    {
+        if (_usage.Want())
+        {
+            _ = MeasureAsync();
+        }
+    }
+
+    /// <summary>Each directory is measured on its own thread, so no write of a single chunk counts twice.</summary>
+    private async Task MeasureAsync()
+    {
+        await Task.WhenAll(Enumerable.Range(0, Directories + 1).Select(async number => await RunAsync(number, () =>
+        {
+            _usage.Set(number, _files.BytesBelow(DirectoryOf(number)));
+            return true;
+        })));
+        _usage.IsMeasured = true;
     }
 
     private List<ChunkId> List(string directory)
@@ -137,7 +178,7 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         return checksum;
     }
 
-    private string DirectoryOf(int number) => Path.Combine(_root, $"{number:x2}");
+    private string DirectoryOf(int number) => Path.Combine(_root, number == Directories ? PacksName : $"{number:x2}");
 
     private string PathOf(ChunkId id) => Path.Combine(DirectoryOf(NumberOf(id)), id.ToString());
 
@@ -181,7 +222,9 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         return null;
     }
 
-    private bool HasRoomFor(int bytes) => ChunkReserve.Allows(_files.SpaceOf(_root), _metadataBytes(), bytes);
+    private bool HasRoomFor(int bytes) =>
+        !(_bytesMax is { } limit && _usage.Bytes + bytes > limit)
+            && ChunkReserve.Allows(_files.SpaceOf(_root), _metadataBytes(), bytes);
 
     private ChunkStatus Write(ChunkId id, ReadOnlyMemory<byte> content)
     {
@@ -190,6 +233,7 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
             return ChunkStatus.NoSpace;
         }
         ChunkFile.Create(_files, PathOf(id), [content, ChecksumOf(id, content)]);
+        _usage.Add(NumberOf(id), content.Length + sizeof(uint));
         return ChunkStatus.Done;
     }
 

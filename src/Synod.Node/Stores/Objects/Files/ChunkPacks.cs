@@ -15,6 +15,7 @@ internal sealed class ChunkPacks
     private readonly IFileSystem _files;
     private readonly string _directory;
     private readonly ILogger _log;
+    private readonly Action<long> _grown;
     private readonly Lock _gate = new();
     private readonly Dictionary<ChunkId, ChunkPack> _index = [];
 
@@ -26,10 +27,12 @@ internal sealed class ChunkPacks
     private int _loading;
     private ulong _lastNumber;
 
-    /// <summary>Lists the packs. Reads wait until <see cref="Load()"/> has run.</summary>
-    public ChunkPacks(IFileSystem files, string directory, ILogger log)
+    /// <summary>
+    /// Lists the packs. Reads wait until <see cref="Load()"/> has run. The action gets each change of their bytes.
+    /// </summary>
+    public ChunkPacks(IFileSystem files, string directory, ILogger log, Action<long> grown)
     {
-        (_files, _directory, _log) = (files, directory, log);
+        (_files, _directory, _log, _grown) = (files, directory, log, grown);
         files.CreateDirectory(directory);
         _files.Delete(Path.Combine(directory, ChunkFile.Unfinished));
         _files.SyncDirectory(directory); // A killed process may have renamed a pack without a sync.
@@ -136,8 +139,10 @@ internal sealed class ChunkPacks
     public void Rewrite(ChunkPack old)
     {
         List<PackedChunk> kept;
+        long length;
         using (var file = TryOpen(old))
         {
+            length = file?.Length ?? 0;
             kept = file is null ? [] : [.. old.ReadTable(file)
                 .Where(entry => PackOf(entry.Id) == old).Select(entry => entry.Read(file, default))];
         }
@@ -160,6 +165,7 @@ internal sealed class ChunkPacks
             }
         }
         _files.Delete(PathOf(old));
+        _grown(-length);
     }
 
     private void Load(ChunkPack pack)
@@ -213,7 +219,9 @@ internal sealed class ChunkPacks
     private ChunkPack Write(IReadOnlyList<PackedChunk> chunks)
     {
         var pack = new ChunkPack(++_lastNumber, chunks.Count);
-        ChunkFile.Create(_files, PathOf(pack), ChunkPack.PartsOf(chunks));
+        var parts = ChunkPack.PartsOf(chunks);
+        ChunkFile.Create(_files, PathOf(pack), parts);
+        _grown(parts.Sum(static part => part.Length));
         try
         {
             _files.SyncDirectory(_directory);

@@ -1,0 +1,92 @@
+using Synod.Blobs.Chunks;
+using Synod.Paxos;
+
+namespace Synod.Blobs.Maintenance;
+
+/// <summary>
+/// The steps of a pass on this node's disk: it lists and checks the chunks, fetches some, and deletes some.
+/// </summary>
+internal sealed class DiskReview(BlobNode node)
+{
+    /// <summary>Damaged chunks not yet repaired. A pass reads few chunks, so it would not find them again.</summary>
+    private readonly HashSet<ChunkId> _damaged = [];
+
+    private HashSet<ChunkId> _intact = [];
+    private UInt128 _scrubbedUpTo = new(node.NewId(), 0);
+    private Instant _scrubAt = new(long.MinValue);
+    private bool _isDiskFull;
+
+    /// <summary>Whether this pass lacks a chunk that another member may have.</summary>
+    public bool HasFailedRepair { get; private set; }
+
+    /// <summary>Returns all chunks, which are now candidates for deletion. Read the lists after this call.</summary>
+    public async Task<IReadOnlyList<ChunkId>> BeginAsync()
+    {
+        var chunks = await node.Environment.Disk.ListAsync();
+        (_intact, _isDiskFull, HasFailedRepair) = ([.. chunks], false, false);
+        _damaged.IntersectWith(_intact);
+        node.Local.BeginPass(chunks);
+        await ScrubAsync(chunks);
+        _intact.ExceptWith(_damaged);
+        return chunks;
+    }
+
+    public void End()
+    {
+        node.Local.EndPass();
+        _intact = [];
+    }
+
+    public bool Has(ChunkId id) => _intact.Contains(id);
+
+    /// <summary>Deletes those of the chunks that were neither marked nor stored during this pass.</summary>
+    public async Task CollectAsync(IEnumerable<ChunkId> chunks)
+    {
+        foreach (var id in chunks)
+        {
+            if (await node.Local.DeleteIfUnmarkedAsync(id))
+            {
+                node.Counters.Collected++;
+            }
+        }
+    }
+
+    /// <summary>The status is Missing only if no member has the chunk.</summary>
+    public async Task<ChunkStatus> RepairAsync(ChunkId id)
+    {
+        // The chunk may have arrived since the disk was listed.
+        var status = await node.Local.KeepAsync(id, default);
+        // Transfers to a full disk would only delay the deletions.
+        if (status != ChunkStatus.Done)
+        {
+            status = _isDiskFull ? ChunkStatus.NoSpace : await node.Copies.RepairAsync(id);
+            _isDiskFull |= status == ChunkStatus.NoSpace;
+            HasFailedRepair |= status is ChunkStatus.NoSpace or ChunkStatus.Failed;
+        }
+        if (status == ChunkStatus.Done)
+        {
+            _damaged.Remove(id);
+            _intact.Add(id);
+        }
+        return status;
+    }
+
+    private async Task ScrubAsync(IReadOnlyList<ChunkId> chunks)
+    {
+        // Passes can follow each other without a pause, for example while a link comes and goes.
+        if (node.Actor.Now < _scrubAt)
+        {
+            return;
+        }
+        _scrubAt = node.Actor.Now + node.Options.CollectInterval;
+        var start = _scrubbedUpTo + 1;
+        foreach (var id in chunks.OrderBy(id => unchecked(id.High - start)).Take(node.Options.ScrubChunksPerPass))
+        {
+            _scrubbedUpTo = id.High;
+            if (await node.Environment.Disk.ReadAsync(id) is null)
+            {
+                _damaged.Add(id);
+            }
+        }
+    }
+}

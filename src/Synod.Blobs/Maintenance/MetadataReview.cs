@@ -1,0 +1,164 @@
+using Synod.Blobs.Chunks;
+using Synod.Blobs.Metadata;
+using Synod.Paxos;
+
+namespace Synod.Blobs.Maintenance;
+
+/// <summary>Why a list names a chunk. A higher number is a stronger reason. The numbers are on the wire.</summary>
+internal enum ChunkUse : byte
+{
+    /// <summary>Its object is gone, but a download may still run.</summary>
+    Deleted = 1,
+
+    Uploading = 2,
+    Committed = 3,
+}
+
+/// <summary>A blob whose chunks must stay.</summary>
+internal sealed record ListedBlob(ObjectKey Owner, ulong Blob, IReadOnlyList<ChunkId> Chunks, ChunkUse Use)
+{
+    /// <summary>The object, as the log names it.</summary>
+    public string Name => $"{Owner.Bucket}/{string.Join('/', Owner.Name.Split('/').Select(Uri.EscapeDataString))}";
+}
+
+/// <summary>
+/// The steps of a voter on the registers: it cancels ended uploads, applies lifecycle rules, and reads all lists.
+/// Decision 0019 says why their order is safe.
+/// </summary>
+internal sealed class MetadataReview(BlobNode node)
+{
+    private static readonly TimeSpan RewriteBucketsEvery = TimeSpan.FromMinutes(10);
+
+    private Dictionary<string, UnusedList> _unused = [];
+    private (long LinksOpened, Instant Until)? _bucketsRewritten;
+
+    /// <summary>A list that no object refers to any more.</summary>
+    /// <param name="Since">When this node first saw that.</param>
+    /// <param name="MayBeRead">Whether a download may still need its chunks.</param>
+    private readonly record struct UnusedList(Instant Since, bool MayBeRead);
+
+    /// <summary>Whether a write has failed for lack of space since the objects were last reviewed.</summary>
+    public bool IsJournalFull { get; private set; }
+
+    public async Task ReviewObjectsAsync()
+    {
+        IsJournalFull = false;
+        await RewriteBucketsAsync();
+        var expiry = new Expiry(node);
+        await node.Registers.ForEachPageAsync(RegisterKeys.Objects, keys => ReviewObjectsAsync(keys, expiry));
+    }
+
+    /// <summary>Visits the blobs whose chunks must stay, and deletes the lists of the others.</summary>
+    public async Task VisitListsAsync(Func<ListedBlob, Task> visit)
+    {
+        Dictionary<string, UnusedList> unused = [];
+        await node.Registers.ForEachPageAsync(RegisterKeys.Lists, keys => VisitListsAsync(keys, unused, visit));
+        (_unused, node.FirstDownloads) = (unused, null);
+    }
+
+    /// <summary>
+    /// Gives this node the buckets that it has missed, because reads do not. Otherwise a recovery from this node alone
+    /// would take such a bucket for deleted, and collect all its objects.
+    /// </summary>
+    private async Task RewriteBucketsAsync()
+    {
+        var links = node.Calls.LinksOpened;
+        if (_bucketsRewritten is { } last && last.LinksOpened == links && node.Actor.Now < last.Until)
+        {
+            return;
+        }
+        var until = node.Actor.Now + RewriteBucketsEvery;
+        await node.Registers.ForEachPageAsync(
+            RegisterKeys.Buckets, keys => WriteAllAsync(keys.Select(node.Registers.RewriteAsync)));
+        _bucketsRewritten = IsJournalFull ? null : (links, until);
+    }
+
+    /// <summary>A full journal does not end the pass, because only its deletions can free the disk.</summary>
+    private async Task WriteAllAsync(IEnumerable<Task> writes)
+    {
+        try
+        {
+            await Task.WhenAll(writes);
+        }
+        catch (BlobException e) when (e.Failure == BlobFailure.NoSpace)
+        {
+            IsJournalFull = true;
+        }
+    }
+
+    private async Task ReviewObjectsAsync(string[] keys, Expiry expiry)
+    {
+        foreach (var group in keys.Select(RegisterKeys.ParseObject).GroupBy(static key => key.Bucket))
+        {
+            // The bucket is read after its objects were seen. So a bucket that is absent now was deleted.
+            var bucket = await node.Catalog.ReadBucketAsync(group.Key);
+            await WriteAllAsync(group.Select(key => ReviewObjectAsync(bucket, key, expiry)));
+        }
+    }
+
+    private async Task ReviewObjectAsync(Bucket? bucket, ObjectKey key, Expiry expiry)
+    {
+        var reviewed = await node.Catalog.UpdateAsync(key, record => key.BucketId == bucket?.Id
+            ? record.Review(MayRun, node.Members.Voters, needsVote: !node.Placement.IsOn)
+            : ObjectRecord.Empty);
+        if (key.BucketId == bucket?.Id)
+        {
+            await CancelEndedUploadsAsync(key, reviewed);
+            await expiry.RunAsync(bucket, key, reviewed);
+        }
+    }
+
+    /// <summary>
+    /// A member without a vote reviews no objects, so a voter asks it which of its uploads still run.
+    /// </summary>
+    private async Task CancelEndedUploadsAsync(ObjectKey key, ObjectRecord seen)
+    {
+        foreach (var upload in seen.Running.Where(
+            each => node.Placement.IsOn && !node.Members.Voters.IsVoter(each.Node) && node.Calls.Reaches(each.Node)))
+        {
+            var question = new ChunkPacket(ChunkMessage.FindUpload, new ChunkId(0, upload.Blob));
+            if ((await node.Calls.CallAsync(upload.Node, question, static () => false)).Status == ChunkStatus.Missing)
+            {
+                await node.Catalog.UpdateAsync(key, record => record.WithoutUpload(upload.Blob));
+            }
+        }
+    }
+
+    /// <summary>A wrong guess about a peer loses no data, because a cancelled upload cannot be committed.</summary>
+    private bool MayRun(RunningUpload upload) => upload.Node == node.Environment.Self
+        ? node.Uploads.ContainsKey(upload.Blob)
+        : !node.Calls.IsAway(upload.Node, node.Options.CollectInterval);
+
+    private async Task VisitListsAsync(
+        string[] keys, Dictionary<string, UnusedList> unused, Func<ListedBlob, Task> visit)
+    {
+        // An owner is read after its list was seen, so it has named the blob before. The content of a list is read
+        // after its owner, so the list of a committed blob is complete.
+        var owners = keys.Select(static key => RegisterKeys.ParseList(key).Owner).Distinct().ToList();
+        var records = owners.Zip(await Task.WhenAll(owners.Select(node.Catalog.ReadAsync))).ToDictionary();
+        List<string> expired = [];
+        foreach (var (key, list) in keys.Zip(await Task.WhenAll(keys.Select(node.Registers.ReadAsync))))
+        {
+            var (owner, blob) = RegisterKeys.ParseList(key);
+            var chunks = list.Payload is { } payload ? RecordCodec.ReadList(payload) : [];
+            var use = records[owner].IsCommitted(blob) ? ChunkUse.Committed
+                : records[owner].IsRunning(blob) ? ChunkUse.Uploading
+                : ChunkUse.Deleted;
+            if (use == ChunkUse.Deleted)
+            {
+                // The first pass does not wait on its own disk. Otherwise a node that restarts often would never free
+                // it.
+                var (since, mayBeRead) = unused[key] = _unused.GetValueOrDefault(
+                    key, new(node.Actor.Now, node.Placement.IsOn || (node.FirstDownloads?.ContainsKey(owner) ?? true)));
+                if (node.Actor.Now - since >= node.Options.CollectInterval)
+                {
+                    expired.Add(key);
+                    continue;
+                }
+                chunks = mayBeRead ? chunks : [];
+            }
+            await visit(new ListedBlob(owner, blob, chunks, use));
+        }
+        await WriteAllAsync(expired.Select(key => node.Registers.WriteAsync(key, default)));
+    }
+}

@@ -1,0 +1,119 @@
+using Synod.Blobs.Chunks;
+using Synod.Blobs.Placement;
+using Synod.Paxos;
+
+namespace Synod.Blobs.Maintenance;
+
+/// <summary>
+/// The pass of a member that keeps a share of the chunks. It deletes what no list names, fetches what it owns, and
+/// hands the rest over. It reads only the part of a <see cref="Census"/> that concerns its disk.
+/// </summary>
+internal sealed class SharePass(BlobNode node, DiskReview disk)
+{
+    private readonly List<ChunkId> _lost = [];
+
+    /// <summary>Grows with each failure, so that the next pass asks another voter.</summary>
+    private uint _choice = node.Environment.Self.Number;
+
+    public Handover Handover { get; } = new(node);
+
+    private ShareProgress Progress
+    {
+        get => node.Placement.Progress;
+        set => node.Placement.Progress = value;
+    }
+
+    /// <summary>Returns false if another attempt should follow soon.</summary>
+    public async Task<bool> RunAsync()
+    {
+        var (wasClosed, self) = (node.Placement.IsClosed, node.Environment.Self);
+        var chunks = await disk.BeginAsync();
+        Layout layout;
+        long lacking;
+        try
+        {
+            layout = (await node.Placement.ReadAsync())!;
+            var owned =
+                Enumerable.Range(0, ChunkTable.Partitions).Where(p => layout.OwnersOf(p).Contains(self)).ToHashSet();
+            var used = await ReadCensusAsync([.. owned.Union(chunks.Select(ChunkTable.PartitionOf))]);
+            await disk.CollectAsync(chunks.Where(id => !used.ContainsKey(id)));
+            Handover.Begin(layout, wasClosed, chunks.Where(
+                id => used.GetValueOrDefault(id) > ChunkUse.Deleted && !owned.Contains(ChunkTable.PartitionOf(id))));
+            lacking = await FetchAsync(layout,
+            [
+                .. used.Where(each => each.Value == ChunkUse.Committed && !disk.Has(each.Key)
+                    && owned.Contains(ChunkTable.PartitionOf(each.Key))).Select(static each => each.Key),
+            ]);
+        }
+        finally
+        {
+            disk.End();
+            Progress = Progress with { ToFetch = 0, Fetched = 0 };
+        }
+        if (node.Placement.Layout != layout)
+        {
+            return false;
+        }
+        Progress = Progress with { PassedUnder = layout.Number, Lacking = lacking, IsIntact = lacking == 0 };
+        node.Counters.Missing = lacking;
+        node.Counters.HasCaughtUp |= layout.Find(self) is not null && (lacking == 0 || !disk.HasFailedRepair);
+        node.Counters.Passes++;
+        return await Handover.RunAsync() && lacking == 0;
+    }
+
+    private async Task<Dictionary<ChunkId, ChunkUse>> ReadCensusAsync(List<int> partitions)
+    {
+        Dictionary<ChunkId, ChunkUse> used = [];
+        var (voter, wanted) = (ChooseVoter(), CensusPage.BitsOf(partitions));
+        var question = new CensusPage(
+            default, [.. _lost.Select(static id => KeyValuePair.Create(id, ChunkUse.Committed))], wanted);
+        _lost.Clear();
+        while (partitions.Count > 0 && !question.IsLast)
+        {
+            var request = new ChunkPacket(ChunkMessage.Census, default, question.ToBytes());
+            var answer = await node.Calls.CallAsync(voter, request, static () => false);
+            if (answer.Status != ChunkStatus.Done || CensusPage.Read(answer.Content) is not { } page)
+            {
+                _choice++;
+                throw new BlobException(BlobFailure.Unavailable, "A voter has not said which chunks are needed.");
+            }
+            foreach (var (id, use) in page.Chunks)
+            {
+                used[id] = use;
+            }
+            question = new CensusPage(page.Cursor, [], wanted);
+            if (page is { Chunks: [], IsLast: false })
+            {
+                await node.Actor.DelayAsync(node.Options.RetryAfter);
+            }
+        }
+        return used;
+    }
+
+    /// <summary>A voter asks itself. So each one reviews the objects, and cancels its own ended uploads.</summary>
+    private NodeId ChooseVoter()
+    {
+        var voters = node.Members.Voters.Voters.Where(node.Calls.Reaches).ToList();
+        return voters.Count == 0 || voters.Contains(node.Environment.Self)
+            ? node.Environment.Self
+            : voters[(int)(_choice % voters.Count)];
+    }
+
+    /// <summary>Returns how many of the chunks are still lacking. It ends early if the layout changes.</summary>
+    private async Task<long> FetchAsync(Layout layout, List<ChunkId> chunks)
+    {
+        var fetched = 0L;
+        Progress = Progress with { ToFetch = chunks.Count };
+        await Transfers.RunAsync(chunks.TakeWhile(_ => node.Placement.Layout == layout), async id =>
+        {
+            var status = await disk.RepairAsync(id);
+            fetched += status == ChunkStatus.Done ? 1 : 0;
+            Progress = Progress with { Fetched = Progress.Fetched + 1 };
+            if (status == ChunkStatus.Missing && _lost.Count < Census.LostMax)
+            {
+                _lost.Add(id);
+            }
+        });
+        return chunks.Count - fetched;
+    }
+}

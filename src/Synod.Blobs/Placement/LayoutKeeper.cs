@@ -1,0 +1,101 @@
+using Synod.Blobs.Metadata;
+using Synod.Paxos;
+
+namespace Synod.Blobs.Placement;
+
+/// <summary>
+/// Keeps this node's layout and view up to date. On the leader it also writes the next layout. It runs on the actor,
+/// and any thread may read its properties.
+/// </summary>
+internal sealed class LayoutKeeper(BlobNode node)
+{
+    private volatile Layout? _layout;
+    private volatile PlacementView? _view;
+    private bool _hasRead;
+
+    public ReportExchange Reports { get; } = new(node);
+
+    /// <summary>Whether the cluster has ever had three copies. It then never returns to the passes of voters.</summary>
+    public bool IsOn => Roll is { Copies: not ContentCopies.Unset };
+
+    /// <summary>A removed member takes and confirms no chunk. Otherwise its drain could miss one.</summary>
+    public bool IsClosed => IsOn && Roll!.Find(node.Environment.Self) is not { IsLeaving: false };
+
+    /// <summary>The newest layout that this node has read; null if there is none.</summary>
+    public Layout? Layout => _layout;
+
+    /// <summary>Null unless the cluster places chunks, or a member wants that.</summary>
+    public PlacementView? View => _view;
+
+    /// <summary>Whether the cluster placed chunks when this process first saw its members.</summary>
+    public bool WasOnAtStart { get; private set; } = true;
+
+    public ShareProgress Progress { get; set; } = new();
+
+    private MemberRoll? Roll => node.Environment.Placement?.Roll();
+
+    /// <summary>Takes one step that does not wait, so that reports leave also without a quorum.</summary>
+    public void Exchange(PlacementEnvironment host)
+    {
+        if (host.Roll() is not { } roll)
+        {
+            return;
+        }
+        var (options, self) = (node.Options.Placement, node.Environment.Self);
+        if (roll.Copies == ContentCopies.Unset)
+        {
+            WasOnAtStart = false;
+            Progress = Progress with { IsIntact = node.Counters.HasCaughtUp || roll.Find(self)?.IsVoter == false };
+            if (options.Copies != ContentCopies.Three && !Reports.HasHeard(ContentCopies.Three))
+            {
+                _view = null;
+                return;
+            }
+        }
+        Reports.Send(new HolderReport(options.Copies, options.Zone, host.Space(), Progress)
+        {
+            Layout = _layout?.Number ?? 0,
+            IsFull = node.Environment.IsDiskFull(),
+            MetadataPercent = (byte)Math.Clamp(100 * node.Environment.MetadataFill(), 0, byte.MaxValue),
+        });
+        _view = new PlacementView(
+            roll, Reports.Hear(roll, host.Leader() != NodeId.None), _layout, options.ReplaceAfter);
+    }
+
+    /// <summary>Reads the layout if a member has a newer one. The leader then writes the next one.</summary>
+    public async Task FollowAsync(PlacementEnvironment host)
+    {
+        if (!IsOn || _view is not { } view || view.Layout != _layout)
+        {
+            return;
+        }
+        if (!_hasRead || view.Members.Any(member => member.Report?.Layout > (_layout?.Number ?? 0)))
+        {
+            await ReadAsync();
+        }
+        else if (host.Leader() == node.Environment.Self && view.NextLayout() is { } next)
+        {
+            // A change of members may wait for this layout, and be the only way to get more memory.
+            await node.Registers.UpdateAsync(
+                RegisterKeys.Layout,
+                payload => Layout.Read(payload)?.Number == view.Layout?.Number ? next.ToBytes() : payload ?? default,
+                ignoresMemoryLimit: true);
+            await ReadAsync();
+        }
+    }
+
+    /// <summary>After a start, the layout is read first. Otherwise one voter alone could acknowledge a chunk.</summary>
+    public async ValueTask<Layout?> KnownAsync() => IsOn && !_hasRead ? await ReadAsync() : _layout;
+
+    /// <summary>Returns a layout that is at least as new as each one that a member had before this call.</summary>
+    public async Task<Layout?> ReadAsync()
+    {
+        var read = Layout.Read((await node.Registers.ReadAsync(RegisterKeys.Layout)).Payload);
+        if (!_hasRead && read is not null && read.Find(node.Environment.Self) is null)
+        {
+            Progress = Progress with { IsIntact = true }; // It owns nothing that it could have lost.
+        }
+        _hasRead = true;
+        return _layout = read?.Number > (_layout?.Number ?? 0) ? read : _layout;
+    }
+}

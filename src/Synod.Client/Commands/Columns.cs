@@ -1,0 +1,29 @@
+using System.Globalization;
+
+namespace Synod.Client.Commands;
+
+/// <summary>Formats the tables that commands print.</summary>
+internal static class Columns
+{
+    /// <summary>Pads each cell to the width of its column. A row can lack its last cells.</summary>
+    public static IEnumerable<string> Align(IReadOnlyList<string[]> rows)
+    {
+        return rows.Select(row => string.Join("  ", row.Select(Pad)).TrimEnd());
+
+        string Pad(string cell, int column) =>
+            cell.PadRight(rows.Max(row => row.ElementAtOrDefault(column)?.Length ?? 0));
+    }
+
+    public static string SizeText(long bytes)
+    {
+        string[] units = ["B", "KiB", "MiB", "GiB", "TiB"];
+        double size = bytes;
+        var unit = 0;
+        while (size >= 1024 && unit < units.Length - 1)
+        {
+            size /= 1024;
+            unit++;
+        }
+        return size.ToString(unit == 0 ? "0" : "0.0", CultureInfo.InvariantCulture) + " " + units[unit];
+    }
+}

@@ -1,0 +1,72 @@
+using System.Globalization;
+using System.Text.Json;
+
+namespace Synod.Client.Commands;
+
+/// <summary>The field <c>content</c> of the page <c>/state</c>: the members' shares of the S3 content.</summary>
+/// <param name="Json">The field.</param>
+internal sealed record ContentState(JsonElement Json)
+{
+    private IEnumerable<JsonElement> Shares => Json.GetProperty("shares").EnumerateArray();
+
+    /// <summary>Whether the cluster places chunks. Otherwise a member only wants that.</summary>
+    public bool IsPlaced => Json.GetProperty("failuresTolerated").ValueKind == JsonValueKind.Number;
+
+    /// <summary>Returns null unless the cluster places chunks, or a member wants that.</summary>
+    public static ContentState? Read(JsonElement page) =>
+        page.TryGetProperty("content", out var content) ? new(content.Clone()) : null;
+
+    /// <summary>The state of a member with its figures; null if the cluster no longer has that member.</summary>
+    public string? ProgressOf(string member) => Find(member) is { } share ? Text(share, "text") : null;
+
+    /// <summary>The chunks that all members have yet to fetch.</summary>
+    public long ToFetch => Shares.Sum(static share => Number(share, "toFetch") - Number(share, "fetched"));
+
+    /// <summary>
+    /// Whether the others cannot take the chunks of a running member. Below four, they have them all.
+    /// </summary>
+    public bool LacksRoomFor(string member)
+    {
+        var others = Shares.Where(share => Text(share, "member") != member && Number(share, "share") > 0).ToList();
+        return Json.GetProperty("copies").ValueEquals("3") && others.Count >= 3 && Find(member) is { } leaving
+            && Number(leaving, "usedBytes") > others.Sum(static share => Number(share, "freeBytes"));
+    }
+
+    /// <summary>The lines for <c>synod status</c>.</summary>
+    public IEnumerable<string> Describe()
+    {
+        var problem = Text(Json, "problem") is [_, ..] text ? [$"S3 content: {text}."] : Array.Empty<string>();
+        if (!IsPlaced)
+        {
+            return problem;
+        }
+        string[][] rows =
+        [
+            ["MEMBER", "ZONE", "SHARE", "USED", "FREE", "S3 CONTENT"],
+            .. Shares.Select(static share => new[]
+            {
+                Text(share, "member"), Text(share, "zone") is [_, ..] zone ? zone : "-",
+                share.GetProperty("share").GetDouble().ToString("0 %", CultureInfo.InvariantCulture),
+                Size(share, "usedBytes"), Size(share, "freeBytes"), Text(share, "text"),
+            }),
+        ];
+        var failures = Json.GetProperty("failuresTolerated").GetInt32();
+        var copies = Json.GetProperty("copies").ValueEquals("3") ? "up to three members" : "all voters";
+        return
+        [
+            "", .. Columns.Align(rows), .. problem,
+            $"S3 content lies on {copies}, and can lose {failures} {(failures == 1 ? "disk" : "disks")} now.",
+        ];
+    }
+
+    private static string Text(JsonElement item, string name) => item.GetProperty(name).GetString() ?? "";
+
+    private static long Number(JsonElement item, string name) =>
+        item.GetProperty(name) is { ValueKind: JsonValueKind.Number } value ? (long)Math.Ceiling(value.GetDouble()) : 0;
+
+    private static string Size(JsonElement item, string name) =>
+        item.GetProperty(name).ValueKind == JsonValueKind.Number ? Columns.SizeText(Number(item, name)) : "-";
+
+    private JsonElement? Find(string member) =>
+        Shares.Where(share => Text(share, "member") == member).Cast<JsonElement?>().FirstOrDefault();
+}
