@@ -334,7 +334,7 @@ NODE_BUGS = [
     ("node: ready while joining", "a node is ready before it has its copies and its vote", [
         (LIFECYCLE + "NodeState.cs", ": troubled.Count == 0 ?", ": troubled.Count == 0 || BUG ?")]),
     ("node: ready without chunks", "a node is ready before it has the chunks that it has missed", [
-        (LIFECYCLE + "ChunkCopy.cs", "&& metadata.IsWanted;", "&& metadata.IsWanted && !BUG;")]),
+        (LIFECYCLE + "ChunkCopy.cs", "|| HasShare());", "|| HasShare()) && !BUG;")]),
     ("node: damage stays", "a running node ignores the damage that it finds in a journal", [
         (STORAGE + "Journals/JournalScrub.cs", "trimmer.Damaged = _segment.Number;",
          "trimmer.Damaged = BUG ? 0 : _segment.Number;")]),
@@ -440,15 +440,39 @@ LINK_BUGS = [
 ]
 FIRST_LINK_BUG = len(BUGS) + 1
 BUGS += LINK_BUGS
+
+BLOBS = "src/Synod.Blobs/"
+SHARE_BUGS = [
+    ("move: no confirmation", "a member deletes a chunk that it does not own without asking its owners", [
+        (BLOBS + "Maintenance/SharePass.cs", "chunks.Where(id => !used.ContainsKey(id))",
+         "chunks.Where(id => !used.ContainsKey(id) || (!owned.Contains(ChunkTable.PartitionOf(id)) && BUG))")]),
+    ("move: refusal counts", "a handover deletes a chunk although its owners have not confirmed it", [
+        (BLOBS + "Maintenance/Handover.cs", "if (status != ChunkStatus.Done)",
+         "if (status != ChunkStatus.Done && !BUG)"),
+        (BLOBS + "Maintenance/Handover.cs", "status == ChunkStatus.Missing &&", "status == ChunkStatus.Missing && !BUG &&"),
+        (BLOBS + "Maintenance/Handover.cs", "?.Progress.PassedUnder == _layout.Number",
+         "?.Progress.PassedUnder == _layout.Number || BUG")]),
+    ("move: no drain", "a removed member leaves the list with its chunks", [
+        (ENGINE + "Membership/MembershipView.cs", "Contains(member.Id) != true;", "Contains(member.Id) != true && !BUG;")]),
+    ("move: one copy", "an upload is acknowledged with one copy", [
+        (BLOBS + "Chunks/PlacedCopies.cs", "_stored++;", "_stored += BUG ? 2 : 1;")]),
+    ("move: old census", "a holder collects by a census from before its question", [
+        (BLOBS + "Maintenance/Census.cs", "_begun + 1, 0, 0)", "_begun + (BUG ? 0UL : 1), 0, 0)")]),
+    ("move: uploads uncounted", "a census omits the chunks of running uploads", [
+        (BLOBS + "Maintenance/Census.cs", "foreach (var id in blob.Chunks)",
+         "foreach (var id in blob.Use == ChunkUse.Uploading && BUG ? [] : blob.Chunks)")]),
+]
+FIRST_SHARE_BUG = len(BUGS) + 1
+BUGS += SHARE_BUGS
 LIFE_SEEDS_MAX = 40  # Each takes some seconds.
 
 
 def kind_of(number):
     """The worlds that can show a bug: 0 the log, 1 registers, 2 objects, 3 members, 4 catch-up, 5 whole nodes,
     6 transactions, 7 the life of a cluster, 8 a life with full disks and slow backups, 9 one with slow links and
-    an absent member."""
+    an absent member, 10 a cluster that places its chunks."""
     firsts = (FIRST_REGISTER_BUG, FIRST_OBJECT_BUG, FIRST_MEMBER_BUG, FIRST_CATCH_UP_BUG, FIRST_NODE_BUG,
-              FIRST_TRANSACTION_BUG, FIRST_LIFE_BUG, FIRST_SPACE_BUG, FIRST_LINK_BUG)
+              FIRST_TRANSACTION_BUG, FIRST_LIFE_BUG, FIRST_SPACE_BUG, FIRST_LINK_BUG, FIRST_SHARE_BUG)
     return sum(number >= first for first in firsts)
 
 
@@ -517,6 +541,7 @@ using Synod.Simulation.Registers;
 using Synod.Simulation.Registers.Transactions;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Life;
+using Synod.Simulation.WholeNodes.Shares;
 using Synod.Simulation.Worlds;
 
 while (Console.ReadLine() is { } line)
@@ -541,6 +566,7 @@ while (Console.ReadLine() is { } line)
                 | Hardships.LongValues).Run().World.Violations,
             9 => new ClusterLife(numbers[0], Hardships.SlowLinks | Hardships.NewDisks | Hardships.Absence
                 | Hardships.LongValues | Hardships.Expiry).Run().World.Violations,
+            10 => new PlacedLife(numbers[0], 3 + (int)(numbers[0] % 6)).Run().World.Violations,
             _ => new NodeWorld(numbers[0]).Run().Violations,
         };
         violation = violations.Count > 0 ? violations[0].ReplaceLineEndings(" ") : "";

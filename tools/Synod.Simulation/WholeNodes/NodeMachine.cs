@@ -1,3 +1,4 @@
+using Synod.Blobs.Placement;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting.Cluster;
 using Synod.Simulation.Nodes;
@@ -35,6 +36,9 @@ internal sealed class NodeMachine
     public DiskSchedule Schedule { get; }
 
     public CommandLine Settings { get; set; } = null!;
+
+    /// <summary>The flags for its share of the chunks.</summary>
+    public PlacementOptions Placement { get; set; } = new();
 
     /// <summary>Whether the operator wants the node to run.</summary>
     public bool IsOn { get; private set; }

@@ -1,3 +1,4 @@
+using Synod.Blobs;
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Paxos;
@@ -18,9 +19,6 @@ namespace Synod.Simulation.WholeNodes;
 /// </summary>
 internal sealed class NodeWorld : IActorProcess
 {
-    /// <summary>Five members, a replacement and a clone.</summary>
-    private const int MachinesMax = 7;
-
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
 
     private readonly Dictionary<string, int> _leaders = [];
@@ -32,8 +30,8 @@ internal sealed class NodeWorld : IActorProcess
         Scheduler = new Scheduler(chance.Fork());
         (Verdicts, Clock) = (new Verdicts(Scheduler), new DriftingClock(default, 0, TimeSpan.Zero));
         Routines = new Routines(this);
-        Network = new SimulatedNetwork(Scheduler, chance.Fork(), MachinesMax) { Admits = Admits };
-        Machines = [.. Enumerable.Range(0, MachinesMax).Select(i => new NodeMachine(this, i, chance.Fork()))];
+        Network = new SimulatedNetwork(Scheduler, chance.Fork(), Options.Machines) { Admits = Admits };
+        Machines = [.. Enumerable.Range(0, Options.Machines).Select(i => new NodeMachine(this, i, chance.Fork()))];
         Clients = new NodeClients(this, chance.Fork());
         Operator = new CarelessOperator(this, chance.Fork(), seed);
         Platform = hasPlatform ? new Platform(this, chance.Fork()) : null;
@@ -86,6 +84,9 @@ internal sealed class NodeWorld : IActorProcess
     /// <summary>If it is not null, it acts instead of the operator.</summary>
     public Platform? Platform { get; }
 
+    /// <summary>Lets a judge watch the object store of each process.</summary>
+    public Func<NodeMachine, BlobEnvironment, BlobEnvironment> TuneObjects { get; set; } = static (_, given) => given;
+
     public string Plan => Platform?.Plan ?? Operator.Plan;
 
     public Verdicts Verdicts { get; }
@@ -96,7 +97,7 @@ internal sealed class NodeWorld : IActorProcess
 
     bool IActorProcess.IsPaused => false;
 
-    int IActorProcess.MachineIndex => MachinesMax;
+    int IActorProcess.MachineIndex => Options.Machines;
 
     /// <summary>Runs until the operator is done, or until the first violation.</summary>
     /// <param name="script">Takes the place of the careless operator.</param>

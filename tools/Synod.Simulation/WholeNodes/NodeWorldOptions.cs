@@ -75,6 +75,9 @@ internal sealed class NodeWorldOptions
 
     public int ClientPauseMillisecondsMax { get; } = 600;
 
+    /// <summary>By default five members, a replacement and a clone.</summary>
+    public int Machines { get; init; } = 7;
+
     public int Founders { get; set; }
 
     /// <summary>The size to which the operator grows the cluster.</summary>
@@ -111,14 +114,14 @@ internal sealed class NodeWorldOptions
 
     public RegisterOptions Registers { get; }
 
-    public BlobOptions Blobs { get; }
+    public BlobOptions Blobs { get; init; }
 
     /// <summary>Interprets the changes of the registers. The clients of a world need the default.</summary>
     public IChangeFunction Function { get; init; } = new SwapFunction();
 
     /// <summary>The code of a store beside the keys. The tokens of the group are its slots.</summary>
     public StorePlan PlanOf(StoreName store, SimulatedProcess machine) =>
-        store == StoreName.Objects ? new ObjectPlan(Blobs)
+        store == StoreName.Objects ? new ObjectPlan(Blobs with { Placement = machine.Host.Placement })
         : store == StoreName.Registers ? new RegisterPlan(new() { Function = Function })
         : new GroupPlan(new()
         {

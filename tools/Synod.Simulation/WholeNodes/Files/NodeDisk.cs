@@ -98,6 +98,17 @@ internal sealed class NodeDisk(Chance chance)
         IsSuspect = true;
     }
 
+    /// <summary>Deletes all of the data directory but the chunks.</summary>
+    public void KeepOnlyChunks()
+    {
+        var directory = Find(DataDirectory)!;
+        foreach (var name in directory.FileNames.Concat(directory.DirectoryNames).Except(
+            [ObjectKind.ChunksName]).ToList())
+        {
+            directory[name] = null;
+        }
+    }
+
     /// <summary>A snapshot of the disk. If a node runs, the snapshot is what a power failure would leave.</summary>
     public NodeDisk Copy()
     {

@@ -1,3 +1,4 @@
+using Synod.Blobs;
 using Synod.Contracts;
 using Synod.Node.Machines;
 using Synod.Paxos;
@@ -35,7 +36,9 @@ internal abstract class SimulatedProcess : Machine
 
     public override ulong NextRandom() => Host.Chance.Next();
 
-    public override T Tune<T>(T options) => (T)Host.World.Options.Tune(options!, Host.World.Bug);
+    public override T Tune<T>(T options) => (T)(options is BlobEnvironment objects
+        ? Host.World.TuneObjects(Host, objects)
+        : Host.World.Options.Tune(options!, Host.World.Bug));
 
     /// <summary>Whether the present caller waits for such a request without giving up its thread.</summary>
     public abstract bool Blocks(DiskOperation operation);

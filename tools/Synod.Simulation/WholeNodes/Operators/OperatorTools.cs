@@ -165,6 +165,22 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
             && EntryOf(name, process.Keys.Node.Membership.List)?.IsVoter == true;
     }
 
+    /// <summary>Adds a member that stays a learner, and starts it.</summary>
+    /// <param name="keepsDisk">The machine, if its disk has files that the new member shall find.</param>
+    public async Task<NodeMachine> AddLearnerAsync(NodeMachine? keepsDisk = null)
+    {
+        var (machine, name) = (keepsDisk ?? FreeMachine, $"n{++_names}");
+        await ChangeAsync(new AddMember(machine.Url.ToString(), true, name), list => EntryOf(name, list) is not null);
+        machine.Settings = new CommandLine(name, []) { IsExisting = true };
+        Members.Add(machine);
+        if (keepsDisk is null)
+        {
+            machine.Wipe();
+        }
+        Start(machine);
+        return machine;
+    }
+
     /// <summary>Like <c>synod member remove</c>, it returns while the stores may still need the member.</summary>
     public async Task RemoveAsync(NodeMachine machine)
     {

@@ -1,0 +1,155 @@
+using Synod.Blobs.Placement;
+using Synod.Paxos;
+
+namespace Synod.Blobs.Tests;
+
+public sealed class PlacementViewTests
+{
+    private static readonly TimeSpan ReplaceAfter = TimeSpan.FromMinutes(10);
+
+    [Fact]
+    public void A_settled_cluster_keeps_its_layout_and_can_lose_two_disks()
+    {
+        var view = Settled(5);
+
+        Assert.Null(view.NextLayout());
+        Assert.True(view.IsSettled);
+        Assert.Equal(2, view.FailuresTolerated);
+    }
+
+    [Fact]
+    public void A_dead_member_keeps_its_share_for_the_delay_and_counts_until_all_have_theirs()
+    {
+        var view = Silent(Settled(5), 5, ReplaceAfter / 2);
+        Assert.Null(view.NextLayout());
+        Assert.Equal(1, view.FailuresTolerated);
+        Assert.False(view.IsSettled);
+
+        view = Silent(view, 5, ReplaceAfter);
+        view = view with { Layout = view.NextLayout() };
+        Assert.Equal(0, view.Layout!.ShareOf(new(5)));
+        Assert.Equal(1, view.FailuresTolerated);
+        Assert.Equal(2, Passed(view).FailuresTolerated);
+        Assert.Equal(0, Passed(view).NextLayout()!.CopiesLacked);
+    }
+
+    [Fact]
+    public void Silent_members_make_up_three_holders()
+    {
+        var view = Silent(Silent(Settled(4), 3, ReplaceAfter), 4, ReplaceAfter);
+
+        Assert.Equal(3, view.NextLayout()!.Holders.Count);
+    }
+
+    [Fact]
+    public void A_join_costs_no_tolerance_but_further_copies_count_only_when_they_exist()
+    {
+        Assert.Equal(2, Joined(Settled(3), 6).FailuresTolerated);
+        Assert.Equal(0, Joined(Settled(1), 2).FailuresTolerated);
+
+        static PlacementView Joined(PlacementView view, int more)
+        {
+            view = view with { Members =
+                [.. view.Members, .. Enumerable.Range(view.Members.Count + 1, more).Select(Member)] };
+            view = view with { Members =
+                [.. view.Members.Select(m => m with { Report = m.Report! with { Layout = view.Layout!.Number } })] };
+            return view with { Layout = view.NextLayout() };
+        }
+    }
+
+    [Fact]
+    public void A_removed_member_is_released_when_it_is_drained_and_all_others_are_complete()
+    {
+        var view = Change(Settled(5), 5, static m => m with { Listed = m.Listed with { IsLeaving = true } });
+        var drained = Report(view, 5, static r => r with { Progress = r.Progress with { IsDrained = true } });
+        Assert.Empty(drained.Released);
+
+        var next = view.NextLayout();
+        (view, drained) = (view with { Layout = next }, drained with { Layout = next });
+        Assert.Empty(drained.Released);
+        Assert.Empty(Passed(view).Released);
+        Assert.Empty(Silent(Passed(view), 5, TimeSpan.FromSeconds(1)).Released);
+        Assert.Empty(
+            Report(Passed(drained), 1, static r => r with { Progress = r.Progress with { Lacking = 1 } }).Released);
+        Assert.Equal([new NodeId(5)], Passed(drained).Released);
+        Assert.Equal([new NodeId(5)], Silent(Passed(view), 5, TimeSpan.FromMinutes(1)).Released);
+    }
+
+    [Fact]
+    public void A_weight_follows_only_a_large_change_of_the_disk()
+    {
+        Assert.Null(Report(Settled(5), 1, static r => r with { Space = new(100, 850) }).NextLayout());
+        Assert.InRange(Report(Settled(5), 1, static r => r with { Space = new(100, 0) }).NextLayout()!.ShareOf(new(1)),
+            0.07, 0.08);
+    }
+
+    [Fact]
+    public void A_leader_with_an_old_list_writes_no_layout()
+    {
+        var view = Silent(Settled(5), 5, ReplaceAfter);
+
+        Assert.Null((view with { Roll = view.Roll with { Number = 1 } }).NextLayout());
+        Assert.NotNull((view with { Roll = view.Roll with { Number = 1, Origin = 2 } }).NextLayout());
+    }
+
+    [Fact]
+    public void The_setting_changes_when_all_members_run_and_those_with_a_wish_agree()
+    {
+        Assert.Null(Settled(5).WantedCopies);
+        var view = Report(Settled(5), 1, static r => r with { Wish = ContentCopies.All });
+        Assert.Equal(ContentCopies.All, view.WantedCopies);
+        Assert.Null((view with { Roll = view.Roll with { Copies = ContentCopies.Unset } }).WantedCopies);
+
+        AssertRefused(SettingObstacle.Disagreement, Report(view, 2, static r => r with { Wish = ContentCopies.Three }));
+        AssertRefused(SettingObstacle.SilentMember, Silent(view, 2, default));
+        AssertRefused(SettingObstacle.TooLarge, Report(view, 2, static r => r with { Space = new(100, 10) }));
+
+        static void AssertRefused(SettingObstacle obstacle, PlacementView view) =>
+            Assert.Equal((obstacle, null), (view.Obstacle, view.WantedCopies));
+    }
+
+    [Fact]
+    public void Layouts_and_reports_survive_their_encoding_and_a_cut_one_is_refused()
+    {
+        var view = Report(Settled(4), 1, static r => r with { Zone = "Zürich", Space = new(5, -7), IsFull = true });
+        var (layout, report) = (view.NextLayout()!, view.Members[0].Report!);
+
+        var read = Layout.Read(layout.ToBytes())!;
+
+        Assert.Equal(layout with { Holders = read.Holders, Table = read.Table }, read);
+        Assert.Equal(layout.Holders, read.Holders);
+        Assert.Equal(layout.Table!.Slots, read.Table!.Slots);
+        Assert.Equal(report, HolderReport.Read(report.ToPacket()));
+        Assert.Null(HolderReport.Read(report.ToPacket()[..^1]));
+        Assert.Throws<BlobException>(() => Layout.Read(layout.ToBytes()[..^1]));
+    }
+
+    private static HeardMember Member(int number) => new(
+        new ListedMember(new((uint)number), IsVoter: number <= 3, IsLeaving: false),
+        new HolderReport(ContentCopies.Unset, "", new ChunkSpace(100, 900), new() { IsIntact = true }));
+
+    private static PlacementView Settled(int count)
+    {
+        HeardMember[] members = [.. Enumerable.Range(1, count).Select(Member)];
+        var roll = new MemberRoll(1, 7, ContentCopies.Three, [.. members.Select(static member => member.Listed)]);
+        var view = new PlacementView(roll, members, null, ReplaceAfter);
+        return Passed(view with { Layout = view.NextLayout() });
+    }
+
+    private static PlacementView Passed(PlacementView view) => view.Members.Where(static m => m.Report is not null)
+        .Aggregate(view, (each, member) => Report(each, member.Id.Number, report => report with
+        {
+            Layout = view.Layout!.Number,
+            Progress = report.Progress with { PassedUnder = view.Layout.Number },
+        }));
+
+    private static PlacementView Change(PlacementView view, uint number, Func<HeardMember, HeardMember> change) =>
+        view with { Members =
+            [.. view.Members.Select(member => member.Id.Number == number ? change(member) : member)] };
+
+    private static PlacementView Report(PlacementView view, uint number, Func<HolderReport, HolderReport> change) =>
+        Change(view, number, member => member with { Report = change(member.Report!) });
+
+    private static PlacementView Silent(PlacementView view, uint number, TimeSpan time) =>
+        Change(view, number, member => member with { Report = null, Silence = time });
+}

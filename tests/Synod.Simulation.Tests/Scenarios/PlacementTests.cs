@@ -1,0 +1,93 @@
+using Synod.Blobs.Placement;
+using Synod.Engine.Lifecycle;
+using Synod.Simulation.WholeNodes.Machines;
+using Synod.Simulation.WholeNodes.Shares;
+
+namespace Synod.Simulation.Tests;
+
+/// <summary>Whole nodes with three copies of each chunk.</summary>
+public sealed class PlacementTests
+{
+    [Fact]
+    public void A_join_writes_only_the_share_of_the_new_member() => Run(members: 4, async cluster =>
+    {
+        var written = cluster.Judge.Written;
+
+        await cluster.JoinAsync(1);
+        await cluster.SettleAsync();
+        await cluster.AuditAsync();
+
+        Assert.InRange(cluster.Judge.ChunksOn(cluster.Members[^1]).Count, 20, 60);
+        Assert.Equal(cluster.Judge.ChunksOn(cluster.Members[^1]).Count, cluster.Judge.Written - written);
+    });
+
+    [Fact]
+    public void Each_founder_restores_only_its_share_and_together_they_have_every_object() => Run(5, async cluster =>
+    {
+        await cluster.RestoreAsync(founders: 5);
+        await cluster.SettleAsync();
+        await cluster.AuditAsync();
+
+        Assert.All(cluster.Members, static member => Assert.Equal(
+            0, member.Process!.Find(StoreName.Objects)!.Blobs!.Counters is var c ? c.Given + c.Repaired : -1));
+    });
+
+    [Fact]
+    public void After_a_recovery_the_other_machines_bring_their_shares_back() => Run(members: 5, async cluster =>
+    {
+        var (survivor, others) = (cluster.Members[0], cluster.Members[1..]);
+        cluster.Members.ForEach(static member => member.Stop());
+        others.ForEach(member => cluster.Judge.Excuse(member.Disk));
+        cluster.Members.RemoveAll(others.Contains);
+        new OfflineTool(survivor).Recover();
+        cluster.Tools.Start(survivor);
+        await cluster.Tools.ReadyAsync(survivor);
+        Assert.False(await cluster.Content.AuditAsync(survivor));
+
+        foreach (var member in others)
+        {
+            member.Disk.KeepOnlyChunks();
+            await cluster.Tools.AddLearnerAsync(member);
+        }
+
+        await cluster.Tools.RetryAsync("objects lack chunks", () => cluster.Content.AuditAsync(survivor));
+    });
+
+    [Fact]
+    public void With_all_copies_again_the_voters_have_everything_and_a_learner_still_serves() => Run(5, async cluster =>
+    {
+        await cluster.SetCopiesAsync(ContentCopies.All);
+        await cluster.SettleAsync();
+        await cluster.AuditAsync();
+
+        Assert.Equal([60, 60, 60, 0, 0], cluster.Members.Select(member => cluster.Judge.ChunksOn(member).Count));
+    });
+
+    [Fact]
+    public void With_two_full_members_of_five_each_new_chunk_still_gets_three_copies() => Run(5, async cluster =>
+    {
+        cluster.Members[0].Disk.LeaveFree(400L << 20);
+        cluster.Members[4].Disk.LeaveFree(400L << 20);
+        cluster.Content.MayFail = false;
+
+        await cluster.Content.FillAsync(10);
+        await cluster.World.Routines.DelayAsync(500);
+
+        Assert.All(cluster.Content.Needed, id =>
+            Assert.InRange(cluster.Members.Count(member => cluster.Judge.ChunksOn(member).Contains(id)), 3, 5));
+    });
+
+    private static void Run(int members, Func<PlacedCluster, Task> test)
+    {
+        var cluster = new PlacedCluster(seed: 1, machines: 5);
+        cluster.World.Run(async () =>
+        {
+            await cluster.FoundAsync();
+            await cluster.JoinAsync(members - 3);
+            await cluster.SettleAsync();
+            await cluster.Content.FillAsync(30);
+            await test(cluster);
+        });
+        Assert.Empty(cluster.World.Violations);
+    }
+}

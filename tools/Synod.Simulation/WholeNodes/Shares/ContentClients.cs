@@ -1,0 +1,197 @@
+using Synod.Blobs;
+using Synod.Blobs.Chunks;
+using Synod.Blobs.Metadata;
+using Synod.Engine.Lifecycle;
+using Synod.Simulation.Time;
+using Synod.Simulation.WholeNodes.Clients;
+
+namespace Synod.Simulation.WholeNodes.Shares;
+
+/// <summary>
+/// Clients that put, copy, read and delete objects of several chunks through any member. Each has its own keys. Some
+/// chunks appear in many objects, and some uploads last longer than a pass.
+/// </summary>
+internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<NodeMachine> members, Chance chance)
+{
+    private const int Clients = 4;
+    private const int KeysPerClient = 12;
+    private const int SharedChunks = 6;
+
+    /// <summary>The content of each key; null while a client does not know it.</summary>
+    private readonly SortedDictionary<int, ulong[]?> _objects = [];
+    private readonly Dictionary<ulong, ChunkId> _ids = [];
+    private ulong _serial = SharedChunks;
+    private int _busy;
+
+    /// <summary>Whether the clients begin no further request.</summary>
+    public bool Rest { get; set; }
+
+    /// <summary>Whether a request may fail although its member runs, and stays in the cluster.</summary>
+    public bool MayFail { get; set; } = true;
+
+    public bool AreIdle => _busy == 0;
+
+    public int Puts { get; private set; }
+
+    public IEnumerable<ChunkId> Needed => _objects.Values.SelectMany(static chunks => chunks ?? []).Select(IdOf);
+
+    public void Start()
+    {
+        foreach (var (client, draws) in Enumerable.Range(0, Clients).Select(client => (client, chance.Fork())))
+        {
+            world.Routines.Start(() => RunAsync(client, draws));
+        }
+    }
+
+    /// <summary>Writes objects that no client changes afterwards.</summary>
+    public async Task FillAsync(int objects)
+    {
+        for (var key = Clients * KeysPerClient; objects > 0; objects--)
+        {
+            key = Math.Max(key, _objects.Keys.LastOrDefault()) + 1;
+            while (!await TryAsync(chance.Pick(members), node => PutAsync(node, key, [++_serial, ++_serial], 0)))
+            {
+                await world.Routines.DelayAsync(100);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Reads every known object through a member, and deletes the others. Returns false after a failure.
+    /// </summary>
+    public async Task<bool> AuditAsync(NodeMachine member)
+    {
+        foreach (var (key, chunks) in _objects.ToList())
+        {
+            if (!await TryAsync(member, node => chunks is null ? DeleteAsync(node, key) : ReadAsync(node, key)))
+            {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static ObjectKey KeyOf(int key) => StoreCalls.Bucket.KeyOf($"content/{key}");
+
+    private static byte[] ContentOf(ulong number) => [.. "chunk"u8, .. BitConverter.GetBytes(number)];
+
+    private static ObjectRecord WithBlob(ObjectRecord record, BlobUpload upload) => record.With(new ObjectVersion(
+        ObjectVersion.NullId, DateTimeOffset.UnixEpoch) { ETag = "tag", Extents = [new(upload.Blob, 1)] });
+
+    private ChunkId IdOf(ulong number) =>
+        _ids.TryGetValue(number, out var id) ? id : _ids[number] = ChunkId.Of(ContentOf(number));
+
+    private async Task RunAsync(int client, Chance draws)
+    {
+        while (true)
+        {
+            await world.Routines.DelayAsync(draws.Between(20, 800));
+            var (key, source) = (Key(), Key());
+            if (Rest || members.FindAll(static member => member.IsReady) is not { Count: > 0 } ready)
+            {
+                continue;
+            }
+            ulong[] chunks = [.. Enumerable.Range(0, draws.Between(1, 4))
+                .Select(_ => draws.OneIn(3) ? (ulong)draws.Between(1, SharedChunks) : ++_serial)];
+            var (kind, pause) = (draws.Below(8), draws.OneIn(8) ? draws.Between(0, 4000) : 0);
+            _busy++;
+            await TryAsync(draws.Pick(ready), node => kind switch
+            {
+                0 => DeleteAsync(node, key),
+                1 when source != key && _objects.GetValueOrDefault(source) is [_, ..] => CopyAsync(node, source, key),
+                < 5 when _objects.GetValueOrDefault(key) is not null => ReadAsync(node, key),
+                _ => PutAsync(node, key, chunks, pause),
+            });
+            _busy--;
+        }
+
+        int Key() => (client * KeysPerClient) + draws.Below(KeysPerClient);
+    }
+
+    private async Task<bool> TryAsync(NodeMachine member, Func<BlobNode, Task> request)
+    {
+        if (member.Reachable?.Find(StoreName.Objects) is not { Blobs: { } node } store)
+        {
+            return false;
+        }
+        var (mayFail, running) = (MayFail, request(node));
+        if (await Task.WhenAny(running, store.Process.Ended) != running)
+        {
+            return false;
+        }
+        try
+        {
+            await running;
+            return true;
+        }
+        catch (BlobException e)
+        {
+            // A deletion has one write, whose outcome is lost with the voter that relays it.
+            if (!mayFail && !MayFail && members.Contains(member) && member.Reachable == store.Process
+                && !e.Data.Contains(nameof(DeleteAsync)))
+            {
+                world.Verdicts.Add("errors", $"a request fails at {member}: {e.Failure}: {e.Message}");
+            }
+            return false;
+        }
+    }
+
+    /// <summary>After an unknown outcome the key stays unknown, because the write can still happen.</summary>
+    private async Task ChangeAsync(int key, ulong[] chunks, Func<Task> change)
+    {
+        _objects[key] = null;
+        await change();
+        _objects[key] = chunks;
+        judge.Judge(chunks.Select(IdOf), "at its acknowledgement");
+    }
+
+    private async Task PutAsync(BlobNode node, int key, ulong[] chunks, int pauseMilliseconds)
+    {
+        using var upload = node.NewUpload(KeyOf(key));
+        foreach (var number in chunks)
+        {
+            await upload.AddAsync(ContentOf(number));
+            await world.Routines.DelayAsync(pauseMilliseconds);
+        }
+        await ChangeAsync(key, chunks, () => upload.CommitAsync(record => WithBlob(record, upload)));
+        Puts++;
+    }
+
+    private async Task CopyAsync(BlobNode node, int source, int key)
+    {
+        using var upload = node.NewUpload(KeyOf(key));
+        await upload.ShareAsync([.. _objects[source]!.Select(IdOf)]);
+        await ChangeAsync(key, _objects[source]!, () => upload.CommitAsync(record => WithBlob(record, upload)));
+    }
+
+    private async Task DeleteAsync(BlobNode node, int key)
+    {
+        try
+        {
+            await ChangeAsync(
+                key, [], () =>
+                    node.Catalog.UpdateAsync(KeyOf(key), static r => r.WithoutVersion(ObjectVersion.NullId)));
+        }
+        catch (BlobException e) when (e.Failure == BlobFailure.Unknown)
+        {
+            e.Data[nameof(DeleteAsync)] = key;
+            throw;
+        }
+    }
+
+    private async Task ReadAsync(BlobNode node, int key)
+    {
+        List<ChunkId> found = [];
+        if ((await node.Catalog.ReadAsync(KeyOf(key))).Current is { } version)
+        {
+            foreach (var id in await node.ChunksOfAsync(KeyOf(key), version.Extents[0].Blob))
+            {
+                found.Add(ChunkId.Of((await node.ReadAsync(id)).Span));
+            }
+        }
+        if (!found.SequenceEqual(_objects[key]!.Select(IdOf)))
+        {
+            world.Verdicts.Add("acknowledged writes", $"object {key} has other content than was put");
+        }
+    }
+}
