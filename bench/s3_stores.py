@@ -95,7 +95,7 @@ class Store:
 
     def request(self, node: int, method: str, target: str, body: bytes | bytearray = b"") -> bytes:
         """Returns the last MiB of the answer."""
-        port, buffer, last = self.ports[node % len(NODES)], memoryview(bytearray(1 << 20)), 0
+        port, buffer, last = self.ports[node % len(self.ports)], memoryview(bytearray(1 << 20)), 0
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=600)) as connection:
             connection.request(method, target, body, self.headers(port, method, target))
             answer = connection.getresponse()
@@ -152,17 +152,21 @@ def minio(program: str, root: str, base: int) -> Iterator[Store]:
         yield store
 
 
+def configure_garage(root: str, n: int, port: int, peer_port: int, secret: str) -> str:
+    """Three copies, with syncs of data and metadata. Returns the path of the node's file."""
+    with open(f"{root}/garage{n}.toml", "w", encoding="utf-8") as file:
+        file.write(f'metadata_dir = "{root}/garage{n}/meta"\ndata_dir = "{root}/garage{n}/data"\n'
+                   'db_engine = "lmdb"\nreplication_factor = 3\nmetadata_fsync = true\ndata_fsync = true\n'
+                   f'compression_level = "none"\nrpc_secret = "{secret}"\n'
+                   f'rpc_bind_addr = "127.0.0.1:{peer_port}"\nrpc_public_addr = "127.0.0.1:{peer_port}"\n'
+                   f'[s3_api]\ns3_region = "{REGION}"\napi_bind_addr = "127.0.0.1:{port}"\n')
+        return file.name
+
+
 @contextlib.contextmanager
 def garage(program: str, root: str, base: int) -> Iterator[Store]:
-    """Three copies, with syncs of data and metadata."""
-    secret, tools = secrets.token_hex(32), [[program, "-c", f"{root}/garage{n}.toml"] for n in NODES]
-    for n in NODES:
-        with open(tools[n][2], "w", encoding="utf-8") as file:
-            file.write(f'metadata_dir = "{root}/garage{n}/meta"\ndata_dir = "{root}/garage{n}/data"\n'
-                       'db_engine = "lmdb"\nreplication_factor = 3\nmetadata_fsync = true\ndata_fsync = true\n'
-                       f'compression_level = "none"\nrpc_secret = "{secret}"\n'
-                       f'rpc_bind_addr = "127.0.0.1:{base + 3 + n}"\nrpc_public_addr = "127.0.0.1:{base + 3 + n}"\n'
-                       f'[s3_api]\ns3_region = "{REGION}"\napi_bind_addr = "127.0.0.1:{base + n}"\n')
+    secret = secrets.token_hex(32)
+    tools = [[program, "-c", configure_garage(root, n, base + n, base + 3 + n, secret)] for n in NODES]
     store = Store("Garage", [base + n for n in NODES], [[*tool, "server"] for tool in tools], {"RUST_LOG": "error"},
                   f"GK{secrets.token_hex(12)}", secrets.token_hex(32))
     with running(store):
