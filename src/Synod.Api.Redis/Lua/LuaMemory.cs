@@ -79,10 +79,10 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
                     Visit(closure.Prototype.Chunk);
                     Array.ForEach(closure.Upvalues, Visit);
                     break;
-                case GrowingString growing:
-                    bytes += GrowingString.OwnBytes;
-                    Visit(growing.Head);
-                    Visit(growing.Tail);
+                case LazyString lazy:
+                    bytes += LazyString.OwnBytes;
+                    Visit(lazy.Middle);
+                    Visit(lazy.Added);
                     break;
                 case Upvalue upvalue:
                     bytes += UpvalueBytes;
@@ -97,6 +97,7 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
                     {
                         string text => StringBytes + text.Length,
                         StringBuilder builder => builder.Length,
+                        LazyString.Additions added => added.Bytes,
                         Compiler.Chunk chunk => chunk.CountedBytes,
                         _ => 0,
                     };

@@ -140,16 +140,20 @@ internal static class LuaOperators
     /// <summary>Joins the strings and numbers between two places, which have about so many bytes.</summary>
     private static LuaValue Join(LuaState lua, int start, int last, long bytes)
     {
-        var head = lua[start].Length ?? 0;
-        var grows = GrowingString.Pays(head, bytes - head);
-        lua.Memory.Count(grows ? 0 : LuaMemory.StringBytes + bytes);
-        var parts = new string[last - start + 1];
-        for (var i = grows ? 1 : 0; i < parts.Length; i++)
+        var (parts, kept) = (new string[last - start + 1], -1);
+        for (var i = 0; i < parts.Length; i++)
         {
-            parts[i] = lua[start + i].String ?? LuaNumbers.TextOf(lua, lua[start + i], showsKind: lua.HasIntegers);
+            var part = lua[start + i];
+            kept = part.Length is { } length && LazyString.Pays(length, bytes - length) ? i : kept;
+            parts[i] = kept == i ? "" : part.String ?? LuaNumbers.TextOf(lua, part, showsKind: lua.HasIntegers);
         }
-        return grows
-            ? GrowingString.Append(lua, lua[start], parts.AsSpan(1), bytes - head) : (LuaValue)string.Concat(parts);
+        if (kept < 0)
+        {
+            lua.Memory.Count(LuaMemory.StringBytes + bytes);
+            return string.Concat(parts);
+        }
+        var text = lua[start + kept];
+        return LazyString.Extend(lua, parts.AsSpan(0, kept), text, parts.AsSpan(kept + 1), bytes - text.Length!.Value);
     }
 
     private static long WholeOf(LuaState lua, in LuaValue number) =>
@@ -210,10 +214,14 @@ internal static class LuaOperators
                     _ => "",
                 }, left, right);
         }
-        if (left.String is { } text && right.String is { } other)
+        if (left.Length is { } length && right.Length is { } otherLength)
         {
-            lua.Work.Spend(1 + (Math.Min(text.Length, other.Length) / 16));
-            return Holds(op, string.CompareOrdinal(text, other));
+            if (op is Op.Equal or Op.NotEqual && length != otherLength)
+            {
+                return op == Op.NotEqual;
+            }
+            lua.Work.Spend(1 + (Math.Min(length, otherLength) / 16));
+            return Holds(op, string.CompareOrdinal(left.String, right.String));
         }
         if (op is Op.Equal or Op.NotEqual)
         {

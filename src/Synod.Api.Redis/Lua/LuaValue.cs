@@ -51,10 +51,10 @@ internal readonly struct LuaValue
     /// <summary>The value of an integer.</summary>
     public long Integer => _bits;
 
-    public string? String => _reference as string ?? (_reference as GrowingString)?.Text;
+    public string? String => _reference as string ?? (_reference as LazyString)?.Text;
 
-    /// <summary>The length of a string, without the work of <see cref="GrowingString.Text"/>.</summary>
-    public int? Length => (_reference as string)?.Length ?? (_reference as GrowingString)?.Length;
+    /// <summary>The length of a string, without the work of <see cref="LazyString.Text"/>.</summary>
+    public int? Length => (_reference as string)?.Length ?? (_reference as LazyString)?.Length;
 
     public LuaTable? Table => _reference as LuaTable;
 
@@ -86,7 +86,7 @@ internal readonly struct LuaValue
     /// <summary>The caller counts the memory of a new string; see <see cref="LuaMemory.Count(string)"/>.</summary>
     public static implicit operator LuaValue(string? text) => text is null ? default : new(text, (long)LuaKind.String);
 
-    public static implicit operator LuaValue(GrowingString text) => new(text, (long)LuaKind.String);
+    public static implicit operator LuaValue(LazyString text) => new(text, (long)LuaKind.String);
 
     public static implicit operator LuaValue(LuaTable? table) =>
         table is null ? default : new(table, (long)LuaKind.Table);
@@ -107,7 +107,7 @@ internal readonly struct LuaValue
     /// <summary>Equality without metamethods.</summary>
     public bool IsSame(in LuaValue other) =>
         _reference == other._reference ? _reference == DoubleTag ? Number == other.Number : _bits == other._bits
-        : String is { } text ? text == other.String
+        : Length is { } length ? length == other.Length && String == other.String
         : TryGetWhole(out var whole) && other.TryGetWhole(out var otherWhole) && whole == otherWhole;
 
     private static int HashOf(long bits) =>

@@ -30,14 +30,16 @@ public sealed class ScriptLimitTests
         Assert.Equal("-" + WorkBudget.Exceeded + Line, _edit.Evaluate($"pcall(function() {script} end)"));
 
     [Theory]
-    [InlineData("local s = ('x'):rep(1e6) local t = {} for i = 1, 20 do t[i] = i .. s end")]
+    [InlineData("local s = ('x'):rep(1e6) local t = {} for i = 1, 20 do t[i] = s:rep(1) end")]
     [InlineData("local s = ('x'):rep(1e6) local t = {} for i = 1, 20 do t[i] = (s .. i):gmatch('.') end")]
-    [InlineData("local s, f = ('x'):rep(1e6) for i = 1, 20 do local u = {f, i .. s} f = function() return u end end")]
-    [InlineData("local s = ('x'):rep(1e6) local function f() return 1 .. s == f() end f()")]
+    [InlineData("local s, f = ('x'):rep(1e6) for i = 1, 20 do local u = {f, s:rep(1)} f = function() return u end end")]
+    [InlineData("local s = ('x'):rep(1e6) local function f() return s:rep(1) == f() end f()")]
     [InlineData("local s = ('x'):rep(1e6) local function f(c) return c == 'a' and s or ('ab'):gsub('.', f) end f()")]
     [InlineData("local s, t = ('x'):rep(1e6), {} for i = 1, 20 do t[i] = s end table.concat(t)")]
     [InlineData("local s, t = ('x'):rep(1e6), {} for i = 1, 20 do t[i] = s end cjson.encode(t)")]
     [InlineData("local s, a = ('x'):rep(1e6), ('a'):rep(1e4) while true do s = s .. a end")]
+    [InlineData("local s, a = ('x'):rep(1e6), ('a'):rep(1e4) while true do s = a .. s end")]
+    [InlineData("local t = {} for i = 1, 20 do t[i] = ('x'):rep(1e6):sub(2) end")]
     [InlineData("string.pack('c2000000000', '')")]
     [InlineData("string.byte(('x'):rep(4e6), 1, -1)")]
     public void Memory_ends_at_its_limit_wherever_a_script_keeps_it(string script) => Assert.Equal(
@@ -69,6 +71,51 @@ public sealed class ScriptLimitTests
     [InlineData("return s .. 'a' == s .. 'a' and s .. 'a' < s .. 'b' and s .. '' == s and type(s .. 1)", "string")]
     public void A_string_grows_without_copies_and_behaves_like_any_other(string script, string end) =>
         Assert.EndsWith(end, _edit.Evaluate("local s = ('x'):rep(2000) " + script), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("for i = 1, 1e4 do s = 'left' .. s end return #s", 240_000)]
+    [InlineData("for i = 1, 1e4 do s = '(' .. s .. ')' end return #s", 220_000)]
+    [InlineData("while s ~= '' do n, s = n + s:sub(1, 1):len(), s:sub(11) end return n", 20_000)]
+    [InlineData("while s:byte(-1) do n, s = n + 1, s:sub(1, -11) end return n", 20_000)]
+    [InlineData("while s:len() > 0 do n, s = n + 1, s:sub(s:find(',', 1, true) + 1) end return n", 20_000)]
+    [InlineData("while #s > 0 do n, s = n + 1, s:sub(#s:match('^%d+,') + 1) end return n", 20_000)]
+    [InlineData("for i = 1, 1e4 do s = s:sub(11) .. s:sub(1, 10) end return #s", 200_000)]
+    public void A_loop_can_change_the_ends_of_a_long_string(string script, int result) =>
+        Assert.Equal($":{result}", _edit.Evaluate("local n, s = 0, ('123456789,'):rep(2e4) " + script));
+
+    /// <summary>The result of <c>table.concat</c> is always a copy.</summary>
+    [Fact]
+    public void Strings_that_share_their_bytes_equal_their_copies() => Assert.Equal(":1", _edit.Evaluate("""
+        local function copy(...) return table.concat({...}) end
+        local r, shared, copies = math.random, {}, {}
+        for i = 1, 500 do shared[1] = (shared[1] or '') .. i .. ',' end
+        copies[1] = copy(shared[1])
+        for round = 1, 3000 do
+          local i, x, y = r(math.max(1, #shared - 2), #shared), r(999), ('ab'):rep(r(0, 9)) .. round
+          local s, c, first, last = shared[i], copies[i], r(20), -r(20)
+          local way = #c < 1500 and r(3) or r(6)
+          if way == 1 then s, c = s .. x .. y, copy(c, x, y)
+          elseif way == 2 then s, c = x .. y .. s, copy(x, y, c)
+          elseif way == 3 then s, c = y .. s .. x, copy(y, c, x)
+          else
+            first, last = way == 4 and 1 or first, way == 5 and -1 or last
+            s, c = s:sub(first, last), copy(c:sub(first, last))
+          end
+          local at, count = r(-80, 80), r(0, 60)
+          assert(#s == #c and s:sub(at, at + count) == c:sub(at, at + count) and s:byte(at) == c:byte(at))
+          if r(5) == 1 then
+            local pattern = ({'%f[%d]()(%d)', ',', '^.'})[r(3)]
+            assert(copy(s:find(pattern, at)) == copy(c:find(pattern, at)))
+            assert(copy(s:find(pattern)) == copy(c:find(pattern)) and s == c)
+          end
+          shared[#shared + 1], copies[#copies + 1] = s, c
+        end
+        return 1
+        """));
+
+    [Fact]
+    public void A_short_part_does_not_keep_the_memory_of_its_string() => Assert.Equal(":40", _edit.Evaluate(
+        "local t = {} for i = 1, 40 do t[i] = ('x'):rep(1e6):sub(-2000) end return #t"));
 
     [Theory]
     [InlineData("pcall(redis.call, 'get', 'other')", "called with, not 'other', on @user_script:2")]

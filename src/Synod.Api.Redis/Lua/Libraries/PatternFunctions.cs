@@ -12,20 +12,22 @@ internal static class PatternFunctions
     /// <summary><c>string.find</c> and <c>string.match</c>.</summary>
     public static int Find(LuaCall call, bool returnsPlace)
     {
-        var (lua, text, pattern) = (call.Lua, call.Text(1), call.Text(2));
-        var start = (int)Math.Clamp(StringLibrary.PositionOf(call.Integer(3, 1), text.Length) - 1, 0, text.Length);
+        var (text, origin) = (call[1].Reference as LazyString)?.AsSuffix ?? (call.Text(1), 0);
+        var (lua, pattern) = (call.Lua, call.Text(2));
+        var start = origin + StartOf(call, text.Length - origin);
         lua.Work.Spend(SearchSteps + (pattern.Length / 8));
         if (returnsPlace && (call[4].IsTrue || !pattern.AsSpan().ContainsAny(Special)))
         {
             return IndexOf(lua, text, pattern, start) is >= 0 and var index
-                ? call.Return(index + 1, index + pattern.Length) : call.Return(default(LuaValue));
+                ? call.Return(index - origin + 1, index - origin + pattern.Length) : call.Return(default(LuaValue));
         }
-        var (matcher, anchor) = (new PatternMatcher(lua, text, pattern), pattern.StartsWith('^') ? 1 : 0);
+        var (matcher, anchor) = (new PatternMatcher(lua, text, pattern, origin), pattern.StartsWith('^') ? 1 : 0);
         for (var last = anchor == 1 ? start : text.Length; start <= last; start++)
         {
             if (matcher.MatchAt(start, anchor) is >= 0 and var end)
             {
-                return returnsPlace ? call.Return(start + 1, end) + Push(lua, matcher, start, end, countMin: 0)
+                return returnsPlace
+                    ? call.Return(start - origin + 1, end - origin) + Push(lua, matcher, start, end, countMin: 0)
                     : Push(lua, matcher, start, end);
             }
         }
@@ -36,8 +38,7 @@ internal static class PatternFunctions
     public static int Iterate(LuaCall call)
     {
         var (lua, text, pattern) = (call.Lua, call.Text(1), call.Text(2));
-        var start = (int)Math.Clamp(StringLibrary.PositionOf(call.Integer(3, 1), text.Length) - 1, 0, text.Length);
-        var (matcher, lastEnd) = (new PatternMatcher(lua, text, pattern), -1);
+        var (matcher, start, lastEnd) = (new PatternMatcher(lua, text, pattern), StartOf(call, text.Length), -1);
         lua.Memory.Count(4 * LuaMemory.ClosureBytes);
         return call.Return(new NativeFunction(Next, text, pattern));
 
@@ -88,15 +89,19 @@ internal static class PatternFunctions
         return call.Return(result.Finish(), count);
     }
 
+    private static int StartOf(LuaCall call, int length) =>
+        (int)Math.Clamp(StringLibrary.PositionOf(call.Integer(3, 1), length) - 1, 0, length);
+
     /// <summary>The search of .NET can compare each position with the whole text, and cannot be stopped.</summary>
     private static int IndexOf(LuaState lua, string text, string sought, int start)
     {
         for (; start + sought.Length <= text.Length; start++)
         {
             var skipped = sought == "" ? 0 : text.AsSpan(start).IndexOf(sought[0]);
-            start += skipped < 0 ? text.Length - start : skipped;
+            skipped = skipped < 0 ? text.Length - start : skipped;
+            start += skipped;
             var common = text.AsSpan(start).CommonPrefixLength(sought);
-            lua.Work.Spend(2 + (((skipped < 0 ? text.Length : skipped) + common) / 16));
+            lua.Work.Spend(2 + ((skipped + common) / 16));
             if (common == sought.Length)
             {
                 return start;

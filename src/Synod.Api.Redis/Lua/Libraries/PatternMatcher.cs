@@ -1,9 +1,10 @@
 namespace Synod.Api.Redis.Lua.Libraries;
 
 /// <summary>
-/// Matches a pattern of Lua by backtracking. Every comparison costs work, so any search can be stopped.
+/// Matches a pattern of Lua by backtracking. Every comparison costs work, so any search can be stopped. The subject is
+/// the text from <paramref name="origin"/> on.
 /// </summary>
-internal sealed class PatternMatcher(LuaState lua, string text, string pattern)
+internal sealed class PatternMatcher(LuaState lua, string text, string pattern, int origin = 0)
 {
     private const int CapturesMax = 32;
 
@@ -30,7 +31,7 @@ internal sealed class PatternMatcher(LuaState lua, string text, string pattern)
     {
         var (from, length) = number < _captures.Count ? _captures[number]
             : number == 0 ? (start, end - start) : throw Error("invalid capture index");
-        return length == Position ? (LuaValue)(from + 1)
+        return length == Position ? (LuaValue)(from - origin + 1)
             : length == Open ? throw Error("unfinished capture") : lua.Memory.Count(text.Substring(from, length));
     }
 
@@ -84,7 +85,7 @@ internal sealed class PatternMatcher(LuaState lua, string text, string pattern)
                     var set = PatternAt(index + 2) == '['
                         ? index + 2 : throw Error("missing '[' after '%f' in pattern");
                     index = EndOfItem(set);
-                    position = !Accepts(position == 0 ? '\0' : text[position - 1], set, index)
+                    position = !Accepts(position == origin ? '\0' : text[position - 1], set, index)
                         && Accepts(position == text.Length ? '\0' : text[position], set, index) ? position : -1;
                     continue;
                 case ('%', >= '0' and <= '9' and var digit):

@@ -8,9 +8,8 @@ internal static class StringLibrary
     private const int ConversionSteps = 24;
 
     public static (string, LuaValue)[] All => BaseLibrary.Functions(
-        ("len", static call => call.Return(call.Text(1).Length)),
-        ("sub", static call =>
-            call.Return(call.Lua.Memory.Count(Slice(call, call.Integer(2), call.Integer(3, -1)).ToString()))),
+        ("len", static call => call.Return(call[1].Length ?? call.Text(1).Length)),
+        ("sub", static call => call.Return(Slice(call, call.Integer(2), call.Integer(3, -1)))),
         ("lower", Mapping(static (text, i) => char.IsAsciiLetterUpper(text[i]) ? (char)(text[i] + ' ') : text[i])),
         ("upper", Mapping(static (text, i) => char.IsAsciiLetterLower(text[i]) ? (char)(text[i] - ' ') : text[i])),
         ("reverse", Mapping(static (text, i) => text[^(i + 1)])),
@@ -26,12 +25,17 @@ internal static class StringLibrary
     public static long PositionOf(long position, int length) =>
         position < 0 ? Math.Max(0, position + length + 1) : position;
 
-    private static ReadOnlySpan<char> Slice(LuaCall call, long first, long last)
+    private static LuaValue Slice(LuaCall call, long first, long last)
     {
-        var text = call.Text(1);
-        (first, last) =
-            (Math.Max(PositionOf(first, text.Length), 1), Math.Min(PositionOf(last, text.Length), text.Length));
-        return first > last ? default : text.AsSpan((int)first - 1, (int)(last - first + 1));
+        var (start, length) = RangeOf(call, first, last);
+        return LazyString.Cut(call.Lua, call[1].IsNumber ? call.Text(1) : call[1], start, length);
+    }
+
+    private static (int Start, int Length) RangeOf(LuaCall call, long first, long last)
+    {
+        var length = call[1].Length ?? call.Text(1).Length;
+        (first, last) = (Math.Max(PositionOf(first, length), 1), Math.Min(PositionOf(last, length), length));
+        return first > last ? default : ((int)first - 1, (int)(last - first + 1));
     }
 
     private static NativeBody Mapping(Func<string, int, char> characterAt) => call =>
@@ -51,7 +55,8 @@ internal static class StringLibrary
     private static int Bytes(LuaCall call)
     {
         var first = call.Integer(2, 1);
-        var bytes = Slice(call, first, call.Integer(3, first));
+        var (start, length) = RangeOf(call, first, call.Integer(3, first));
+        var bytes = call[1].Reference is LazyString lazy ? lazy.Copy(start, length) : call.Text(1).AsSpan(start, length);
         foreach (var next in bytes)
         {
             call.Lua.Push((long)next);
