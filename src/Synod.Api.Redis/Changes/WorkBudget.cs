@@ -35,9 +35,18 @@ internal sealed class WorkBudget(int halvings = 0)
     public static readonly string Exceeded =
         $"ERR the command, script or transaction was stopped at {StepsMax} steps of work; nothing was changed";
 
+    private long _granted = StepsMax >> halvings;
+
     public long Left { get; private set; } = StepsMax >> halvings;
 
-    public long Spent => (StepsMax >> halvings) - Left;
+    public long Spent => _granted - Left;
+
+    /// <summary>Enlarges a share, at most to the whole budget.</summary>
+    public void Grant(long steps)
+    {
+        steps = Math.Min(steps, StepsMax - _granted);
+        (_granted, Left) = (_granted + steps, Left + steps);
+    }
 
     /// <exception cref="LimitException">The budget is used up.</exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

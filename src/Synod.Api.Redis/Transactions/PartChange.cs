@@ -47,6 +47,10 @@ internal static class PartChange
             reply.NullArray();
             return;
         }
+        if (register.Halvings > 0)
+        {
+            register.Work.Grant((long)WorkShare.StepsPerLockedByte * register.Value.Length);
+        }
         reply.Array(arguments.Count - FirstCommand);
         var answer = new AnswerBuffer(RespLimits.OutcomeBytesMax);
         for (var i = FirstCommand; i < arguments.Count && register.Refusal is null; i++)

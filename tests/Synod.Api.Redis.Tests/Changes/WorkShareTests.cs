@@ -5,6 +5,7 @@ using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Tests.Registers;
 using Synod.Api.Redis.Tests.Servers;
+using Synod.Api.Redis.Transactions;
 using Synod.Contracts;
 using Synod.Hosting.Limits;
 using Synod.Registers.Requests;
@@ -92,6 +93,16 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
         Assert.Equal(
             $"[{string.Join(", ", Enumerable.Repeat(1, 16_384))}]",
             Execute(client, ForKeys("many", 16_384, "HSET # a 1")));
+    }
+
+    /// <summary>With one budget for all of them, the transaction would fail.</summary>
+    [Fact]
+    public void A_part_of_a_transaction_can_rewrite_its_hash_with_the_smallest_share()
+    {
+        _twin.Run(["HSET", "k", .. Enumerable.Range(0, 20_000).SelectMany(static i => (string[])[$"f{i}", "v"])]);
+        var part = PartChange.Encode(2, 0, null, [Edit.CommandOf("HSET", "k", "new", "1")]);
+        Assert.Equal("*1\r\n$4\r\n:1", _twin.Run(new Command(new WorkShare(16_384).Limit(part).ToArray())));
+        Assert.InRange(_twin.Steps, WorkBudget.StepsMax / 60, StepsMax);
     }
 
     [Theory]
