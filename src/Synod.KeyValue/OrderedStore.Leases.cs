@@ -50,11 +50,14 @@ public sealed partial class OrderedStore
     }
 
     /// <summary>All leases, ordered by id.</summary>
-    public IReadOnlyList<LeaseView> Leases()
+    public IReadOnlyList<LeaseView> Leases() => Array.ConvertAll(LeaseIds(), id => View(_space.Leases.Find(id)));
+
+    /// <summary>The ids of all leases, in ascending order.</summary>
+    internal long[] LeaseIds()
     {
-        var views = Array.ConvertAll(_space.Leases.All.ToArray(), View);
-        Array.Sort(views, static (left, right) => left.Id.CompareTo(right.Id));
-        return views;
+        var ids = Array.ConvertAll(_space.Leases.All.ToArray(), number => _space.Leases[number].Id);
+        Array.Sort(ids);
+        return ids;
     }
 
     private LeaseView View(uint number)

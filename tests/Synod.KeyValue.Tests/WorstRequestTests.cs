@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Synod.KeyValue.Apply;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
@@ -95,6 +96,28 @@ public sealed class WorstRequestTests
         _store.Store.Range(in query, ref sink, stepsMax: 10, out var rest);
         Assert.True(rest!.TryFinish(in query, ref sink, long.MaxValue));
         Assert.Empty(sink.All);
+    }
+
+    /// <summary>Otherwise any number of them would gather results at the same time.</summary>
+    [Fact]
+    public void A_sort_waits_among_the_sorts_even_if_its_filter_has_passed_no_key_yet()
+    {
+        var query = new Get("k", "l") { Target = SortTarget.ModRevision }.ToQuery() with { MinModRevision = 100 };
+        var sink = new Revisions([]);
+        _store.Store.Range(in query, ref sink, stepsMax: 10, out var rest);
+        Assert.True(rest!.IsSorting);
+    }
+
+    [Fact]
+    public void The_keys_of_a_lease_are_in_order_whatever_their_common_prefix()
+    {
+        var random = new Random(1);
+        _store.Run(new Grant(7, 100));
+        var keys = Enumerable.Range(0, 3_000).Select(_ => "lease/" + random.GetString("\0ab", random.Next(14))).ToList();
+        keys.ForEach(key => _store.RunUnwatched(new Put(key, "v", Lease: 7).ToCommand()));
+        Assert.Equal(
+            keys.Distinct().Order(StringComparer.Ordinal),
+            _store.Store.KeysOfLease(7).Select(static key => Encoding.ASCII.GetString(key.Span)));
     }
 
     [Fact]

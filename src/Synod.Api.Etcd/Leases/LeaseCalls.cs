@@ -49,16 +49,20 @@ internal sealed class LeaseCommandCall(
 /// <summary>A request for the list of leases.</summary>
 internal sealed class LeasesCall(PooledBuffer answer, ApiIdentity identity) : ReadCall(linearizable: true, answer)
 {
+    private const int LeasesField = 2;
+    private const int IdField = 1;
+
     /// <inheritdoc/>
     protected override GrpcStatus Answer(OrderedStore store, PooledBuffer answer)
     {
-        var list = new LeaseLeasesResponse { Header = identity.Now.Header(store.CurrentRevision) };
-        var rights = store.Access.RightsOf(Caller);
-        foreach (var lease in store.Leases().Where(lease => rights.MayListLease(lease.Id, store)))
+        var (frame, rights) = (AnswerWriter.BeginFrame(answer), store.Access.RightsOf(Caller));
+        AnswerWriter.Header(answer, identity.Now, store.CurrentRevision);
+        foreach (var id in store.LeaseIds().Where(id => rights.MayListLease(id, store)))
         {
-            list.Leases.Add(new LeaseStatus { ID = lease.Id });
+            ProtobufWriter.Header(answer, LeasesField, ProtobufWriter.SizeOfField(IdField, id));
+            ProtobufWriter.Field(answer, IdField, id);
         }
-        AnswerWriter.Frame(answer, list);
+        AnswerWriter.EndFrame(answer, frame);
         return GrpcStatus.Ok;
     }
 }

@@ -116,9 +116,8 @@ internal sealed class LeaseRunner(KeySpace space)
     {
         _keys.Clear();
         _leases.ListKeys(number, _keys);
-        var keys = _keys.All;
-        keys.Sort((left, right) => space.KeyOf(left).SequenceCompareTo(space.KeyOf(right)));
-        return keys;
+        KeySort.Sort(space, _keys.All);
+        return _keys.All;
     }
 
     /// <summary>

@@ -39,7 +39,7 @@ internal sealed class RangeReader(KeySpace space)
         }
         var scan = _spare ?? new RangeScan(space);
         _spare = null;
-        scan.Begin(revision);
+        scan.Begin(in query, revision);
         (_spare, rest) = scan.TryFinish(in query, ref sink, stepsMax) ? (scan, default(RangeScan)) : (null, scan);
         return scan.Result;
     }

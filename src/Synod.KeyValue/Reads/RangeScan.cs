@@ -27,11 +27,11 @@ internal sealed class RangeScan(KeySpace space)
     public RangeResult Result { get; private set; }
 
     /// <summary>Whether the read needs memory for its results before it can emit the first one.</summary>
-    public bool IsSorting => _reversed is not null;
+    public bool IsSorting { get; private set; }
 
-    public void Begin(long revision) =>
-        (_revision, _beganAt, _nextKey, _hasWalked, _count, _passed, _emitted) =
-        (revision, space.VisibleRevision, null, false, 0, 0, 0);
+    public void Begin(in RangeQuery query, long revision) =>
+        (_revision, _beganAt, IsSorting, _nextKey, _hasWalked, _count, _passed, _emitted) =
+        (revision, space.VisibleRevision, query.IsSorted && !query.CountOnly, null, false, 0, 0, 0);
 
     /// <summary>Reads for about so many steps. Each call must pass the same query.</summary>
     /// <returns>Whether the read has ended.</returns>
