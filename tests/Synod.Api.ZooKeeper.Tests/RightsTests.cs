@@ -68,6 +68,10 @@ public sealed class RightsTests(ServerUnderTest server) : IClassFixture<ServerUn
             await client.CallAsync(Call.Multi(Call.Set("/audited", ""), Call.Set("/audited/closed", "")));
             return server.HasLine($"{Writer} action=Multi object=path:/audited/closed result=denied");
         });
+        var reads = Call.Multi(Call.Get("/audited"), Call.Get("/audited/closed")) with { Op = OpCode.MultiRead };
+        await ServerUnderTest.UntilAsync(async () => await client.ErrorAsync(reads) == ErrorCode.Ok
+            && server.HasLine($"{Writer} action=MultiRead object=path:/audited/closed result=denied"));
+        Assert.False(server.HasLine("action=MultiRead object=path:/audited result"));
     }
 
     [Fact]

@@ -33,8 +33,8 @@ internal sealed class ConnectionWarnings(ClientLog log, EndPoint? address)
                 $"its {op} is malformed, needs too much work, or has a reply above {ReadRunner.ReplyBytesMax} bytes. "
                 + "Split a long multi",
             ErrorCode.QuotaExceeded =>
-                $"its {op} exceeds the memory for the tree or for watches, or {WriteWindow.EphemeralsMax} ephemeral "
-                + "nodes in one session. Delete nodes, give the members more memory, or use more sessions",
+                $"its {op} exceeds the memory for the tree or for watches. Delete nodes, or give the members more "
+                + "memory",
             _ => null,
         };
         if (cause is not null && _logged.Add(error))

@@ -127,6 +127,9 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
         _ended = (request.ArrivedAt.Monotonic, result, _ended.Count + 1, _ended.Bytes + request.Frame.Length);
     }
 
+    public void PartDenied(ReadOnlySpan<byte> path) =>
+        User.Client.Denied(nameof(OpCode.MultiRead), AuditObject.Of("path", path));
+
     public void Abandoned(in Request request)
     {
         if (request.Op == OpCode.SetAcl)

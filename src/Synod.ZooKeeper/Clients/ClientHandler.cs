@@ -234,7 +234,7 @@ internal sealed class ClientHandler
         {
             _waiting.Clear();
             _waiting.Enqueue(new Request(Frames.CloseSession, 0, OpCode.CloseSession, default));
-            _writes.Submit(_waiting, _isReadyWrite, out _);
+            _writes.Submit(_waiting, _isReadyWrite);
         }
     }
 
@@ -288,12 +288,11 @@ internal sealed class ClientHandler
             && (next.Op == OpCode.Sync || _service.Options.HasLinearizableReads);
         if (IsAllowedWrite(next))
         {
-            var refusal = ErrorCode.Ok;
-            var last = _writes.HasRoom ? _writes.Submit(_waiting, _isReadyWrite, out refusal) : next.Op;
+            var last = _writes.HasRoom ? _writes.Submit(_waiting, _isReadyWrite) : next.Op;
             IsEnding = last == OpCode.CloseSession && _waiting.Count < before;
             if (last is null && _writes.IsEmpty)
             {
-                Reply(_waiting.Dequeue(), refusal, default);
+                Reply(_waiting.Dequeue(), ErrorCode.Marshalling, default);
             }
         }
         else if (!_writes.IsEmpty)

@@ -42,6 +42,11 @@ internal interface IClientPort
     /// <summary>The request is answered, and its memory is free. A multi has the error of its failed part.</summary>
     void Ended(in Request request, ErrorCode error);
 
+    /// <summary>An ACL has denied one part of a multiRead, whose other parts are answered.</summary>
+    void PartDenied(ReadOnlySpan<byte> path)
+    {
+    }
+
     /// <summary>The connection ends while this write is submitted, so its outcome is unknown.</summary>
     void Abandoned(in Request request)
     {

@@ -131,8 +131,13 @@ internal readonly ref struct ReadRunner(
         while (reply.Length <= ReplyBytesMax && Frames.TryReadPart(ref reader, out var op))
         {
             reader.Require(op is OpCode.GetData or OpCode.GetChildren && work.Steps <= TreeWork.StepsMax);
-            var error = Find(reader.Buffer(), Permissions.Read, out var node);
+            var path = reader.Buffer();
+            var error = Find(path, Permissions.Read, out var node);
             reader.Bool(); // ZooKeeper sets no watches here.
+            if (error == ErrorCode.NoAuth)
+            {
+                client.Port.PartDenied(path);
+            }
             if (error == ErrorCode.Ok)
             {
                 reply.Part(op);

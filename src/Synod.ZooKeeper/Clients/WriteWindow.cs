@@ -12,11 +12,6 @@ namespace Synod.ZooKeeper.Clients;
 /// </summary>
 internal sealed class WriteWindow(TreeService service, ClientHandler client)
 {
-    /// <summary>
-    /// The most ephemeral nodes of a session. Its end deletes them in one step, during which other clients wait.
-    /// </summary>
-    public const int EphemeralsMax = 50_000;
-
     /// <summary>Further writes wait, and then share a command.</summary>
     private const int CommandsMax = 8;
 
@@ -36,7 +31,6 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
     private Command? _last;
     private long _sequence;
     private long _openSteps;
-    private int _openEphemerals;
     private int _readsBetween;
 
     public bool IsEmpty => _open.Count == 0;
@@ -46,25 +40,20 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
     public IEnumerable<Request> OpenWrites => _open.SelectMany(static command => command.Writes);
 
     /// <summary>Takes writes from the start of the queue, and submits them as one command.</summary>
-    /// <returns>The last operation in the command; null if the first exceeds a limit, with its error.</returns>
-    public OpCode? Submit(Queue<Request> waiting, Func<Request, bool> isReady, out ErrorCode refusal)
+    /// <returns>The last operation in the command; null if the first is a multi that needs too much work.</returns>
+    public OpCode? Submit(Queue<Request> waiting, Func<Request, bool> isReady)
     {
-        var (steps, ephemerals) = CostOf(waiting.Peek());
-        var room =
-            Math.Max(0, EphemeralsMax - _openEphemerals - service.State.Nodes.CountEphemeralsOf(client.Session!.Id));
-        refusal = steps > TreeWork.StepsMax && waiting.Peek().Op == OpCode.Multi ? ErrorCode.Marshalling
-            : ephemerals > room ? ErrorCode.QuotaExceeded : ErrorCode.Ok;
-        if (refusal != ErrorCode.Ok)
+        var steps = StepsOf(waiting.Peek());
+        if (steps > TreeWork.StepsMax && waiting.Peek().Op == OpCode.Multi)
         {
             return null;
         }
         List<Request> writes = [waiting.Dequeue()];
         var bytes = writes[0].Frame.Length;
         while (writes[^1].Op != OpCode.CloseSession && waiting.TryPeek(out var next) && isReady(next)
-            && (bytes += next.Frame.Length) <= CommandBytesMax && CostOf(next) is var more
-            && steps + more.Steps <= OpenStepsMax && ephemerals + more.Ephemerals <= room)
+            && (bytes += next.Frame.Length) <= CommandBytesMax && steps + StepsOf(next) is <= OpenStepsMax and var sum)
         {
-            (steps, ephemerals) = (steps + more.Steps, ephemerals + more.Ephemerals);
+            steps = sum;
             writes.Add(waiting.Dequeue());
         }
         var frees = writes.TrueForAll(static write => WriteRunner.OnlyDeletes(write.Op, write.Body));
@@ -73,9 +62,8 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
             command, frees ? CommandKind.Deletions : CommandKind.Writes, client.Session!, ++_sequence, client.Caller,
             service.Options.Clock.Now.UnixMilliseconds, service.Options.TreeBytesMax());
         writes.ForEach(write => command.Raw(write.Frame.Span));
-        _last = new Command(this, command.Span.ToArray(), writes) { Steps = steps, Ephemerals = ephemerals };
-        _open.Enqueue(_last);
-        (_openSteps, _openEphemerals) = (_openSteps + steps, _openEphemerals + ephemerals);
+        _open.Enqueue(_last = new Command(this, command.Span.ToArray(), writes) { Steps = steps });
+        _openSteps += steps;
         service.Node.Submit(_last);
         return writes[^1].Op;
     }
@@ -92,11 +80,8 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
         return true;
     }
 
-    private (long Steps, int Ephemerals) CostOf(in Request write)
-    {
-        var estimate = new WriteEstimate(service.State.Nodes, client.Caller, service.Work);
-        return (estimate.StepsOf(write.Op, write.Body), estimate.Ephemerals);
-    }
+    private long StepsOf(in Request write) =>
+        new WriteEstimate(service.State.Nodes, client.Caller, service.Work).StepsOf(write.Op, write.Body);
 
     private bool MayTakeLong(in Request read) => read.Op is OpCode.MultiRead or OpCode.GetEphemerals
         || (read.Op is OpCode.GetChildren or OpCode.GetChildren2
@@ -113,7 +98,7 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
         {
             Check.That(_open.Dequeue() == command);
             _last = IsEmpty ? null : _last;
-            (_openSteps, _openEphemerals) = (_openSteps - command.Steps, _openEphemerals - command.Ephemerals);
+            _openSteps -= command.Steps;
             _readsBetween -= command.Reads?.Count ?? 0;
             client.Written(command.Writes, outcome.Replies.Span, command.Reads);
         }
@@ -142,8 +127,6 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
         public List<Request>? Reads { get; set; }
 
         public long Steps { get; init; }
-
-        public int Ephemerals { get; init; }
 
         public bool WasEarly { get; set; }
 

@@ -18,9 +18,6 @@ internal ref struct WriteEstimate(NodeTable nodes, Identities caller, TreeWork w
     /// <summary>The longest ACL that the request creates. Any of its later parts can meet that one.</summary>
     private int _createdAclBytes;
 
-    /// <summary>The ephemeral nodes that the request creates, after <see cref="StepsOf"/>.</summary>
-    public int Ephemerals { get; private set; }
-
     /// <summary>Returns the steps of a request. It stops counting above <see cref="TreeWork.StepsMax"/>.</summary>
     public long StepsOf(OpCode op, ReadOnlySpan<byte> body)
     {
@@ -39,7 +36,6 @@ internal ref struct WriteEstimate(NodeTable nodes, Identities caller, TreeWork w
 
     private void Add(scoped Write write, bool isPart)
     {
-        Ephemerals += write.Mode is CreateMode.Ephemeral or CreateMode.EphemeralSequential ? 1 : 0;
         var usesParent = write.Op.IsCreate() || write.Op == OpCode.Delete;
         var path = usesParent && Paths.HasParent(write.Path) ? Paths.ParentOf(write.Path) : write.Path;
         // A single write is never refused, so it assumes the longest ACL of a packed node instead of unpacking it.
