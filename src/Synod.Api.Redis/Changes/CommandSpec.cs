@@ -125,6 +125,9 @@ internal sealed record CommandSpec(string Name, int Arity)
     /// </summary>
     public bool IsLight { get; init; }
 
+    /// <summary>For a command that fills a gap with zeros: the offset in bytes at which it writes.</summary>
+    public Func<Arguments, long>? WritesAt { get; init; }
+
     /// <summary>Whether a full disk accepts the command.</summary>
     public bool TakesNoSpace { get; init; }
 

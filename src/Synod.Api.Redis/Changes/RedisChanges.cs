@@ -129,6 +129,21 @@ public sealed class RedisChanges : IChangeFunction
         }
     }
 
+    /// <summary>The longest value that a command, or a part of a transaction, creates by writing at an offset.</summary>
+    internal static int LengthCreatedBy(ReadOnlySpan<byte> change)
+    {
+        var (command, length) = (Find(change), 0L);
+        var arguments = new Arguments(change);
+        for (var i = command?.FirstCommand ?? int.MaxValue; command is not null && i < arguments.Count; i++)
+        {
+            length = Math.Max(length, OffsetOf(Find(arguments[i]), new Arguments(arguments[i])));
+        }
+        return (int)Math.Clamp(Math.Max(length, OffsetOf(command, arguments)), 0, RespLimits.ArgumentBytesMax);
+    }
+
+    private static long OffsetOf(CommandSpec? command, Arguments arguments) =>
+        command?.WritesAt is { } offsetOf && command.Accepts(arguments.Count) ? offsetOf(arguments) : 0;
+
     private static bool ReadsTimeToLive(CommandSpec? command, ReadOnlySpan<byte> bytes) =>
         command?.ReadsTimeToLive(new Arguments(bytes).Count) == true;
 

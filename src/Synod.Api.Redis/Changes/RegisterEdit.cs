@@ -27,7 +27,6 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
 {
     private const ulong SeedStep = 0x9E3779B97F4A7C15;
     private const int PublicationsMax = 1024;
-    private const int EncodeSteps = 2;
     private const int CopySteps = 16;
 
     /// <summary>A shorter value costs no work, so a plain SET needs no <see cref="WorkBudget"/>.</summary>
@@ -202,7 +201,7 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
                 $"ERR a hash, set, sorted set or list of Synod can have {Collection.BytesMax} bytes");
         }
         Work.Spend(_isStale
-            ? 0 : (EncodeSteps * collection.Count) + (collection.Bytes / WorkBudget.CopiedBytesPerStep));
+            ? 0 : (Collection.EncodeSteps * collection.Count) + (collection.Bytes / WorkBudget.CopiedBytesPerStep));
         (Decoded, _isStale, _writes, _editable) = (collection, true, true, null);
     }
 

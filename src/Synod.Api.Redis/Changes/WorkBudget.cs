@@ -58,6 +58,9 @@ internal sealed class WorkBudget(int halvings = 0)
         }
     }
 
+    /// <summary>Ends a share at once if it lacks so many steps, because its work until then would be lost.</summary>
+    public void Expect(long steps) => Spend(halvings > 0 && steps > Left ? Left + 1 : 0);
+
     public void SpendCopy(long bytes) => Spend(bytes / CopiedBytesPerStep);
 
     public void SpendLookup(int keyBytes) => Spend(LookupSteps + (keyBytes / HashedBytesPerStep));

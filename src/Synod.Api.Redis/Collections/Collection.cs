@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 
@@ -11,6 +12,8 @@ namespace Synod.Api.Redis.Collections;
 internal abstract class Collection(ValueKind kind, WorkBudget work)
 {
     public const int BytesMax = 1024 * 1024;
+
+    public const int EncodeSteps = 2;
 
     /// <summary>Up to this many lookups, a search is faster than building a hash table.</summary>
     protected const int SearchesMax = 8;
@@ -124,22 +127,35 @@ internal abstract class Collection(ValueKind kind, WorkBudget work)
         _ => new FieldMap(kind, entries, work),
     };
 
-    private static List<byte[]> Decode(ReadOnlySpan<byte> rest, WorkBudget work)
+    private static List<byte[]> Decode(ReadOnlySpan<byte> bytes, WorkBudget work)
     {
-        work.SpendCopy(rest.Length);
-        var entries = new List<byte[]>();
-        while (!rest.IsEmpty)
+        work.SpendCopy(bytes.Length);
+        var count = 0;
+        for (var rest = bytes; !rest.IsEmpty && DecodeSteps * count <= work.Left; count++)
         {
-            work.Spend(DecodeSteps);
-            var (length, used) = (0, 0);
-            do
-            {
-                length |= (rest[used] & 0x7F) << (7 * used);
-            }
-            while (rest[used++] >= 0x80);
-            entries.Add(rest.Slice(used, length).ToArray());
-            rest = rest[(used + length)..];
+            TakeEntry(ref rest);
+        }
+        work.Expect((DecodeSteps + EncodeSteps) * count);
+        work.Spend(DecodeSteps * count);
+        var entries = new List<byte[]>(count + 2); // Most changes add one element.
+        while (!bytes.IsEmpty)
+        {
+            entries.Add(TakeEntry(ref bytes).ToArray());
         }
         return entries;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ReadOnlySpan<byte> TakeEntry(scoped ref ReadOnlySpan<byte> rest)
+    {
+        var (length, used) = (0, 0);
+        do
+        {
+            length |= (rest[used] & 0x7F) << (7 * used);
+        }
+        while (rest[used++] >= 0x80);
+        var entry = rest.Slice(used, length);
+        rest = rest[(used + length)..];
+        return entry;
     }
 }

@@ -100,6 +100,8 @@ internal sealed class BatchTransaction
 
         public override void Fail(RegisterFailure failure) => owner.Fail(failure);
 
+        internal override int LengthCreatedBy(ReadOnlySpan<byte> change) => RedisChanges.LengthCreatedBy(change);
+
         private static List<ReadOnlyMemory<byte>> ChangesOf(List<KeySequence> sequences)
         {
             var share = new WorkShare(sequences.Count(static sequence => !sequence.IsLight));

@@ -13,16 +13,25 @@ internal static class BitFields
 
     public static CommandSpec[] All =>
     [
-        new CommandSpec("bitfield", -2, false, Execute).UnknownToReleases(),
+        new CommandSpec("bitfield", -2, false, Execute) { WritesAt = LastOffsetOf }.UnknownToReleases(),
         new CommandSpec("bitfield_ro", -2, true, Execute).UnknownToReleases(),
     ];
+
+    /// <summary>The length that the string needs for the writes; null if there are none.</summary>
+    private static long? LengthFor(List<Operation> operations) =>
+        operations.Max(static each => each.Name == "GET" ? null : (long?)(each.Offset + each.Bits + 7) / 8);
+
+    private static long LastOffsetOf(Arguments arguments)
+    {
+        var operations = new List<Operation>();
+        return Read(arguments, operations) is null ? LengthFor(operations) ?? 0 : 0;
+    }
 
     private static void Execute(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
         var operations = new List<Operation>();
         var error = Read(arguments, operations);
-        var length = operations.Max(static each =>
-            each.Name == "GET" ? null : (long?)(each.Offset + each.Bits + 7) / 8);
+        var length = LengthFor(operations);
         error ??= length is not null && arguments.Is(0, "BITFIELD_RO"u8)
             ? "ERR BITFIELD_RO only supports the GET subcommand" : null;
         if (error is not null)

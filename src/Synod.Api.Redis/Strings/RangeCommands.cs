@@ -12,8 +12,11 @@ internal static class RangeCommands
         new("strlen", 2, true, Length),
         new("getrange", 4, true, GetRange),
         new("substr", 4, true, GetRange),
-        new("setrange", 4, false, SetRange),
+        new("setrange", 4, false, SetRange) { WritesAt = OffsetOf },
     ];
+
+    /// <summary>The number after the key, or 0.</summary>
+    public static long OffsetOf(Arguments arguments) => Numbers.TryRead(arguments[2], out long offset) ? offset : 0;
 
     private static void Length(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {

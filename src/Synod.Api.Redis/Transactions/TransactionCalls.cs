@@ -118,6 +118,8 @@ internal sealed class PartsCall : ChangesRequest
     public override void Fail(RegisterFailure failure) =>
         _ended.SetResult(ComputeCall.ErrorOf(FailureText.OfChange(failure)));
 
+    internal override int LengthCreatedBy(ReadOnlySpan<byte> change) => RedisChanges.LengthCreatedBy(change);
+
     private static ReadOnlyMemory<byte>[] PartsOf(
         RegisterList list, IReadOnlyList<Command> commands, IReadOnlyList<int> registerOf, Command exec)
     {

@@ -11,6 +11,9 @@ namespace Synod.Api.Redis.Transactions;
 /// <summary>MULTI, EXEC and WATCH. A transaction on one key is one change of its register.</summary>
 internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommands scripts, Publisher publisher)
 {
+    private static readonly ReadOnlyMemory<byte> s_overworked =
+        ComputeCall.ErrorOf(TransactionChange.Aborted + WorkBudget.Exceeded);
+
     public static CommandSpec[] All =>
     [
         new CommandSpec("multi", 1, Begin) { InMulti = InMulti.RunsAtOnce }.WithoutData(),
@@ -193,7 +196,8 @@ internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommand
         {
             return ComputeCall.ErrorOf(TransactionChange.Aborted + RegisterCalls.NoTransactions);
         }
-        if (needsTransaction && !isReadOnly && registerOf.Count == queued.Count)
+        var hasParts = needsTransaction && registerOf.Count == queued.Count;
+        if (hasParts && !isReadOnly)
         {
             var outcome = await registers.RunAsync(new PartsCall(list, queued, registerOf, exec)).ConfigureAwait(false);
             if (!WorkShare.IsExceeded(outcome))
@@ -216,10 +220,17 @@ internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommand
             }
         }
         var change = Command.Of(session.Protocol, now, arguments);
-        return needsTransaction
-            ? await registers.RunAsync(new ComputeCall(list, session.Database, change, isReadOnly)).ConfigureAwait(
-                false)
-            : await registers.ChangeAsync(key, change, session.Protocol).ConfigureAwait(false);
+        if (!needsTransaction)
+        {
+            return await registers.ChangeAsync(key, change, session.Protocol).ConfigureAwait(false);
+        }
+        var whole = await registers.RunAsync(new ComputeCall(list, session.Database, change, isReadOnly))
+            .ConfigureAwait(false);
+
+        // Reads of many large collections exceed one budget. With locks, they run in slices.
+        return hasParts && isReadOnly && whole.Span.SequenceEqual(s_overworked.Span)
+            && await registers.RunAsync(new PartsCall(list, queued, registerOf, exec)).ConfigureAwait(false)
+                is var parts && !WorkShare.IsExceeded(parts) ? parts : whole;
     }
 
     /// <summary>Turns a queued command into a part of the change. This node answers those without an effect.</summary>

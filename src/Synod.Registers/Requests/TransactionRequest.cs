@@ -66,6 +66,9 @@ public abstract class ChangesRequest(
     /// False if one of them was not accepted. Then nothing was changed, and the outcomes may be from different moments.
     /// </param>
     public abstract void Done(IReadOnlyList<ReadOnlyMemory<byte>> outcomes, bool hasCommitted);
+
+    /// <summary>The length of the value that a short change creates, or 0. It limits the open steps.</summary>
+    internal virtual int LengthCreatedBy(ReadOnlySpan<byte> change) => 0;
 }
 
 /// <summary>Computes the next states of several registers from all their present states.</summary>

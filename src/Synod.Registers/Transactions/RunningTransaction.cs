@@ -99,7 +99,12 @@ internal sealed class RunningTransaction : StepOwner
             _ => new TransactionStep(kind, Id),
         };
         var waits = Request.Waits && _coordinator.Phase == CoordinatorPhase.Waiting;
-        return new StepRequest(Exchange, this, Request.Keys[index], step, waits) { Register = register };
+        return new StepRequest(Exchange, this, Request.Keys[index], step, waits)
+        {
+            Register = register,
+            CreatedBytes = kind == StepKind.Lock && Request is ChangesRequest changes
+                ? changes.LengthCreatedBy(changes.Changes[index].Span) : 0,
+        };
     }
 
     /// <summary>The <see cref="IntentReserve"/> has counted the memory of the lists.</summary>

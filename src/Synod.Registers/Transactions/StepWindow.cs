@@ -19,7 +19,7 @@ internal sealed class StepWindow(TransactionExchange exchange)
     /// <summary>Counts a step before it is sent.</summary>
     public StepRequest Add(StepRequest step)
     {
-        step.KnownBytes = exchange.LengthOf(step.Key.Span) + step.Change.Length;
+        step.KnownBytes = Math.Max(exchange.LengthOf(step.Key.Span), step.CreatedBytes) + step.Change.Length;
         _bytes += step.CountedBytes = step.KnownBytes + (step.Computes ? _growth ?? 0 : 0);
         return step;
     }

@@ -105,6 +105,33 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
         Assert.InRange(_twin.Steps, WorkBudget.StepsMax / 60, StepsMax);
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public void A_transaction_reads_and_writes_more_collections_than_one_budget_can_decode()
+    {
+        using var client = new RespClient(server.Port);
+        string[] items = [.. Enumerable.Repeat("item", 50_000)];
+        ForKeys("wide", 80, "#").ForEach(key => client.Ask(["RPUSH", key, .. items]));
+        var lengths = $"[{string.Join(", ", Enumerable.Repeat(50_001, 80))}]";
+        Assert.Equal(lengths, Execute(client, ForKeys("wide", 80, "RPUSH # x")));
+        Assert.Equal(lengths, Execute(client, ForKeys("wide", 80, "LLEN #")));
+    }
+
+    [Theory]
+    [InlineData("SETRANGE k 70000 x", 70_000)]
+    [InlineData("SETBIT k 80000 1", 10_000)]
+    [InlineData("BITFIELD k GET u8 999999 SET u8 #9999 1", 10_000)]
+    [InlineData("SETRANGE k 99999999999 x", RespLimits.ArgumentBytesMax)]
+    [InlineData("SETRANGE k", 0)]
+    [InlineData("SET k 70000", 0)]
+    public void The_registers_learn_which_short_commands_create_long_values(string line, int length)
+    {
+        var command = Edit.CommandOf(line.Split(' '));
+        Assert.Equal(length, RedisChanges.LengthCreatedBy(command.Bytes));
+        Assert.Equal(length, RedisChanges.LengthCreatedBy(
+            PartChange.Encode(2, 0, null, [command, Edit.CommandOf("GET", "k")]).Span));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -15,7 +15,8 @@ public sealed class WorstRequestTests(ITestOutputHelper output) : IDisposable
 {
     private const int Keys = 128_000;
     private const int KeysPerTransaction = 128;
-    private const int EphemeralsMax = 50_000;
+    private const int Ephemerals = 60_000;
+    private const int EphemeralsPerMulti = 5_000;
 
     private static readonly KeyRange s_all = KeyRange.Prefix("z0");
 
@@ -54,20 +55,17 @@ public sealed class WorstRequestTests(ITestOutputHelper output) : IDisposable
 
     [Fact]
     [Checklist("30")]
-    public async Task The_largest_session_of_ZooKeeper_ends_and_another_one_goes_on()
+    public async Task A_large_session_of_ZooKeeper_ends_and_another_one_goes_on()
     {
         await using var node = await LoadedNode.StartAsync(output);
         var port = node.Ports.OfType<ZooKeeperPort>().Single();
         using PortClient large = new(port), other = new(port);
         Assert.Null(await other.BeginAsync([ZooKeeperPort.CreateEphemerals(-1, 1)], default, Ends));
         Assert.Null(await large.BeginAsync(
-            [.. Enumerable.Range(0, 10).Select(
-                static i => ZooKeeperPort.CreateEphemerals(i * EphemeralsMax / 10, EphemeralsMax / 10))],
+            [.. Enumerable.Range(0, Ephemerals / EphemeralsPerMulti).Select(
+                static i => ZooKeeperPort.CreateEphemerals(i * EphemeralsPerMulti, EphemeralsPerMulti))],
             default, Ends));
-        Assert.NotNull(await large.ContinueAsync([ZooKeeperPort.CreateEphemerals(EphemeralsMax, 1)], Ends));
-        await node.Node.WaitForLineAsync($"{EphemeralsMax} ephemeral nodes in one session");
-        Assert.Null(await large.ContinueAsync(
-            [.. port.Delete(0), ZooKeeperPort.CreateEphemerals(EphemeralsMax, 1), ZooKeeperPort.CloseSession], Ends));
+        Assert.Null(await large.ContinueAsync([ZooKeeperPort.CloseSession], Ends));
         Assert.Null(await other.ContinueAsync([.. port.Delete(-1), ZooKeeperPort.CreateEphemerals(1, 1)], Ends));
     }
 

@@ -39,6 +39,17 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
+    public void The_window_also_holds_if_only_later_changes_create_long_values()
+    {
+        Prepare(exist: false);
+        var request = new Changes($"big {ValueBytes}", first: "set x");
+        _cluster[1].Submit(request);
+        _cluster.Run(() => request.Result is not null);
+        Assert.Equal("Done", request.Result);
+        Assert.InRange(_sent.Values.Max(), WindowBytes / 2, 3 * WindowBytes);
+    }
+
+    [Fact]
     public void A_recovery_has_the_same_window()
     {
         Prepare(exist: true);
@@ -83,13 +94,17 @@ public sealed class LongTransactionTests
         };
     }
 
-    private sealed class Changes(string change)
-        : ChangesRequest(BytesOf(LongTransactionTests.Keys), BytesOf(LongTransactionTests.Keys.Select(_ => change)))
+    private sealed class Changes(string change, string? first = null) : ChangesRequest(
+        BytesOf(LongTransactionTests.Keys),
+        BytesOf(LongTransactionTests.Keys.Select((_, i) => i == 0 ? first ?? change : change)))
     {
         public string? Result { get; private set; }
 
         public override void Done(IReadOnlyList<ReadOnlyMemory<byte>> outcomes, bool hasCommitted) => Result = "Done";
 
         public override void Fail(RegisterFailure failure) => Result = failure.ToString();
+
+        internal override int LengthCreatedBy(ReadOnlySpan<byte> change) =>
+            first is not null && change.StartsWith("big"u8) ? ValueBytes : 0;
     }
 }
