@@ -105,7 +105,7 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
         CloseWoken();
     }
 
-    public void Changed(EventType type, Znode node) => Watches.Fire(type, node);
+    public void Changed(EventType type, Znode node) => Watches.Fire(type, node, State.Zxids.Last);
 
     public void Detached(long session)
     {

@@ -1,4 +1,5 @@
 using Synod.Hosting.Serving;
+using Synod.ZooKeeper.Clients;
 using Synod.ZooKeeper.Tree;
 
 namespace Synod.Api.ZooKeeper.Tests;
@@ -56,6 +57,24 @@ public sealed class WorstRequestTests(ServerUnderTest server) : IClassFixture<Se
         await client.RunAsync([.. Enumerable.Repeat(new Call(OpCode.SetAcl, "/wide", Ace.Open, -1), Writes)]);
         await ServerUnderTest.UntilAsync(
             () => Task.FromResult(server.Api.Store.Service.Node.Status.AppliedUpTo.Number - before >= 7));
+    }
+
+    [Fact]
+    [Checklist("30")]
+    [Trait("Category", "Long")]
+    public async Task A_multi_with_too_many_events_disconnects_its_watchers_and_succeeds()
+    {
+        const int Parts = 30_000;
+        using var writer = await server.OpenAsync();
+        await writer.RunAsync(Call.Create("/w"));
+        var watchers = await Task.WhenAll(
+            Enumerable.Range(0, (WatchTable.EventsPerZxidMax / Parts) + 2).Select(_ => server.OpenAsync()));
+        await Task.WhenAll(watchers.Select(static each => each.RunAsync(new Call(OpCode.AddWatch, "/w", 0))));
+        var sets = Call.Multi([.. Enumerable.Repeat(Call.Set("/w", ""), Parts)]);
+        Assert.Equal(Parts, (await writer.RunAsync(sets, Call.Exists("/w"))).Stat.Version);
+        await server.WaitForLineAsync($"one write has more than {WatchTable.EventsPerZxidMax} events");
+        Assert.Equal(0, server.Api.Store.Service.Watches.Count);
+        Array.ForEach(watchers, static each => each.Dispose());
     }
 
     [Fact]

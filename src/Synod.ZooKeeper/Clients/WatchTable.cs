@@ -27,6 +27,12 @@ internal enum WatchKinds
 /// <summary>The watches of all connections of this member. One change gives a connection one event.</summary>
 internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
 {
+    /// <summary>
+    /// A multi has an event for each part and persistent watch. Above this number, each connection gets one more event
+    /// of that zxid, and is closed instead of a second one. Its session stays, and its client restores its watches.
+    /// </summary>
+    public const int EventsPerZxidMax = 1_000_000;
+
     /// <summary>The entries for one connection and path, if no other connection watches that path.</summary>
     private const int OverheadBytes = 384;
 
@@ -36,6 +42,8 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
     private readonly Dictionary<ClientHandler, HashSet<Watched>> _byClient = [];
     private readonly List<ClientHandler> _receivers = [];
     private readonly HashSet<ClientHandler> _notified = [];
+    private readonly HashSet<ClientHandler> _notifiedAboveLimit = [];
+    private (long Zxid, int Events) _fired;
     private int _recursive;
 
     /// <summary>The pairs of a connection and a path.</summary>
@@ -96,8 +104,13 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
         _byClient.Remove(client);
     }
 
-    public void Fire(EventType type, Znode node)
+    public void Fire(EventType type, Znode node, long zxid)
     {
+        if (_fired.Zxid != zxid)
+        {
+            _fired = (zxid, 0);
+            _notifiedAboveLimit.Clear();
+        }
         if (Count == 0)
         {
             return;
@@ -118,11 +131,17 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
         foreach (var client in _receivers)
         {
             _notified.Remove(client);
+            if (++_fired.Events > EventsPerZxidMax && !_notifiedAboveLimit.Add(client))
+            {
+                client.Disconnect($"one write has more than {EventsPerZxidMax} events. Split its multi");
+                RemoveAll(client);
+                continue;
+            }
             // Setting a watch needs no right, so its events would reveal the paths of protected nodes.
             client.Notify(type, node.Path, node.Acl);
             if (client.Port.IsClosed)
             {
-                RemoveAll(client); // So the memory for unread events also limits the work of a long multi.
+                RemoveAll(client); // Otherwise a long multi would still build its events.
             }
         }
         _receivers.Clear();
