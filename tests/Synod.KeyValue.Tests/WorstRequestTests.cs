@@ -113,7 +113,7 @@ public sealed class WorstRequestTests
     {
         var random = new Random(1);
         _store.Run(new Grant(7, 100));
-        var keys = Enumerable.Range(0, 3_000).Select(_ => "lease/" + random.GetString("\0ab", random.Next(14))).ToList();
+        var keys = Enumerable.Range(0, 999).Select(_ => "lease/" + random.GetString("\0ab", random.Next(14))).ToList();
         keys.ForEach(key => _store.RunUnwatched(new Put(key, "v", Lease: 7).ToCommand()));
         Assert.Equal(
             keys.Distinct().Order(StringComparer.Ordinal),

@@ -129,7 +129,7 @@ public sealed class RedisChanges : IChangeFunction
         }
     }
 
-    /// <summary>The longest value that a command, or a part of a transaction, creates by writing at an offset.</summary>
+    /// <summary>The longest value that a command or part of a transaction creates by writing at an offset.</summary>
     internal static int LengthCreatedBy(ReadOnlySpan<byte> change)
     {
         var (command, length) = (Find(change), 0L);

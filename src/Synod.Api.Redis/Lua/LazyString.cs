@@ -110,8 +110,9 @@ internal sealed class LazyString
             shared.CopyTo(rest);
             if (shared.Length < rest.Length)
             {
-                CollectionsMarshal.AsSpan(added!.After)
-                    .Slice(Math.Max(0, from - middle.Length), rest.Length - shared.Length).CopyTo(rest[shared.Length..]);
+                rest = rest[shared.Length..];
+                CollectionsMarshal.AsSpan(added!.After).Slice(Math.Max(0, from - middle.Length), rest.Length)
+                    .CopyTo(rest);
             }
         });
     }

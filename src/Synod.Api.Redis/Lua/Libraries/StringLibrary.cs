@@ -56,7 +56,7 @@ internal static class StringLibrary
     {
         var first = call.Integer(2, 1);
         var (start, length) = RangeOf(call, first, call.Integer(3, first));
-        var bytes = call[1].Reference is LazyString lazy ? lazy.Copy(start, length) : call.Text(1).AsSpan(start, length);
+        var bytes = (call[1].Reference as LazyString)?.Copy(start, length) ?? call.Text(1).AsSpan(start, length);
         foreach (var next in bytes)
         {
             call.Lua.Push((long)next);
