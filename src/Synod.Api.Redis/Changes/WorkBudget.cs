@@ -35,9 +35,18 @@ internal sealed class WorkBudget(int halvings = 0)
     public static readonly string Exceeded =
         $"ERR the command, script or transaction was stopped at {StepsMax} steps of work; nothing was changed";
 
+    private long _granted = StepsMax >> halvings;
+
     public long Left { get; private set; } = StepsMax >> halvings;
 
-    public long Spent => (StepsMax >> halvings) - Left;
+    public long Spent => _granted - Left;
+
+    /// <summary>Enlarges a share, at most to the whole budget.</summary>
+    public void Grant(long steps)
+    {
+        steps = Math.Min(steps, StepsMax - _granted);
+        (_granted, Left) = (_granted + steps, Left + steps);
+    }
 
     /// <exception cref="LimitException">The budget is used up.</exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -48,6 +57,9 @@ internal sealed class WorkBudget(int halvings = 0)
             Stop();
         }
     }
+
+    /// <summary>Ends a share at once if it lacks so many steps, because its work until then would be lost.</summary>
+    public void Expect(long steps) => Spend(halvings > 0 && steps > Left ? Left + 1 : 0);
 
     public void SpendCopy(long bytes) => Spend(bytes / CopiedBytesPerStep);
 
