@@ -5,20 +5,27 @@ using Synod.Registers.Requests;
 namespace Synod.Registers.Transactions;
 
 /// <summary>A client's transaction over all its attempts. It ends its request once.</summary>
-internal sealed class ClientTransaction(TransactionExchange exchange, TransactionRequest request, Instant deadline)
+internal sealed class ClientTransaction(
+    TransactionExchange exchange, TransactionRequest request, Instant deadline, Instant deadlineMax)
 {
     private long _heldBytes;
     private ulong[] _pinned = [];
 
     public TransactionRequest Request => request;
 
-    public Instant Deadline => deadline;
+    public Instant Deadline { get; private set; } = deadline;
 
     /// <summary>Whether a Commit was sent that is not known to have failed.</summary>
     public bool MayHaveCommitted { get; set; }
 
     /// <summary>Its entry in the list of the exchange.</summary>
     public LinkedListNode<ClientTransaction>? Place { get; set; }
+
+    /// <summary>
+    /// A transaction that fills its window gets the most time, because its further steps wait for the links. Each step
+    /// still times out without progress.
+    /// </summary>
+    public void ProlongIfFull(StepWindow window) => Deadline = window.HasRoom ? Deadline : deadlineMax;
 
     /// <summary>Counts the bytes of values and outcomes. Returns null, or why they cannot be kept.</summary>
     public RegisterFailure? Hold(long bytes)

@@ -71,6 +71,7 @@ internal sealed class RunningTransaction : StepOwner
                 Exchange.Send(
                     Window.Add(register < Request.Keys.Count ? StepOf(kind, register) : ListStepOf(kind, register)),
                     kind is StepKind.Lock or StepKind.Stage ? _client.Deadline : null);
+                _client.ProlongIfFull(Window);
             }
         }
         while (_coordinator.Phase == CoordinatorPhase.Locked && TryDecide());

@@ -39,6 +39,7 @@ internal sealed class StateReads(
             };
             (_sent, _awaited) = (_sent + 1, _awaited + 1);
             exchange.Send(owner.Window.Add(read), client.Deadline);
+            client.ProlongIfFull(owner.Window);
         }
         return _awaited == 0;
     }

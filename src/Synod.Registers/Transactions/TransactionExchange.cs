@@ -22,10 +22,9 @@ internal sealed class TransactionExchange
 
     private const int RecoveriesMax = 1024;
 
-    /// <summary>A transaction gets the time of one more request for so many keys, bytes of keys, or windows.</summary>
+    /// <summary>A transaction gets the time of one more request for so many keys, or bytes of keys.</summary>
     private const int KeysPerTimeout = 512;
     private const int KeyBytesPerTimeout = 256 << 10;
-    private const int WindowsPerTimeout = 4;
     private const int TimeoutsMax = 10;
 
     /// <summary>Keys that share a counter of pins are not told apart, which only delays a removal.</summary>
@@ -86,10 +85,10 @@ internal sealed class TransactionExchange
 
     public void Add(TransactionRequest request)
     {
-        var windows = request.Keys.Sum(key => (long)LengthOf(key.Span)) / Options.StepBytesMax;
-        var timeouts = Math.Min(TimeoutsMax, 1 + (request.Keys.Count / KeysPerTimeout)
-            + (request.KeyBytes / KeyBytesPerTimeout) + (windows / WindowsPerTimeout));
-        var client = new ClientTransaction(this, request, Now + (Options.RequestTimeout * timeouts));
+        var timeouts = Math.Min(
+            TimeoutsMax, 1 + (request.Keys.Count / KeysPerTimeout) + (request.KeyBytes / KeyBytesPerTimeout));
+        var client = new ClientTransaction(
+            this, request, Now + (Options.RequestTimeout * timeouts), Now + (Options.RequestTimeout * TimeoutsMax));
         client.Place = _clients.AddLast(client);
         if (request is ComputeRequest { IsReadOnly: true })
         {

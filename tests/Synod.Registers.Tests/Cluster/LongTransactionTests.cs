@@ -54,13 +54,15 @@ public sealed class LongTransactionTests
     }
 
     /// <summary>Each window needs a round trip, so the locks take longer than one request may last.</summary>
-    [Fact]
-    public void The_slices_do_not_make_a_transaction_time_out_on_a_long_link()
+    [Theory]
+    [InlineData(true, "delete")]
+    [InlineData(false, "big 10000")]
+    public void The_slices_do_not_make_a_transaction_time_out_on_a_long_link(bool exist, string change)
     {
-        Prepare(exist: true);
+        Prepare(exist);
         _cluster.Network.Delay = static () => 150;
         _cluster.Network.Measured = static (_, _) => new LinkDelay(TimeSpan.FromMilliseconds(300), default, default);
-        var request = new Changes("delete");
+        var request = new Changes(change);
         _cluster[1].Submit(request);
         _cluster.Run(() => request.Result is not null);
         Assert.Equal("Done", request.Result);
