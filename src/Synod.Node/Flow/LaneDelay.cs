@@ -51,9 +51,10 @@ internal sealed class LaneDelay(SendWindow window)
     public (TimeSpan Queued, TimeSpan Progress) ToReport(Instant now)
     {
         var progress = now < _ownUntil ? _own : TimeSpan.Zero;
-        // The report itself is late by the queue of the network.
+        // The peer compares the whole age of a frame with that of its request, and adds its own round trip for the way
+        // of the request and of this report. The report is also late by the queue of the network.
         return Waiting(now) is var waiting && waiting > TimeSpan.Zero
-            ? (Max(waiting, progress) + window.NetworkQueue, progress)
+            ? (Max(waiting, progress) + window.RoundTrip + window.NetworkQueue, progress)
             : default;
     }
 

@@ -35,7 +35,7 @@ internal sealed class RoundSender(RegisterContext context, ChangeApplication app
         {
             receivers = key.Asked = context.Peers.ChooseQuorum();
         }
-        else if (lane == PeerLane.Bulk && context.ProgressOf(key.Asked, lane) > TimeSpan.Zero
+        else if (lane == PeerLane.Bulk && !context.HasStalled(key.Asked, lane)
             && key.Promisers.ComplementIn(key.Asked).Intersect(receivers).Count == 0)
         {
             return; // The answers may still be on their way. Late bytes alone can be those of another store.

@@ -55,6 +55,9 @@ internal sealed record RegisterContext(
     /// <summary>Whether not all registers were written under the new configuration yet.</summary>
     public bool IsChanging { get; } = Configuration != Members;
 
+    /// <summary>Whether a rescan has ended since the start of this node.</summary>
+    public bool FollowsRescan { get; init; }
+
     /// <summary>Whether this node stays a member. Otherwise it only answers the others.</summary>
     public bool IsMember { get; } = Members.IsVoter(Self);
 
@@ -79,6 +82,11 @@ internal sealed record RegisterContext(
     /// <summary>The longest <see cref="LinkDelay.Progress"/> of the links to some voters.</summary>
     public TimeSpan ProgressOf(MemberSet voters, PeerLane lane) => Configuration.Voters
         .Select((voter, place) => voters.Contains(place) ? Links.DelayOf(voter, lane).Progress : default).Max();
+
+    /// <summary>Whether the link to one of some voters has a queue, and no bytes arrive.</summary>
+    public bool HasStalled(MemberSet voters, PeerLane lane) => Configuration.Voters
+        .Where((_, place) => voters.Contains(place)).Select(voter => Links.DelayOf(voter, lane))
+        .Any(static delay => delay.Progress == TimeSpan.Zero && delay.BeforeReplace < delay.BeforeRepeat);
 
     /// <summary>A promise counts when this record is durable. It depends on the mark and on the value.</summary>
     public ulong RecordOfPromise(ulong hash) => Math.Max(Ballots.Record, Acceptor.RecordOf(hash));

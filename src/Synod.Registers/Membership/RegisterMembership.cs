@@ -29,6 +29,7 @@ internal sealed class RegisterMembership(
     private ParkedRequests? _parked;
     private RescanProgress _progress;
     private bool _isActorNew;
+    private bool _hasEndedRescan;
 
     /// <summary>Processes packets and requests; null before the node has a configuration, and while it changes.</summary>
     public RegisterActor? Actor { get; private set; }
@@ -114,7 +115,7 @@ internal sealed class RegisterMembership(
     {
         if (Actor?.Rescan.CompleteAt is { } round)
         {
-            _progress = Actor.Rescan.Progress;
+            (_progress, _hasEndedRescan) = (Actor.Rescan.Progress, true);
             Record(new MembershipState(_members.Number, round, _members.Number));
             Switch(_members);
         }
@@ -171,6 +172,7 @@ internal sealed class RegisterMembership(
             Transactions)
         {
             Now = acceptor.Now,
+            FollowsRescan = _hasEndedRescan,
         };
         Context.Outbox.Release(storage.Records.PersistedUpTo);
         Actor = new RegisterActor(Context, function, _progress);

@@ -36,6 +36,7 @@ internal sealed class RegisterRescan(
     private MemberSet _complete = MemberSet.Empty.With(context.Configuration.PlaceOf(context.Self));
     private ulong _highestBefore = context.Acceptor.RefusedUpTo;
     private ulong _horizonBefore = context.Horizons.State.OfAbsent;
+    private Instant? _beganAt;
     private Instant _surveyDue;
     private Instant _pageDue;
     private bool _isRunning;
@@ -104,12 +105,20 @@ internal sealed class RegisterRescan(
         }
     }
 
-    /// <summary>Another node that runs the rescan lists the registers from this key on, or writes this one.</summary>
+    /// <summary>
+    /// Another node that runs the rescan lists the registers from this key on, or writes this one. If both nodes run
+    /// it, the less preferred one stops. Otherwise they would outbid each other, and move each value several times.
+    /// </summary>
     public void TakePeerPosition(NodeId peer, ReadOnlySpan<byte> key)
     {
         if (context.IsChanging && (peer != _peerPosition.Node || key.SequenceCompareTo(_peerPosition.Key) > 0))
         {
             (_peerPosition, _peerAdvancedAt) = ((peer, key.ToArray()), context.Now);
+            if (Preferred != context.Self && context.Peers.IsPreferredToSelf(peer, Hash))
+            {
+                _isRunning = false;
+                _unwritten.Clear();
+            }
         }
     }
 
@@ -153,7 +162,9 @@ internal sealed class RegisterRescan(
 
     private Rewrites Writes => field ??= new Rewrites(context, rounds, written => _hasFailed |= written is null);
 
-    private NodeId Preferred => context.Peers.PreferredFor(SplitMix64.Mix(context.Configuration.Number));
+    private ulong Hash => SplitMix64.Mix(context.Configuration.Number);
+
+    private NodeId Preferred => context.Peers.PreferredFor(Hash);
 
     /// <summary>
     /// A node whose disk stalls still sends messages, but writes nothing. The others take over one after the other, so
@@ -163,10 +174,15 @@ internal sealed class RegisterRescan(
         > context.Options.RequestTimeout
             + (context.Options.ForwardPatienceMax * context.Configuration.PlaceOf(context.Self));
 
-    /// <summary>A node that has lost its disk is connected, but never runs the rescan. Another one must do it.</summary>
+    /// <summary>
+    /// A node that has lost its disk is connected, but never runs the rescan. Another one must do it. The silence
+    /// counts from the first survey, because a sound node can adopt the configuration later than this one.
+    /// </summary>
     private void SkipSilentNode()
     {
-        if (context.IsChanging && _surveyDue != default && Preferred != context.Self
+        _beganAt ??= context.Now;
+        if (context.IsChanging && Preferred != context.Self
+            && context.Now - _beganAt.Value > context.Options.ForwardPatienceMax
             && context.Now - context.Peers.HeardAt(Preferred) > context.Options.ForwardPatienceMax)
         {
             context.Peers.MarkSilent(Preferred);

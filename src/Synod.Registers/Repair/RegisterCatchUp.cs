@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Changes;
@@ -41,12 +42,14 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
     private readonly RangeAnswer?[] _answers = new RangeAnswer?[context.Configuration.Voters.Count];
     private readonly Queue<ScanEntry> _missed = new();
     private readonly Repetitions _repetitions = new(context.Configuration);
+    private readonly Instant _createdAt = context.Now;
 
     /// <summary>Null while the pass lists all keys in their order.</summary>
     private RangeSearch? _search;
     private bool _hasCompared;
     private Stage _stage;
     private Instant _due;
+    private Instant _drainedAt;
     private bool _isWantedAgain;
     private ulong _ticket;
     private ReadOnlyMemory<byte> _from;
@@ -68,7 +71,9 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
 
     private Rewrites Writes => field ??= new Rewrites(context, rounds, Written);
 
-    private Instant Due => _stage == Stage.Resting && context.Horizons.Wanted != 0 ? context.Now : _due;
+    private Instant Due => _drainedAt > context.Now ? _drainedAt
+        : _stage == Stage.Resting && context.Horizons.Wanted != 0 ? context.Now
+        : _due;
 
     /// <summary>While the members change, the rescan writes the registers.</summary>
     private bool IsEnabled => context.Options.CatchUpEvery is not null && context.IsMember && !context.IsChanging;
@@ -119,6 +124,8 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
         }
         switch (_stage)
         {
+            case Stage.Resting when context.FollowsRescan && (_drainedAt = _createdAt + LongestQueue()) > context.Now:
+                break; // A rescan ends without its slowest receiver, so values for this node may still be on their way.
             case Stage.Resting:
                 context.Counters.CatchUpsBegun++;
                 (_search, _hasCompared) = (new RangeSearch(context.Acceptor.Digests), false);
@@ -140,6 +147,11 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
             (_stage, _isWantedAgain) = (Stage.Resting, false);
         }
     }
+
+    /// <summary>How long a value can take that waits in a bulk lane; zero if none waits.</summary>
+    private TimeSpan LongestQueue() => context.Configuration.Voters
+        .Select(peer => context.Links.DelayOf(peer, PeerLane.Bulk))
+        .Max(delay => delay.Queued > TimeSpan.Zero ? delay.BeforeReplace + context.Options.ResendAfter : default);
 
     private void BeginPage(ReadOnlyMemory<byte> from)
     {
