@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Three members on slow lines, beside etcd: long values, an upload, and the refill of each store.
+"""Three members on slow lines, beside etcd: long values, an upload, the refill of each store, and a backlog.
 
 Each member has a network namespace, and each pair a line of its own. The clients are beside the leader. The time of a
 case is compared with that of one TCP connection for the same bytes. Linux only, and it needs root.
@@ -26,7 +26,8 @@ from lines import Line, Network
 PORTS = {"client": 2379, "peer": 2380, "redis": 6379, "s3": 9000}
 PATIENCE_SECONDS = 900
 FAILURES = OSError, http.client.HTTPException
-CASES = "puts", "sets", "upload", "keys", "snapshot", "registers", "objects"
+CASES = "puts", "sets", "upload", "keys", "snapshot", "registers", "objects", "backlog"
+ETCD_CASES = "puts", "keys", "snapshot", "backlog"
 
 
 class Member:
@@ -152,10 +153,26 @@ class Run:
             is_done.set()
             writer.join()
 
+    def stop_beside_backlog(self, line: Line, line_rate: float) -> None:
+        """Only one follower is behind the line. The other one stops after ten long values."""
+        self.network.use(line, only=self.members[2].host)
+        with self.measure("backlog", 10_000_000, 2, line_rate):
+            for number in range(10):
+                self.write(Member.put, f"long{number}", 1_000_000)
+            self.members[1].kill()
+            began, failed = time.monotonic(), -1
+            while failed < len(self.failures) and time.monotonic() < began + PATIENCE_SECONDS:
+                failed = len(self.failures)
+                self.write(Member.put, "short", 100)
+            self.longest = time.monotonic() - began
+
     def run(self, case: str, line: Line, line_rate: float) -> None:
-        write = Member.put if case in ("puts", "keys", "snapshot") else (
+        write = Member.put if case in ETCD_CASES else (
             Member.set if case in ("sets", "registers") else Member.upload)
         self.find_leader()
+        if case == "backlog":
+            self.stop_beside_backlog(line, line_rate)
+            return
         if write is Member.upload:
             self.members[0].http("s3", "PUT", "/bucket")
         if case in ("puts", "sets", "upload"):
@@ -237,7 +254,7 @@ def main() -> None:
           "| case | server | seconds | time / line | bytes / payload | failed | ballots | longest short write, s |\n"
           + "|---" * 8 + "|", flush=True)
     for case in options.cases:
-        for is_etcd in [False, True] if options.etcd and case in ("puts", "keys", "snapshot") else [False]:
+        for is_etcd in [False, True] if options.etcd and case in ETCD_CASES else [False]:
             network.use(Line())
             with harness.data_folder(options.data) as root, contextlib.ExitStack() as running:
                 run = Run(options, network, root, is_etcd)
