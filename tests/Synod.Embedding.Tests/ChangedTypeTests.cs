@@ -267,8 +267,11 @@ public sealed partial class ChangedTypeTests
     private void Change(Action<State> apply)
     {
         var work = new UnitOfWork(_replica.Rows, _replica, isReadOnly: false);
-        apply((State)_replica.With(work));
-        work.Changes().ForEach(change => Store(change.Key, change.Row));
+        UnitOfWork.Run(ref work, each =>
+        {
+            apply((State)_replica.With(each));
+            return null;
+        }).Changes.ForEach(change => Store(change.Key, change.Row));
     }
 
     private void Store(RowKey key, Row? row) => Commit(new Transaction(1, 0) { Writes = { (key, row) } });

@@ -1,9 +1,11 @@
-using System.Text.Json.Nodes;
-
 namespace Synod.Contracts.Typed;
 
 /// <summary>The objects that a command has. It may change them in place, so each is written again.</summary>
-internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec)
+/// <param name="before">The state before the command.</param>
+/// <param name="json">Has the types.</param>
+/// <param name="codec">Reads and writes the rows.</param>
+/// <param name="notesAll">Whether it also notes the objects before the first one with unknown properties.</param>
+internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec, bool notesAll)
 {
     /// <summary>Null for a removed row.</summary>
     private readonly SortedDictionary<RowKey, Held?> _held = [];
@@ -11,11 +13,13 @@ internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec)
     /// <summary>The rows that were set or removed since the last call of <see cref="Present"/>.</summary>
     private readonly List<RowKey> _unlisted = [];
 
-    /// <summary>The values that were read without unknown properties.</summary>
-    private readonly List<object> _complete = [];
-
+    private readonly Rows _before = before;
     private Rows _present = before;
-    private KeptMembers? _kept;
+    private ReadObjects? _read = notesAll ? new(json) : null;
+    private bool _hasSkipped;
+
+    /// <summary>Whether the heirs of unknown properties depend on objects that were not noted.</summary>
+    public bool LacksNotes => _hasSkipped && _read is not null;
 
     public List<(RowKey Key, Row? Row)> OwnRows { get; } = [];
 
@@ -27,14 +31,9 @@ internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec)
     public object? Load(RowKey key, RowFormat format, ReadValue read)
     {
         _held[key] = new Held(read.Value!, format, json.Write(read.Value, format.Type));
-        if (read.Unknown is null)
-        {
-            _complete.Add(read.Value!);
-        }
-        else
-        {
-            (_kept ??= new(json)).Note(key, format.Type, read.Value, read.Unknown);
-        }
+        _read ??= read.Unknown is null ? null : new(json);
+        _read?.Note(key, format, read.Value, read.Unknown ?? []);
+        _hasSkipped |= _read is null && !JsonPlace.IsExact(format.Type);
         return read.Value;
     }
 
@@ -46,7 +45,7 @@ internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec)
     {
         if (stored is not null && Has(key) is null && codec.UnknownIn(key, stored, format) is [_, ..] unknown)
         {
-            (_kept ??= new(json)).Note(key, format.Type, null, unknown);
+            (_read ??= new(json)).Note(key, format, null, unknown);
         }
         _held[key] = new Held(value, format, null);
         _unlisted.Add(key);
@@ -77,8 +76,23 @@ internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec)
     }
 
     /// <summary>The changed rows; null for a removed one.</summary>
-    /// <exception cref="StateFormatException">A value does not survive JSON.</exception>
-    public List<(RowKey Key, Row? Row)> Changes()
+    /// <param name="runOn">Runs the command on other rows, for a <see cref="CopyTrial"/>.</param>
+    /// <exception cref="StateFormatException">A value does not survive JSON, or may be a copy.</exception>
+    public List<(RowKey Key, Row? Row)> Changes(Func<Rows, HeldRows> runOn)
+    {
+        var changed = Changed();
+        var whole = _read is { HasUnknown: true } ? WithUnknown(Parsed(changed), runOn) : null;
+        List<(RowKey Key, Row? Row)> changes = new(changed.Count + OwnRows.Count);
+        foreach (var (key, held, own) in changed)
+        {
+            changes.Add((key, held is null ? null : codec.Write(key, held.Format, own, whole?[changes.Count] ?? own)));
+        }
+        changes.AddRange(codec.Changes);
+        changes.AddRange(OwnRows);
+        return changes;
+    }
+
+    private List<(RowKey Key, Held? Held, byte[] Json)> Changed()
     {
         List<(RowKey Key, Held? Held, byte[] Json)> changed = [];
         foreach (var (key, held) in _held)
@@ -92,23 +106,21 @@ internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec)
                 changed.Add((key, held, json.Stored.Verified(held.Value, bytes, held.Format.Type)));
             }
         }
-        var whole = _kept is null ? null : WithUnknown(changed, _kept);
-        List<(RowKey Key, Row? Row)> changes = new(changed.Count + OwnRows.Count);
-        foreach (var (key, held, own) in changed)
-        {
-            changes.Add((key, held is null ? null : codec.Write(key, held.Format, own, whole?[changes.Count] ?? own)));
-        }
-        changes.AddRange(codec.Changes);
-        changes.AddRange(OwnRows);
-        return changes;
+        return changed;
     }
 
-    private List<byte[]> WithUnknown(List<(RowKey Key, Held? Held, byte[] Json)> changed, KeptMembers kept)
+    private List<WrittenRow> Parsed(List<(RowKey Key, Held? Held, byte[] Json)> changed) =>
+        changed.ConvertAll<WrittenRow>(row => row.Held is null
+            ? new(row.Key, typeof(void), null, null)
+            : new(row.Key, row.Held.Format.Type, row.Held.Value, json.Stored.Parse(row.Json)));
+
+    private List<byte[]> WithUnknown(List<WrittenRow> written, Func<Rows, HeldRows> runOn)
     {
-        var written = changed.ConvertAll<(RowKey Key, Type Type, object? Value, JsonNode? Json)>(row => row.Held is null
-            ? (row.Key, typeof(void), null, null)
-            : (row.Key, row.Held.Format.Type, row.Held.Value, json.Stored.Parse(row.Json)));
-        kept.AddTo(written, _complete);
+        new KeptMembers(_read!, written).Add(_before, rows =>
+        {
+            var trial = runOn(rows);
+            return new(trial._read!, trial.Parsed(trial.Changed()));
+        });
         return written.ConvertAll(static row => StoredJson.BytesOf(row.Json));
     }
 

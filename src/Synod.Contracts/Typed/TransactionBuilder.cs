@@ -53,16 +53,14 @@ internal sealed class TransactionBuilder(
         Rows after;
         try
         {
-            attempt = new Attempt(command.Run(machine, work, _rules), null);
-            work.Close();
-            changes = work.Changes();
+            (var answer, changes) = UnitOfWork.Run(ref work, each => command.Run(machine, each, _rules));
+            attempt = new Attempt(answer, null);
             after = Checked(changes, work, isUpkeep: command is Upkeep.Step);
         }
 #pragma warning disable CA1031 // The caller gets the exception of its own command.
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            work.Close();
             (attempt, changes, after) = (new Attempt(null, e), [], _rows);
         }
         var bytes = BytesOf(changes);

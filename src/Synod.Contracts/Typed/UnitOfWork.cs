@@ -15,11 +15,11 @@ internal sealed class UnitOfWork
     private readonly HeldRows? _held;
     private bool _isClosed;
 
-    public UnitOfWork(Rows rows, TypedStateMachine machine, bool isReadOnly)
+    public UnitOfWork(Rows rows, TypedStateMachine machine, bool isReadOnly, bool notesAll = false)
     {
         (_rows, _machine) = (rows, machine);
         _codec = new(rows, machine.Json, isReadOnly ? null : Depend);
-        _held = isReadOnly ? null : new(rows, machine.Json, _codec);
+        _held = isReadOnly ? null : new(rows, machine.Json, _codec, notesAll);
     }
 
     /// <summary>The state before the command. A use of it makes the command depend on nothing.</summary>
@@ -106,8 +106,38 @@ internal sealed class UnitOfWork
     /// <summary>Ends the command. A later use of its tables would not be checked for conflicts, so it throws.</summary>
     public void Close() => _isClosed = true;
 
-    /// <inheritdoc cref="HeldRows.Changes"/>
-    public List<(RowKey Key, Row? Row)> Changes() => _held!.Changes();
+    /// <summary>Runs a command, and returns its answer and its changed rows; null for a removed one.</summary>
+    /// <param name="work">A new unit. Another one can take its place, which then has the reads of the command.</param>
+    /// <param name="command">It can run three times if it reads properties of a newer version.</param>
+    /// <exception cref="StateFormatException">A value does not survive JSON, or may be a copy.</exception>
+    public static (object? Answer, List<(RowKey Key, Row? Row)> Changes) Run(
+        ref UnitOfWork work, Func<UnitOfWork, object?> command)
+    {
+        var (machine, answer) = (work._machine, work.Run(command));
+        if (work._held!.LacksNotes)
+        {
+            work = new(work._rows, machine, isReadOnly: false, notesAll: true);
+            answer = work.Run(command);
+        }
+        return (answer, work._held!.Changes(rows =>
+        {
+            var trial = new UnitOfWork(rows, machine, isReadOnly: false, notesAll: true);
+            trial.Run(command);
+            return trial._held!;
+        }));
+    }
+
+    private object? Run(Func<UnitOfWork, object?> command)
+    {
+        try
+        {
+            return command(this);
+        }
+        finally
+        {
+            Close();
+        }
+    }
 
     private Row? Depend(RowKey key)
     {

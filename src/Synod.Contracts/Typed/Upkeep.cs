@@ -132,8 +132,7 @@ internal static class Upkeep
         public bool IsDue(TypedStateMachine machine, Rows rows, WriterRules rules)
         {
             var work = new UnitOfWork(rows, machine, isReadOnly: false);
-            run(work, rules);
-            return work.Changes().Count > 0;
+            return UnitOfWork.Run(ref work, each => Run(machine, each, rules)).Changes.Count > 0;
         }
     }
 }
