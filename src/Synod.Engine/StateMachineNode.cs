@@ -50,7 +50,7 @@ public sealed class StateMachineNode : IServiceHost
     private ApplyActor? _apply;
     private NodeStatus _status;
     private string? _chosenFileTrouble;
-    private string? _fault;
+    private FaultReport? _fault;
     private volatile bool _isStopping;
     private bool _isFlushed;
 
@@ -99,10 +99,10 @@ public sealed class StateMachineNode : IServiceHost
     public MemberBoard Membership => _node.Members;
 
     /// <summary>Why the node stopped, or null.</summary>
-    public string? Fault => Volatile.Read(ref _fault);
+    public string? Fault => Volatile.Read(ref _fault)?.Why;
 
-    /// <summary>The exception that caused the fault, or null. It is set before the observer gets the fault.</summary>
-    public Exception? FaultCause { get; private set; }
+    /// <summary>The exception that caused the fault, or null. It is set together with the fault.</summary>
+    public Exception? FaultCause => Volatile.Read(ref _fault)?.Cause;
 
     /// <summary>The replicated state; may be read only between turns of the apply actor.</summary>
     public ReplicatedState State => _node.State;
@@ -385,9 +385,8 @@ public sealed class StateMachineNode : IServiceHost
     private void SetFault(string why, Exception? cause = null)
     {
         // The exchange is a full memory fence: see Post.
-        if (Interlocked.CompareExchange(ref _fault, why, null) is null)
+        if (Interlocked.CompareExchange(ref _fault, new(why, cause), null) is null)
         {
-            FaultCause = cause;
             _node.Observer.Fault(why);
             _node.Wakes.Core();
             _node.Wakes.Apply();
@@ -413,4 +412,7 @@ public sealed class StateMachineNode : IServiceHost
             });
         }
     }
+
+    /// <summary>One object, so that no thread sees a fault without its cause.</summary>
+    private sealed record FaultReport(string Why, Exception? Cause);
 }
