@@ -83,8 +83,10 @@ public sealed class BackupTests : IDisposable
             async () => await (await SynodNode.StartAsync(options)).DisposeAsync()))?.Message ?? "";
     }
 
-    [Fact]
-    public async Task A_member_that_restores_again_after_it_has_lost_its_disk_and_its_note_is_refused()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_member_that_restores_again_after_it_has_lost_its_disk_and_its_note_is_refused(int lost)
     {
         var file = Path.Combine(_directory.FullName, "backup");
         await File.WriteAllBytesAsync(file, await SaveAsync());
@@ -93,13 +95,17 @@ public sealed class BackupTests : IDisposable
         try
         {
             (await nodes[2].Keys.PutAsync("key", "later")).EnsureDone();
-            await nodes[2].DisposeAsync();
-            Directory.Delete(Path.Combine(_directory.FullName, "n2"), recursive: true);
+            for (var number = 0; number < lost; number++)
+            {
+                await nodes[number].DisposeAsync();
+                Directory.Delete(Path.Combine(_directory.FullName, $"n{number}"), recursive: true);
+            }
             File.Delete($"{file}.restored");
 
-            var refusal = await Assert.ThrowsAsync<NodeStartException>(() => StartAsync(2));
+            var refusals = await Task.WhenAll(Enumerable.Range(0, lost)
+                .Select(number => Assert.ThrowsAsync<NodeStartException>(() => StartAsync(number))));
 
-            Assert.Contains("another data directory on record", refusal.Message);
+            Assert.All(refusals, static each => Assert.Contains("another data directory on record", each.Message));
         }
         finally
         {
