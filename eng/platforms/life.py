@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """The life of a cluster, for a build on any system.
 
-One member is interrupted at its first start, killed, damaged, emptied and replaced. Then a new cluster begins from a
-backup. After each step, all stores get a write, and that member must return all writes. A command may have several
-words, such as "wine synod.exe"; write its paths in full, and with forward slashes.
+One member is interrupted at its first start, killed, copied, damaged, emptied and replaced. Then a new cluster begins
+from a backup. After each step, all stores get a write, and that member must return all writes. A command may have
+several words, such as "wine synod.exe"; write its paths in full, and with forward slashes.
 """
 import argparse
 import collections.abc
@@ -72,6 +72,10 @@ class Process:
                 if time.monotonic() > deadline:
                     raise Failure(f"{self.name} does not answer: {problem}") from problem
             time.sleep(0.2)
+
+    def expect_in_log(self, text: str) -> None:
+        if text not in (self.folder / f"{self.name}.log").read_text(errors="replace"):
+            raise OSError(f"its log lacks '{text}'")
 
     def http(self, method: str, path: str) -> bytes:
         return self.until_answered(stores.request, self.port, method, path)
@@ -150,6 +154,18 @@ class Life:
         self.write("absent", n2, n3)
         n1.serve(members)
         self.check("killed", members)
+
+        n3.kill()
+        n1.kill()
+        n1.serve(members)
+        n1.until_answered(n1.stores[0].read, "killed")  # The original directory needs only a majority.
+        n1.kill()
+        original = n1.until_answered(n1.data.rename, self.folder / "original")
+        shutil.copytree(original, n1.data)  # It keeps the times that it can set.
+        n1.serve(members)
+        n1.until_answered(n1.expect_in_log, "the data directory is a copy")
+        n3.serve(members)
+        self.check("copied", members)
 
         n1.kill()
         for file in "identity", "identity-copy":

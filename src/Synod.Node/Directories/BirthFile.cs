@@ -7,8 +7,8 @@ using Synod.Storage.Identity;
 namespace Synod.Node.Directories;
 
 /// <summary>
-/// Recognizes a data directory that was copied. The file has a line with its own time of creation, and one with that of
-/// a file of each store. A copy has the old lines in new files. See docs/decisions/0068.
+/// Recognizes a data directory that was copied. The file has a line with its own <see cref="FileBirth"/>, and one with
+/// that of a file of each store. A copy has the old lines in new files. See docs/decisions/0068.
 /// </summary>
 /// <param name="files">The file system.</param>
 /// <param name="root">The data directory.</param>

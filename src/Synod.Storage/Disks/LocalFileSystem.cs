@@ -55,13 +55,7 @@ internal sealed class LocalFileSystem(MemoryMedium? memory = null) : IFileSystem
             HeldFiles.Retry(() => Directory.Move(from, to));
             return;
         }
-        DateTime? created = OperatingSystem.IsWindows() ? File.GetCreationTimeUtc(from) : null;
         HeldFiles.Move(from, to);
-        // NTFS can give a file the time of the one whose name it takes. FileBirth would then see a copy.
-        if (created is { } time && File.GetCreationTimeUtc(to) != time)
-        {
-            HeldFiles.Retry(() => File.SetCreationTimeUtc(to, time));
-        }
     }
 
     public void Delete(string path) => HeldFiles.Delete(path);

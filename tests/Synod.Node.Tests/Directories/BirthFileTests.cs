@@ -44,6 +44,18 @@ public sealed class BirthFileTests : IDisposable
     }
 
     [Fact]
+    public void A_copy_that_keeps_the_times_of_its_files_is_recognized()
+    {
+        Copy("data", "copy");
+        foreach (var file in Directory.GetFiles(PathOf("data")).Select(static path => new FileInfo(path)))
+        {
+            File.SetCreationTimeUtc(PathOf($"copy/{file.Name}"), file.CreationTimeUtc);
+            File.SetLastWriteTimeUtc(PathOf($"copy/{file.Name}"), file.LastWriteTimeUtc);
+        }
+        Assert.True(In("copy").IsCopy());
+    }
+
+    [Fact]
     public void A_copy_of_an_earlier_run_is_recognized_when_it_overwrites_the_files()
     {
         Copy("data", "copy");
@@ -72,12 +84,12 @@ public sealed class BirthFileTests : IDisposable
         Array.ForEach(["birth", "progress"], file => File.Copy(PathOf($"{from}/{file}"), PathOf($"{to}/{file}")));
     }
 
-    /// <summary>The clock of a file system advances only every few milliseconds.</summary>
+    /// <summary>On Linux a birth is a time, and the clock of a file system advances only every few milliseconds.</summary>
     private void AwaitLaterBirths()
     {
         var last = _files.BirthOf(PathOf("data/birth"));
-        Assert.True(last is not null, "The file system of the temporary directory keeps no times of creation.");
-        for (var probe = 0; !(_files.BirthOf(PathOf($"probe-{probe}")) > last);)
+        Assert.True(last is not null, "The file system of the temporary directory cannot tell copies.");
+        for (var probe = 0; OperatingSystem.IsLinux() && !(_files.BirthOf(PathOf($"probe-{probe}")) > last);)
         {
             Thread.Sleep(1); // No event shows when the clock of the file system advances.
             File.WriteAllText(PathOf($"probe-{++probe}"), "");
