@@ -33,6 +33,9 @@ public sealed partial class TypedQueryTests
             _ = model.Remove(key) | (row is not null && model.TryAdd(key, row));
             Assert.Same(row, tree.Find(key));
             Assert.Equal(model.Values.Select(static each => each.Upgrades).DefaultIfEmpty().Max(), tree.UpgradesMax);
+            Assert.Equal(
+                model.Values.Select(static each => each.Upgrades).DefaultIfEmpty(ushort.MaxValue).Min(),
+                tree.UpgradesMin);
             var span = new RowSpan("", null, Bound(), Bound());
             var expected = model.Where(e => span.Contains(e.Key)).Select(static e => (e.Key, Row: e.Value)).ToList();
             Assert.True(expected.SequenceEqual(tree.Between(span.From, span.To)));
