@@ -60,11 +60,27 @@ def notices() -> str:
     return "\n".join(lines) + "\n"
 
 
+class MissingPacks(Exception):
+    """The package sources lack the runtime of .NET for one system."""
+
+
+def restore(runtime: str) -> None:
+    """NuGet would repeat each missing package for each project, and name no remedy."""
+    command = ["dotnet", "restore", str(SERVER), "-v", "q", "-r", runtime, "-p:SelfContained=true",
+               "--disable-build-servers", *FOR_THE_RUNTIME]  # A server would keep the pipe open.
+    ended = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, text=True, errors="replace")
+    if packs := sorted(set(re.findall(rf"NU110[12]: .*?(Microsoft\.[\w.]+\.{runtime})\b", ended.stdout))):
+        raise MissingPacks(f"your NuGet sources lack {', '.join(packs)}. Add a source that has them")
+    print(ended.stdout, end="", flush=True)
+    ended.check_returncode()
+
+
 def publish(runtime: str, native: pathlib.Path | None, folder: pathlib.Path) -> None:
     if native:
         run("dotnet", "restore", SERVER, "-v", "q", OWN_LOCK_FILE)
         shutil.copytree(native, folder, ignore=shutil.ignore_patterns(".*"))
     else:
+        restore(runtime)
         run("dotnet", "publish", SERVER, "-c", "Release", "-v", "q", "-r", runtime, "--self-contained", "-o", folder,
             *FOR_THE_RUNTIME)
     shutil.copy(ROOT / "LICENSE", folder)
@@ -192,19 +208,24 @@ def main() -> None:
     if own_runtime in targets and own_runtime.startswith("linux") and not arguments.no_native and not native:
         native = pathlib.Path(output_of("env", "NativeExecutable=true", "eng/publish.sh").splitlines()[-1]).parent
     man_page = manual_page(native, version) if DEBIAN_ARCHITECTURES.keys() & targets else ""
-    failed = []
+    failed = {}
     for target in (each for each in [*RUNTIMES, "nuget"] if each in targets):
         print(f"Building {target} ...", flush=True)
         try:
             build(target, version, native if target == own_runtime else None, man_page)
-        except subprocess.CalledProcessError as failure:  # A feed can lack the runtime of one system.
-            failed.append(f"{target} is missing: {described(failure)}")
+        except MissingPacks as failure:
+            failed[target] = str(failure)
+        except subprocess.CalledProcessError as failure:
+            failed[target] = described(failure)
     sums = "".join(f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}\n"
                    for file in sorted(OUTPUT.iterdir()))
     (OUTPUT / "SHA256SUMS").write_bytes(sums.encode())
     print(sums, end="")
     if failed:
-        raise SystemExit("\n".join(f"release.py: {line}" for line in failed))
+        lines = [f"{target} was not built: {reason}" for target, reason in failed.items()]
+        others = " ".join(each for each in [*RUNTIMES, "nuget"] if each not in failed)
+        lines += [f"to build only the other targets, run: eng/release.py {others}"] * bool(others)
+        raise SystemExit("\n".join(f"release.py: {line}" for line in lines))
 
 
 if __name__ == "__main__":
