@@ -16,7 +16,8 @@ public sealed partial class CopiedObjectTests
         _new.Run(s => (s.Items["a"], s.Items["b"]) = (new("tea", 1, 10, "hot"), new("ice", 2, 20, "cold")));
         _new.Run(s => s.Orders["a"] = new([[new("tea", 1, 10, "hot"), new("ice", 2, 20, "cold")]]));
         _new.Run(s => s.Orders["b"] = new([], new("gin", 4, 40, "dry")));
-        _new.Run(s => s.Orders["c"] = new([], ByName: new() { ["x"] = new("", 1, 1, "x"), ["y"] = new("", 2, 2, "y") }));
+        _new.Run(s => s.Orders["c"] = new(
+            [], ByName: new() { ["x"] = new("", 1, 1, "x"), ["y"] = new("", 2, 2, "y") }));
     }
 
     [Theory]
@@ -95,7 +96,8 @@ public sealed partial class CopiedObjectTests
     [Fact]
     public void Rows_that_keep_their_keys_and_texts_may_exchange_values()
     {
-        _old.Run(s => (s.Items["a"], s.Items["b"]) = (s.Items["a"] with { Count = 2 }, s.Items["b"] with { Count = 1 }));
+        _old.Run(s => (s.Items["a"], s.Items["b"]) =
+            (s.Items["a"] with { Count = 2 }, s.Items["b"] with { Count = 1 }));
 
         Assert.Equal([new("tea", 2, 10, "hot"), new("ice", 1, 20, "cold")], _new.State.Items.Values.Take(2));
     }

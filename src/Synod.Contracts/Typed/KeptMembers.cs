@@ -60,7 +60,7 @@ internal sealed class KeptMembers
         }
     }
 
-    /// <summary>A row is identified by its key. An inner object that has moved away takes its properties along.</summary>
+    /// <summary>A row is identified by its key. An inner object that has moved leaves nothing behind.</summary>
     private void InheritByPlace()
     {
         var moved = _written.ToLookup(static each => each.Origin);

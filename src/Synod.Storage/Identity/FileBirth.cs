@@ -47,7 +47,7 @@ internal static partial class FileBirth
             : null;
     }
 
-    /// <summary>The Finder keeps the time of creation, but APFS gives each file a new number. 0 if there is none.</summary>
+    /// <summary>The Finder keeps the time of creation, but each copy gets a new number. 0 if there is none.</summary>
     private static long NumberOnMac(string path)
     {
         // The answer begins with its length. Unlike those of stat, both structures are the same on all processors.

@@ -84,7 +84,7 @@ public sealed class BirthFileTests : IDisposable
         Array.ForEach(["birth", "progress"], file => File.Copy(PathOf($"{from}/{file}"), PathOf($"{to}/{file}")));
     }
 
-    /// <summary>On Linux a birth is a time, and the clock of a file system advances only every few milliseconds.</summary>
+    /// <summary>On Linux a birth is a time, and the clock for files advances only every few milliseconds.</summary>
     private void AwaitLaterBirths()
     {
         var last = _files.BirthOf(PathOf("data/birth"));
