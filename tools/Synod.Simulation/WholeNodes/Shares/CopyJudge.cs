@@ -69,9 +69,8 @@ internal sealed class CopyJudge(NodeWorld world, Func<MemberList?> list)
         {
             if (counted.FindAll(disk => disk.Value.Chunks.Contains(id)) is { Count: < CopiesMin } holders)
             {
-                world.Verdicts.Add(
-                    "copies", $"{when}, {id} is only on [{string.Join(",
-                        ", holders.Select(static h => h.Value.Machine))}]");
+                var machines = string.Join(", ", holders.Select(static holder => holder.Value.Machine));
+                world.Verdicts.Add("copies", $"{when}, {id} is only on [{machines}]");
             }
         }
     }

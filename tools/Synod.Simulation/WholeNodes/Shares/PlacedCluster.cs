@@ -134,8 +134,7 @@ internal sealed class PlacedCluster
             .Where(static key => key.Store == StoreName.Objects && key.Newest != 0)
             .Select(static key => ChunkId.Of(BitConverter.GetBytes(key.Newest)))).ToHashSet();
         await Tools.UntilAsync(
-            () => $"{string.Join(",
-                ", Members.Where(m => !HasExactlyItsShare(m)))} has not just its share ({Describe()})",
+            () => $"{Members.Find(m => !HasExactlyItsShare(m))} has not just its share ({Describe()})",
             () => Members.TrueForAll(HasExactlyItsShare));
         (Content.Rest, World.Clients.Rest) = (false, false);
 

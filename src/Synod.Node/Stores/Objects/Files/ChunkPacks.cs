@@ -15,7 +15,7 @@ internal sealed class ChunkPacks
     private readonly IFileSystem _files;
     private readonly string _directory;
     private readonly ILogger _log;
-    private readonly Action<long> _grown;
+    private readonly Action<long>? _grown;
     private readonly Lock _gate = new();
     private readonly Dictionary<ChunkId, ChunkPack> _index = [];
 
@@ -30,7 +30,7 @@ internal sealed class ChunkPacks
     /// <summary>
     /// Lists the packs. Reads wait until <see cref="Load()"/> has run. The action gets each change of their bytes.
     /// </summary>
-    public ChunkPacks(IFileSystem files, string directory, ILogger log, Action<long> grown)
+    public ChunkPacks(IFileSystem files, string directory, ILogger log, Action<long>? grown = null)
     {
         (_files, _directory, _log, _grown) = (files, directory, log, grown);
         files.CreateDirectory(directory);
@@ -165,7 +165,7 @@ internal sealed class ChunkPacks
             }
         }
         _files.Delete(PathOf(old));
-        _grown(-length);
+        _grown?.Invoke(-length);
     }
 
     private void Load(ChunkPack pack)
@@ -221,7 +221,7 @@ internal sealed class ChunkPacks
         var pack = new ChunkPack(++_lastNumber, chunks.Count);
         var parts = ChunkPack.PartsOf(chunks);
         ChunkFile.Create(_files, PathOf(pack), parts);
-        _grown(parts.Sum(static part => part.Length));
+        _grown?.Invoke(parts.Sum(static part => part.Length));
         try
         {
             _files.SyncDirectory(_directory);
