@@ -200,8 +200,14 @@ public sealed class BlobUpload : IDisposable
             // The lost write can still happen, and replace a later list. So the upload continues as another blob.
             _node.Uploads.TryRemove(Blob, out _);
             _node.Uploads[Blob = _node.NewId()] = this;
+            if (_isDisposed)
+            {
+                Dispose(); // Otherwise no pass would ever cancel the new blob.
+                throw;
+            }
             _announcing = null;
             await WriteListAsync(isFirst: true);
+            await WaitForStoresAsync(0); // A chunk that is still on its way cannot be confirmed.
             await ConfirmAsync(_chunks[..earlier]);
         }
     }

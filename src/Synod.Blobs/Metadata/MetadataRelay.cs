@@ -88,7 +88,9 @@ internal sealed class MetadataRelay(BlobNode node)
         {
             var (voters, choice) = (node.Members.Voters.Voters, _choice);
             var failure = await AskAsync(voters[(int)(choice % voters.Count)], request);
-            if (failure is not (RegisterFailure.NotServing or RegisterFailure.NoQuorum or RegisterFailure.Unknown))
+            var mayHaveRoomElsewhere = failure == RegisterFailure.NoSpace && attempt < voters.Count;
+            if (failure is not (RegisterFailure.NotServing or RegisterFailure.NoQuorum or RegisterFailure.Unknown)
+                && !mayHaveRoomElsewhere)
             {
                 return failure;
             }

@@ -139,6 +139,16 @@ public sealed class MemberRulesTests
         }
     }
 
+    [Fact]
+    public void Only_a_list_that_places_content_has_the_second_version_and_later_lists_keep_it()
+    {
+        var bytes = MemberListCodec.Write(Three.WithContentCopies(3).Without(Third));
+
+        Assert.Equal((1, 2), (MemberListCodec.Write(Three).Span[0], bytes.Span[0]));
+        Assert.Equal(3, MemberListCodec.Read(bytes)!.ContentCopies);
+        Assert.Null(MemberListCodec.Read(bytes[..^1]));
+    }
+
     private static MembershipView View(MemberList list, params uint[] keepingUp) =>
         new(list, [.. keepingUp.Select(number => new NodeId(number))]);
 }
