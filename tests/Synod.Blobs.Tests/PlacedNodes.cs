@@ -20,7 +20,8 @@ internal sealed class PlacedNodes
     public PlacedNodes(int count)
     {
         Members = [.. Enumerable.Range(1, count).Select(number => new Member(this, new((uint)number)))];
-        Roll = new(1, 1, ContentCopies.Three, [.. Members.Select(m => new ListedMember(m.Id, m.Id.Number <= 3, false))]);
+        Roll = new(
+            1, 1, ContentCopies.Three, [.. Members.Select(m => new ListedMember(m.Id, m.Id.Number <= 3, false))]);
         Members.ForEach(member => Members.ForEach(peer => member.Link(peer, PeerEventKind.LinkUp)));
         Run(Members[0], node => node.Catalog.UpdateBucketAsync(Bucket.Name, static _ => Bucket));
         Wait(seconds: 5);

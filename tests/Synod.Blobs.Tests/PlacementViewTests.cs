@@ -34,6 +34,37 @@ public sealed class PlacementViewTests
     }
 
     [Fact]
+    public void A_new_instance_that_has_heard_few_members_yet_is_not_settled()
+    {
+        Assert.False(Hears(2, Settled(3), TimeSpan.FromSeconds(1)).IsSettled);
+        Assert.False(Hears(2, Settled(5), TimeSpan.FromMinutes(1)).IsSettled);
+        Assert.True(Hears(2, Settled(3), TimeSpan.FromMinutes(1)).IsSettled);
+
+        static PlacementView Hears(int count, PlacementView view, TimeSpan silence) =>
+            view.Members.Skip(count).Aggregate(view, (each, member) => Silent(each, member.Id.Number, silence));
+    }
+
+    [Fact]
+    public void The_first_layout_is_near_the_equal_shares_of_a_restore()
+    {
+        var equal = TableBalance.Run(null, [.. Settled(5).Members.Select(static member => new Holder(member.Id, 1))]);
+        var view = Report(Settled(5) with { Layout = null }, 2, static r => r with { Space = new(100, 910) });
+
+        var table = view.NextLayout()!.Table!;
+
+        Assert.InRange(Enumerable.Range(0, ChunkTable.Partitions).Sum(p => table[p].Except(equal[p]).Count()), 0, 40);
+    }
+
+    [Fact]
+    public void Absurd_figures_of_a_peer_do_not_stop_a_member()
+    {
+        var view =
+            Report(Settled(3), 2, static r => r with { Wish = ContentCopies.All, Space = new(long.MaxValue, 0) });
+
+        Assert.Equal(SettingObstacle.TooLarge, view.Obstacle);
+    }
+
+    [Fact]
     public void Silent_members_make_up_three_holders()
     {
         var view = Silent(Silent(Settled(4), 3, ReplaceAfter), 4, ReplaceAfter);

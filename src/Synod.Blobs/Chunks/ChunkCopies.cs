@@ -76,6 +76,11 @@ internal sealed class ChunkCopies(BlobNode node)
                 holders = status == ChunkStatus.Done ? holders.With(voters.PlaceOf(voter)) : holders;
                 failure = status is ChunkStatus.Missing or ChunkStatus.NoSpace ? status : failure;
                 var isStored = voters.Quorums.IsPhase2Quorum(holders);
+                if (open == 1 && isStored && node.Placement.IsOn)
+                {
+                    voters.Voters.Where(each => !holders.Contains(voters.PlaceOf(each))).ToList()
+                        .ForEach(node.Placement.Reports.TellMissed);
+                }
                 if (--open == 0 || isStored)
                 {
                     result.TrySetResult(isStored ? ChunkStatus.Done : failure);

@@ -79,5 +79,12 @@ internal sealed class PlacedCopies(BlobNode node, Layout layout, ChunkPacket req
         {
             _result.TrySetResult(_stored > layout.Copies / 2 ? ChunkStatus.Done : _failure);
         }
+        if (_keeping.Count == _stored && _stored > layout.Copies / 2 && _stored < layout.Copies)
+        {
+            foreach (var owner in _owners.Except(_keeping.Select(static holder => holder.Id)))
+            {
+                node.Placement.Reports.TellMissed(owner);
+            }
+        }
     }
 }

@@ -108,7 +108,8 @@ internal sealed class Census(BlobNode node)
             partition[id] = (ChunkUse)Math.Max((byte)blob.Use, (byte)partition.GetValueOrDefault(id));
             if (blob.Use == ChunkUse.Committed && _lost.Remove(id))
             {
-                node.Environment.Warn($"{blob.Name} lacks a chunk that no member has.");
+                node.Environment.Warn(
+                    $"{blob.Name} lacks a chunk on a member. No reachable member has it, or that disk fails.");
             }
         }
         return Task.CompletedTask;

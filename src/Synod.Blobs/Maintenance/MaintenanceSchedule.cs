@@ -25,7 +25,8 @@ internal sealed class MaintenanceSchedule(BlobNode node)
     private (ulong Voters, ulong Layout, long Links, bool IsClosed)? Occasion => node.Placement switch
     {
         { IsOn: true, Layout: { } layout } keeper => (0, layout.Number, node.Calls.LinksOpened, keeper.IsClosed),
-        { IsOn: false } when Ready is { } members => (members.Voters.Number, 0, node.Calls.LinksOpened, false),
+        { IsOn: false, AwaitsSetting: false } when Ready is { } members =>
+            (members.Voters.Number, 0, node.Calls.LinksOpened, false),
         _ => null,
     };
 

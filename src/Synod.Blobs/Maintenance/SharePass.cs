@@ -27,9 +27,11 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
     public async Task<bool> RunAsync()
     {
         var (wasClosed, self) = (node.Placement.IsClosed, node.Environment.Self);
+        var misses = node.Placement.Misses;
         var chunks = await disk.BeginAsync();
         Layout layout;
-        long lacking;
+        long lacking, lost;
+        bool hasMissed;
         try
         {
             layout = (await node.Placement.ReadAsync())!;
@@ -39,11 +41,11 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
             await disk.CollectAsync(chunks.Where(id => !used.ContainsKey(id)));
             Handover.Begin(layout, wasClosed, chunks.Where(
                 id => used.GetValueOrDefault(id) > ChunkUse.Deleted && !owned.Contains(ChunkTable.PartitionOf(id))));
-            lacking = await FetchAsync(layout,
-            [
-                .. used.Where(each => each.Value == ChunkUse.Committed && !disk.Has(each.Key)
-                    && owned.Contains(ChunkTable.PartitionOf(each.Key))).Select(static each => each.Key),
-            ]);
+            var absent = used.Where(each => !disk.Has(each.Key) && owned.Contains(ChunkTable.PartitionOf(each.Key)))
+                .ToLookup(static each => each.Value, static each => each.Key);
+            (lacking, lost) = await FetchAsync(layout, [.. absent[ChunkUse.Committed]]);
+            // A missed chunk can belong to an upload that commits after this pass.
+            hasMissed = Progress.HasMissed && !await TryFetchAsync(absent[ChunkUse.Uploading]);
         }
         finally
         {
@@ -54,7 +56,14 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
         {
             return false;
         }
-        Progress = Progress with { PassedUnder = layout.Number, Lacking = lacking, IsIntact = lacking == 0 };
+        Progress = Progress with
+        {
+            PassedUnder = layout.Number,
+            Lacking = lacking,
+            Lost = lost,
+            IsIntact = lacking == 0,
+            HasMissed = hasMissed || misses != node.Placement.Misses,
+        };
         node.Counters.Missing = lacking;
         node.Counters.HasCaughtUp |= layout.Find(self) is not null && (lacking == 0 || !disk.HasFailedRepair);
         node.Counters.Passes++;
@@ -99,21 +108,35 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
             : voters[(int)(_choice % voters.Count)];
     }
 
-    /// <summary>Returns how many of the chunks are still lacking. It ends early if the layout changes.</summary>
-    private async Task<long> FetchAsync(Layout layout, List<ChunkId> chunks)
+    /// <summary>Returns whether this node now has each of the chunks that any member has.</summary>
+    private async Task<bool> TryFetchAsync(IEnumerable<ChunkId> chunks)
     {
-        var fetched = 0L;
-        Progress = Progress with { ToFetch = chunks.Count };
+        var failures = 0;
+        await Transfers.RunAsync(chunks, async id =>
+        {
+            var status = await disk.RepairAsync(id);
+            failures += status is ChunkStatus.Done or ChunkStatus.Missing ? 0 : 1;
+        });
+        return failures == 0;
+    }
+
+    /// <summary>Returns how many of the chunks are still lacking. It ends early if the layout changes.</summary>
+    private async Task<(long Lacking, long Lost)> FetchAsync(Layout layout, List<ChunkId> chunks)
+    {
+        var (fetched, lost) = (0L, 0L);
+        Progress = Progress with { ToFetch = chunks.Count, Fetched = 0 };
         await Transfers.RunAsync(chunks.TakeWhile(_ => node.Placement.Layout == layout), async id =>
         {
             var status = await disk.RepairAsync(id);
             fetched += status == ChunkStatus.Done ? 1 : 0;
             Progress = Progress with { Fetched = Progress.Fetched + 1 };
-            if (status == ChunkStatus.Missing && _lost.Count < Census.LostMax)
+            lost += status == ChunkStatus.Missing ? 1 : 0;
+            // A dead member never says Missing, and stays in the list until such objects are deleted.
+            if (status is ChunkStatus.Missing or ChunkStatus.Failed && _lost.Count < Census.LostMax)
             {
                 _lost.Add(id);
             }
         });
-        return chunks.Count - fetched;
+        return (chunks.Count - fetched, lost);
     }
 }

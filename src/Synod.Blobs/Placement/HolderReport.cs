@@ -13,6 +13,12 @@ internal sealed record ShareProgress
     /// <summary>The chunks of its share that this pass could not get.</summary>
     public long Lacking { get; init; }
 
+    /// <summary>Those of them of which every member has said that it has no copy.</summary>
+    public long Lost { get; init; }
+
+    /// <summary>Whether an upload has left a chunk of its share with too few copies since then.</summary>
+    public bool HasMissed { get; init; }
+
     /// <summary>
     /// Whether it is known to have lost no chunk. What it has yet to fetch is then still on the givers.
     /// </summary>
@@ -31,6 +37,9 @@ internal sealed record ShareProgress
     public bool IsDrained { get; init; }
 
     public bool IsCompleteUnder(Layout layout) => PassedUnder == layout.Number && Lacking == 0;
+
+    /// <summary>Whether it has all of its share that still exists. No wait brings a lost chunk back.</summary>
+    public bool IsDoneUnder(Layout layout) => PassedUnder == layout.Number && Lacking == Lost;
 }
 
 /// <summary>What a member tells all others, while its cluster places chunks or is about to.</summary>
@@ -49,6 +58,9 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
     /// <summary>See <see cref="BlobEnvironment.MetadataFill"/>.</summary>
     public byte MetadataPercent { get; init; }
 
+    /// <summary>Changes whenever an upload of the sender has left the receiver without its copy; 0 before.</summary>
+    public ulong MissMark { get; init; }
+
     /// <summary>Returns null for a malformed packet. Later versions can add fields at its end.</summary>
     public static HolderReport? Read(ReadOnlyMemory<byte> packet)
     {
@@ -60,6 +72,8 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
         {
             PassedUnder = r.U64(),
             Lacking = r.I64(),
+            Lost = r.I64(),
+            HasMissed = r.Flag(),
             IsIntact = r.Flag(),
             ToFetch = r.I64(),
             Fetched = r.I64(),
@@ -71,6 +85,7 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
             Layout = r.U64(),
             IsFull = r.Flag(),
             MetadataPercent = r.U8(),
+            MissMark = r.U64(),
         };
         return r.IsBad || message != MemberMessage.Report || !Enum.IsDefined(wish) ? null : report;
     }
@@ -98,6 +113,8 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
         w.I64(Space.GetValueOrDefault().FreeBytes);
         w.U64(Progress.PassedUnder);
         w.I64(Progress.Lacking);
+        w.I64(Progress.Lost);
+        Flag(Progress.HasMissed);
         Flag(Progress.IsIntact);
         w.I64(Progress.ToFetch);
         w.I64(Progress.Fetched);
@@ -106,6 +123,7 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
         w.U64(Layout);
         Flag(IsFull);
         w.U8(MetadataPercent);
+        w.U64(MissMark);
         return w.Memory;
 
         void Flag(bool flag) => w.U8(flag ? (byte)1 : (byte)0);

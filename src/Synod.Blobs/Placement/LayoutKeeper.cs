@@ -9,9 +9,12 @@ namespace Synod.Blobs.Placement;
 /// </summary>
 internal sealed class LayoutKeeper(BlobNode node)
 {
+    private static readonly TimeSpan SettingTakes = TimeSpan.FromSeconds(5);
+
     private volatile Layout? _layout;
     private volatile PlacementView? _view;
     private bool _hasRead;
+    private Instant _settingDueAt = Instant.Never;
 
     public ReportExchange Reports { get; } = new(node);
 
@@ -32,7 +35,15 @@ internal sealed class LayoutKeeper(BlobNode node)
 
     public ShareProgress Progress { get; set; } = new();
 
+    /// <summary>A restored member has only its share. A pass as a voter would fetch all content.</summary>
+    public bool AwaitsSetting => node.Options.Placement.Copies == ContentCopies.Three && node.Actor.Now < _settingDueAt;
+
+    /// <summary>How often this node has heard that an upload has left it without its copy.</summary>
+    public long Misses { get; private set; }
+
     private MemberRoll? Roll => node.Environment.Placement?.Roll();
+
+    public void CountMiss() => (Misses, Progress) = (Misses + 1, Progress with { HasMissed = true });
 
     /// <summary>Takes one step that does not wait, so that reports leave also without a quorum.</summary>
     public void Exchange(PlacementEnvironment host)
@@ -45,6 +56,10 @@ internal sealed class LayoutKeeper(BlobNode node)
         if (roll.Copies == ContentCopies.Unset)
         {
             WasOnAtStart = false;
+            if (host.Leader() != NodeId.None)
+            {
+                _settingDueAt = Instant.Min(_settingDueAt, node.Actor.Now + SettingTakes);
+            }
             Progress = Progress with { IsIntact = node.Counters.HasCaughtUp || roll.Find(self)?.IsVoter == false };
             if (options.Copies != ContentCopies.Three && !Reports.HasHeard(ContentCopies.Three))
             {

@@ -55,30 +55,39 @@ internal sealed record PlacementView(
             : SettingObstacle.None;
 
     /// <summary>Roughly the bytes of one copy of all chunks.</summary>
-    public long ContentBytes => Members.Select(static member => member.Report?.Space?.UsedBytes ?? 0).Sum()
-        / Math.Max(1, Layout?.Copies ?? Members.Count(static member => member.Listed.IsVoter));
+    public long ContentBytes => (long)(Members.Sum(static member => member.Report?.Space?.UsedBytes ?? 0.0)
+        / Math.Max(1, Layout?.Copies ?? Members.Count(static member => member.Listed.IsVoter)));
 
     /// <summary>
     /// The removed members that may leave the list. All holders have their shares, so no committed chunk needs them. A
     /// member that runs also stays for the chunks of running uploads.
     /// </summary>
-    public IReadOnlyList<NodeId> Released => !IsComplete || !IsCurrent ? [] :
+    public IReadOnlyList<NodeId> Released => !IsCurrent || !Layout!.Holders.All(IsDone) ? [] :
     [
         .. Members.Where(static member => member.Listed.IsLeaving
                 && (member.Report?.Progress.IsDrained ?? member.Silence >= ReleaseSilentAfter))
             .Select(static member => member.Id),
     ];
 
-    /// <summary>Whether the content is as safe as the members that run can make it.</summary>
-    public bool IsSettled => IsCurrent && Layout!.Holders.All(holder => ProgressOf(holder) is { } progress
-        ? progress.IsCompleteUnder(Layout)
-        : Staying.Count(static member => member.Report is not null) < ChunkTable.CopiesMax);
+    /// <summary>
+    /// Whether the content is as safe as the members that run can make it. A silent holder is excused only if no member
+    /// could replace it. A node that has just started has not heard all members yet, so it waits.
+    /// </summary>
+    public bool IsSettled => IsCurrent && Layout!.Holders.All(holder => IsDone(holder)
+        || (Layout.Holders.Count == Layout.Copies
+            && Staying.Count(static member => member.Report is not null) < ChunkTable.CopiesMax
+            && Members.Any(member => member.Id == holder.Id && member.Silence >= ReleaseSilentAfter)));
 
     /// <summary>
     /// So many further members can lose their disks, at least. A move takes no copy away, so only failures count.
     /// </summary>
     public int FailuresTolerated => Layout is null ? 0
-        : Math.Max(0, Layout.Copies - 1 - (IsComplete ? 0 : Layout.CopiesLacked + Layout.Holders.Count(HasFailed)));
+        : Math.Max(0, Layout.Copies - 1 - CopiesMissed
+            - (IsComplete ? 0 : Layout.CopiesLacked + Layout.Holders.Count(HasFailed)));
+
+    /// <summary>The copies that uploads can have left out. Each has stored a majority.</summary>
+    private int CopiesMissed => Layout is null ? 0 : Math.Min(
+        (Layout.Copies - 1) / 2, Layout.Holders.Count(h => ProgressOf(h) is { HasMissed: true, IsIntact: true }));
 
     private IEnumerable<HeardMember> Staying => Members.Where(static member => !member.Listed.IsLeaving);
 
@@ -112,10 +121,11 @@ internal sealed record PlacementView(
         {
             return null;
         }
-        var table = Roll.Copies == ContentCopies.All ? null : TableBalance.Run(Layout?.Table, holders);
+        var table = Roll.Copies == ContentCopies.All ? null : TableBalance.Run(
+            Layout is null ? TableBalance.Equal(holders.Select(static holder => holder.Id)) : Layout.Table, holders);
         var next = new Layout((Layout?.Number ?? 0) + 1, holders, table) { Roll = (Roll.Origin, Roll.Number) };
         var added = Math.Max(0, next.Copies - (Layout?.Copies ?? Members.Count(static m => m.Listed.IsVoter)));
-        var carried = IsComplete ? 0 : Layout?.CopiesLacked ?? 0;
+        var carried = CopiesMissed + (IsComplete ? 0 : Layout?.CopiesLacked ?? 0);
         var lost = Layout?.Holders.Count(holder => next.Find(holder.Id) is null || HasFailed(holder)) ?? 0;
         return next with { CopiesLacked = Math.Min(next.Copies, added + carried + lost) };
     }
@@ -124,6 +134,8 @@ internal sealed record PlacementView(
         wish != (Roll.Copies == ContentCopies.Unset ? ContentCopies.All : Roll.Copies);
 
     private ShareProgress? ProgressOf(Holder holder) => ReportOf(holder.Id)?.Progress;
+
+    private bool IsDone(Holder holder) => ProgressOf(holder)?.IsDoneUnder(Layout!) == true;
 
     private bool HasFailed(Holder holder) => ProgressOf(holder) is not { IsIntact: true };
 

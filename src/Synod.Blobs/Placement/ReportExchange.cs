@@ -14,6 +14,7 @@ internal sealed class ReportExchange(BlobNode node)
     /// <summary>The peers that know the packet. Others would refuse the link.</summary>
     private readonly SortedSet<NodeId> _readers = [];
     private Dictionary<NodeId, TimeSpan> _silences = [];
+    private readonly Dictionary<NodeId, ulong> _missMarks = [];
     private HolderReport? _sent;
     private Instant _sendAt;
     private Instant _countedAt = Instant.Never;
@@ -25,11 +26,26 @@ internal sealed class ReportExchange(BlobNode node)
         : _reports.TryGetValue(member, out var last) && node.Actor.Now < last.Until ? last.Report
         : null;
 
+    /// <summary>Tells an owner that an upload has ended without its copy. Otherwise the status counts that.</summary>
+    public void TellMissed(NodeId owner)
+    {
+        if (owner == node.Environment.Self)
+        {
+            node.Placement.CountMiss();
+            return;
+        }
+        (_missMarks[owner], _sendAt) = (node.NewId(), default);
+    }
+
     /// <summary>Takes an event of the control lane. Returns false for a malformed packet.</summary>
     public bool Take(in PeerEvent e)
     {
         if (e.Kind == PeerEventKind.Frame && HolderReport.Read(e.Frame) is { } report)
         {
+            if (report.MissMark != 0 && report.MissMark != _reports.GetValueOrDefault(e.From).Report?.MissMark)
+            {
+                node.Placement.CountMiss();
+            }
             _reports[e.From] = (report, node.Actor.Now + HoldsFor);
             return true;
         }
@@ -49,9 +65,9 @@ internal sealed class ReportExchange(BlobNode node)
         if (node.Actor.Now >= _sendAt || _sent is null || NewsIn(own) != NewsIn(_sent))
         {
             (_sent, _sendAt) = (own, node.Actor.Now + SendEvery);
-            var packet = own.ToPacket();
             foreach (var peer in _readers)
             {
+                var packet = (own with { MissMark = _missMarks.GetValueOrDefault(peer) }).ToPacket();
                 node.Environment.Peers.TrySend(peer, PeerLane.Control, packet.Span);
             }
         }

@@ -61,6 +61,10 @@ internal sealed class TableBalance
         return new ChunkTable(table._copies, Array.ConvertAll(table._slots, place => holders[place].Id));
     }
 
+    /// <summary>The table that a restore follows. The first layout starts from it, so that little moves.</summary>
+    public static ChunkTable Equal(IEnumerable<NodeId> members) =>
+        Run(null, [.. members.Select(static member => new Holder(member, 1))]);
+
     private void Keep(ChunkTable previous, Dictionary<NodeId, int> places)
     {
         for (var partition = 0; partition < _partitions; partition++)

@@ -77,6 +77,39 @@ public sealed class PlacementTests
             Assert.InRange(cluster.Members.Count(member => cluster.Judge.ChunksOn(member).Contains(id)), 3, 5));
     });
 
+    [Theory]
+    [Trait("Category", "Long")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_rolling_deployment_with_discovery_keeps_every_object(bool keepsDisks)
+    {
+        var cluster = new PlacedCluster(seed: 1, machines: 4);
+        cluster.World.Options.Founders = 4;
+        cluster.World.Run(async () =>
+        {
+            await cluster.FoundAsync(discovers: true);
+            await cluster.SettleAsync();
+            await cluster.Content.FillAsync(10);
+            foreach (var member in cluster.Members)
+            {
+                await member.TerminateAsync();
+                cluster.Judge.Excuse(member.Disk);
+                if (!keepsDisks)
+                {
+                    member.Wipe();
+                    member.Settings = member.Settings with { Name = $"new{member.Index}" };
+                }
+                cluster.Tools.Start(member);
+                await cluster.Tools.ReadyAsync(member);
+
+                Assert.All(cluster.Content.Needed, id =>
+                    Assert.InRange(cluster.Members.Count(each => cluster.Judge.ChunksOn(each).Contains(id)), 3, 4));
+            }
+            await cluster.Tools.RetryAsync("objects lack chunks", () => cluster.Content.AuditAsync(cluster.Members[0]));
+        });
+        Assert.Empty(cluster.World.Violations);
+    }
+
     private static void Run(int members, Func<PlacedCluster, Task> test)
     {
         var cluster = new PlacedCluster(seed: 1, machines: 5);

@@ -87,7 +87,7 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
     /// </summary>
     private static ChunkTable? FirstTable(NewDirectory directory) =>
         directory.PlanOf(ObjectKind.Metadata.Store) is ObjectPlan { Options.Placement.Copies: ContentCopies.Three }
-            ? TableBalance.Run(null, [.. directory.Founders.Select(static founder => new Holder(founder.Id, 1))])
+            ? TableBalance.Equal(directory.Founders.Select(static founder => founder.Id))
             : null;
 
     private static void Await(Queue<Task<ChunkStatus>> writes, int leftMax, string path)

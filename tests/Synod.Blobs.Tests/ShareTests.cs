@@ -1,0 +1,149 @@
+using Synod.Blobs.Chunks;
+using Synod.Blobs.Maintenance;
+using Synod.Blobs.Metadata;
+
+namespace Synod.Blobs.Tests;
+
+/// <summary>Passes, handovers and drains with three copies.</summary>
+public sealed class ShareTests
+{
+    [Fact]
+    public void A_chunk_with_two_copies_lowers_the_status_until_it_has_three()
+    {
+        var cluster = new PlacedNodes(3);
+        Assert.Equal(2, cluster.View.FailuresTolerated);
+        using var upload = cluster.Members[0].Node.NewUpload(PlacedNodes.Bucket.KeyOf("k"));
+
+        cluster.Members[2].FailsWrites = true;
+        cluster.Run(cluster.Members[0], _ => upload.AddAsync(new byte[] { 1 }));
+        cluster.Wait(seconds: 2);
+        Assert.Equal(1, cluster.View.FailuresTolerated);
+        cluster.Wait(seconds: 25);
+        Assert.Equal(1, cluster.View.FailuresTolerated);
+
+        cluster.Members[2].FailsWrites = false;
+        cluster.Wait(seconds: 25);
+        cluster.Run(cluster.Members[0], _ => PlacedNodes.CommitAsync(upload));
+        Assert.Equal(2, cluster.View.FailuresTolerated);
+        Assert.Single(cluster.Members[2].Disk);
+    }
+
+    [Fact]
+    public void A_chunk_that_no_member_has_delays_neither_readiness_nor_a_drain()
+    {
+        var cluster = new PlacedNodes(4);
+        cluster.Put(cluster.Members[0], [1]);
+        cluster.Wait(seconds: 1);
+        cluster.Members.ForEach(static member => member.Disk.Clear());
+
+        cluster.Remove(cluster.Members[3]);
+        cluster.Wait(seconds: 10);
+
+        Assert.Equal(0, cluster.View.FailuresTolerated);
+        Assert.True(cluster.View.IsSettled);
+        Assert.Equal([cluster.Members[3].Id], cluster.View.Released);
+    }
+
+    [Fact]
+    public void The_log_names_an_object_that_keeps_a_dead_member_in_the_list()
+    {
+        var cluster = new PlacedNodes(4);
+        cluster.Put(cluster.Members[0], [1]);
+        cluster.Wait(seconds: 1);
+        cluster.Members[..3].ForEach(static member => member.Disk.Clear());
+
+        cluster.Remove(cluster.Members[3]);
+        cluster.Kill(cluster.Members[3]);
+        cluster.Wait(seconds: 15);
+
+        Assert.Empty(cluster.View.Released);
+        Assert.Contains(cluster.Warnings, static line => line.StartsWith("b/k lacks", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_removed_member_takes_and_confirms_no_chunk()
+    {
+        var cluster = new PlacedNodes(4);
+        var (removed, content) = (cluster.Members[3], new byte[] { 1 });
+        var keep = new ChunkPacket(ChunkMessage.Keep, ChunkId.Of(content), content);
+        cluster.Remove(removed);
+
+        cluster.Run(cluster.Members[0], async node =>
+            Assert.Equal(ChunkStatus.Failed, (await node.Calls.CallAsync(removed.Id, keep, static () => false)).Status));
+
+        Assert.Empty(removed.Disk);
+    }
+
+    [Fact]
+    public void Members_with_different_layouts_do_not_rely_on_each_others_copy()
+    {
+        var cluster = new PlacedNodes(4);
+        var (giver, content) = (cluster.Members[3], cluster.ForeignTo(cluster.Members[3]));
+        var id = cluster.Put(cluster.Members[0], content);
+        giver.Disk[id] = content;
+        var other = cluster.Members[0].Node;
+        cluster.OnSend = (sender, packet) =>
+        {
+            if (sender == giver && packet.Message == ChunkMessage.Keep)
+            {
+                _ = other.Calls.CallAsync(giver.Id, new(ChunkMessage.Keep, id), static () => false);
+            }
+        };
+
+        Assert.False(HandsOver(cluster, giver, id));
+        cluster.OnSend = static (_, _) => { };
+        Assert.True(HandsOver(cluster, giver, id));
+    }
+
+    [Fact]
+    public void A_handover_does_not_begin_under_a_replaced_layout()
+    {
+        var cluster = new PlacedNodes(4);
+        var (giver, content) = (cluster.Members[3], cluster.ForeignTo(cluster.Members[3]));
+        var id = cluster.Put(cluster.Members[0], content);
+        giver.Disk[id] = content;
+        var next = cluster.View.Layout! with { Number = cluster.View.Layout!.Number + 1, Table = null };
+
+        cluster.Run(cluster.Members[0], node => node.Registers.WriteAsync(RegisterKeys.Layout, next.ToBytes()));
+
+        Assert.False(HandsOver(cluster, giver, id));
+    }
+
+    [Fact]
+    public void A_census_that_is_replaced_between_two_pages_omits_no_chunk()
+    {
+        var cluster = new PlacedNodes(3);
+        var (voter, wanted) = (cluster.Members[0], CensusPage.BitsOf([0]));
+        List<ChunkId> chunks = [.. Enumerable.Range(1, CensusPage.ChunksMax + 9).Select(n => new ChunkId(0, (uint)n))];
+        using var upload = voter.Node.NewUpload(PlacedNodes.Bucket.KeyOf("k"));
+        cluster.Run(voter, _ => upload.AddAsync(new byte[] { 1 }));
+        var first = Ask(ListAndCount(chunks));
+        Assert.Equal(chunks, first.Chunks.Concat(Ask(first.Cursor).Chunks).Select(static chunk => chunk.Key));
+
+        ListAndCount(chunks[5..]);
+
+        var second = Ask(first.Cursor);
+        CensusPage[] pages = [first, second, Ask(second.Cursor)];
+        Assert.Empty(chunks.Except(pages.SelectMany(static page => page.Chunks).Select(static chunk => chunk.Key)));
+
+        CensusPage Ask(CensusCursor at) =>
+            CensusPage.Read(voter.Node.Census.Answer(new CensusPage(at, [], wanted))!.ToBytes())!;
+
+        CensusCursor ListAndCount(List<ChunkId> list)
+        {
+            cluster.Run(voter, node =>
+                node.Registers.WriteAsync(RegisterKeys.OfList(upload.Key, upload.Blob), RecordCodec.Write(list)));
+            var cursor = Ask(default).Cursor;
+            cluster.Wait(seconds: 1);
+            return cursor;
+        }
+    }
+
+    private static bool HandsOver(PlacedNodes cluster, PlacedNodes.Member giver, ChunkId id)
+    {
+        var handover = new Handover(giver.Node);
+        handover.Begin(giver.Node.Placement.Layout!, isLast: false, [id]);
+        cluster.Run(giver, _ => handover.RunAsync());
+        return !giver.Disk.ContainsKey(id);
+    }
+}
