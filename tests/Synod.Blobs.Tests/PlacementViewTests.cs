@@ -80,10 +80,16 @@ public sealed class PlacementViewTests
 
         static PlacementView Joined(PlacementView view, int more)
         {
-            view = view with { Members =
-                [.. view.Members, .. Enumerable.Range(view.Members.Count + 1, more).Select(Member)] };
-            view = view with { Members =
-                [.. view.Members.Select(m => m with { Report = m.Report! with { Layout = view.Layout!.Number } })] };
+            view = view with
+            {
+                Members =
+                [.. view.Members, .. Enumerable.Range(view.Members.Count + 1, more).Select(Member)]
+            };
+            view = view with
+            {
+                Members =
+                [.. view.Members.Select(m => m with { Report = m.Report! with { Layout = view.Layout!.Number } })]
+            };
             return view with { Layout = view.NextLayout() };
         }
     }
@@ -175,8 +181,11 @@ public sealed class PlacementViewTests
         }));
 
     private static PlacementView Change(PlacementView view, uint number, Func<HeardMember, HeardMember> change) =>
-        view with { Members =
-            [.. view.Members.Select(member => member.Id.Number == number ? change(member) : member)] };
+        view with
+        {
+            Members =
+            [.. view.Members.Select(member => member.Id.Number == number ? change(member) : member)]
+        };
 
     private static PlacementView Report(PlacementView view, uint number, Func<HolderReport, HolderReport> change) =>
         Change(view, number, member => member with { Report = change(member.Report!) });
