@@ -1,4 +1,4 @@
-import { badge, h } from '../shared/dom.js';
+import { badge, h } from './shared/dom.js';
 import { number, size } from './format.js';
 import { card, table } from './widgets.js';
 
