@@ -17,6 +17,16 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
     private const string TwoVotersAdvice = "refused, because the other of two voters could not correct a wrong address "
         + "alone. First add a third member, or remove this one and add it with the new address";
 
+    private const string VoterAdvice = """
+        It keeps a copy of every store. To serve their clients too, add --listen-redis-urls, --listen-s3-urls,
+        --listen-zeo-urls and --listen-zookeeper-urls as on the others.
+        """;
+
+    private const string LearnerAdvice = """
+        A learner serves no Redis clients, and S3 clients only in a cluster with --s3-copies 3. To serve clients, add
+        --listen-s3-urls, --listen-zeo-urls and --listen-zookeeper-urls as on the others.
+        """;
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan DrainInterval = TimeSpan.FromSeconds(2);
 
@@ -57,8 +67,7 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
 
               synod serve --name {name} --initial-cluster-state existing {next}--initial-cluster {cluster} {next}{own}
 
-            It keeps a copy of every store. To serve their clients too, add --listen-redis-urls, --listen-s3-urls,
-            --listen-zeo-urls and --listen-zookeeper-urls as on the others.
+            {(staysLearner ? LearnerAdvice : VoterAdvice)}
 
             """);
         if (waits && !staysLearner)
@@ -148,12 +157,10 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
         output.WriteLine(
             "Its S3 content moves to the others. Keep its disk until that is done. Ctrl+C ends only this wait.");
         while (await ReadContentAsync(leaving).ConfigureAwait(false) is var content
-            && (content is null || content.ProgressOf(leaving.Name) is not null))
+            && (content is null ? "Waiting for a member that reports the progress ..." : content.DrainOf(leaving.Name))
+                is { } progress)
         {
-            await WaitAsync(content is null
-                ? "Waiting for a member that reports the progress ..."
-                : $"{leaving.Name}: {content.ProgressOf(leaving.Name)}; the others fetch {content.ToFetch} more")
-                .ConfigureAwait(false);
+            await WaitAsync(progress).ConfigureAwait(false);
             await Task.Delay(DrainInterval, cancellation).ConfigureAwait(false);
         }
         output.WriteLine($"The others have the content of {leaving.Name}. You can switch it off.");

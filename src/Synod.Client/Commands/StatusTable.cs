@@ -91,7 +91,8 @@ internal sealed class StatusTable(
             return new Row(null, null, null) { Heard = (id, role) };
         }
         return new Row(null, null, given.Any(static row => row.State?.Connected is not null)
-            ? $"{member.Name}: the member has no client address, and is not connected to the given endpoints"
+            ? $"{member.Name}: the member has no client address, and is not connected to the given endpoints. "
+                + "If it was just added, start it"
             : $"{member.Name}: the member has not announced a client address yet");
     }
 
