@@ -92,7 +92,7 @@ internal sealed class S3Descriptor() : ApiDescriptor("s3", "http", 9000)
         }
         if (capacity is not null && options.CapacityBytes is not >= PlacementOptions.CapacityBytesMin)
         {
-            settings.Refuse(Capacity, $"\"{capacity}\" is not a size of at least 4MiB, such as 500GB or 2TiB");
+            settings.Refuse(Capacity, $"\"{capacity}\" is not a size of at least 4MiB, such as 500GB or 1.5TiB");
         }
         if (options.Zone.Length > PlacementOptions.ZoneCharactersMax || options.Zone.Any(char.IsControl))
         {
