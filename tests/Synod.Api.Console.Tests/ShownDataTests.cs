@@ -82,6 +82,35 @@ public sealed class ShownDataTests(Site site) : BrowserTest(site)
         await SeeAsync(health, "#health");
     }
 
+    [Fact]
+    public async Task The_overview_shows_the_shares_of_S3_content_if_the_cluster_has_them()
+    {
+        await Page.GotoAsync("/");
+        await SeeAsync("Healthy", "#health");
+        await Expect(Page.Locator("main")).Not.ToContainTextAsync("S3 content");
+        var report = JsonNode.Parse(await Http.GetStringAsync(new Uri($"{Dev.UrlOf(1)}/console/status")))!;
+        report["content"] = JsonNode.Parse("""
+            {"copies": "3", "failuresTolerated": 1, "problem": "the members disagree", "shares": [
+              {"member": "n1", "zone": "a", "share": 0.75, "state": "copying", "usedBytes": 100, "freeBytes": 900,
+               "toFetch": 8, "fetched": 2, "text": "copying, 2 of 8 chunks"},
+              {"member": "n2", "zone": "", "share": 0.5, "state": "silent", "usedBytes": null, "freeBytes": null,
+               "toFetch": 0, "fetched": 0, "text": "silent for 9 s"}]}
+            """);
+        await Page.RouteAsync(
+            "**/events", route => route.FulfillAsync(new() { Body = $"data: {report.ToJsonString()}\n\n" }));
+        await Page.RouteAsync("**/console/status", route => route.FulfillAsync(new() { Body = report.ToJsonString() }));
+        await Page.ReloadAsync();
+        await SeeAsync("It lies on up to three members, and can lose 1 disk now.");
+        await SeeAsync("the members disagree.");
+        await Expect(Page.Locator("[aria-label=Shares] td")).ToHaveTextAsync(
+        [
+            "n1", "a", "75 %", "100 B", "900 B", "copying, 2 of 8 chunks",
+            "n2", "–", "50 %", "–", "–", "silent for 9 s",
+        ]);
+        await Expect(Page.GetByLabel("Copied to n1")).ToHaveAttributeAsync("max", "8");
+        await AssertAccessibleAsync();
+    }
+
     private async Task PutToS3Async(string path, string content)
     {
         using var body = new StringContent(content);
