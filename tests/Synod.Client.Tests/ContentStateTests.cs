@@ -59,7 +59,7 @@ public sealed class ContentStateTests
 
     [Theory]
     [InlineData("complete", "complete", "n4: the drain begins")]
-    [InlineData("draining", "draining, 5 chunks left", "n4: draining, 5 chunks left")]
+    [InlineData("draining", "draining, 0 chunks left", "n4: draining")]
     [InlineData("silent", "silent for 9 s", "n4: silent, so the others copy from each other")]
     public void A_removed_member_is_never_shown_as_complete(string state, string text, string expected) =>
         Assert.Equal(expected, Read([new("n1", 0), new("n4", 0, state, text)]).DrainOf("n4"));
@@ -70,7 +70,7 @@ public sealed class ContentStateTests
         var state = Read(
         [
             new("n1", 0, "copying") { ToFetch = 8, Fetched = 2 }, new("n2", 0, "lacking", "lacks 3 chunks"),
-            Silent("n3"), new("n4", 0, "draining", "draining, 5 chunks left"),
+            Silent("n3"), new("n4", 0, "draining", "draining, 5 chunks left") { ToGive = 5 },
         ]);
         Assert.Equal(
             "n4: draining, 5 chunks left; the others fetch 6 more; waiting for n2, which lacks 3 chunks; "
@@ -88,5 +88,5 @@ public sealed class ContentStateTests
 
     private sealed record Holder(
         string Member, long? FreeBytes, string State = "complete", string Text = "complete", long? UsedBytes = 300,
-        double Share = 0.75, string Zone = "", long ToFetch = 0, long Fetched = 0);
+        double Share = 0.75, string Zone = "", long ToFetch = 0, long Fetched = 0, long ToGive = 0);
 }
