@@ -38,6 +38,7 @@ internal sealed class KeyProposer(
     Configuration configuration, RegisterOptions options, ExpiryClock expiries) : Attempt, IKeyEntry<KeyProposer>
 {
     private readonly List<PendingChange> _pending = [];
+    private Reply[]? _promises;
 
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> Key { get; private set; }
@@ -70,8 +71,9 @@ internal sealed class KeyProposer(
     /// <summary>In a repair: the voters that have promised.</summary>
     public MemberSet Promisers { get; private set; }
 
-    /// <summary>Those of them that lack the highest value.</summary>
-    public MemberSet Lacking { get; private set; }
+    /// <summary>Whether one of them lacks the value of <see cref="Accept"/>.</summary>
+    public bool IsLacked => _promises is not null
+        && Array.Exists(_promises, promise => promise.Ballot == Accept.Ballot && promise.AcceptedValue != Accept.Value);
 
     /// <summary>What it waits for.</summary>
     public Stage Stage { get; set; }
@@ -125,7 +127,6 @@ internal sealed class KeyProposer(
     {
         (Key, Hash) = (key, hash);
         (Stage, IsQueued, WasRefused, InRound, ForwardedTo) = (Stage.Idle, false, false, 0, NodeId.None);
-        Lacking = MemberSet.Empty;
         Backoff.Reset();
         Ages.Clear();
     }
@@ -140,19 +141,26 @@ internal sealed class KeyProposer(
         {
             change.PrecedesPrepare = true;
         }
-        (Promisers, Lacking) = (MemberSet.Empty, MemberSet.Empty);
+        Promisers = MemberSet.Empty;
         return Proposer.Prepare(ballot);
     }
 
-    /// <summary>Notes which voters lack the value. Call it before <see cref="Proposer"/> takes the promise.</summary>
+    /// <summary>Keeps the promise of a repair, because it shows what its sender holds.</summary>
     public void Note(in Reply promise)
     {
         var place = configuration.PlaceOf(promise.From);
-        Lacking = promise.AcceptedBallot > Proposer.ValueBallot ? Promisers
-            : promise.AcceptedBallot < Proposer.ValueBallot ? Lacking.With(place)
-            : Lacking;
+        (_promises ??= new Reply[configuration.Voters.Count])[place] = promise;
         Promisers = Promisers.With(place);
     }
+
+    /// <summary>
+    /// The ballot under which a voter holds the value of <see cref="Accept"/>; none if it lacks that value. A voter
+    /// that has not promised probably holds it under <see cref="KnownBallot"/>.
+    /// </summary>
+    public Ballot KnownBallotAt(int place) =>
+        KnownBallot.IsNone || _promises?[place] is not { } promise || promise.Ballot != Accept.Ballot ? KnownBallot
+        : promise.AcceptedValue == Accept.Value ? promise.AcceptedBallot
+        : Ballot.None;
 
     /// <summary>Begins phase 2. From now on, the changes of the round may have happened.</summary>
     public void BeginProposing(in Accept accept, Ballot? basis, Ballot known = default)
@@ -194,7 +202,7 @@ internal sealed class KeyProposer(
     public void End()
     {
         Proposer.Abandon();
-        (Key, Accept, Known) = (default, default, default);
+        (Key, Accept, Known, _promises) = (default, default, default, null);
         IsQueued = false;
         _pending.Clear();
     }

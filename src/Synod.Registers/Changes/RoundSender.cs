@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Registers.Contents;
 using Synod.Registers.Core;
 using Synod.Registers.Messages;
 
@@ -7,7 +8,7 @@ namespace Synod.Registers.Changes;
 
 /// <summary>
 /// Sends the Prepare and the Accept of a round. A round that repairs a register moves its value only once: it asks just
-/// a quorum for promises, and names the value by its ballot to the peers that have it.
+/// a quorum for promises, and names the value by a digest or a ballot to the peers that have it.
 /// </summary>
 internal sealed class RoundSender(RegisterContext context, ChangeApplication application)
 {
@@ -49,7 +50,15 @@ internal sealed class RoundSender(RegisterContext context, ChangeApplication app
         {
             context.AskForAges(key.Ticket, key.Key.Span);
         }
-        MessageWriter.Prepare(context.Outbox, key.Ticket, key.Proposer.Ballot, key.Known.AcceptedBallot, key.Key.Span);
+        // A rewrite that only some voters have accepted leaves equal values under different ballots.
+        var digest = lane == PeerLane.Bulk && key.Known.AcceptedValue is { } own
+            && own.Length > context.Options.ShortValueBytesMax && receivers.Count > 0
+            && context.Peers.TakeKnownValues.ComplementIn(receivers.Intersect(context.Peers.Reachable)).Count == 0
+                ? ValueDigest.Of(own.Span)
+                : null;
+        MessageWriter.Prepare(
+            context.Outbox, key.Ticket, key.Proposer.Ballot, key.Known.AcceptedBallot, key.Key.Span, digest);
+        receivers = digest is null ? receivers : receivers.Intersect(context.Peers.TakeKnownValues);
         context.Outbox.Send(receivers, context.Ballots.Record, lane);
     }
 
@@ -64,17 +73,20 @@ internal sealed class RoundSender(RegisterContext context, ChangeApplication app
         var (lane, receivers) = (key.Lane, ReceiversOf(key, isRepeated));
         if (lane == PeerLane.Bulk && !isRepeated)
         {
-            var bytes = key.Accept.Value.Length / (key.Lacking.Count > 0 ? 1 : UnmovedPerMoved);
+            var bytes = key.Accept.Value.Length / (key.IsLacked ? 1 : UnmovedPerMoved);
             RepairBytes += (bytes - RepairBytes) / 4;
         }
-        if (lane == PeerLane.Bulk && !key.KnownBallot.IsNone)
+        for (var place = 0; lane == PeerLane.Bulk && place < context.Configuration.Voters.Count; place++)
         {
             // A peer that was not asked probably has the value. Otherwise its own catch-up fetches it. If the round
             // needs that peer after all, it times out, and the next one asks that peer.
-            var holders = key.Lacking.ComplementIn(context.Peers.TakeKnownValues).Intersect(receivers);
-            MessageWriter.AcceptKnown(context.Outbox, key.Ticket, key.Accept, key.KnownBallot, key.Key.Span);
-            context.Outbox.Send(holders, context.Ballots.Record, lane);
-            receivers = holders.ComplementIn(receivers);
+            if (receivers.Intersect(context.Peers.TakeKnownValues).Contains(place)
+                && key.KnownBallotAt(place) is { IsNone: false } known)
+            {
+                MessageWriter.AcceptKnown(context.Outbox, key.Ticket, key.Accept, known, key.Key.Span);
+                context.Outbox.Send(context.Configuration.Voters[place], context.Ballots.Record, lane);
+                receivers = MemberSet.Empty.With(place).ComplementIn(receivers);
+            }
         }
         if (receivers.Count > 0)
         {

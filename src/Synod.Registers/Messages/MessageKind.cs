@@ -98,4 +98,10 @@ internal enum MessageKind : byte
     /// ballot ignores it.
     /// </summary>
     AcceptKnown = 40,
+
+    /// <summary>A Prepare that ends with the digest of the sender's value.</summary>
+    PrepareKnown = 41,
+
+    /// <summary>A Promise that omits its value, because that has the digest of the PrepareKnown.</summary>
+    PromiseKnown = 42,
 }

@@ -16,12 +16,25 @@ namespace Synod.Registers.Messages;
 internal static class MessageWriter
 {
     // known: the accepted ballot of the sender. The answer omits its value.
-    public static void Prepare(PacketOutbox outbox, ulong ticket, Ballot ballot, Ballot known, ReadOnlySpan<byte> key)
+    // digest: that of the same value, or null. The answer then also omits an equal value under another ballot.
+    public static void Prepare(
+        PacketOutbox outbox, ulong ticket, Ballot ballot, Ballot known, ReadOnlySpan<byte> key, byte[]? digest = null)
     {
-        var writer = Begin(outbox, MessageKind.Prepare, ticket);
+        var writer = Begin(outbox, digest is null ? MessageKind.Prepare : MessageKind.PrepareKnown, ticket);
         writer.U64(ballot.Round);
         writer.Ballot(known);
         writer.Bytes(key);
+        if (digest is not null)
+        {
+            writer.Bytes(digest);
+        }
+    }
+
+    public static void PromiseKnown(PacketOutbox outbox, ulong ticket, in Reply promise)
+    {
+        var writer = Begin(outbox, MessageKind.PromiseKnown, ticket);
+        writer.U64(promise.Ballot.Round);
+        writer.Ballot(promise.AcceptedBallot);
     }
 
     // basis: null for an Accept without a condition.

@@ -71,8 +71,14 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
     {
         switch (kind)
         {
-            case MessageKind.Prepare:
-                return TryPrepare(from, ticket, BallotOf(reader.U64(), from, incarnation), ref reader);
+            case MessageKind.Prepare or MessageKind.PrepareKnown:
+                return TryPrepare(from, ticket, BallotOf(reader.U64(), from, incarnation), kind, ref reader);
+            case MessageKind.PromiseKnown:
+                // The known value changes only with the ballot, and a promise for an earlier ballot does not count.
+                var equal = new Reply(
+                    ReplyKind.Promise, from, OwnBallot(reader.U64()), Ballot.None, reader.Ballot(),
+                    rounds.KnownOf(ticket).AcceptedValue);
+                return !reader.IsBad && IsPossible(equal.AcceptedBallot) && rounds.TryTake(ticket, equal);
             case MessageKind.Accept or MessageKind.ConditionalAccept or MessageKind.AcceptKnown:
                 return TryAccept(
                     from, ticket, BallotOf(reader.U64(), from, incarnation), BallotOf(reader.U64(), from, incarnation),
@@ -245,17 +251,26 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         }
     }
 
-    private bool TryPrepare(NodeId from, ulong ticket, Ballot ballot, ref ByteReader reader)
+    private bool TryPrepare(NodeId from, ulong ticket, Ballot ballot, MessageKind kind, ref ByteReader reader)
     {
         var known = reader.Ballot();
         var key = reader.Bytes().Span;
+        var digest = kind == MessageKind.PrepareKnown ? reader.Bytes().Span : default;
         if (reader.IsBad || ballot.IsNone || !IsPossible(ballot) || key.Length > context.Options.KeyBytesMax)
         {
             return false;
         }
         context.Ballots.Cover(ballot);
         var reply = context.Acceptor.Step(key, new Prepare(ballot), new Report(from, known, null));
-        MessageWriter.Reply(context.Outbox, ticket, reply, known);
+        if (!digest.IsEmpty && reply.AcceptedBallot != known && reply.AcceptedValue is { } value
+            && digest.SequenceEqual(ValueDigest.Of(value.Span)))
+        {
+            MessageWriter.PromiseKnown(context.Outbox, ticket, reply);
+        }
+        else
+        {
+            MessageWriter.Reply(context.Outbox, ticket, reply, known);
+        }
         context.Outbox.Send(from, context.RecordOfPromise(KeyHash.Of(key)), _lane);
         return true;
     }

@@ -31,6 +31,10 @@ internal static class RegisterPacketText
         {
             case MessageKind.Prepare:
                 return $"{r.U64()} knows {r.Ballot()} {Key(ref r)}";
+            case MessageKind.PrepareKnown:
+                return $"{Body(MessageKind.Prepare, ref r)} digest {Convert.ToHexString(r.Bytes().Span)}";
+            case MessageKind.PromiseKnown:
+                return $"{r.U64()} {r.Ballot()} as the digest";
             case MessageKind.Accept:
                 return $"{r.U64()} next {r.U64()} {Key(ref r)} = {Content(r.Value())}";
             case MessageKind.ConditionalAccept:
