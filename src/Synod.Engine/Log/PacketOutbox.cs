@@ -54,6 +54,10 @@ internal sealed class PacketOutbox(IPeers peers, PacketHeader header)
     {
         foreach (var outgoing in output.Outgoing)
         {
+            if (outgoing.Kind == MessageKind.Heartbeat && output.LatePeers.Contains(outgoing.To))
+            {
+                MessageCodec.Write(For(outgoing.To, PeerLane.Data).Now ??= Rent(), output, outgoing);
+            }
             var pending = For(outgoing.To, LaneOf(outgoing.Kind));
             if (outgoing.AfterRecord > persistedUpTo)
             {

@@ -30,6 +30,12 @@ internal struct PeerView
 
     /// <summary>Whether the peer was too far behind this replica when its last heartbeat arrived.</summary>
     public bool WasFarBehind;
+
+    /// <summary>When the peer was last among the <see cref="ReplicaOutput.LatePeers"/>.</summary>
+    public Instant Copied;
+
+    /// <summary>Like <see cref="Echoed"/>, but for a heartbeat that was sent after the last copy.</summary>
+    public Instant EchoedWithoutCopy;
 }
 
 /// <summary>
@@ -41,6 +47,9 @@ internal struct PeerView
 /// </summary>
 internal sealed partial class Connectivity(ReplicaContext context)
 {
+    /// <summary>Reads need the first connection, so copies of heartbeats last at most so many timeouts.</summary>
+    private const int CopiedTimeoutsMax = 3;
+
     private readonly PeerView[] _peers = new PeerView[context.Members.Count];
     private readonly TimeSpan[] _roundTrips = new TimeSpan[context.Members.Count];
     private readonly long[] _roundTripsMeasured = new long[context.Members.Count];
@@ -93,6 +102,7 @@ internal sealed partial class Connectivity(ReplicaContext context)
         {
             peer.HasEchoed = true;
             peer.Echoed = echoed;
+            peer.EchoedWithoutCopy = echoed > peer.Copied ? echoed : peer.EchoedWithoutCopy;
             var roundTrip = (context.Now - echoed) - TimeSpan.FromTicks(heartbeat.EchoDelay / 100);
             _roundTrips[place] = roundTrip > TimeSpan.Zero ? roundTrip : TimeSpan.Zero;
             Volatile.Write(ref _roundTripsMeasured[place], _roundTripsMeasured[place] + 1);
@@ -102,6 +112,10 @@ internal sealed partial class Connectivity(ReplicaContext context)
             NextHeartbeat = default; // Answer at once, so that both sides know that the link works both ways.
         }
     }
+
+    /// <summary>Whether a later heartbeat has arrived on the other connection. This one would undo its news.</summary>
+    public bool IsOvertaken(int place, in Heartbeat heartbeat) =>
+        heartbeat.SentAt < _peers[place].Last.SentAt && LongRoundTripTo(place) > TimeSpan.Zero && IsConnected(place);
 
     /// <summary>This replica has installed a snapshot. A peer that was level with it can be far behind now.</summary>
     public void Jump(Slot chosenUpTo)
@@ -115,11 +129,14 @@ internal sealed partial class Connectivity(ReplicaContext context)
     /// <summary>Whether a heartbeat of a peer has arrived in this configuration since its link came up.</summary>
     public bool IsKnown(int place) => _peers[place].IsKnown;
 
-    /// <summary>Whether a heartbeat shows that its sender has started a campaign since the last one.</summary>
-    public bool StartsCampaign(int place, in Heartbeat heartbeat)
+    /// <summary>
+    /// Whether a heartbeat shows that its sender has started a campaign since the last one. The first one can show an
+    /// old campaign, so it counts only if a campaign is expected, as at the beginning of a configuration.
+    /// </summary>
+    public bool StartsCampaign(int place, in Heartbeat heartbeat, bool isExpected)
     {
         ref var peer = ref _peers[place];
-        return peer.IsKnown && heartbeat.Promised.Node == context.Members[place] &&
+        return (peer.IsKnown || isExpected) && heartbeat.Promised.Node == context.Members[place] &&
             heartbeat.Promised > peer.Last.Promised;
     }
 
@@ -331,8 +348,22 @@ internal sealed partial class Connectivity(ReplicaContext context)
                 peer.IsKnown ? context.Now.Nanoseconds - peer.Heard.Nanoseconds : 0,
                 promised, leader, quorumConnected, Electable, chosenUpTo);
             context.Output.Send(context.Members[place], _lastSent);
+            if (NeedsCopy(place))
+            {
+                peer.Copied = context.Now;
+                context.Output.LatePeers.Add(context.Members[place]);
+            }
         }
     }
+
+    /// <summary>Both ends miss the echoes, whichever direction has stalled. So both send copies.</summary>
+    private bool NeedsCopy(int place) =>
+        LongRoundTripTo(place) is var roundTrip && roundTrip > TimeSpan.Zero && IsConnected(place)
+        && context.Now - _peers[place].Echoed > roundTrip + (context.Options.HeartbeatInterval * 2)
+        && context.Now - _peers[place].EchoedWithoutCopy < context.Options.ElectionTimeout * CopiedTimeoutsMax;
+
+    /// <summary>Zero on a quick link.</summary>
+    private TimeSpan LongRoundTripTo(int place) => context.Delays.OfVotes(context.Members[place]).RoundTrip;
 
     /// <summary>
     /// Until the next heartbeat is due, the lag at the arrival of the last one counts. Otherwise the decrees since then

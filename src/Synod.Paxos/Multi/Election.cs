@@ -85,7 +85,12 @@ internal sealed class Election(
 
     public void Step(int place, in Heartbeat heartbeat)
     {
-        if (heartbeat.Promised > acceptor.Promised && connectivity.StartsCampaign(place, heartbeat))
+        if (connectivity.IsOvertaken(place, heartbeat))
+        {
+            return;
+        }
+        if (heartbeat.Promised > acceptor.Promised
+            && connectivity.StartsCampaign(place, heartbeat, isExpected: context.Now < _rivalHasUntil))
         {
             // The peer's Prepare waits until its own promise is durable. A second candidate would outbid it.
             _rivalHasUntil = context.Now + context.Options.ElectionTimeout;
@@ -231,7 +236,8 @@ internal sealed class Election(
         _transferRequested = leader == context.Self && hasQuorum && connectivity.Electable;
         if (leader != context.Self && context.Configuration.IsVoter(leader))
         {
-            _rivalHasUntil = context.Now + context.Options.HeartbeatInterval * 2;
+            _rivalHasUntil = context.Now
+                + (context.Options.HeartbeatInterval + context.Delays.OfVotes(leader).RoundTrip) * 2;
         }
     }
 

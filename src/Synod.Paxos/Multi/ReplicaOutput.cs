@@ -166,6 +166,12 @@ public sealed class ReplicaOutput
     /// <summary>The Heartbeats.</summary>
     public List<Heartbeat> Heartbeats { get; } = [];
 
+    /// <summary>
+    /// Peers on long links whose heartbeats are late. A host with a second connection to such a peer should send the
+    /// turn's heartbeat on both, because TCP can need longer than an election timeout to repeat a lost packet.
+    /// </summary>
+    public List<NodeId> LatePeers { get; } = [];
+
     /// <summary>The CatchUps.</summary>
     public List<CatchUp> CatchUps { get; } = [];
 
@@ -232,6 +238,7 @@ public sealed class ReplicaOutput
         Accepteds.Clear();
         Chosens.Clear();
         Heartbeats.Clear();
+        LatePeers.Clear();
         CatchUps.Clear();
         Learns.Clear();
         Confirms.Clear();
