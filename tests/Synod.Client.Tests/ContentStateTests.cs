@@ -59,7 +59,7 @@ public sealed class ContentStateTests
 
     [Theory]
     [InlineData("complete", "complete", "n4: the drain begins")]
-    [InlineData("draining", "draining, 0 chunks left", "n4: draining")]
+    [InlineData("draining", "draining", "n4: draining")]
     [InlineData("silent", "silent for 9 s", "n4: silent, so the others copy from each other")]
     public void A_removed_member_is_never_shown_as_complete(string state, string text, string expected) =>
         Assert.Equal(expected, Read([new("n1", 0), new("n4", 0, state, text)]).DrainOf("n4"));

@@ -60,7 +60,7 @@ internal sealed class MetadataRelay(BlobNode node)
 
     /// <summary>Ends the questions whose voter has been silent for too long.</summary>
     public void Expire() => End(each => !node.Calls.Reaches(each.Voter)
-        || each.Deadline + node.Environment.Peers.DelayOf(each.Voter, PeerLane.Data).Progress <= node.Actor.Now);
+        || each.Deadline + node.Environment.Peers.DelayOf(each.Voter, PeerLane.Data).BeforeRepeat <= node.Actor.Now);
 
     private void End(Func<Question, bool> hasEnded)
     {
@@ -87,7 +87,9 @@ internal sealed class MetadataRelay(BlobNode node)
         for (var attempt = 1; node.Actor.Now < deadline; attempt++)
         {
             var (voters, choice) = (node.Members.Voters.Voters, _choice);
-            var failure = await AskAsync(voters[(int)(choice % voters.Count)], request);
+            // A packet can be dropped. Only a change must wait for as long as the voter may work on it.
+            var patience = request is ChangeRequest ? node.Options.TransferTimeout : node.Options.ResendAfter * attempt;
+            var failure = await AskAsync(voters[(int)(choice % voters.Count)], request, node.Actor.Now + patience);
             var mayHaveRoomElsewhere = failure == RegisterFailure.NoSpace && attempt < voters.Count;
             if (failure is not (RegisterFailure.NotServing or RegisterFailure.NoQuorum or RegisterFailure.Unknown)
                 && !mayHaveRoomElsewhere)
@@ -104,9 +106,9 @@ internal sealed class MetadataRelay(BlobNode node)
         return RegisterFailure.NoQuorum;
     }
 
-    private async Task<RegisterFailure?> AskAsync(NodeId voter, RegisterRequest request)
+    private async Task<RegisterFailure?> AskAsync(NodeId voter, RegisterRequest request, Instant deadline)
     {
-        var (ticket, question) = (node.NewId(), new Question(voter, node.Actor.Now + node.Options.TransferTimeout));
+        var (ticket, question) = (node.NewId(), new Question(voter, deadline));
         var packet = RelayPacket.Write(ticket, request);
         _open.Add(ticket, question);
         if (voter == node.Environment.Self)

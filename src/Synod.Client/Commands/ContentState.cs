@@ -27,7 +27,6 @@ internal sealed record ContentState(JsonElement Json)
         }
         var own = Text(leaving, "state") switch
         {
-            "draining" when Number(leaving, "toGive") == 0 => "draining", // It may not have counted its chunks yet.
             "draining" or "drained" => Text(leaving, "text"),
             "silent" => "silent, so the others copy from each other",
             _ => "the drain begins", // This report is older than the removal, and can say "complete".

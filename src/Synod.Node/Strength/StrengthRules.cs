@@ -99,7 +99,8 @@ internal static class StrengthRules
                 "Start this member with a program that has the store. Its log says why it does not run."),
             { MissingChunks: > 0 } => (
                 "chunks_missing", chunks,
-                "Start all members. If its next pass still lacks them, replace or delete the objects in its log."),
+                "Start all members, and after a recovery add those that hold shares. If the next pass still lacks "
+                + "them, replace or delete the objects in the log."),
             { Condition: StoreCondition.Unavailable } => (
                 "unavailable", ProblemOr("cannot serve"), "Start the other members, and check the network to them."),
             _ => (

@@ -145,6 +145,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
     {
         var (record, registers) = (_context.Directory.Record, _registers.Node);
         _files = _context.Directory.OpenBelow(ObjectKind.ChunksName);
+        options = RestoredShare.Apply(options, _context.Machine.Files, _files.Path, _context.Board.List);
         _chunks = new ChunkFiles(
             _context.Machine, _files.Path, () => registers.Bytes, _logger, _context.Fault.ActorFailed,
             allowsPacks: () => Node.AreMembersUpgraded && _context.Board.RequestFormat5(),

@@ -49,7 +49,7 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
                 directory.Machine, locked.Path, static () => 0, NullLogger.Instance,
                 static (_, e) => ExceptionDispatchInfo.Throw(e));
             Queue<Task<ChunkStatus>> writes = [];
-            var table = FirstTable(directory);
+            var table = RestoredShare.Begin(directory, locked);
             for (; archive.Kind is RegisterRecords.Several or Chunk; archive.Next())
             {
                 if (archive.Kind == RegisterRecords.Several)
@@ -80,15 +80,6 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
 
     Task<T> IBlobSink.ReadAsync<T>(Func<Task<T>> read) =>
         archive.RetryAsync(read, static e => e is BlobException { Failure: not BlobFailure.Missing });
-
-    /// <summary>
-    /// With three copies, each founder restores an equal share. All compute the same table from their numbers, and move
-    /// chunks later if their disks or zones differ.
-    /// </summary>
-    private static ChunkTable? FirstTable(NewDirectory directory) =>
-        directory.PlanOf(ObjectKind.Metadata.Store) is ObjectPlan { Options.Placement.Copies: ContentCopies.Three }
-            ? TableBalance.Equal(directory.Founders.Select(static founder => founder.Id))
-            : null;
 
     private static void Await(Queue<Task<ChunkStatus>> writes, int leftMax, string path)
     {

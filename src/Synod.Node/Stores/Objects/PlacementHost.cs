@@ -73,7 +73,8 @@ internal sealed class PlacementHost(StateMachineNode log)
     {
         null => ("silent", $"silent for {(long)member.Silence.TotalSeconds} s"),
         { Progress: var own } when member.Listed.IsLeaving =>
-            own.IsDrained ? ("drained", "drained") : ("draining", $"draining, {own.Surplus} chunks left"),
+            own.IsDrained ? ("drained", "drained")
+                : ("draining", own.Surplus == 0 ? "draining" : $"draining, {own.Surplus} chunks left"),
         _ when layout is null => ("waiting", "waiting"),
         { Progress: { ToFetch: > 0 } own } => ("copying", $"copying, {own.Fetched} of {own.ToFetch} chunks"),
         { Progress: { Lacking: > 0 } own } => ("lacking", $"lacks {own.Lacking} chunks"),

@@ -153,7 +153,11 @@ internal sealed class PlacedCluster
             && (backup = await source.CallAsync(ClusterChanges.BackUpAsync)) is not null);
         Members.ForEach(Destroy);
         (World.Options.Founders, World.Clients.Origin) = (founders, null);
-        await Tools.FoundAsync(founder => new OfflineTool(founder).Restore(backup!));
+        await Tools.FoundAsync(founder =>
+        {
+            new OfflineTool(founder).Restore(backup!);
+            founder.Placement = founder.Placement with { Copies = ContentCopies.Unset }; // The restore remembers it.
+        });
     }
 
     private string Describe() => View is not { } view ? "no leader"
