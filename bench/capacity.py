@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The object store with three copies, while it grows from three members to nine, beside Garage. About five minutes.
+"""The object store with three copies, while it grows from three members to nine, beside Garage. About ten minutes.
 
 Each member may use 320 MiB. Clients never repeat a request, and avoid only the member that leaves or is killed.
 Garage enforces no limit and moves content late, so its capacity and its moves are those that it computes itself.
@@ -137,6 +137,7 @@ class Garage(Cluster):
                                secrets.token_hex(32)), root, base)
         self.program, self.secret, self.version = program, secrets.token_hex(32), itertools.count(1)
         self.ids: list[str] = []
+        self.plan = ""
 
     def tool(self, *words: str, member: int = 0) -> str:
         return until_done(functools.partial(output_of, self.program, "-c", f"{self.root}/garage{member}.toml", *words))
@@ -150,8 +151,8 @@ class Garage(Cluster):
                 self.tool("node", "connect", node)
             self.ids.append(node.partition("@")[0])
             self.tool("layout", "assign", "-z", f"zone{n}", "-c", str(MEMBER_BYTES), self.ids[n])
-        plan = self.tool("layout", "apply", "--version", str(next(self.version)))
-        moved = re.search(r"total of (\d+) new copies", plan)
+        self.plan = self.tool("layout", "apply", "--version", str(next(self.version)))
+        moved = re.search(r"total of (\d+) new copies", self.plan)
         if members == 3:
             self.tool("key", "import", "--yes", self.store.key, self.store.secret)
             self.tool("bucket", "create", BUCKET[1:])
@@ -160,7 +161,7 @@ class Garage(Cluster):
 
     def drain(self, member: int) -> None:
         self.tool("layout", "remove", self.ids[member])
-        self.tool("layout", "apply", "--version", str(next(self.version)))
+        self.plan = self.tool("layout", "apply", "--version", str(next(self.version)))
         self.settle()
 
     def settle(self) -> None:
@@ -174,7 +175,7 @@ class Garage(Cluster):
 
     def usable_bytes(self) -> int:
         self.fill()
-        found = re.search(r"Effective capacity.*?([\d.]+) (\w)(i?)B", self.tool("layout", "show"))
+        found = re.search(r"Effective capacity.*?([\d.]+) (\w)(i?)B", self.plan)
         assert found
         return int(float(found[1]) * (1024 if found[3] else 1000) ** (" KMG".index(found[2])))
 
