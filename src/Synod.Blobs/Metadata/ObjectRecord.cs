@@ -79,11 +79,11 @@ public sealed record ObjectRecord
     /// </summary>
     internal ObjectRecord Review(
         Func<RunningUpload, bool> mayRun, Configuration voters, bool needsVote = true) => this with
-    {
-        Running =
+        {
+            Running =
         [
             .. Running.Where(u => mayRun(u) && (!needsVote || voters.IsVoter(u.Node)))
                 .Select(u => u with { ConfigurationMin = Math.Max(u.ConfigurationMin, voters.Number) }),
         ],
-    };
+        };
 }

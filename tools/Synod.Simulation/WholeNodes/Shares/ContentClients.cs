@@ -75,8 +75,12 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
 
     private static byte[] ContentOf(ulong number) => [.. "chunk"u8, .. BitConverter.GetBytes(number)];
 
-    private static ObjectRecord WithBlob(ObjectRecord record, BlobUpload upload) => record.With(new ObjectVersion(
-        ObjectVersion.NullId, DateTimeOffset.UnixEpoch) { ETag = "tag", Extents = [new(upload.Blob, 1)] });
+    private static ObjectRecord WithBlob(ObjectRecord record, BlobUpload upload) =>
+        record.With(new ObjectVersion(ObjectVersion.NullId, DateTimeOffset.UnixEpoch)
+        {
+            ETag = "tag",
+            Extents = [new(upload.Blob, 1)],
+        });
 
     private ChunkId IdOf(ulong number) =>
         _ids.TryGetValue(number, out var id) ? id : _ids[number] = ChunkId.Of(ContentOf(number));
