@@ -5,7 +5,8 @@ namespace Synod.EndToEnd.Tests.Overload;
 /// <summary>Every protocol without HTTP has the same rule. The ports wait for it together, on one node.</summary>
 public sealed class SlowClientTests(ITestOutputHelper output)
 {
-    private const int ClientsMax = 40;
+    private const int QuickClients = 40;
+    private const int PollsPerLaterClient = 20;
 
     [Fact]
     [Checklist("30")]
@@ -21,14 +22,19 @@ public sealed class SlowClientTests(ITestOutputHelper output)
         await node.AssertReadsAsync("stalled clients");
     }
 
-    /// <summary>The clients come one by one. Otherwise a port could refuse so many that its memory is free.</summary>
+    /// <summary>
+    /// The clients come one by one, and later ones more slowly. Otherwise a port could refuse so many that its memory
+    /// is free, for example while the clients of the previous step still hold it.
+    /// </summary>
     private static async Task StallAsync(LoadedNode node, ClientPort port, ReadOnlyMemory<byte> bytes, string reason)
     {
         using var ends = new CancellationTokenSource();
         List<Task> clients = [];
+        var polls = 0;
         await TestCluster.WaitAsync($"{port.Name}: {reason}", () =>
         {
-            clients.AddRange(clients.Count < ClientsMax ? [LoadedNode.StallAsync(port, bytes, ends.Token)] : []);
+            var isDue = clients.Count < QuickClients || ++polls % PollsPerLaterClient == 0;
+            clients.AddRange(isDue ? [LoadedNode.StallAsync(port, bytes, ends.Token)] : []);
             return Task.FromResult(node.Node.HasLine($"The {port.Name} client at", reason));
         });
         await ends.CancelAsync();
