@@ -79,6 +79,14 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
         await PublishedInventory.CheckAsync(_feed, mode);
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task The_native_ticket_shop_keeps_its_seats_and_payments_in_version_2()
+    {
+        await _feed.PackAllAsync();
+        await PublishedTickets.CheckAsync(_feed, "PublishAot");
+    }
+
     public void Dispose() => _feed.Dispose();
 
     private Task<string> RunExampleAsync(string id, params (string Old, string New)[] changes) =>
