@@ -54,6 +54,7 @@ public class DeadMessageTests
         new PaxosWorld(Essential[name] with { DropsDeadMessages = true }));
 
     [Theory]
+    [Trait("Category", "Long")]
     [MemberData(nameof(PracticalWorlds))]
     public void Without_dead_messages_the_same_states_of_Practical_are_reached(string name) => AssertSameStates(
         new PracticalWorld(Practical[name]),

@@ -19,7 +19,6 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
     [Theory]
     [InlineData(Borne)]
     [InlineData("SlowLinks, LongValues, NewDisks, Expiry")]
-    [InlineData("Absence, Expiry")]
     public void A_cluster_stays_quick_small_punctual_and_strong(string hardships)
     {
         var allowed = Enum.Parse<Hardships>(Environment.GetEnvironmentVariable("SYNOD_HARDSHIPS") ?? hardships);
@@ -33,6 +32,11 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
         });
         Assert.True(bad.IsEmpty, string.Join(Environment.NewLine, bad));
     }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public void A_cluster_stays_quick_small_punctual_and_strong_through_a_long_absence() =>
+        A_cluster_stays_quick_small_punctual_and_strong("Absence, Expiry");
 
     [Fact]
     public void Keys_and_objects_of_days_end_in_time_through_daily_deployments()

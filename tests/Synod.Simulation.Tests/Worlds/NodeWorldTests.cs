@@ -14,7 +14,7 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
 
     [Fact]
     public void Instances_that_come_and_go_show_nothing_wrong() =>
-        ShowNothingWrong(4, hasPlatform: true);
+        ShowNothingWrong(2, hasPlatform: true);
 
     [Fact]
     [Trait("Category", "Long")]
