@@ -134,4 +134,11 @@ public sealed class BlobNode
     /// <summary>Reads a chunk. The result may lie in the buffer, if that is long enough.</summary>
     public async Task<ReadOnlyMemory<byte>> ReadAsync(ChunkId id, Memory<byte> buffer) =>
         await Environment.Disk.ReadAsync(id, buffer) ?? await Actor.RunAsync(() => Copies.ReadAsync(id));
+
+    /// <summary>
+    /// For the result of a conditional change. After a lost write, a member without a vote looks for that result.
+    /// Without an ended upload in it, two equal requests could both succeed. The next pass removes that upload.
+    /// </summary>
+    internal ObjectRecord MakeUnique(ObjectRecord record) =>
+        Relay.IsNeeded ? record.Begin(NewId(), Environment.Self, Uploads.ContainsKey) : record;
 }

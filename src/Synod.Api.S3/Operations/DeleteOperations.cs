@@ -90,10 +90,11 @@ internal static class DeleteOperations
             }
             found = record.Versions.FirstOrDefault(version => id is null || version.Id == id);
             // A missing object does not match. Otherwise two clients could both believe that they have deleted it.
-            return etag is not null && (found is null || (found.IsDeleteMarker && id is null))
+            var next = etag is not null && (found is null || (found.IsDeleteMarker && id is null))
                 ? throw S3Exception.NoSuchKey()
                 : etag is not null && !Conditions.Matches(etag, found!) ? throw S3Exception.ConditionFailed()
                 : marker is null ? record.WithoutVersion(id ?? ObjectVersion.NullId) : record.With(marker);
+            return etag is null ? next : call.Store.MakeUnique(next);
         });
         return marker ?? found;
     }

@@ -34,6 +34,8 @@ internal static class Conditions
         }
     }
 
+    public static bool AreInWrite(S3Call call) => (call.Header("if-match") ?? call.Header("if-none-match")) is not null;
+
     public static bool Matches(string tags, ObjectVersion version) =>
         tags.Split(',', StringSplitOptions.TrimEntries).Any(tag => tag == "*" || tag.Trim('"') == version.ETag);
 

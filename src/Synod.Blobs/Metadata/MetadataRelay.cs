@@ -1,6 +1,7 @@
 using Synod.Blobs.Chunks;
 using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Registers;
 using Synod.Registers.Requests;
 
 namespace Synod.Blobs.Metadata;
@@ -33,6 +34,11 @@ internal sealed class MetadataRelay(BlobNode node)
         }
         return isOn;
     }
+
+    /// <inheritdoc cref="RelayedWrite.RunAsync"/>
+    public Task<bool> WriteAsync(
+        string key, ReadOnlyMemory<byte> payload, RegisterView current, bool ignoresMemoryLimit) =>
+        new RelayedWrite(node, key, payload, ignoresMemoryLimit).RunAsync(current);
 
     /// <summary>Takes an event of the data lane. Returns false for a malformed packet.</summary>
     public bool Take(in PeerEvent e)

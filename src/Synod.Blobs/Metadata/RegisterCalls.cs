@@ -122,7 +122,9 @@ internal sealed class RegisterCalls(IRegisterNode registers, MetadataRelay? rela
             var current = seen ?? await ReadAsync(key);
             var next = await change(current.Payload);
             if (next.Span.SequenceEqual(current.Payload.GetValueOrDefault().Span)
-                || await WriteAsync(key, next, CompareAndSet.VersionOf(current), ignoresMemoryLimit))
+                || await (relay is { IsNeeded: true }
+                    ? relay.WriteAsync(key, next, current, ignoresMemoryLimit)
+                    : WriteAsync(key, next, CompareAndSet.VersionOf(current), ignoresMemoryLimit)))
             {
                 return;
             }
