@@ -1,4 +1,6 @@
+using System.Text;
 using Synod.Blobs.Chunks;
+using Synod.Blobs.Metadata;
 using Synod.Registers.Requests;
 
 namespace Synod.Blobs.Tests;
@@ -29,6 +31,7 @@ public sealed class RelayTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Checklist("23")]
     public void A_write_that_is_lost_with_its_voter_and_lands_later_changes_no_object(int writesBefore)
     {
         byte[][] contents = [[1], [2], [3]];
@@ -64,5 +67,36 @@ public sealed class RelayTests
         Assert.Throws<BlobException>(() => _cluster.Run(Learner, _ => upload.AddAsync(new byte[] { 1 })));
 
         Assert.Empty(Learner.Node.Uploads);
+    }
+
+    [Theory]
+    [InlineData("ob/0000000000000001/a/b", true)]
+    [InlineData("lob/0000000000000001/a0000000000000002", true)]
+    [InlineData("ob/000000000000000x/a", false)]
+    [InlineData("o", false)]
+    [InlineData("l0000000000000002", false)]
+    [InlineData("lob/0000000000000001/a", false)]
+    [Checklist("44")]
+    public void A_voter_writes_no_key_that_a_pass_cannot_parse(string key, bool isAccepted)
+    {
+        var packet = RelayPacket.Write(1, new Unanswered(key));
+        Assert.Equal(isAccepted, RelayPacket.ReadRequest(packet, static _ => { }) is not null);
+    }
+
+    [Fact]
+    [Checklist("44")]
+    public void A_short_address_or_an_absurd_time_from_a_peer_fails_only_the_operation()
+    {
+        Assert.Throws<BlobException>(() => RecordCodec.ReadList(new byte[] { 1, 1, 0, 0, 0, 1, 0, 0, 0, 7 }));
+        var bucket = RecordCodec.Write(PlacedNodes.Bucket).ToArray();
+        bucket.AsSpan(^21..^13).Fill(0x7f);
+        Assert.Throws<BlobException>(() => RecordCodec.ReadBucket(bucket));
+    }
+
+    private sealed class Unanswered(string key) : ChangeRequest(Encoding.UTF8.GetBytes(key), default)
+    {
+        public override void Done(ReadOnlyMemory<byte> outcome) => Assert.Fail();
+
+        public override void Fail(RegisterFailure failure) => Assert.Fail();
     }
 }

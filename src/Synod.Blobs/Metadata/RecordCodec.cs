@@ -19,7 +19,7 @@ internal static class RecordCodec
         Payload(w => Many(w, chunks, id => w.Bytes(id.ToBytes())));
 
     public static IReadOnlyList<ChunkId> ReadList(ReadOnlyMemory<byte> payload) =>
-        Read(payload, static (ref r) => Many(ref r, static (ref r) => ChunkId.Read(r.Bytes().Span)));
+        Read(payload, static (ref r) => Many(ref r, ReadChunkId));
 
     public static ReadOnlyMemory<byte> Write(ulong number) => Payload(w => w.U64(number));
 
@@ -239,7 +239,14 @@ internal static class RecordCodec
 
     private static string Text(ref ByteReader r) => Encoding.UTF8.GetString(r.Bytes().Span);
 
-    private static DateTimeOffset Time(ref ByteReader r) => DateTimeOffset.FromUnixTimeMilliseconds(r.I64());
+    private static ChunkId ReadChunkId(ref ByteReader r) =>
+        r.Bytes() is { Length: ChunkId.Bytes } bytes ? ChunkId.Read(bytes.Span) : throw UnknownFormat();
+
+    private static DateTimeOffset Time(ref ByteReader r) =>
+        r.I64() is var time && time >= DateTimeOffset.MinValue.ToUnixTimeMilliseconds()
+        && time <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            ? DateTimeOffset.FromUnixTimeMilliseconds(time)
+            : throw UnknownFormat();
 
     private static void Many<T>(ByteWriter w, IReadOnlyList<T> items, Action<T> write)
     {

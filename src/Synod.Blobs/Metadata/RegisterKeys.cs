@@ -23,6 +23,11 @@ internal static class RegisterKeys
     /// <summary>Holds the last configuration under which a node has repaired all its chunks.</summary>
     public static string OfProgress(NodeId node) => $"p{node}";
 
+    /// <summary>Whether a pass could parse a key. Otherwise a faulty peer could stop every voter.</summary>
+    public static bool IsWellFormed(string key) => key.StartsWith(Lists, StringComparison.Ordinal)
+        ? key.Length > Lists.Length + IdDigits && IsId(key[^IdDigits..]) && IsObject(key[Lists.Length..^IdDigits])
+        : !key.StartsWith(Objects, StringComparison.Ordinal) || IsObject(key);
+
     public static ObjectKey ParseObject(string key)
     {
         var parts = key[Objects.Length..].Split('/', 3);
@@ -31,6 +36,10 @@ internal static class RegisterKeys
 
     public static (ObjectKey Owner, ulong Blob) ParseList(string key) =>
         (ParseObject(key[Lists.Length..^IdDigits]), ParseId(key[^IdDigits..]));
+
+    private static bool IsObject(string key) => key[Objects.Length..].Split('/', 3) is [_, var id, _] && IsId(id);
+
+    private static bool IsId(string text) => text.Length == IdDigits && text.All(char.IsAsciiHexDigitLower);
 
     private static ulong ParseId(string text) =>
         ulong.Parse(text, NumberStyles.HexNumber, CultureInfo.InvariantCulture);

@@ -1,3 +1,4 @@
+using System.Text;
 using Synod.Blobs.Chunks;
 using Synod.Contracts.Messages;
 using Synod.Registers;
@@ -47,7 +48,7 @@ internal static class RelayPacket
         return r.IsBad ? null : kind switch
         {
             Kind.Read => new Read(key, answer),
-            Kind.Change or Kind.ChangeAboveLimit =>
+            Kind.Change or Kind.ChangeAboveLimit when RegisterKeys.IsWellFormed(Encoding.UTF8.GetString(key.Span)) =>
                 new Change(key, data, answer) { IgnoresMemoryLimit = kind == Kind.ChangeAboveLimit },
             Kind.Scan when count > 0 => new Scan(key, data, count, answer),
             _ => null,

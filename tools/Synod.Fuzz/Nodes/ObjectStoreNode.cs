@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using Synod.Blobs;
 using Synod.Blobs.Chunks;
 using Synod.Blobs.Metadata;
+using Synod.Blobs.Placement;
+using Synod.Contracts;
 using Synod.Paxos;
 
 namespace Synod.Fuzz.Nodes;
@@ -12,13 +14,22 @@ internal sealed class ObjectStoreNode : SteppedNode, IChunkDisk
     private readonly ConcurrentDictionary<ChunkId, ReadOnlyMemory<byte>> _chunks = new();
     private readonly RegistersNode _registers;
 
-    public ObjectStoreNode(uint number = 1, int members = 1)
+    /// <param name="number">This member.</param>
+    /// <param name="members">The number of members.</param>
+    /// <param name="roll">For a cluster that places chunks. It has one voter, which has the metadata of all.</param>
+    public ObjectStoreNode(uint number = 1, int members = 1, MemberRoll? roll = null)
         : base(number)
     {
         _registers = new RegistersNode(1, 1, new CompareAndSet(), Wake);
-        var voters = new BlobMembers(Configuration.OfMajority(members), null, AreRegistersComplete: true);
-        Node = new BlobNode(
-            new BlobOptions(), new BlobEnvironment(Self, _registers.Node, this, this, () => voters, number, Wake));
+        var voter = roll?.Members.Single(static member => member.IsVoter).Id ?? NodeId.None;
+        var voters = new BlobMembers(
+            roll is null ? Configuration.OfMajority(members) : new(1, [voter], QuorumSystem.Majority(1)), null,
+            AreRegistersComplete: true);
+        var environment = new BlobEnvironment(Self, _registers.Node, this, this, () => voters, number, Wake)
+        {
+            Placement = roll is null ? null : new(() => roll, () => voter, static () => new ChunkSpace(0, 1000)),
+        };
+        Node = new BlobNode(new BlobOptions(), environment);
     }
 
     public BlobNode Node { get; }
@@ -44,6 +55,13 @@ internal sealed class ObjectStoreNode : SteppedNode, IChunkDisk
         Task.FromResult(_chunks.TryRemove(id, out _) ? ChunkStatus.Done : ChunkStatus.Missing);
 
     public Task<IReadOnlyList<ChunkId>> ListAsync() => Task.FromResult<IReadOnlyList<ChunkId>>([.. _chunks.Keys]);
+
+    protected override PeerLane LaneOf(byte[] packet) => (MemberMessage)packet.FirstOrDefault() switch
+    {
+        MemberMessage.Report => PeerLane.Control,
+        MemberMessage.Request or MemberMessage.Result => PeerLane.Data,
+        _ => PeerLane.Bulk,
+    };
 
     protected override Instant Turn()
     {

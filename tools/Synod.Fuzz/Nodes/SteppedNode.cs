@@ -58,7 +58,7 @@ internal abstract class SteppedNode(uint number) : IPeers
     }
 
     public void Receive(NodeId from, byte[] packet) =>
-        _events.Enqueue(new PeerEvent(PeerEventKind.Frame, from, PeerLane.Data, packet, IdentityOf(from), null));
+        _events.Enqueue(new PeerEvent(PeerEventKind.Frame, from, LaneOf(packet), packet, IdentityOf(from), null));
 
     /// <summary>A link begins at the level of an old peer, and returns at that of this version.</summary>
     public void SetLink(NodeId peer, bool isUp)
@@ -123,6 +123,8 @@ internal abstract class SteppedNode(uint number) : IPeers
     void IPeers.Refuse(NodeId peer, string reason) => HasRefused = true;
 
     protected static DataIdentity IdentityOf(NodeId node) => new(16 + node.Number);
+
+    protected virtual PeerLane LaneOf(byte[] packet) => PeerLane.Data;
 
     /// <summary>Gives each actor a turn. Returns when the next one is due.</summary>
     protected abstract Instant Turn();

@@ -6,9 +6,9 @@ using Synod.Fuzz.Nodes;
 namespace Synod.Fuzz.Peers;
 
 /// <summary>The packets that carry chunks of the object store. A read never returns other content.</summary>
-internal sealed class ChunksTarget : PeerTarget<ObjectStoreNode>
+internal class ChunksTarget : PeerTarget<ObjectStoreNode>
 {
-    private const int Contents = 4;
+    protected const int Contents = 4;
 
     private static readonly Bucket Bucket = new("b", 1, DateTimeOffset.UnixEpoch);
 
@@ -25,7 +25,7 @@ internal sealed class ChunksTarget : PeerTarget<ObjectStoreNode>
 
     protected override ObjectStoreNode Create(uint number, int members) => new(number, members);
 
-    protected override Task Submit(ObjectStoreNode node, int request) => node.Node.Actor.RunAsync(async () =>
+    protected sealed override Task Submit(ObjectStoreNode node, int request) => node.Node.Actor.RunAsync(async () =>
     {
         byte[] content = [1, 2, (byte)(request % Contents)];
         try
