@@ -38,6 +38,9 @@ public sealed record BlobEnvironment(
     /// <summary>See <see cref="BlobNode.AreMembersUpgraded"/>.</summary>
     public Func<bool> AreMembersUpgraded { get; init; } = static () => true;
 
+    /// <summary>Whether the last listing of the disk could read all its directories and packs.</summary>
+    internal Func<bool> WasListingComplete { get; init; } = static () => true;
+
     /// <summary>Without it, every voter keeps every chunk.</summary>
     internal PlacementEnvironment? Placement { get; init; }
 }

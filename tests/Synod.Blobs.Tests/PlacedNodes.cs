@@ -96,6 +96,7 @@ internal sealed class PlacedNodes
                     id, this, this, this, () => voters, (ulong)id.Number << 32, () => cluster._isWoken = true)
                 {
                     Warn = cluster.Warnings.Add,
+                    WasListingComplete = () => !FailsListings,
                     Placement = new(() => cluster.Roll, static () => new(1), static () => new(0, 1000)),
                 });
         }
@@ -107,6 +108,11 @@ internal sealed class PlacedNodes
         public Dictionary<ChunkId, ReadOnlyMemory<byte>?> Disk { get; } = [];
 
         public bool FailsWrites { get; set; }
+
+        public bool FailsListings { get; set; }
+
+        /// <summary>Each write of its disk waits for this.</summary>
+        public Task Stall { get; set; } = Task.CompletedTask;
 
         /// <summary>Runs before each request to its registers. It can make the request fail.</summary>
         public Func<RegisterRequest, RegisterFailure?> Before { get; set; } = static _ => null;
@@ -149,15 +155,19 @@ internal sealed class PlacedNodes
 
         public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id) => Task.FromResult(Disk.GetValueOrDefault(id));
 
-        public Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content) => Task.FromResult(
-            Disk.ContainsKey(id) ? ChunkStatus.Done
-            : content.IsEmpty ? ChunkStatus.Missing
-            : !FailsWrites && Disk.TryAdd(id, content) ? ChunkStatus.Done
-            : ChunkStatus.Failed);
+        public async Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content)
+        {
+            await Stall;
+            return Disk.ContainsKey(id) ? ChunkStatus.Done
+                : content.IsEmpty ? ChunkStatus.Missing
+                : !FailsWrites && Disk.TryAdd(id, content) ? ChunkStatus.Done
+                : ChunkStatus.Failed;
+        }
 
         public Task<ChunkStatus> DeleteAsync(ChunkId id) =>
             Task.FromResult(Disk.Remove(id) ? ChunkStatus.Done : ChunkStatus.Missing);
 
-        public Task<IReadOnlyList<ChunkId>> ListAsync() => Task.FromResult<IReadOnlyList<ChunkId>>([.. Disk.Keys]);
+        public Task<IReadOnlyList<ChunkId>> ListAsync() =>
+            Task.FromResult<IReadOnlyList<ChunkId>>(FailsListings ? [] : [.. Disk.Keys]);
     }
 }

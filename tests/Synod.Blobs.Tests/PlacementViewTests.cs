@@ -13,7 +13,6 @@ public sealed class PlacementViewTests
         var view = Settled(5);
 
         Assert.Null(view.NextLayout());
-        Assert.True(view.IsSettled);
         Assert.Equal(2, view.FailuresTolerated);
     }
 
@@ -23,7 +22,6 @@ public sealed class PlacementViewTests
         var view = Silent(Settled(5), 5, ReplaceAfter / 2);
         Assert.Null(view.NextLayout());
         Assert.Equal(1, view.FailuresTolerated);
-        Assert.False(view.IsSettled);
 
         view = Silent(view, 5, ReplaceAfter);
         view = view with { Layout = view.NextLayout() };
@@ -31,17 +29,6 @@ public sealed class PlacementViewTests
         Assert.Equal(1, view.FailuresTolerated);
         Assert.Equal(2, Passed(view).FailuresTolerated);
         Assert.Equal(0, Passed(view).NextLayout()!.CopiesLacked);
-    }
-
-    [Fact]
-    public void A_new_instance_that_has_heard_few_members_yet_is_not_settled()
-    {
-        Assert.False(Hears(2, Settled(3), TimeSpan.FromSeconds(1)).IsSettled);
-        Assert.False(Hears(2, Settled(5), TimeSpan.FromMinutes(1)).IsSettled);
-        Assert.True(Hears(2, Settled(3), TimeSpan.FromMinutes(1)).IsSettled);
-
-        static PlacementView Hears(int count, PlacementView view, TimeSpan silence) =>
-            view.Members.Skip(count).Aggregate(view, (each, member) => Silent(each, member.Id.Number, silence));
     }
 
     [Fact]
@@ -56,6 +43,7 @@ public sealed class PlacementViewTests
     }
 
     [Fact]
+    [Checklist("44")]
     public void Absurd_figures_of_a_peer_do_not_stop_a_member()
     {
         var view =
@@ -121,6 +109,7 @@ public sealed class PlacementViewTests
     }
 
     [Fact]
+    [Checklist("37")]
     public void A_leader_with_an_old_list_writes_no_layout()
     {
         var view = Silent(Settled(5), 5, ReplaceAfter);
@@ -130,6 +119,7 @@ public sealed class PlacementViewTests
     }
 
     [Fact]
+    [Checklist("46")]
     public void The_setting_changes_when_all_members_run_and_those_with_a_wish_agree()
     {
         Assert.Null(Settled(5).WantedCopies);
@@ -146,6 +136,7 @@ public sealed class PlacementViewTests
     }
 
     [Fact]
+    [Checklist("44")]
     public void Layouts_and_reports_survive_their_encoding_and_a_cut_one_is_refused()
     {
         var view = Report(Settled(4), 1, static r => r with { Zone = "Zürich", Space = new(5, -7), IsFull = true });

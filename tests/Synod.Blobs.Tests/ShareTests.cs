@@ -29,7 +29,64 @@ public sealed class ShareTests
     }
 
     [Fact]
-    public void A_chunk_that_no_member_has_delays_neither_readiness_nor_a_drain()
+    public void The_status_never_counts_a_copy_that_is_still_on_its_way()
+    {
+        var (cluster, disk) = (new PlacedNodes(3), new TaskCompletionSource());
+        cluster.Put(cluster.Members[1], [1]);
+        Assert.Equal(2, cluster.Members[1].Node.Placement.View!.FailuresTolerated);
+        cluster.Members[2].Stall = disk.Task;
+        cluster.Put(cluster.Members[1], [2]);
+        Assert.Equal(1, cluster.Members[1].Node.Placement.View!.FailuresTolerated);
+        cluster.Wait(seconds: 5);
+        Assert.Equal(1, cluster.View.FailuresTolerated);
+        disk.SetResult();
+        cluster.Wait(seconds: 3);
+        Assert.Equal(2, cluster.View.FailuresTolerated);
+    }
+
+    [Fact]
+    public void A_late_copy_still_counts_when_the_member_of_its_upload_has_died()
+    {
+        var cluster = new PlacedNodes(3);
+        cluster.Members[2].Stall = new TaskCompletionSource().Task;
+        cluster.Put(cluster.Members[1], [1]);
+        cluster.Kill(cluster.Members[1]);
+        cluster.Wait(seconds: 1);
+        Assert.Equal(0, cluster.View.FailuresTolerated);
+    }
+
+    [Fact]
+    [Checklist("11")]
+    public void A_member_that_cannot_list_its_disk_is_not_drained()
+    {
+        var cluster = new PlacedNodes(4);
+        var (removed, content) = (cluster.Members[3], cluster.ForeignTo(cluster.Members[0]));
+        using var upload = cluster.Members[0].Node.NewUpload(PlacedNodes.Bucket.KeyOf("k"));
+        cluster.Run(cluster.Members[0], _ => upload.AddAsync(content));
+        cluster.Wait(seconds: 1);
+        removed.FailsListings = true;
+        cluster.Remove(removed);
+        cluster.Wait(seconds: 10);
+        Assert.Empty(cluster.View.Released);
+        removed.FailsListings = false;
+        cluster.Wait(seconds: 25);
+        Assert.Equal([removed.Id], cluster.View.Released);
+        Assert.Single(cluster.Members[0].Disk);
+    }
+
+    [Fact]
+    [Checklist("11")]
+    public void Content_that_is_passed_on_must_match_the_address_of_the_request()
+    {
+        var (content, other) = (new byte[] { 1 }, new byte[] { 2 });
+        var request = new ChunkPacket(ChunkMessage.Read, ChunkId.Of(content));
+        Assert.True(request.IsContentOf(request.AnswerWith(content)));
+        Assert.False(request.IsContentOf(request.AnswerWith(content) with { Content = other }));
+        Assert.False(request.IsContentOf((request with { Id = ChunkId.Of(other) }).AnswerWith(other)));
+    }
+
+    [Fact]
+    public void A_chunk_that_no_member_has_delays_no_drain()
     {
         var cluster = new PlacedNodes(4);
         cluster.Put(cluster.Members[0], [1]);
@@ -40,7 +97,6 @@ public sealed class ShareTests
         cluster.Wait(seconds: 10);
 
         Assert.Equal(0, cluster.View.FailuresTolerated);
-        Assert.True(cluster.View.IsSettled);
         Assert.Equal([cluster.Members[3].Id], cluster.View.Released);
     }
 
@@ -61,6 +117,7 @@ public sealed class ShareTests
     }
 
     [Fact]
+    [Checklist("37")]
     public void A_removed_member_takes_and_confirms_no_chunk()
     {
         var cluster = new PlacedNodes(4);
@@ -75,6 +132,7 @@ public sealed class ShareTests
     }
 
     [Fact]
+    [Checklist("36")]
     public void Members_with_different_layouts_do_not_rely_on_each_others_copy()
     {
         var cluster = new PlacedNodes(4);
@@ -96,6 +154,7 @@ public sealed class ShareTests
     }
 
     [Fact]
+    [Checklist("36")]
     public void A_handover_does_not_begin_under_a_replaced_layout()
     {
         var cluster = new PlacedNodes(4);

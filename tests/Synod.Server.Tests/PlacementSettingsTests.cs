@@ -66,6 +66,14 @@ public sealed class PlacementSettingsTests
         Assert.Contains(remedy, errors[0], StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Three_copies_are_refused_with_discovery()
+    {
+        var flags = new Dictionary<string, string> { ["s3-copies"] = "3", ["discover"] = "localhost:2380" };
+        Assert.Null(ServeOptionsReader.Read(SettingSources.Gather(flags, Nothing, _ => ""), out var errors));
+        Assert.Contains(errors, static e => e.StartsWith("--s3-copies: 3 does not work", StringComparison.Ordinal));
+    }
+
     private static SettingSources Flag(string name, string value) =>
         SettingSources.Gather(new Dictionary<string, string> { [name] = value }, Nothing, _ => "");
 

@@ -39,9 +39,10 @@ internal sealed class ChunkCopies(BlobNode node)
     /// <summary>Reads a chunk that this node lacks, and keeps it if it should have it.</summary>
     public async Task<ReadOnlyMemory<byte>> ReadAsync(ChunkId id)
     {
-        var content = (await FetchAsync(id)).Content
+        var keeps = !node.Placement.IsOn || node.Placement.Layout?.OwnersOf(id).Contains(node.Environment.Self) == true;
+        var content = (await FetchAsync(new(keeps ? ChunkMessage.Fetch : ChunkMessage.Read, id))).Content
             ?? throw new BlobException(BlobFailure.Missing, $"No reachable node has the chunk {id}.");
-        if (!node.Placement.IsOn || node.Placement.Layout?.OwnersOf(id).Contains(node.Environment.Self) == true)
+        if (keeps)
         {
             await KeepAsync(id, content);
         }
@@ -51,7 +52,7 @@ internal sealed class ChunkCopies(BlobNode node)
     /// <summary>
     /// Copies a chunk from another node. The status is Missing only if all that could have it say so.
     /// </summary>
-    public async Task<ChunkStatus> RepairAsync(ChunkId id) => await FetchAsync(id) switch
+    public async Task<ChunkStatus> RepairAsync(ChunkId id) => await FetchAsync(new(ChunkMessage.Fetch, id)) switch
     {
         ({ } content, _) => await KeepAsync(id, content),
         (_, var isLost) => isLost ? ChunkStatus.Missing : ChunkStatus.Failed,
@@ -64,9 +65,9 @@ internal sealed class ChunkCopies(BlobNode node)
         return status;
     }
 
-    private Task<ChunkStatus> AskVotersAsync(Configuration voters, ChunkPacket request, Func<bool> isAbandoned)
+    private async Task<ChunkStatus> AskVotersAsync(Configuration voters, ChunkPacket request, Func<bool> isAbandoned)
     {
-        var result = new TaskCompletionSource<ChunkStatus>();
+        var (result, missed) = (new TaskCompletionSource<ChunkStatus>(), new TaskCompletionSource<List<NodeId>>());
         var (holders, open, failure) = (MemberSet.Empty, voters.Voters.Count, ChunkStatus.Failed);
         foreach (var voter in voters.Voters)
         {
@@ -76,10 +77,9 @@ internal sealed class ChunkCopies(BlobNode node)
                 holders = status == ChunkStatus.Done ? holders.With(voters.PlaceOf(voter)) : holders;
                 failure = status is ChunkStatus.Missing or ChunkStatus.NoSpace ? status : failure;
                 var isStored = voters.Quorums.IsPhase2Quorum(holders);
-                if (open == 1 && isStored && node.Placement.IsOn)
+                if (open == 1)
                 {
-                    voters.Voters.Where(each => !holders.Contains(voters.PlaceOf(each))).ToList()
-                        .ForEach(node.Placement.Reports.TellMissed);
+                    missed.SetResult([.. voters.Voters.Where(each => !holders.Contains(voters.PlaceOf(each)))]);
                 }
                 if (--open == 0 || isStored)
                 {
@@ -93,7 +93,11 @@ internal sealed class ChunkCopies(BlobNode node)
                 }
             });
         }
-        return result.Task;
+        if (await result.Task == ChunkStatus.Done && node.Placement.IsOn)
+        {
+            await node.Placement.Late.AdmitAsync(missed.Task);
+        }
+        return await result.Task;
 
         bool HasEnded() => result.Task.IsCompleted || isAbandoned();
     }
@@ -101,17 +105,17 @@ internal sealed class ChunkCopies(BlobNode node)
     /// <summary>
     /// A move can overtake the search: the new owner says Missing, and then the old one has deleted its copy.
     /// </summary>
-    private async Task<(ReadOnlyMemory<byte>? Content, bool IsLost)> FetchAsync(ChunkId id)
+    private async Task<(ReadOnlyMemory<byte>? Content, bool IsLost)> FetchAsync(ChunkPacket request)
     {
         var voters = node.Members.Voters.Voters;
         if (!node.Placement.IsOn)
         {
-            return await SearchAsync(id, voters, voters);
+            return await SearchAsync(request, voters, voters);
         }
         var members = node.Environment.Placement!.Roll()!.Members.Select(static member => member.Id);
-        var owners = node.Placement.Layout?.OwnersOf(id) ?? voters;
-        var first = await SearchAsync(id, owners, members);
-        return first.Content is null ? await SearchAsync(id, owners, members) : first;
+        var owners = node.Placement.Layout?.OwnersOf(request.Id) ?? voters;
+        var first = await SearchAsync(request, owners, members);
+        return first.Content is null ? await SearchAsync(request, owners, members) : first;
     }
 
     /// <summary>
@@ -119,7 +123,7 @@ internal sealed class ChunkCopies(BlobNode node)
     /// briefly. One whose answers can be in the queue of a slow link is not silent.
     /// </summary>
     private async Task<(ReadOnlyMemory<byte>? Content, bool IsLost)> SearchAsync(
-        ChunkId id, IReadOnlyList<NodeId> owners, IEnumerable<NodeId> couldHaveIt)
+        ChunkPacket request, IReadOnlyList<NodeId> owners, IEnumerable<NodeId> couldHaveIt)
     {
         var found = new TaskCompletionSource<ReadOnlyMemory<byte>>();
         List<Task> asked = [];
@@ -145,12 +149,12 @@ internal sealed class ChunkCopies(BlobNode node)
 
         async Task AskAsync(NodeId peer)
         {
-            var answer = await node.Calls.CallAsync(peer, new(ChunkMessage.Fetch, id), () => found.Task.IsCompleted);
+            var answer = await node.Calls.CallAsync(peer, request, () => found.Task.IsCompleted);
             if (answer.Status == ChunkStatus.Missing)
             {
                 lacking.Add(peer);
             }
-            else if (answer.Status == ChunkStatus.Done && ChunkId.Of(answer.Content.Span) == id)
+            else if (answer.Status == ChunkStatus.Done && request.IsContentOf(answer))
             {
                 found.TrySetResult(answer.Content);
             }

@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Contracts.Messages;
 
 namespace Synod.Blobs.Chunks;
@@ -13,6 +14,12 @@ internal enum ChunkMessage : byte
 
     /// <summary>Asks whether an upload still runs. The address is the id of its blob.</summary>
     FindUpload = 5,
+
+    /// <summary>
+    /// Fetches a chunk that is only passed on to a client. Like a read of the own disk, it is checked with a CRC-32C of
+    /// address and content, which replaces the address in the answer.
+    /// </summary>
+    Read = 6,
 }
 
 /// <summary>
@@ -43,6 +50,15 @@ internal readonly record struct ChunkPacket(
             : null;
     }
 
+    /// <summary>The answer to a request for content.</summary>
+    public ChunkPacket AnswerWith(ReadOnlyMemory<byte> content) => new(
+        ChunkMessage.Answer, Message == ChunkMessage.Read ? ChecksumOf(content) : Id, content, Ticket,
+        ChunkStatus.Done);
+
+    /// <summary>Whether an answer has the content that this request asks for.</summary>
+    public bool IsContentOf(ChunkPacket answer) =>
+        Message == ChunkMessage.Read ? ChecksumOf(answer.Content) == answer.Id : ChunkId.Of(answer.Content.Span) == Id;
+
     public void Write(ByteWriter writer)
     {
         writer.U8((byte)Message);
@@ -51,4 +67,7 @@ internal readonly record struct ChunkPacket(
         Id.ToBytes().CopyTo(writer.Take(ChunkId.Bytes));
         Content.Span.CopyTo(writer.Take(Content.Length));
     }
+
+    private ChunkId ChecksumOf(ReadOnlyMemory<byte> content) =>
+        new(0, Crc32C.Of(content.Span, Crc32C.Of(Id.ToBytes())));
 }

@@ -119,7 +119,9 @@ internal sealed class PeerCalls(BlobNode node)
 
     /// <summary>A fetch is probably as long as the last one. Three short ones would leave a long link idle.</summary>
     private int WeightInWindow(ChunkPacket request) =>
-        request.Message == ChunkMessage.Fetch && _wasFetchShort ? ShortFetchWeight : WeightOf(request);
+        request.Message is ChunkMessage.Fetch or ChunkMessage.Read && _wasFetchShort
+            ? ShortFetchWeight
+            : WeightOf(request);
 
     /// <summary>How many of the first calls may be under way. A member of 0.1.0 would drop further ones.</summary>
     private int WindowOf(List<Call> calls)
@@ -232,7 +234,7 @@ internal sealed class PeerCalls(BlobNode node)
         }
         else if ((node.Clock.AnswerTo(request) ?? await node.Environment.Disk.ReadAsync(request.Id)) is { } content)
         {
-            answer = answer with { Status = ChunkStatus.Done, Content = content };
+            answer = request.AnswerWith(content);
         }
         _served.Remove((from, request.Ticket));
         _servedWeight -= WeightOf(request);

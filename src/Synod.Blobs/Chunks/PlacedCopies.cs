@@ -11,6 +11,7 @@ namespace Synod.Blobs.Chunks;
 internal sealed class PlacedCopies(BlobNode node, Layout layout, ChunkPacket request, Func<bool> isAbandoned)
 {
     private readonly TaskCompletionSource<ChunkStatus> _result = new();
+    private readonly TaskCompletionSource<List<NodeId>> _missed = new();
     private readonly IReadOnlyList<NodeId> _owners = layout.OwnersOf(request.Id);
     private readonly List<NodeId> _asked = [];
 
@@ -21,15 +22,17 @@ internal sealed class PlacedCopies(BlobNode node, Layout layout, ChunkPacket req
     /// <summary>Without content, another copy must be read first. So that request has no substitutes.</summary>
     private ChunkStatus _failure = request.Content.IsEmpty ? ChunkStatus.Missing : ChunkStatus.Failed;
 
-    /// <summary>Ends when a majority of the copies is stored. The last one follows in the background.</summary>
-    public Task<ChunkStatus> StoreAsync()
+    /// <summary>Ends when a majority of the copies is stored. A late one follows in the background.</summary>
+    public async Task<ChunkStatus> StoreAsync()
     {
         for (var copy = 0; copy < layout.Copies; copy++)
         {
             AskNext();
         }
         EndIfDecided();
-        return _result.Task;
+        var status = await _result.Task;
+        await (status == ChunkStatus.Done ? node.Placement.Late.AdmitAsync(_missed.Task) : Task.CompletedTask);
+        return status;
     }
 
     private bool HasEnded() => _result.Task.IsCompleted || isAbandoned();
@@ -75,16 +78,13 @@ internal sealed class PlacedCopies(BlobNode node, Layout layout, ChunkPacket req
 
     private void EndIfDecided()
     {
+        if (_keeping.Count == _stored)
+        {
+            _missed.SetResult(_stored < layout.Copies ? [.. _owners.Except(_keeping.Select(static h => h.Id))] : []);
+        }
         if (_stored > layout.Copies / 2 || _keeping.Count == _stored)
         {
             _result.TrySetResult(_stored > layout.Copies / 2 ? ChunkStatus.Done : _failure);
-        }
-        if (_keeping.Count == _stored && _stored > layout.Copies / 2 && _stored < layout.Copies)
-        {
-            foreach (var owner in _owners.Except(_keeping.Select(static holder => holder.Id)))
-            {
-                node.Placement.Reports.TellMissed(owner);
-            }
         }
     }
 }

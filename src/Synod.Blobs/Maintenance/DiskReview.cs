@@ -19,12 +19,18 @@ internal sealed class DiskReview(BlobNode node)
     /// <summary>Whether this pass lacks a chunk that another member may have.</summary>
     public bool HasFailedRepair { get; private set; }
 
+    /// <summary>
+    /// Whether this pass knows all chunks of the disk. It runs also otherwise, because it must repair and collect.
+    /// </summary>
+    public bool HasListedAll { get; private set; }
+
     /// <summary>Returns all chunks, which are now candidates for deletion. Read the lists after this call.</summary>
     public async Task<IReadOnlyList<ChunkId>> BeginAsync()
     {
         var chunks = await node.Environment.Disk.ListAsync();
         (_intact, _isDiskFull, HasFailedRepair) = ([.. chunks], false, false);
-        _damaged.IntersectWith(_intact);
+        HasListedAll = node.Environment.WasListingComplete();
+        _damaged.RemoveWhere(id => HasListedAll && !_intact.Contains(id));
         node.Local.BeginPass(chunks);
         await ScrubAsync(chunks);
         _intact.ExceptWith(_damaged);

@@ -20,7 +20,7 @@ internal sealed class Handover(BlobNode node)
     public bool IsDue => _surplus.Count > 0 && node.Placement.Layout == _layout && Takers().Count > _takersTried;
 
     /// <param name="layout">It was read after the chunks were listed.</param>
-    /// <param name="isLast">Whether the member has taken no chunk since they were listed.</param>
+    /// <param name="isLast">Whether the listing was complete, and the member has taken no chunk since.</param>
     /// <param name="surplus">The chunks.</param>
     public void Begin(Layout layout, bool isLast, IEnumerable<ChunkId> surplus)
     {

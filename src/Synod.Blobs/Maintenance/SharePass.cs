@@ -39,7 +39,7 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
                 Enumerable.Range(0, ChunkTable.Partitions).Where(p => layout.OwnersOf(p).Contains(self)).ToHashSet();
             var used = await ReadCensusAsync([.. owned.Union(chunks.Select(ChunkTable.PartitionOf))]);
             await disk.CollectAsync(chunks.Where(id => !used.ContainsKey(id)));
-            Handover.Begin(layout, wasClosed, chunks.Where(
+            Handover.Begin(layout, wasClosed && disk.HasListedAll, chunks.Where(
                 id => used.GetValueOrDefault(id) > ChunkUse.Deleted && !owned.Contains(ChunkTable.PartitionOf(id))));
             var absent = used.Where(each => !disk.Has(each.Key) && owned.Contains(ChunkTable.PartitionOf(each.Key)))
                 .ToLookup(static each => each.Value, static each => each.Key);
@@ -67,7 +67,13 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
         node.Counters.Missing = lacking;
         node.Counters.HasCaughtUp |= layout.Find(self) is not null && (lacking == 0 || !disk.HasFailedRepair);
         node.Counters.Passes++;
-        return await Handover.RunAsync() && lacking == 0;
+        var isUndrainable = wasClosed && !disk.HasListedAll;
+        if (isUndrainable)
+        {
+            node.Environment.Warn("The drain cannot end, because some chunk files cannot be listed. Repair the disk, "
+                + "or stop this member: the others then use their own copies.");
+        }
+        return await Handover.RunAsync() && lacking == 0 && !isUndrainable;
     }
 
     private async Task<Dictionary<ChunkId, ChunkUse>> ReadCensusAsync(List<int> partitions)

@@ -24,6 +24,9 @@ internal sealed class ChunkTable(int copies, NodeId[] owners)
 
     private const int PartitionBits = 12;
 
+    /// <summary>Every health check asks for them.</summary>
+    private Dictionary<NodeId, int>? _counts;
+
     public int Copies => copies;
 
     public IReadOnlyList<NodeId> Slots => owners;
@@ -31,4 +34,7 @@ internal sealed class ChunkTable(int copies, NodeId[] owners)
     public IReadOnlyList<NodeId> this[int partition] => new ArraySegment<NodeId>(owners, partition * copies, copies);
 
     public static int PartitionOf(ChunkId id) => (int)(id.High >> (128 - PartitionBits));
+
+    public int PartitionsOf(NodeId member) =>
+        (_counts ??= owners.CountBy(static owner => owner).ToDictionary()).GetValueOrDefault(member);
 }

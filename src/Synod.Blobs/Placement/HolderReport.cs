@@ -61,6 +61,9 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
     /// <summary>Changes whenever an upload of the sender has left the receiver without its copy; 0 before.</summary>
     public ulong MissMark { get; init; }
 
+    /// <summary>See <see cref="LateCopies.Exist"/>.</summary>
+    public bool HasLateCopies { get; init; }
+
     /// <summary>Returns null for a malformed packet. Later versions can add fields at its end.</summary>
     public static HolderReport? Read(ReadOnlyMemory<byte> packet)
     {
@@ -86,6 +89,7 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
             IsFull = r.Flag(),
             MetadataPercent = r.U8(),
             MissMark = r.U64(),
+            HasLateCopies = r.Flag(),
         };
         return r.IsBad || message != MemberMessage.Report || !Enum.IsDefined(wish) ? null : report;
     }
@@ -124,6 +128,7 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
         Flag(IsFull);
         w.U8(MetadataPercent);
         w.U64(MissMark);
+        Flag(HasLateCopies);
         return w.Memory;
 
         void Flag(bool flag) => w.U8(flag ? (byte)1 : (byte)0);

@@ -34,7 +34,7 @@ internal sealed record Layout(ulong Number, IReadOnlyList<Holder> Holders, Chunk
     /// <summary>The part of all chunks that a member owns.</summary>
     public double ShareOf(NodeId member) => Find(member) is null ? 0
         : Table is null ? 1
-        : Table.Slots.Count(owner => owner == member) / (double)ChunkTable.Partitions;
+        : Table.PartitionsOf(member) / (double)ChunkTable.Partitions;
 
     /// <summary>Returns null for a register that is empty.</summary>
     public static Layout? Read(ReadOnlyMemory<byte>? payload)

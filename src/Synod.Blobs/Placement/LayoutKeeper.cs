@@ -18,6 +18,8 @@ internal sealed class LayoutKeeper(BlobNode node)
 
     public ReportExchange Reports { get; } = new(node);
 
+    public LateCopies Late { get; } = new(node);
+
     /// <summary>Whether the cluster has ever had three copies. It then never returns to the passes of voters.</summary>
     public bool IsOn => Roll is { Copies: not ContentCopies.Unset };
 
@@ -70,6 +72,7 @@ internal sealed class LayoutKeeper(BlobNode node)
         Reports.Send(new HolderReport(options.Copies, options.Zone, host.Space(), Progress)
         {
             Layout = _layout?.Number ?? 0,
+            HasLateCopies = Late.Exist,
             IsFull = node.Environment.IsDiskFull(),
             MetadataPercent = (byte)Math.Clamp(100 * node.Environment.MetadataFill(), 0, byte.MaxValue),
         });

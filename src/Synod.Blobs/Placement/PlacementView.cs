@@ -70,24 +70,18 @@ internal sealed record PlacementView(
     ];
 
     /// <summary>
-    /// Whether the content is as safe as the members that run can make it. A silent holder is excused only if no member
-    /// could replace it. A node that has just started has not heard all members yet, so it waits.
-    /// </summary>
-    public bool IsSettled => IsCurrent && Layout!.Holders.All(holder => IsDone(holder)
-        || (Layout.Holders.Count == Layout.Copies
-            && Staying.Count(static member => member.Report is not null) < ChunkTable.CopiesMax
-            && Members.Any(member => member.Id == holder.Id && member.Silence >= ReleaseSilentAfter)));
-
-    /// <summary>
     /// So many further members can lose their disks, at least. A move takes no copy away, so only failures count.
     /// </summary>
     public int FailuresTolerated => Layout is null ? 0
-        : Math.Max(0, Layout.Copies - 1 - CopiesMissed
+        : Math.Max(0, Layout.Copies - 1 - Math.Max(CopiesMissed, CopiesLate)
             - (IsComplete ? 0 : Layout.CopiesLacked + Layout.Holders.Count(HasFailed)));
 
     /// <summary>The copies that uploads can have left out. Each has stored a majority.</summary>
     private int CopiesMissed => Layout is null ? 0 : Math.Min(
         (Layout.Copies - 1) / 2, Layout.Holders.Count(h => ProgressOf(h) is { HasMissed: true, IsIntact: true }));
+
+    private int CopiesLate =>
+        Members.Any(static member => member.Report is { HasLateCopies: true }) ? (Layout!.Copies - 1) / 2 : 0;
 
     private IEnumerable<HeardMember> Staying => Members.Where(static member => !member.Listed.IsLeaving);
 

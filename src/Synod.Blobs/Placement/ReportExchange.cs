@@ -49,6 +49,7 @@ internal sealed class ReportExchange(BlobNode node)
             _reports[e.From] = (report, node.Actor.Now + HoldsFor);
             return true;
         }
+        CountLateCopiesOf(e.From);
         _reports.Remove(e.From);
         _readers.Remove(e.From);
         if (e is { Kind: PeerEventKind.LinkUp, FeatureLevel: >= LinkLevel.Placement })
@@ -72,8 +73,9 @@ internal sealed class ReportExchange(BlobNode node)
             }
         }
 
-        static (ulong, bool, bool, ShareProgress) NewsIn(HolderReport report) =>
-            (report.Layout, report.IsFull, report.Space is null, report.Progress with { Fetched = 0, Surplus = 0 });
+        static (ulong, bool, bool, bool, ShareProgress) NewsIn(HolderReport report) => (
+            report.Layout, report.IsFull, report.HasLateCopies, report.Space is null,
+            report.Progress with { Fetched = 0, Surplus = 0 });
     }
 
     /// <summary>
@@ -90,7 +92,18 @@ internal sealed class ReportExchange(BlobNode node)
                 ? new HeardMember(member, report)
                 : new HeardMember(member, null, _silences.GetValueOrDefault(member.Id) + passed)),
         ];
+        heard.FindAll(static member => member.Report is null).ForEach(member => CountLateCopiesOf(member.Id));
         (_silences, _countedAt) = (heard.ToDictionary(static each => each.Id, static each => each.Silence), now);
         return heard;
+    }
+
+    /// <summary>A member that has become silent no longer says whose copies it has left out.</summary>
+    private void CountLateCopiesOf(NodeId silent)
+    {
+        if (_reports.GetValueOrDefault(silent) is ({ HasLateCopies: true } report, var until))
+        {
+            _reports[silent] = (report with { HasLateCopies = false }, until);
+            node.Placement.CountMiss();
+        }
     }
 }

@@ -36,7 +36,6 @@ internal static class Autopilot
         var (seen, voters) = (view.Presence!, view.List.Voters);
         var absent = VotersOf(view).Where(m => !view.KeepingUp.Contains(m.Id)).ToList();
         return view.Stores.IsComplete(view.List) && !view.AreRegistersChanging && view.ChunkHolders is null
-            && (view.List.ContentCopies == 0 || view.Content is { IsSettled: true })
             && InAllGroups(view, group => group.List.Voters.Voters.SequenceEqual(voters.Voters))
             && (absent.Count == 0
                 ? voters.IsVoter(seen.Self) || voters.Voters.Count >= seen.Options.Voters

@@ -6,6 +6,4 @@ namespace Synod.Engine.Membership;
 /// <param name="Under">The number of the list for which this holds.</param>
 /// <param name="WantedCopies">The next <see cref="MemberList.ContentCopies"/>; null if it stays.</param>
 /// <param name="Released">The removed members whose chunks are no longer needed.</param>
-/// <param name="IsSettled">Whether the content is as safe as the running members can make it.</param>
-internal sealed record ContentPlacement(
-    ulong Under, byte? WantedCopies, IReadOnlyList<NodeId> Released, bool IsSettled);
+internal sealed record ContentPlacement(ulong Under, byte? WantedCopies, IReadOnlyList<NodeId> Released);

@@ -72,6 +72,16 @@ public sealed class ChunkPackTests : IDisposable
     }
 
     [Fact]
+    public async Task A_directory_that_cannot_be_listed_does_not_count_as_empty()
+    {
+        await _disk.ListAsync();
+        Assert.True(_disk.WasListingComplete);
+        Directory.Delete(Path.Combine(_directory.FullName, "07"));
+        await _disk.ListAsync();
+        Assert.False(_disk.WasListingComplete);
+    }
+
+    [Fact]
     public async Task A_full_disk_refuses_packs_but_still_frees_their_space()
     {
         var chunks = NewChunks(3);

@@ -1,5 +1,7 @@
 using Synod.Blobs.Placement;
 using Synod.Engine.Lifecycle;
+using Synod.Hosting.Cluster;
+using Synod.Hosting.Discovery;
 using Synod.Simulation.WholeNodes.Machines;
 using Synod.Simulation.WholeNodes.Shares;
 
@@ -77,37 +79,63 @@ public sealed class PlacementTests
             Assert.InRange(cluster.Members.Count(member => cluster.Judge.ChunksOn(member).Contains(id)), 3, 5));
     });
 
-    [Theory]
-    [Trait("Category", "Long")]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_rolling_deployment_with_discovery_keeps_every_object(bool keepsDisks)
+    [Fact]
+    [Checklist("46")]
+    public void The_save_that_turns_three_copies_on_also_stores_format_6()
     {
-        var cluster = new PlacedCluster(seed: 1, machines: 4);
-        cluster.World.Options.Founders = 4;
+        const byte VersionOfListWithSetting = 2;
+        var cluster = new PlacedCluster(seed: 1, machines: 3);
+        cluster.World.Machines.ToList().ForEach(static machine => machine.Placement = new PlacementOptions());
+        cluster.World.Run(async () =>
+        {
+            await cluster.FoundAsync();
+            var (turning, member) = (cluster.SetCopiesAsync(ContentCopies.Three), cluster.Members[0]);
+            SortedSet<(bool HasSetting, bool HasFormat6)> saved = [];
+            for (; !turning.IsCompleted; await cluster.World.Routines.DelayAsync(1))
+            {
+                if (member.Process is { IsServing: true, Record: var record })
+                {
+                    saved.Add((record.MemberList.Span is [VersionOfListWithSetting, ..], record.HasHorizons));
+                }
+            }
+            await turning;
+            Assert.Equal([(false, false), (true, true)], saved.ToArray());
+        });
+        Assert.Empty(cluster.World.Violations);
+    }
+
+    [Fact]
+    public void An_instance_with_discovery_prevents_three_copies()
+    {
+        var cluster = new PlacedCluster(seed: 1, machines: 3);
         cluster.World.Run(async () =>
         {
             await cluster.FoundAsync(discovers: true);
-            await cluster.SettleAsync();
-            await cluster.Content.FillAsync(10);
-            foreach (var member in cluster.Members)
-            {
-                await member.TerminateAsync();
-                cluster.Judge.Excuse(member.Disk);
-                if (!keepsDisks)
-                {
-                    member.Wipe();
-                    member.Settings = member.Settings with { Name = $"new{member.Index}" };
-                }
-                cluster.Tools.Start(member);
-                await cluster.Tools.ReadyAsync(member);
-
-                Assert.All(cluster.Content.Needed, id =>
-                    Assert.InRange(cluster.Members.Count(each => cluster.Judge.ChunksOn(each).Contains(id)), 3, 4));
-            }
-            await cluster.Tools.RetryAsync("objects lack chunks", () => cluster.Content.AuditAsync(cluster.Members[0]));
+            await cluster.World.Routines.DelayAsync(3000);
+            Assert.DoesNotContain(
+                cluster.Members, static member => member.Process!.Find(StoreName.Objects)!.Blobs!.Placement.IsOn);
         });
         Assert.Empty(cluster.World.Violations);
+    }
+
+    [Fact]
+    public void A_member_of_a_cluster_with_three_copies_does_not_run_with_discovery()
+    {
+        var cluster = new PlacedCluster(seed: 1, machines: 3);
+        cluster.World.Run(async () =>
+        {
+            await cluster.FoundAsync();
+            await cluster.SettleAsync();
+            var member = cluster.Members[0];
+            member.Stop();
+            member.Settings = member.Settings with
+            {
+                Discovery = new DiscoveryOptions { Find = _ => Task.FromResult<IReadOnlyList<NodeUrl>>([member.Url]) },
+            };
+            cluster.Tools.Start(member);
+            await cluster.World.Routines.DelayAsync(3000);
+        });
+        Assert.Contains("does not work with discovery", cluster.World.Violations[0], StringComparison.Ordinal);
     }
 
     private static void Run(int members, Func<PlacedCluster, Task> test)

@@ -146,6 +146,11 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         var (record, registers) = (_context.Directory.Record, _registers.Node);
         _files = _context.Directory.OpenBelow(ObjectKind.ChunksName);
         options = RestoredShare.Apply(options, _context.Machine.Files, _files.Path, _context.Board.List);
+        if (_context.Settings.Discovery is not null)
+        {
+            // A platform stops several instances at once, and waits for no drain. So no member may turn placement on.
+            options = options with { Placement = options.Placement with { Copies = ContentCopies.All } };
+        }
         _chunks = new ChunkFiles(
             _context.Machine, _files.Path, () => registers.Bytes, _logger, _context.Fault.ActorFailed,
             allowsPacks: () => Node.AreMembersUpgraded && _context.Board.RequestFormat5(),
@@ -157,6 +162,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
             Warn = _logger.RepairIncomplete,
             MetadataFill = () => registers.Bytes / (registers.BytesMaxOfCluster * UploadsPart),
             IsDiskFull = () => !_chunks.HasRoom,
+            WasListingComplete = () => _chunks.WasListingComplete,
             Clock = _context.Machine.Time.GetUtcNow,
             AreMembersUpgraded = () => _context.Keys.Node.Members is [_, ..] members
                 && members.All(static member => member.Level >= FeatureLevel.Transactions),
@@ -170,6 +176,11 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
 
     private Instant Turn(Instant now)
     {
+        if (_context.Settings.Discovery is not null && Node.Placement.IsOn && !_context.Fault.Reason.IsCompleted)
+        {
+            _context.Fault.Raise("this cluster has had --s3-copies 3, which does not work with discovery. Start the "
+                + "node with --initial-cluster, or restore a backup into a cluster with discovery");
+        }
         var next = Node.Turn(now);
         _copy.WrittenUnder = Node.CompleteAt;
         if (Node.Holders is var (under, holders) && !ReferenceEquals(holders, _context.Board.ChunkHolders?.Members))

@@ -24,10 +24,7 @@ internal sealed class PlacementHost(StateMachineNode log)
             _published = view;
             log.Membership.Content = view is null
                 ? null
-                : new ContentPlacement(
-                    view.Roll.Number, (byte?)view.WantedCopies, view.Released,
-                    // Readiness keeps the first yes. Before its disk is measured, a new member is not counted.
-                    view.IsSettled && view.ReportOf(log.Status.Self)?.Space is not null);
+                : new ContentPlacement(view.Roll.Number, (byte?)view.WantedCopies, view.Released);
         }
     }
 

@@ -90,6 +90,11 @@ internal sealed class S3Descriptor() : ApiDescriptor("s3", "http", 9000)
         {
             settings.Refuse(Copies, $"\"{copies}\" is neither 3 nor all");
         }
+        if (options.Copies == ContentCopies.Three && settings.ReadText(DiscoverySettings.Discover) is not null)
+        {
+            settings.Refuse(Copies, "3 does not work with --discover, because a platform can stop all three members "
+                + "of a chunk before it has moved. Use --initial-cluster");
+        }
         if (capacity is not null && options.CapacityBytes is not >= PlacementOptions.CapacityBytesMin)
         {
             settings.Refuse(Capacity, $"\"{capacity}\" is not a size of at least 4MiB, such as 500GB or 1.5TiB");

@@ -130,9 +130,7 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
         }
         catch (BlobException e)
         {
-            // A deletion has one write, whose outcome is lost with the voter that relays it.
-            if (!mayFail && !MayFail && members.Contains(member) && member.Reachable == store.Process
-                && !e.Data.Contains(nameof(DeleteAsync)))
+            if (!mayFail && !MayFail && members.Contains(member) && member.Reachable == store.Process)
             {
                 world.Verdicts.Add("errors", $"a request fails at {member}: {e.Failure}: {e.Message}");
             }
@@ -141,12 +139,12 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
     }
 
     /// <summary>After an unknown outcome the key stays unknown, because the write can still happen.</summary>
-    private async Task ChangeAsync(int key, ulong[] chunks, Func<Task> change)
+    private async Task ChangeAsync(BlobNode node, int key, ulong[] chunks, Func<Task> change)
     {
         _objects[key] = null;
         await change();
         _objects[key] = chunks;
-        judge.Judge(chunks.Select(IdOf), "at its acknowledgement");
+        judge.Judge(chunks.Select(IdOf), "at its acknowledgement", node.Placement.View?.FailuresTolerated ?? 0);
     }
 
     private async Task PutAsync(BlobNode node, int key, ulong[] chunks, int pauseMilliseconds)
@@ -157,7 +155,7 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
             await upload.AddAsync(ContentOf(number));
             await world.Routines.DelayAsync(pauseMilliseconds);
         }
-        await ChangeAsync(key, chunks, () => upload.CommitAsync(record => WithBlob(record, upload)));
+        await ChangeAsync(node, key, chunks, () => upload.CommitAsync(record => WithBlob(record, upload)));
         Puts++;
     }
 
@@ -165,23 +163,12 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
     {
         using var upload = node.NewUpload(KeyOf(key));
         await upload.ShareAsync([.. _objects[source]!.Select(IdOf)]);
-        await ChangeAsync(key, _objects[source]!, () => upload.CommitAsync(record => WithBlob(record, upload)));
+        await ChangeAsync(
+            node, key, _objects[source]!, () => upload.CommitAsync(record => WithBlob(record, upload)));
     }
 
-    private async Task DeleteAsync(BlobNode node, int key)
-    {
-        try
-        {
-            await ChangeAsync(
-                key, [], () =>
-                    node.Catalog.UpdateAsync(KeyOf(key), static r => r.WithoutVersion(ObjectVersion.NullId)));
-        }
-        catch (BlobException e) when (e.Failure == BlobFailure.Unknown)
-        {
-            e.Data[nameof(DeleteAsync)] = key;
-            throw;
-        }
-    }
+    private Task DeleteAsync(BlobNode node, int key) => ChangeAsync(
+        node, key, [], () => node.Catalog.UpdateAsync(KeyOf(key), static r => r.WithoutVersion(ObjectVersion.NullId)));
 
     private async Task ReadAsync(BlobNode node, int key)
     {

@@ -61,16 +61,21 @@ internal sealed class CopyJudge(NodeWorld world, Func<MemberList?> list)
         }
     }
 
-    public void Judge(IEnumerable<ChunkId> chunks, string when)
+    /// <param name="chunks">Acknowledged chunks.</param>
+    /// <param name="when">For the verdict.</param>
+    /// <param name="tolerated">The disks that the content can lose according to a status.</param>
+    public void Judge(IEnumerable<ChunkId> chunks, string when, int tolerated = 0)
     {
         var counted = _disks.Where(each => _excused.Contains(each.Key) || (each.Value.Machine.Disk == each.Key
             && list()?.Members.Any(member => member.Name == each.Value.Machine.Settings.Name) != false)).ToList();
         foreach (var id in chunks)
         {
-            if (counted.FindAll(disk => disk.Value.Chunks.Contains(id)) is { Count: < CopiesMin } holders)
+            if (counted.FindAll(disk => disk.Value.Chunks.Contains(id)) is var holders
+                && holders.Count < Math.Max(CopiesMin, tolerated + 1))
             {
                 var machines = string.Join(", ", holders.Select(static holder => holder.Value.Machine));
-                world.Verdicts.Add("copies", $"{when}, {id} is only on [{machines}]");
+                world.Verdicts.Add(
+                    holders.Count < CopiesMin ? "copies" : "status", $"{when}, {id} is only on [{machines}]");
             }
         }
     }

@@ -114,7 +114,9 @@ internal sealed class PlacedCluster
         await World.Routines.DelayAsync(6000);
         await Tools.UntilAsync(
             () => $"the content does not settle ({Describe()})",
-            () => View is { IsSettled: true, Layout: { } layout } view && view.FailuresTolerated == layout.Copies - 1
+            () => View is { Layout: { } layout } view && view.FailuresTolerated == layout.Copies - 1
+                && layout.Holders.All(holder => view.ReportOf(holder.Id)?.Progress.IsCompleteUnder(layout) == true)
+                && view.NextLayout() is null
                 && Members.TrueForAll(static member => member.IsReady || !member.IsOn));
         Judge.ForgetExcused();
         Judge.Judge(Content.Needed, "when the content has settled");

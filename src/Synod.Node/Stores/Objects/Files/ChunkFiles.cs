@@ -82,6 +82,9 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         }
     }
 
+    /// <summary>See <see cref="Blobs.BlobEnvironment.WasListingComplete"/>.</summary>
+    public bool WasListingComplete { get; private set; }
+
     /// <summary>Returns null until the files are measured, and while the disk fails. Any thread may call it.</summary>
     public ChunkSpace? MeasureSpace()
     {
@@ -122,12 +125,16 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
 
     public async Task<IReadOnlyList<ChunkId>> ListAsync()
     {
-        var all = await RunAsync(0, _packs.List) ?? [];
+        var packed = await RunAsync(0, _packs.List);
+        var (all, isComplete) = (packed ?? [], packed is not null && _packs.AreAllLoaded);
         for (var number = 0; number < Directories; number++)
         {
             var directory = DirectoryOf(number);
-            all.AddRange(await RunAsync(number, () => List(directory)) ?? []);
+            var singles = await RunAsync(number, () => List(directory));
+            all.AddRange(singles ?? []);
+            isComplete &= singles is not null;
         }
+        WasListingComplete = isComplete;
         await (_usage.IsWanted ? MeasureAsync() : Task.CompletedTask);
         return all;
     }

@@ -44,6 +44,8 @@ internal sealed class ChunkPacks
         }
     }
 
+    public bool AreAllLoaded => _unreadable.IsEmpty;
+
     public bool Contains(ChunkId id) => PackOf(id) is not null;
 
     /// <summary>Adds the chunks of all packs to the index. Several threads can share this work.</summary>
