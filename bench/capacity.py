@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""The object store with three copies, while it grows from three members to nine, beside Garage. About ten minutes.
+"""The object store with three copies, while it grows from three members to nine, beside Garage. About six minutes.
 
-Each member may use 320 MiB. Clients never repeat a request, and avoid only the member that leaves or is killed.
+Clients never repeat a request, and avoid only the member that leaves or is killed.
 Garage enforces no limit and moves content late, so its capacity and its moves are those that it computes itself.
 conda-forge has the peer: micromamba create -p DIR -c conda-forge garage
 Needs Linux, and 6 GiB of free disk.
@@ -18,6 +18,7 @@ import pathlib
 import re
 import secrets
 import subprocess
+import sys
 import threading
 import time
 import urllib.request
@@ -29,18 +30,18 @@ import s3
 import s3_stores
 from s3_stores import BUCKET, Store, output_of, until_done
 
-MEMBER_BYTES = 320 << 20
 SHORT_BYTES = 64 << 10
 LONG_BYTES = 260 << 10  # Both stores keep such content in a file of its own.
-PUTS, GETS = 1500, 6000
 PORTS = 16
+SETTLE_SECONDS_MAX = 300
+BEGAN = time.monotonic()
 
 
 class Cluster(abc.ABC):
     """Members are numbered from 0, and store.nodes has their processes in that order."""
 
-    def __init__(self, store: Store, root: str, base: int) -> None:
-        self.store, self.root, self.base = store, root, base
+    def __init__(self, store: Store, root: str, base: int, member_bytes: int) -> None:
+        self.store, self.root, self.base, self.member_bytes = store, root, base, member_bytes
         self.stored_bytes = 0
         self.names = itertools.count()
 
@@ -77,24 +78,29 @@ class Cluster(abc.ABC):
 
 
 class Synod(Cluster):
-    def __init__(self, program: str, root: str, base: int) -> None:
-        super().__init__(Store("Synod", [], [], key="any", secret="any"), root, base)
+    def __init__(self, program: str, root: str, base: int, member_bytes: int) -> None:
+        super().__init__(Store("Synod", [], [], key="any", secret="any"), root, base, member_bytes)
         self.program = program
 
     def url(self, kind: int, member: int) -> str:
         return f"http://127.0.0.1:{self.base + kind * PORTS + member}"
 
-    def member(self, *words: str) -> None:
-        output_of(self.program, "member", *words, "--endpoints", self.url(1, 0))
+    def member(self, *words: str) -> str:
+        return output_of(self.program, "member", *words, "--endpoints", self.url(1, 0))
+
+    def add(self, n: int) -> None:
+        """An attempt that has timed out can have added the member."""
+        if self.url(2, n) not in self.member("list"):
+            self.member("add", f"n{n}", self.url(2, n), "--learner")
 
     def grow(self, members: int) -> None:
         for n in range(len(self.store.nodes), members):
             if n >= 3:
-                self.member("add", f"n{n}", self.url(2, n), "--learner")
+                until_done(functools.partial(self.add, n))
             self.start([self.program, "serve", "--name", f"n{n}", "--data-dir", f"{self.root}/synod{n}",
                         "--listen-s3-urls", self.url(0, n), "--listen-client-urls", self.url(1, n),
-                        "--listen-peer-urls", self.url(2, n), "--s3-copies", "3", "--s3-capacity", str(MEMBER_BYTES),
-                        "--initial-cluster-state", "new" if n < 3 else "existing",
+                        "--listen-peer-urls", self.url(2, n), "--s3-copies", "3",
+                        "--s3-capacity", str(self.member_bytes), "--initial-cluster-state", "new" if n < 3 else "existing",
                         "--initial-cluster", ",".join(f"n{m}={self.url(2, m)}" for m in range(max(3, n + 1)))])
         if members == 3:
             until_done(lambda: self.store.request(0, "PUT", BUCKET))
@@ -132,9 +138,9 @@ class Synod(Cluster):
 
 
 class Garage(Cluster):
-    def __init__(self, program: str, root: str, base: int) -> None:
+    def __init__(self, program: str, root: str, base: int, member_bytes: int) -> None:
         super().__init__(Store("Garage", [], [], {"RUST_LOG": "error"}, f"GK{secrets.token_hex(12)}",
-                               secrets.token_hex(32)), root, base)
+                               secrets.token_hex(32)), root, base, member_bytes)
         self.program, self.secret, self.version = program, secrets.token_hex(32), itertools.count(1)
         self.ids: list[str] = []
         self.plan = ""
@@ -143,14 +149,16 @@ class Garage(Cluster):
         return until_done(functools.partial(output_of, self.program, "-c", f"{self.root}/garage{member}.toml", *words))
 
     def grow(self, members: int) -> float | None:
-        for n in range(len(self.store.nodes), members):
+        """One zone and one assignment, because every node solves a flow problem for each change that it hears of."""
+        first = len(self.store.nodes)
+        for n in range(first, members):
             config = s3_stores.configure_garage(self.root, n, self.base + n, self.base + PORTS + n, self.secret)
             self.start([self.program, "-c", config, "server"])
             node = self.tool("node", "id", "-q", member=n).strip()
             if n > 0:
                 self.tool("node", "connect", node)
             self.ids.append(node.partition("@")[0])
-            self.tool("layout", "assign", "-z", f"zone{n}", "-c", str(MEMBER_BYTES), self.ids[n])
+        self.tool("layout", "assign", "-z", "zone", "-c", str(self.member_bytes), *self.ids[first:])
         self.plan = self.tool("layout", "apply", "--version", str(next(self.version)))
         moved = re.search(r"total of (\d+) new copies", self.plan)
         if members == 3:
@@ -166,22 +174,24 @@ class Garage(Cluster):
 
     def settle(self) -> None:
         """Until the metadata has moved, Garage writes to the old owners and the new ones."""
-        for _ in range(120):
-            if "stable state" in self.tool("layout", "history"):
-                break
-            time.sleep(0.5)
+        deadline = time.monotonic() + SETTLE_SECONDS_MAX
+        while "stable state" not in (history := self.tool("layout", "history")):
+            if time.monotonic() > deadline:
+                harness.fail(f"Garage does not settle: {history}")
+            time.sleep(1)
         for member in range(len(self.store.ports)):
             until_done(functools.partial(self.store.request, member, "PUT", f"{BUCKET}/ready"))
 
     def usable_bytes(self) -> int:
-        self.fill()
+        if self.stored_bytes < self.member_bytes:
+            self.fill()  # The next members then have content to fetch.
         found = re.search(r"Effective capacity.*?([\d.]+) (\w)(i?)B", self.plan)
         assert found
         return int(float(found[1]) * (1024 if found[3] else 1000) ** (" KMG".index(found[2])))
 
     def fill(self) -> None:
         with ThreadPoolExecutor(len(self.store.ports)) as pool:
-            list(pool.map(self.put, range(MEMBER_BYTES // 2 // LONG_BYTES)))
+            list(pool.map(self.put, range(self.member_bytes // 2 // LONG_BYTES)))
 
     def disk_bytes(self) -> list[int]:
         """Only new content counts, because old members keep what they have given away for ten minutes."""
@@ -190,6 +200,10 @@ class Garage(Cluster):
         self.fill()
         self.fill()
         return [bytes_below(folder) - old for folder, old in zip(folders, before)]
+
+
+def progress(step: str) -> None:
+    print(f"    {time.monotonic() - BEGAN:4.0f} s: {step}", file=sys.stderr, flush=True)
 
 
 def bytes_below(folder: str) -> int:
@@ -203,14 +217,16 @@ def bytes_on_loopback() -> int:
 def processor_times(cluster: Cluster) -> tuple[float, float]:
     """The milliseconds of all members for a put and for a get of 64 KiB, through all members in turn."""
     store, times = cluster.store, []
+    puts = cluster.member_bytes // SHORT_BYTES * 3 // 10
+    progress("measuring puts and gets")
     for number in range(s3.CONNECTIONS):
         store.request(number, "PUT", f"{BUCKET}/read-{number}", os.urandom(SHORT_BYTES))
-    for method, count in ("PUT", PUTS), ("GET", GETS):
+    for method, count in ("PUT", puts), ("GET", 4 * puts):
         s3.small(store, method, SHORT_BYTES, 600, count // 5)
         before = store.processor_seconds()
         s3.small(store, method, SHORT_BYTES, 600, count)
         times.append(1000 * (store.processor_seconds() - before) / count)
-    cluster.stored_bytes += (s3.CONNECTIONS + PUTS + PUTS // 5) * SHORT_BYTES
+    cluster.stored_bytes += (s3.CONNECTIONS + puts + puts // 5) * SHORT_BYTES
     return times[0], times[1]
 
 
@@ -243,31 +259,38 @@ def measure(cluster: Cluster) -> dict[str, str]:
     store, rows = cluster.store, {}
 
     def grow(members: int) -> float | None:
+        progress(f"growing to {members} members")
         moved = cluster.grow(members)
         cluster.settle()
         return moved
 
     def drain() -> None:
+        progress("draining a member")
         cluster.drain(9)
         store.ports.pop()
 
     grow(3)
-    small_times, small_bytes = processor_times(cluster), cluster.usable_bytes()
+    small_times = processor_times(cluster)
+    progress("filling the disks")
+    small_bytes = cluster.usable_bytes()
     grow(8)
     sent = bytes_on_loopback()
     moved = grow(9) or (bytes_on_loopback() - sent) / (3 * cluster.stored_bytes)
     rows["the ninth member's join moves, divided by the least"] = f"{9 * moved:.2f}"
     for name, small, large in zip(("put", "get"), small_times, processor_times(cluster)):
         rows[f"processor time of a {name}, 3 and 9 members"] = f"{small:.2f} and {large:.2f} ms: {large / small:.2f}"
+    progress("measuring the disks")
     disks = cluster.disk_bytes()
     rows["fullest disk, divided by the mean"] = f"{max(disks) * len(disks) / sum(disks):.2f}"
     rows["errors while a member joins"] = errors_during(cluster, lambda: grow(10))
     rows["errors while it is drained"] = errors_during(cluster, drain)
+    progress("killing a member")
     rows["errors while one of the first three is killed"] = errors_during(cluster, store.nodes[1].kill)
     store.nodes[1].wait()
     store.nodes[1] = cluster.run(store.commands[1])
     until_done(lambda: cluster.put(1))
     cluster.settle()
+    progress("filling the disks")
     large_bytes = cluster.usable_bytes()
     rows["usable capacity, 3 and 9 members"] = (
         f"{small_bytes >> 20} and {large_bytes >> 20} MiB: {large_bytes / small_bytes:.2f}")
@@ -277,12 +300,15 @@ def measure(cluster: Cluster) -> dict[str, str]:
 def main() -> None:
     parser = harness.parser(__doc__, 24000, 3 * PORTS)
     parser.add_argument("--garage", type=harness.executable, metavar="PATH", help="the executable of Garage")
+    parser.add_argument("--megabytes", type=harness.positive, default=320,
+                        help="the capacity of a member, at least 32; the loads follow it (default: %(default)s)")
+    parser.add_argument("--only-garage", action="store_true", help="leave Synod out")
     options = parser.parse_args()
     s3_stores.enter_namespace()
-    for kind, program in (Synod, options.synod), (Garage, options.garage):
+    for kind, program in (Synod, None if options.only_garage else options.synod), (Garage, options.garage):
         with harness.data_folder(options.data) as root, contextlib.ExitStack() as stack:
             if program:
-                cluster = kind(program, root, options.port_base)
+                cluster = kind(program, root, options.port_base, options.megabytes << 20)
                 stack.callback(cluster.store.stop)
                 print(cluster.store.name, flush=True)
                 for name, figure in measure(cluster).items():
