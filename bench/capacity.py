@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The object store with three copies, while it grows from three members to nine, beside Garage. About six minutes.
+"""The object store with three copies, while it grows from three members to nine, beside Garage. About eight minutes.
 
 Clients never repeat a request, and avoid only the member that leaves or is killed.
 Garage enforces no limit and moves content late, so its capacity and its moves are those that it computes itself.
@@ -266,8 +266,8 @@ def measure(cluster: Cluster) -> dict[str, str]:
 
     def drain() -> None:
         progress("draining a member")
+        store.ports.pop()  # First, because a removed node of Garage serves no request.
         cluster.drain(9)
-        store.ports.pop()
 
     grow(3)
     small_times = processor_times(cluster)
