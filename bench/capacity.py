@@ -100,7 +100,8 @@ class Synod(Cluster):
             self.start([self.program, "serve", "--name", f"n{n}", "--data-dir", f"{self.root}/synod{n}",
                         "--listen-s3-urls", self.url(0, n), "--listen-client-urls", self.url(1, n),
                         "--listen-peer-urls", self.url(2, n), "--s3-copies", "3",
-                        "--s3-capacity", str(self.member_bytes), "--initial-cluster-state", "new" if n < 3 else "existing",
+                        "--s3-capacity", str(self.member_bytes),
+                        "--initial-cluster-state", "new" if n < 3 else "existing",
                         "--initial-cluster", ",".join(f"n{m}={self.url(2, m)}" for m in range(max(3, n + 1)))])
         if members == 3:
             until_done(lambda: self.store.request(0, "PUT", BUCKET))
