@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Synod.Api.Etcd.Hosting;
+using Synod.Hosting.Http;
 
 namespace Synod.Api.Etcd.Gateway;
 
@@ -16,6 +17,10 @@ internal abstract class GatewayConnection
 
     /// <summary>Whether a newline follows each value.</summary>
     public abstract bool AddsNewlines { get; }
+
+    /// <summary>Waits for bytes. The caller must advance <see cref="Requests"/> after it.</summary>
+    public virtual ValueTask<ReadResult> ReadAsync(CancellationToken cancellation) =>
+        BodyReads.ReadAsync(Requests, cancellation);
 
     /// <summary>Sends one JSON value in one write, because some clients parse each chunk as a value.</summary>
     public abstract ValueTask SendAsync(ReadOnlyMemory<byte> json);
@@ -38,6 +43,10 @@ internal sealed class HttpBodyConnection(HttpContext http) : GatewayConnection
 
     /// <inheritdoc/>
     public override CancellationToken Aborted => http.RequestAborted;
+
+    /// <inheritdoc/>
+    public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellation) =>
+        BodyReads.ReadAsync(http, cancellation);
 
     /// <inheritdoc/>
     public override void Abort() => http.Abort();

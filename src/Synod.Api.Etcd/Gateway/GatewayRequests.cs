@@ -2,7 +2,6 @@ using System.IO.Pipelines;
 using Google.Protobuf.Reflection;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
-using Synod.Hosting.Http;
 
 namespace Synod.Api.Etcd.Gateway;
 
@@ -28,8 +27,7 @@ internal sealed class GatewayRequests(int valueBytesMax, AnswerBudget budget)
         var incoming = new IncomingBytes(budget, connection.Abort);
         try
         {
-            return await ForwardNextAsync(connection.Requests, route, requests, incoming, aborted)
-                .ConfigureAwait(false);
+            return await ForwardNextAsync(connection, route, requests, incoming, aborted).ConfigureAwait(false);
         }
         finally
         {
@@ -38,12 +36,13 @@ internal sealed class GatewayRequests(int valueBytesMax, AnswerBudget budget)
     }
 
     private async ValueTask<GrpcStatus?> ForwardNextAsync(
-        PipeReader reader, GatewayRoute route, PipeWriter requests, IncomingBytes incoming, CancellationToken aborted)
+        GatewayConnection connection, GatewayRoute route, PipeWriter requests, IncomingBytes incoming,
+        CancellationToken aborted)
     {
-        var scanner = default(JsonValueScanner);
+        var (reader, scanner) = (connection.Requests, default(JsonValueScanner));
         while (true)
         {
-            var read = await BodyReads.ReadAsync(reader, aborted).ConfigureAwait(false);
+            var read = await connection.ReadAsync(aborted).ConfigureAwait(false);
             var buffer = read.Buffer;
             if (!incoming.TryHold(buffer.Length))
             {

@@ -236,26 +236,17 @@ internal sealed class S3Call(
     private async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken idle)
     {
         var body = http.Request.BodyReader;
-        try
+        while (true)
         {
-            while (true)
+            var read = await BodyReads.ReadAsync(http, idle);
+            var part = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, buffer.Length));
+            var count = (int)part.Length;
+            part.CopyTo(buffer.Span);
+            body.AdvanceTo(part.End);
+            if (count > 0 || read.IsCompleted)
             {
-                var read = await BodyReads.ReadAsync(body, idle);
-                var part = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, buffer.Length));
-                var count = (int)part.Length;
-                part.CopyTo(buffer.Span);
-                body.AdvanceTo(part.End);
-                if (count > 0 || read.IsCompleted)
-                {
-                    return count;
-                }
+                return count;
             }
-        }
-        catch (IOException e) when (e is not BadHttpRequestException)
-        {
-            // Kestrel learns of the broken connection later. Until then it would try to read the rest of the body.
-            http.Abort();
-            throw;
         }
     }
 

@@ -1,5 +1,7 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
 
 namespace Synod.Hosting.Http;
 
@@ -25,5 +27,30 @@ public static class BodyReads
             throw new OperationCanceledException(cancellationToken);
         }
         return read;
+    }
+
+    /// <summary>
+    /// The same for the body of a request. A failed read also ends an HTTP/1 connection, because Kestrel still takes
+    /// it for one in progress. Otherwise Kestrel would log an error when it reads the rest or the next request.
+    /// </summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    internal static async ValueTask<ReadResult> ReadAsync(HttpContext http, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ReadAsync(http.Request.BodyReader, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IOException e)
+        {
+            if (!HttpProtocol.IsHttp2(http.Request.Protocol))
+            {
+                http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+            }
+            if (e is not BadHttpRequestException)
+            {
+                http.Abort(); // Kestrel learns of a broken connection only later.
+            }
+            throw;
+        }
     }
 }

@@ -5,7 +5,9 @@ using System.Text;
 using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Tests.Direct;
+using Synod.Hosting.Limits;
 using Synod.Protocol.Etcd.Http2;
+using Synod.Transport.Tests.World;
 
 namespace Synod.Api.Etcd.Tests;
 
@@ -87,6 +89,31 @@ public sealed class IncomingBytesTests
             "POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 999999\r\n\r\n{\"key\":\""
             + new string('A', HeldBytes)));
         await CompeteAsync(api, Record.ExceptionAsync(() => client.ReceiveAsync(new byte[1])));
+    }
+
+    /// <summary>Kestrel cannot read again after a body has ended while examined bytes of it were kept.</summary>
+    [Theory]
+    [InlineData("/v3/kv/put", "")]
+    [InlineData("/v3/watch", """{"create_request":{"key":"YQ=="}}""")]
+    public async Task A_client_that_leaves_in_a_JSON_value_causes_no_warning(string path, string before)
+    {
+        using var log = new CollectedLog(static () => { });
+        var ledger = new MemoryLedger();
+        await using var api = await RunningApi.OpenAsync(() => new EtcdApiOptions { Ledger = ledger }, loggers: log);
+        var held = ledger.Claim("etcd", "requests", 0, 0).Used!;
+        var value = "{\"key\":\"".PadRight(HeldBytes, 'A');
+        using (var client = new Socket(SocketType.Stream, ProtocolType.Tcp))
+        {
+            await client.ConnectAsync(IPAddress.Loopback, new Uri(api.Address).Port);
+            await client.SendAsync(Encoding.ASCII.GetBytes(
+                $"POST {path} HTTP/1.1\r\nHost: a\r\nContent-Length: 999999\r\n\r\n{before}{value}"));
+            await Eventually.HoldsAsync(() => Task.FromResult(held() == HeldBytes));
+            client.Shutdown(SocketShutdown.Send);
+            using var http = new HttpClient();
+            await Eventually.HoldsAsync(async () => (await http.GetStringAsync(new Uri(api.Address + "/metrics")))
+                .Contains("\nsynod_api_connections 1\n", StringComparison.Ordinal));
+        }
+        Assert.Equal(0, log.CountOf("abnormally"));
     }
 
     private static Task<RunningApi> OpenSmallAsync() => RunningApi.OpenAsync(
