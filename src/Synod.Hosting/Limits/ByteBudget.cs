@@ -40,6 +40,8 @@ public class ByteBudget
     /// <summary>Whether less than a quarter is free.</summary>
     public bool IsShort => IsShortWithout(0);
 
+    private long ShortAboveBytes => BytesMax / 4 * 3;
+
     /// <summary>Takes bytes if they are free. Otherwise it takes nothing.</summary>
     public virtual bool TryTake(long bytes)
     {
@@ -54,14 +56,15 @@ public class ByteBudget
     }
 
     /// <summary>
-    /// Takes bytes for a caller that holds some already. It may exceed the limit while the others hold at most half.
-    /// Otherwise a request above the limit would be refused at every retry. The caller must limit its own bytes.
+    /// Takes bytes for a caller that holds some already. It may exceed the limit unless the others alone make the
+    /// budget <see cref="IsShort"/>, because only then are stalled clients disconnected. Otherwise a long request could
+    /// be refused at every retry. The caller must limit its own bytes.
     /// </summary>
     /// <param name="bytes">The further bytes.</param>
     /// <param name="ownBytes">The bytes that the caller holds.</param>
     public bool TryTakeMore(long bytes, long ownBytes)
     {
-        for (var taken = Bytes; bytes <= BytesMax - taken || taken - ownBytes <= BytesMax / 2; taken = Bytes)
+        for (var taken = Bytes; bytes <= BytesMax - taken || taken - ownBytes <= ShortAboveBytes; taken = Bytes)
         {
             if (Interlocked.CompareExchange(ref _bytes, taken + bytes, taken) == taken)
             {
@@ -95,7 +98,7 @@ public class ByteBudget
         return () => seen != (seen = Volatile.Read(ref _wants)) || (IsFull && Volatile.Read(ref _room) is not null);
     }
 
-    internal bool IsShortWithout(long ownBytes) => Bytes - ownBytes > BytesMax / 4 * 3;
+    internal bool IsShortWithout(long ownBytes) => Bytes - ownBytes > ShortAboveBytes;
 
     /// <summary>Waits for the end of <see cref="IsFull"/>. It takes nothing, so other callers can be faster.</summary>
     public Task WaitAsync(CancellationToken cancellationToken)

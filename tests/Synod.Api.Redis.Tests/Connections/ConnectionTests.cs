@@ -266,7 +266,7 @@ public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<Redis
     [Fact]
     public void Incomplete_commands_of_all_connections_share_a_limit()
     {
-        var budget = new ByteBudget(100_000);
+        var budget = new ByteBudget(80_000);
         var first = new ReceiveBuffer(budget);
         var second = new ReceiveBuffer(budget);
         var bytes = new ReadOnlySequence<byte>(new byte[60_000]);

@@ -90,6 +90,19 @@ public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
         Assert.True(SpinWait.SpinUntil(() => Answers.Used!() == 0, TimeSpan.FromMinutes(1)));
     }
 
+    /// <summary>The budget is not short, so the stalled client may stay for ever.</summary>
+    [Fact]
+    [Checklist("30")]
+    public void A_stalled_command_that_may_keep_its_memory_causes_no_error_for_another_one()
+    {
+        var requests = _clients.Claim("requests", 0, 0);
+        using RespClient first = new(_port), second = new(_port);
+        first.Send(RespClient.Encode("SET", "first", Value[..700_000])[..^1000]);
+        second.Send(RespClient.Encode("SET", "second", Value[..200_000])[..^1000]);
+        Assert.True(SpinWait.SpinUntil(() => requests.Used!() == BudgetBytes / 8 * 5, TimeSpan.FromMinutes(1)));
+        Assert.Equal("+OK", _client.Ask("SET", "k", Value));
+    }
+
     [Fact]
     public void Only_one_caller_can_exceed_a_budget()
     {
