@@ -139,7 +139,7 @@ internal sealed class ReadExchange
         var key = read.Request.Key.Span;
         var isUnanswered = read.Tries++ > 1 && !read.Reader.HasQuorum;
         var receivers = isUnanswered ? read.Repetitions.Repeat(_context) : read.Repetitions.Begin(_context);
-        read.Known = _values.Replace(read.Hash, read.Known, _context.Acceptor.Find(key).Report(_context.Self));
+        read.Known = _values.Replace(read.Hash, read.Known, _values.OwnReport(_context.Acceptor, key));
         if (!isUnanswered) // Otherwise the reports stay, because not every voter is asked again now.
         {
             read.Reader.Begin();

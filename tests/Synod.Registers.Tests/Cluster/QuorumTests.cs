@@ -37,6 +37,25 @@ public sealed class QuorumTests
     }
 
     [Fact]
+    public void Successive_reads_copy_a_long_value_once_and_see_its_change()
+    {
+        var text = new string('x', 5000);
+        _cluster.Change(1, "long", $"set {text}");
+        _cluster.Change(1, "other", $"set other{text}");
+        _cluster.Pass(10);
+        TestRead[] reads = [new("long"), new("long")];
+        foreach (var read in reads)
+        {
+            _cluster[1].Submit(read);
+            _cluster.Run(() => read.HasEnded);
+        }
+        Assert.Single(reads.Select(static read => read.State!.Value.Payload).Distinct());
+        _cluster.Change(2, "long", $"set new{text}");
+        Assert.Equal($"new{text}", _cluster.Read(1, "long"));
+        Assert.Equal($"other{text}", _cluster.Read(1, "other"));
+    }
+
+    [Fact]
     public void Reads_on_a_node_that_is_behind_keep_one_copy_of_the_long_value_of_its_peers()
     {
         var text = new string('x', 5000);
