@@ -11,13 +11,19 @@ internal sealed class GcPauses : EventListener
 {
     private const string Runtime = "Microsoft-Windows-DotNETRuntime";
     private const EventKeywords Gc = (EventKeywords)0x1;
+    private const int CollectionBegin = 1;
     private const int RestartEnd = 3;
     private const int SuspendBegin = 9;
+
+    // The reasons for a collection after the heap for small or for large objects could not grow.
+    private const uint OutOfSmallSpace = 5;
+    private const uint OutOfLargeSpace = 6;
 
     private static readonly Lazy<GcPauses> _shared = new(static () => new GcPauses());
 
     private DateTime _suspendedAt;
     private long _longestTicks;
+    private long _atLimit;
 
     private GcPauses()
     {
@@ -28,6 +34,9 @@ internal sealed class GcPauses : EventListener
 
     /// <summary>The longest pause since the start.</summary>
     public TimeSpan Longest => new(Volatile.Read(ref _longestTicks));
+
+    /// <summary>The collections that began because the heap had reached its limit. See decision 0070.</summary>
+    public long AtLimit => Volatile.Read(ref _atLimit);
 
     /// <inheritdoc/>
     protected override void OnEventSourceCreated(EventSource eventSource)
@@ -45,6 +54,10 @@ internal sealed class GcPauses : EventListener
         if (eventData.EventId == SuspendBegin)
         {
             _suspendedAt = eventData.TimeStamp;
+        }
+        else if (eventData is { EventId: CollectionBegin, Payload: [_, _, OutOfSmallSpace or OutOfLargeSpace, ..] })
+        {
+            Interlocked.Increment(ref _atLimit);
         }
         else if (eventData.EventId == RestartEnd && _suspendedAt != default)
         {

@@ -23,6 +23,9 @@ internal sealed class ProcessMetrics : IDisposable
             description: "The longest pause of garbage collection.");
         _meter.CreateObservableCounter(
             "dotnet_gc_collections_total", Collections, description: "Collections of each generation.");
+        _meter.CreateObservableCounter(
+            "dotnet_gc_collections_at_limit_total", () => pauses.AtLimit,
+            description: "Collections that began because the heap had reached its limit.");
     }
 
     /// <summary>Writes the figures that the operating system and the runtime keep.</summary>

@@ -147,7 +147,8 @@ internal sealed class LoadedNode(TestCluster cluster, ClientPort[] ports, string
         AssertAlive();
         await Task.WhenAll(ports.Select(port => SucceedAsync(port, () => [port.Read(LargeKey)])));
         Assert.DoesNotContain("\"stopped\"", await cluster.GetTextAsync(Node, "/state"), StringComparison.Ordinal);
-        output.WriteLine($"{DateTime.UtcNow:T} all ports serve after {after}");
+        var atLimit = (await MetricsAsync("dotnet_gc_collections_at_limit_total")).Single();
+        output.WriteLine($"{DateTime.UtcNow:T} all ports serve after {after}; {atLimit} collections at the limit");
     }
 
     /// <summary>Deletes a part of what the loads have written. Then every port takes writes again.</summary>
