@@ -97,8 +97,8 @@ public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
     {
         var requests = _clients.Claim("requests", 0, 0);
         using RespClient first = new(_port), second = new(_port);
-        first.Send(RespClient.Encode("SET", "first", Value[..700_000])[..^1000]);
-        second.Send(RespClient.Encode("SET", "second", Value[..200_000])[..^1000]);
+        first.Send(RespClient.Encode("SET", "first", Value[..700_000]).AsSpan(..^1000));
+        second.Send(RespClient.Encode("SET", "second", Value[..200_000]).AsSpan(..^1000));
         Assert.True(SpinWait.SpinUntil(() => requests.Used!() == BudgetBytes / 8 * 5, TimeSpan.FromMinutes(1)));
         Assert.Equal("+OK", _client.Ask("SET", "k", Value));
     }
