@@ -29,6 +29,9 @@ internal sealed class WorkBudget(int halvings = 0)
     /// <summary>A step copies or compares this many bytes.</summary>
     public const int CopiedBytesPerStep = 32;
 
+    /// <summary>A step compares this many bytes of a long text, or searches them for one byte.</summary>
+    public const int ScannedBytesPerStep = 128;
+
     /// <summary>A step hashes or converts this many bytes.</summary>
     public const int HashedBytesPerStep = 8;
 

@@ -1,129 +1,180 @@
-using System.Runtime.InteropServices;
+using Synod.Api.Redis.Changes;
 
 namespace Synod.Api.Redis.Lua;
 
 /// <summary>
-/// A long string that differs from another one only at its ends. Its bytes are copied when they are first needed in one
-/// piece. Otherwise a loop with <c>s = s .. x</c>, <c>s = x .. s</c> or <c>s = s:sub(2)</c> would copy all of <c>s</c>
-/// in each round.
+/// A long string that shares its bytes with others: a part of a text, or two such strings in a row. It is copied when
+/// it is first needed in one piece. Otherwise a loop with <c>s = s:sub(1, i) .. x .. s:sub(i + 2)</c> would copy all of
+/// <c>s</c> in each round, and a long copy takes several times as long in .NET as in C.
 /// </summary>
-/// <remarks>
-/// Successive strings share a middle, and the additions before and after it. These only grow, so each string is a fixed
-/// range of them. Positions count from the start of the middle, and are negative in the additions before it.
-/// </remarks>
 internal sealed class LazyString
 {
-    public const int OwnBytes = 64;
+    public const int OwnBytes = 56;
 
     /// <summary>A shorter string is copied at once.</summary>
-    private const int LengthMin = 1024;
+    public const int LengthMin = 1024;
 
-    /// <summary>
-    /// An addition is copied twice, and bytes that are cut off keep their memory. So they must be at most this part.
-    /// </summary>
-    private const int ChangeDivisor = 8;
+    /// <summary>With shorter pieces on average, the string is copied, because each piece takes memory.</summary>
+    private const int PieceLengthMin = 128;
+
+    /// <summary>The same for a search, which visits all pieces.</summary>
+    private const int SearchedPieceLengthMin = 2048;
+
+    private const int VisitSteps = 2;
 
     private readonly LuaState _lua;
-    private int _first;
+    private int _start;
+    private int _pieces = 1;
 
-    private LazyString(LuaState lua, string middle, Additions? added, int first, int length) =>
-        (_lua, Middle, Added, _first, Length) = (lua, middle, added, first, length);
+    /// <summary>The work for reading this string in pieces.</summary>
+    private long _readSteps;
+
+    private LazyString(LuaState lua, string source, int start, int length) =>
+        (_lua, Source, _start, Length) = (lua, source, start, length);
+
+    private LazyString(LuaState lua, LazyString left, LazyString right) =>
+        (_lua, Left, Right, Length, _pieces) =
+        (lua, left, right, left.Length + right.Length, left._pieces + right._pieces);
 
     public int Length { get; }
 
-    public string Middle { get; private set; }
+    /// <summary>The text that contains this string; null if it has two halves.</summary>
+    public string? Source { get; private set; }
 
-    public Additions? Added { get; private set; }
+    public LazyString? Left { get; private set; }
+
+    public LazyString? Right { get; private set; }
 
     public string Text
     {
         get
         {
-            if (_first != 0 || Length != Middle.Length)
+            if (Source?.Length != Length)
             {
-                (Middle, Added, _first) = (Copy(0, Length), null, 0);
+                _lua.Memory.Count(LuaMemory.StringBytes + Length);
+                Detach();
             }
-            return Middle;
+            return Source!;
         }
     }
 
-    /// <summary>A text that ends with this string, and the index at which this string begins.</summary>
-    public (string Text, int Origin) AsSuffix => _first >= 0 && End == Middle.Length ? (Middle, _first) : (Text, 0);
-
-    private int End => _first + Length;
-
-    public static bool Pays(int length, long changed) => length >= LengthMin && changed <= length / ChangeDivisor;
-
-    /// <summary>Adds texts with about so many bytes before and after a string, which must be on the stack.</summary>
-    public static LazyString Extend(
-        LuaState lua, ReadOnlySpan<string> before, LuaValue text, ReadOnlySpan<string> after, long bytes)
+    /// <summary>The bytes for a search. They are valid until the next use of this property on any string.</summary>
+    public ReadOnlySpan<char> Span
     {
-        lua.Memory.Count(OwnBytes + bytes);
-        var (middle, added, first) = text.Reference is LazyString lazy
-            && (before.IsEmpty || lazy._first == -(lazy.Added?.Before.Count ?? 0))
-            && (after.IsEmpty || lazy.End == lazy.Middle.Length + (lazy.Added?.After.Count ?? 0))
-            ? (lazy.Middle, lazy.Added ?? new(), lazy._first) : (text.String!, new Additions(), 0);
-        var end = first + text.Length!.Value;
-        for (var i = before.Length - 1; i >= 0; first -= before[i--].Length)
+        get
         {
-            added.Before.AddRange(before[i].AsSpan());
-            CollectionsMarshal.AsSpan(added.Before)[^before[i].Length..].Reverse();
+            if (Source is not null)
+            {
+                return Source.AsSpan(_start, Length);
+            }
+            if (IsWorthCopying || _pieces > Length / SearchedPieceLengthMin
+                || !_lua.Memory.TryBorrow(Length, out var buffer))
+            {
+                return Text;
+            }
+            SpendRead(Length / WorkBudget.ScannedBytesPerStep * 2);
+            CopyTo(0, buffer);
+            return buffer;
         }
-        foreach (var addition in after)
+    }
+
+    /// <summary>Whether reading in pieces has cost as much as one copy.</summary>
+    private bool IsWorthCopying => _readSteps > LuaMemory.StepsOf(Length);
+
+    /// <summary>Joins two strings, which must be on the stack.</summary>
+    public static LuaValue Join(LuaState lua, LuaValue left, LuaValue right)
+    {
+        lua.Memory.Require((long)left.Length!.Value + right.Length!.Value);
+        if (left.Length == 0 || right.Length == 0)
         {
-            added.After.AddRange(addition.AsSpan());
-            end += addition.Length;
+            return left.Length == 0 ? right : left;
         }
-        return new LazyString(lua, middle, added, first, end - first);
+        if (left.Length + right.Length < LengthMin)
+        {
+            return lua.Memory.Count(left.String + right.String);
+        }
+        lua.Memory.Count(2 * OwnBytes);
+        var joined = new LazyString(lua, Of(lua, left), Of(lua, right));
+        return joined._pieces > joined.Length / PieceLengthMin ? joined.Text : joined;
     }
 
     /// <summary>Returns a part of a string, which must be on the stack.</summary>
     public static LuaValue Cut(LuaState lua, LuaValue text, int start, int length)
     {
-        var lazy = text.Reference as LazyString;
-        var (middle, added, first) = lazy is null ? (text.String!, null, 0) : (lazy.Middle, lazy.Added, lazy._first);
-        if (!Pays(length, middle.Length + (added?.Bytes ?? 0) - length))
+        if (length < LengthMin)
         {
-            return lazy?.Copy(start, length) ?? lua.Memory.Count(middle.Substring(start, length));
+            return (text.Reference as LazyString)?.Copy(start, length)
+                ?? lua.Memory.Count(text.String!.Substring(start, length));
         }
-        lua.Memory.Count(OwnBytes);
-        return new LazyString(lua, middle, added, first + start, length);
+        List<LazyString> pieces = [];
+        foreach (var (piece, from, count) in Of(lua, text).Cover(start, length, keepsWhole: true))
+        {
+            pieces.Add(count == piece.Length ? piece : new LazyString(lua, piece.Source!, piece._start + from, count));
+        }
+        lua.Memory.Count(OwnBytes * (pieces.Count + 1L));
+        return Balance(0, pieces.Count);
+
+        LazyString Balance(int first, int count) => count == 1 ? pieces[first]
+            : new(lua, Balance(first, count / 2), Balance(first + (count / 2), count - (count / 2)));
     }
 
     /// <summary>Copies a part of this string.</summary>
     public string Copy(int start, int length)
     {
         _lua.Memory.Count(LuaMemory.StringBytes + length);
-        return string.Create(length, (Source: this, From: _first + start), static (rest, range) =>
-        {
-            var (middle, added, from) = (range.Source.Middle, range.Source.Added, range.From);
-            if (from < 0)
-            {
-                var count = Math.Min(-from, rest.Length);
-                CollectionsMarshal.AsSpan(added!.Before).Slice(-from - count, count).CopyTo(rest);
-                rest[..count].Reverse();
-                rest = rest[count..];
-                from = 0;
-            }
-            var shared = middle.AsSpan(Math.Min(from, middle.Length));
-            shared = shared[..Math.Min(shared.Length, rest.Length)];
-            shared.CopyTo(rest);
-            if (shared.Length < rest.Length)
-            {
-                rest = rest[shared.Length..];
-                CollectionsMarshal.AsSpan(added!.After).Slice(Math.Max(0, from - middle.Length), rest.Length)
-                    .CopyTo(rest);
-            }
-        });
+        return Source is null && IsWorthCopying ? Text.Substring(start, length) : CopyUncounted(start, length);
     }
 
-    /// <summary>The bytes around a middle. Those before it are in reverse order.</summary>
-    internal sealed class Additions
+    /// <summary>Gives this string a text of its own. The caller counts its memory.</summary>
+    public void Detach() => (Source, _start, Left, Right, _pieces) = (CopyUncounted(0, Length), 0, null, null, 1);
+
+    private static LazyString Of(LuaState lua, LuaValue text) =>
+        text.Reference as LazyString ?? new LazyString(lua, text.String!, 0, text.Length!.Value);
+
+    private string CopyUncounted(int start, int length) => Source?.Substring(_start + start, length)
+        ?? string.Create(length, (Whole: this, start), static (into, part) => part.Whole.CopyTo(part.start, into));
+
+    private void CopyTo(int start, Span<char> into)
     {
-        public List<char> Before { get; } = [];
+        foreach (var (piece, from, count) in Cover(start, into.Length, keepsWhole: false))
+        {
+            piece.Source.AsSpan(piece._start + from, count).CopyTo(into);
+            into = into[count..];
+        }
+    }
 
-        public List<char> After { get; } = [];
+    /// <summary>Lists the pieces of a part in their order. Repeated joins nest too deeply for a recursion.</summary>
+    /// <param name="start">The first byte.</param>
+    /// <param name="length">The number of bytes.</param>
+    /// <param name="keepsWhole">Whether a piece that lies inside the part can have two halves.</param>
+    private IEnumerable<(LazyString Piece, int From, int Count)> Cover(int start, int length, bool keepsWhole)
+    {
+        var later = new Stack<LazyString>();
+        for (var next = this; length > 0;)
+        {
+            SpendRead(VisitSteps);
+            if (next.Source is not null || (keepsWhole && start == 0 && next.Length <= length))
+            {
+                var count = Math.Min(length, next.Length - start);
+                yield return (next, start, count);
+                (start, length) = (0, length - count);
+                next = length > 0 ? later.Pop() : next;
+            }
+            else if (start >= next.Left!.Length)
+            {
+                (start, next) = (start - next.Left.Length, next.Right!);
+            }
+            else
+            {
+                later.Push(next.Right!);
+                next = next.Left;
+            }
+        }
+    }
 
-        public int Bytes => Before.Count + After.Count;
+    private void SpendRead(long steps)
+    {
+        _lua.Work.Spend(steps);
+        _readSteps += steps;
     }
 }

@@ -19,15 +19,29 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
     /// </summary>
     private const int BytesPerStep = 32;
     private const int LargeBytesPerStep = 8;
-    private const int LargeBytesMin = 64 * 1024;
+
+    /// <summary>An object of .NET is large from 85,000 bytes on, and each byte of a string takes two.</summary>
+    private const int LargeBytesMin = 42_000;
+
+    /// <summary>The longest buffer for searches. It does not count as memory of the script.</summary>
+    private const int BorrowedLengthMax = 2 << 20;
+
+    /// <summary>A string keeps its hash from this length on.</summary>
+    private const int HashedLengthMin = 256;
 
     /// <summary>A shorter string counts for each of its uses, which is cheaper than to recognize it.</summary>
     private const int SharedLengthMin = 40;
 
     private const int ObjectSteps = 16;
 
+    private char[] _borrowed = [];
+    private Dictionary<string, int>? _hashes;
+
     /// <summary>The reachable memory at the last measurement, and all allocations since.</summary>
     public long Used { get; private set; }
+
+    /// <summary>The work of an allocation.</summary>
+    public static long StepsOf(long bytes) => 2 + (bytes / (bytes < LargeBytesMin ? BytesPerStep : LargeBytesPerStep));
 
     /// <summary>Counts an allocation before it happens.</summary>
     /// <param name="bytes">Its size.</param>
@@ -35,12 +49,50 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
     /// <exception cref="LimitException">The script would have too much memory.</exception>
     public void Count(long bytes, long replaced = 0)
     {
-        if ((Used += bytes - replaced) > BytesMax + argumentBytes
-            && (Used = Measure() + bytes - replaced) > BytesMax + argumentBytes)
+        if ((Used += bytes - replaced) > BytesMax + argumentBytes)
+        {
+            Require(Used = Measure() + bytes - replaced);
+        }
+        lua.Work.Spend(StepsOf(bytes));
+    }
+
+    /// <exception cref="LimitException">The script may not have so much memory.</exception>
+    public void Require(long bytes)
+    {
+        if (bytes > BytesMax + argumentBytes)
         {
             throw new LimitException($"ERR the script was stopped at {BytesMax} bytes of memory; nothing was changed");
         }
-        lua.Work.Spend(2 + (bytes / (bytes < LargeBytesMin ? BytesPerStep : LargeBytesPerStep)));
+    }
+
+    /// <summary>Returns the one buffer that takes the place of a large object, if the length needs it.</summary>
+    public bool TryBorrow(int length, out Span<char> buffer)
+    {
+        var fits = length is >= LargeBytesMin and <= BorrowedLengthMax;
+        if (fits && length > _borrowed.Length)
+        {
+            lua.Work.Spend(StepsOf(2L * length));
+            _borrowed = GC.AllocateUninitializedArray<char>(Math.Min(2 * length, BorrowedLengthMax));
+        }
+        buffer = fits ? _borrowed.AsSpan(0, length) : default;
+        return fits;
+    }
+
+    /// <summary>Returns the hash of a key, and counts its work. A long string is hashed once, as in Lua.</summary>
+    public int HashOf(in LuaValue key)
+    {
+        if (key.String is not { Length: >= HashedLengthMin } text)
+        {
+            lua.Work.Spend((key.Length ?? 0) / WorkBudget.HashedBytesPerStep);
+            return key.Hash;
+        }
+        lua.Work.Spend(WorkBudget.LookupSteps);
+        if (!(_hashes ??= new(ReferenceEqualityComparer.Instance)).TryGetValue(text, out var hash))
+        {
+            lua.Work.Spend(text.Length / WorkBudget.HashedBytesPerStep);
+            _hashes.Add(text, hash = key.Hash);
+        }
+        return hash;
     }
 
     /// <summary>Counts a new string that is short, or no longer than a part of another one.</summary>
@@ -54,6 +106,8 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
     {
         lua.Work.Spend((4 * ObjectSteps) + (lua.Bytes / BytesPerStep));
         lua.ClearUnused();
+        _hashes = null; // It would keep strings that the script cannot reach.
+        List<LazyString> parts = [];
         var (seen, waiting, bytes) =
             (new HashSet<object>(ReferenceEqualityComparer.Instance), new Stack<object>(), lua.Bytes);
         for (var slot = 0; slot < lua.Top; slot++)
@@ -81,8 +135,12 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
                     break;
                 case LazyString lazy:
                     bytes += LazyString.OwnBytes;
-                    Visit(lazy.Middle);
-                    Visit(lazy.Added);
+                    Visit(lazy.Left);
+                    Visit(lazy.Right);
+                    if (lazy.Source is not null)
+                    {
+                        parts.Add(lazy);
+                    }
                     break;
                 case Upvalue upvalue:
                     bytes += UpvalueBytes;
@@ -97,14 +155,13 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
                     {
                         string text => StringBytes + text.Length,
                         StringBuilder builder => builder.Length,
-                        LazyString.Additions added => added.Bytes,
                         Compiler.Chunk chunk => chunk.CountedBytes,
                         _ => 0,
                     };
                     break;
             }
         }
-        return bytes;
+        return bytes + MeasureSources(parts.Where(part => !seen.Contains(part.Source!)), bytes);
 
         void Visit(object? reference)
         {
@@ -123,6 +180,27 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
             }
         }
     }
+
+    /// <summary>Measures texts of which only parts are reachable. It frees those with many unused bytes.</summary>
+    private long MeasureSources(IEnumerable<LazyString> parts, long otherBytes)
+    {
+        var bytes = 0L;
+        foreach (var ofSource in parts.GroupBy(static part => (object)part.Source!, ReferenceEqualityComparer.Instance))
+        {
+            var (whole, used) = (((string)ofSource.Key!).Length, ofSource.Sum(static part => (long)part.Length));
+            var isKept = used >= whole - (whole / 8);
+            Require(otherBytes + (bytes += StringBytes + (isKept ? whole : used)));
+            foreach (var part in ofSource)
+            {
+                lua.Work.Spend(isKept ? WorkBudget.LookupSteps : StepsOf(part.Length));
+                if (!isKept)
+                {
+                    part.Detach();
+                }
+            }
+        }
+        return bytes;
+    }
 }
 
 /// <summary>
@@ -130,6 +208,9 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
 /// </summary>
 internal readonly struct LuaText
 {
+    /// <summary>A longer addition is divided, because the builder would make it a large object.</summary>
+    private const int PieceLengthMax = 8000;
+
     private readonly LuaState _lua;
     private readonly StringBuilder _builder = new();
 
@@ -139,6 +220,10 @@ internal readonly struct LuaText
 
     public void Add(ReadOnlySpan<char> text)
     {
+        for (; text.Length > PieceLengthMax; text = text[PieceLengthMax..])
+        {
+            Add(text[..PieceLengthMax]);
+        }
         _lua.Memory.Count(text.Length);
         _builder.Append(text);
     }

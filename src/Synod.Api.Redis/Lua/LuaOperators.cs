@@ -140,21 +140,26 @@ internal static class LuaOperators
     /// <summary>Joins the strings and numbers between two places, which have about so many bytes.</summary>
     private static LuaValue Join(LuaState lua, int start, int last, long bytes)
     {
-        var (parts, kept) = (new string[last - start + 1], -1);
-        for (var i = 0; i < parts.Length; i++)
+        if (bytes < LazyString.LengthMin)
         {
-            var part = lua[start + i];
-            kept = part.Length is { } length && LazyString.Pays(length, bytes - length) ? i : kept;
-            parts[i] = kept == i ? "" : part.String ?? LuaNumbers.TextOf(lua, part, showsKind: lua.HasIntegers);
-        }
-        if (kept < 0)
-        {
+            var parts = new string[last - start + 1];
+            for (var i = 0; i < parts.Length; i++)
+            {
+                parts[i] = TextAt(lua, start + i).String!;
+            }
             lua.Memory.Count(LuaMemory.StringBytes + bytes);
             return string.Concat(parts);
         }
-        var text = lua[start + kept];
-        return LazyString.Extend(lua, parts.AsSpan(0, kept), text, parts.AsSpan(kept + 1), bytes - text.Length!.Value);
+        for (var i = last; i > start; i--)
+        {
+            var joined = LazyString.Join(lua, TextAt(lua, i - 1), TextAt(lua, i));
+            lua[i - 1] = joined;
+        }
+        return lua[start];
     }
+
+    private static LuaValue TextAt(LuaState lua, int slot) =>
+        lua[slot].IsNumber ? LuaNumbers.TextOf(lua, lua[slot], showsKind: lua.HasIntegers) : lua[slot];
 
     private static long WholeOf(LuaState lua, in LuaValue number) =>
         number.TryGetWhole(out var whole) ? whole : throw lua.Error("number has no integer representation");
@@ -220,12 +225,12 @@ internal static class LuaOperators
             {
                 return op == Op.NotEqual;
             }
-            lua.Work.Spend(1 + (Math.Min(length, otherLength) / 16));
-            return Holds(op, string.CompareOrdinal(left.String, right.String));
+            lua.Work.Spend(1);
+            return Holds(op, LuaValue.Compare(lua, left.String!, right.String!));
         }
         if (op is Op.Equal or Op.NotEqual)
         {
-            return (left.IsSame(right) || Compare(lua, "__eq", left, right) == true) == (op == Op.Equal);
+            return (left.IsSame(lua, right) || Compare(lua, "__eq", left, right) == true) == (op == Op.Equal);
         }
         (left, right) = op is Op.Greater or Op.GreaterOrEqual ? (right, left) : (left, right);
         return (op is Op.Less or Op.Greater

@@ -60,11 +60,11 @@ internal sealed class LuaTable
         {
             return -1;
         }
-        lua.Work.Spend(4 + ((key.String?.Length ?? 0) / WorkBudget.HashedBytesPerStep));
-        var hash = key.Hash;
+        lua.Work.Spend(4);
+        var hash = lua.Memory.HashOf(key);
         for (var place = _buckets[hash & (_buckets.Length - 1)] - 1; place >= 0; place = _fields[place].Previous - 1)
         {
-            if (_fields[place].Hash == hash && _fields[place].Key.IsSame(key))
+            if (_fields[place].Hash == hash && _fields[place].Key.IsSame(lua, key))
             {
                 return _items.Length + place;
             }
@@ -88,12 +88,12 @@ internal sealed class LuaTable
         }
         if (!value.IsNil)
         {
-            lua.Work.SpendLookup(key.String?.Length ?? 0);
+            lua.Work.Spend(WorkBudget.LookupSteps);
             if (_fieldCount == _fields.Length)
             {
                 Grow(lua, key);
             }
-            Add(key.TryGetWhole(out var whole) && lua.HasIntegers ? whole : key, value, key.Hash);
+            Add(key.TryGetWhole(out var whole) && lua.HasIntegers ? whole : key, value, lua.Memory.HashOf(key));
         }
     }
 

@@ -95,6 +95,15 @@ internal readonly struct LuaValue
 
     public static LuaValue OfUserData(object data) => new(data, (long)LuaKind.UserData);
 
+    /// <summary>Orders two strings, and counts the bytes that it has compared.</summary>
+    public static int Compare(LuaState lua, string left, string right)
+    {
+        var common = ReferenceEquals(left, right) ? -1 : left.AsSpan().CommonPrefixLength(right);
+        lua.Work.Spend(common / Changes.WorkBudget.ScannedBytesPerStep);
+        return common < 0 ? 0
+            : common < Math.Min(left.Length, right.Length) ? left[common] - right[common] : left.Length - right.Length;
+    }
+
     /// <summary>Whether this is a number without a fraction that fits an integer.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool TryGetWhole(out long whole)
@@ -105,9 +114,9 @@ internal readonly struct LuaValue
     }
 
     /// <summary>Equality without metamethods.</summary>
-    public bool IsSame(in LuaValue other) =>
+    public bool IsSame(LuaState lua, in LuaValue other) =>
         _reference == other._reference ? _reference == DoubleTag ? Number == other.Number : _bits == other._bits
-        : Length is { } length ? length == other.Length && String == other.String
+        : Length is { } length ? length == other.Length && Compare(lua, String!, other.String!) == 0
         : TryGetWhole(out var whole) && other.TryGetWhole(out var otherWhole) && whole == otherWhole;
 
     private static int HashOf(long bits) =>

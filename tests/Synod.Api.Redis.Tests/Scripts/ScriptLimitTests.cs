@@ -83,20 +83,65 @@ public sealed class ScriptLimitTests
     public void A_loop_can_change_the_ends_of_a_long_string(string script, int result) =>
         Assert.Equal($":{result}", _edit.Evaluate("local n, s = 0, ('123456789,'):rep(2e4) " + script));
 
-    /// <summary>The result of <c>table.concat</c> is always a copy.</summary>
+    /// <summary>The release 0.2.0 runs about so many rounds within its limit.</summary>
+    [Theory]
+    [InlineData(2000, "s = s:sub(1, 1e5) .. 'x' .. s:sub(1e5 + 2)")]
+    [InlineData(2000, "local at = i * 7919 % 199999 + 1 s = s:sub(1, at - 1) .. 'x' .. s:sub(at + 1)")]
+    [InlineData(1500, "s = s:sub(1, i * 97) .. 'x' .. s:sub(i * 97 + 2) assert(s:find('x', 1, true) == 98)")]
+    [InlineData(2500, "s = s .. 'x' assert(s:match('^%d+') == '123456789')")]
+    [InlineData(4000, "assert(#s:sub(1, 1e5) + #(s .. s) == 5e5)")]
+    [InlineData(10_000, "assert(not s:find('none', 1, true))")]
+    [InlineData(5000, "assert(s == copy)")]
+    [InlineData(200_000, "assert(s == s and s < larger)")]
+    [InlineData(200_000, "seen[s] = i")]
+    public void A_loop_over_a_long_string_gets_as_far_as_in_the_release(int rounds, string body) => Assert.Equal(
+        ":1", _edit.Evaluate($$"""
+            local s, seen = ('123456789,'):rep(2e4), {}
+            local copy, larger = s:upper(), s:gsub('1', '2', 1)
+            for i = 1, {{rounds}} do {{body}} end
+            return 1
+            """));
+
     [Fact]
-    public void Strings_that_share_their_bytes_equal_their_copies() => Assert.Equal(":1", _edit.Evaluate("""
+    public void A_string_of_many_pieces_can_be_read_byte_by_byte() => Assert.Equal(":1", _edit.Evaluate("""
+        local s, piece = '', ('x'):rep(200)
+        for i = 1, 500 do s = s .. piece end
+        for i = 1, #s do assert(s:byte(i) == 120) end
+        return 1
+        """));
+
+    [Fact]
+    public void A_string_that_doubles_ends_at_the_limit_of_memory() => Assert.Contains(
+        "bytes of memory", _edit.Evaluate("local s = 'x' for i = 1, 40 do s = s .. s end"), StringComparison.Ordinal);
+
+    /// <summary>The copies of a string from 42,500 bytes on are large objects, which need new pages.</summary>
+    [Fact]
+    public void A_copy_of_60_KB_has_the_price_of_a_large_object()
+    {
+        _edit.Evaluate("for i = 1, 10 do string.rep('x', 6e4) end");
+        Assert.InRange(_edit.Steps, 75_000, 80_000);
+    }
+
+    /// <summary>The result of <c>table.concat</c> is always a copy.</summary>
+    [Theory]
+    [InlineData(500, 3000)]
+    [InlineData(9000, 150)]
+    public void Strings_that_share_their_bytes_equal_their_copies(int numbers, int rounds) =>
+        Assert.Equal(":1", _edit.Evaluate($"local numbers, rounds = {numbers}, {rounds} " + """
         local function copy(...) return table.concat({...}) end
         local r, shared, copies = math.random, {}, {}
-        for i = 1, 500 do shared[1] = (shared[1] or '') .. i .. ',' end
+        for i = 1, numbers do shared[1] = (shared[1] or '') .. i .. ',' end
         copies[1] = copy(shared[1])
-        for round = 1, 3000 do
+        for round = 1, rounds do
           local i, x, y = r(math.max(1, #shared - 2), #shared), r(999), ('ab'):rep(r(0, 9)) .. round
           local s, c, first, last = shared[i], copies[i], r(20), -r(20)
-          local way = #c < 1500 and r(3) or r(6)
+          local way = #c < 1500 and r(3) or r(7)
           if way == 1 then s, c = s .. x .. y, copy(c, x, y)
           elseif way == 2 then s, c = x .. y .. s, copy(x, y, c)
           elseif way == 3 then s, c = y .. s .. x, copy(y, c, x)
+          elseif way == 7 then
+            local at = r(#c)
+            s, c = s:sub(1, at) .. y .. s:sub(at + first), copy(c:sub(1, at), y, c:sub(at + first))
           else
             first, last = way == 4 and 1 or first, way == 5 and -1 or last
             s, c = s:sub(first, last), copy(c:sub(first, last))

@@ -89,11 +89,7 @@ internal static class BaseLibrary
         });
     }
 
-    private static bool AreSame(LuaCall call)
-    {
-        call.Lua.Work.SpendCopy(2L * (call.Any(1).String?.Length ?? 0));
-        return call[1].IsSame(call.Any(2));
-    }
+    private static bool AreSame(LuaCall call) => call.Any(1).IsSame(call.Lua, call.Any(2));
 
     private static int Raise(LuaCall call) =>
         throw (call[1].Kind is LuaKind.String or LuaKind.Number && call.Integer(2, 1) > 0

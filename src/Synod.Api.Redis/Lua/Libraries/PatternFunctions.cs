@@ -1,4 +1,5 @@
 using System.Buffers;
+using Synod.Api.Redis.Changes;
 
 namespace Synod.Api.Redis.Lua.Libraries;
 
@@ -12,22 +13,23 @@ internal static class PatternFunctions
     /// <summary><c>string.find</c> and <c>string.match</c>.</summary>
     public static int Find(LuaCall call, bool returnsPlace)
     {
-        var (text, origin) = (call[1].Reference as LazyString)?.AsSuffix ?? (call.Text(1), 0);
+        var text = call[1].Reference is LazyString lazy ? lazy.Span : call.Text(1);
         var (lua, pattern) = (call.Lua, call.Text(2));
-        var start = origin + StartOf(call, text.Length - origin);
+        var start = StartOf(call, text.Length);
         lua.Work.Spend(SearchSteps + (pattern.Length / 8));
         if (returnsPlace && (call[4].IsTrue || !pattern.AsSpan().ContainsAny(Special)))
         {
             return IndexOf(lua, text, pattern, start) is >= 0 and var index
-                ? call.Return(index - origin + 1, index - origin + pattern.Length) : call.Return(default(LuaValue));
+                ? call.Return(index + 1, index + pattern.Length) : call.Return(default(LuaValue));
         }
-        var (matcher, anchor) = (new PatternMatcher(lua, text, pattern, origin), pattern.StartsWith('^') ? 1 : 0);
+        var matcher = new PatternMatcher(lua, text, pattern);
+        var anchor = pattern.StartsWith('^') ? 1 : 0;
         for (var last = anchor == 1 ? start : text.Length; start <= last; start++)
         {
-            if (matcher.MatchAt(start, anchor) is >= 0 and var end)
+            if (matcher.MatchAt(start = matcher.Skip(start), anchor) is >= 0 and var end)
             {
                 return returnsPlace
-                    ? call.Return(start - origin + 1, end - origin) + Push(lua, matcher, start, end, countMin: 0)
+                    ? call.Return(start + 1, end) + Push(lua, matcher, start, end, countMin: 0)
                     : Push(lua, matcher, start, end);
             }
         }
@@ -38,15 +40,16 @@ internal static class PatternFunctions
     public static int Iterate(LuaCall call)
     {
         var (lua, text, pattern) = (call.Lua, call.Text(1), call.Text(2));
-        var (matcher, start, lastEnd) = (new PatternMatcher(lua, text, pattern), StartOf(call, text.Length), -1);
+        var (start, lastEnd) = (StartOf(call, text.Length), -1);
         lua.Memory.Count(4 * LuaMemory.ClosureBytes);
         return call.Return(new NativeFunction(Next, text, pattern));
 
         int Next(LuaCall _)
         {
-            for (; start <= text.Length; start++)
+            for (var matcher = new PatternMatcher(lua, text, pattern); start <= text.Length; start++)
             {
-                if (matcher.MatchAt(start, 0) is >= 0 and var end && !(lua.HasIntegers && end == lastEnd))
+                if (matcher.MatchAt(start = matcher.Skip(start), 0) is >= 0 and var end
+                    && !(lua.HasIntegers && end == lastEnd))
                 {
                     var count = Push(lua, matcher, start, end);
                     (start, lastEnd) = (Math.Max(end, start + 1), end);
@@ -64,12 +67,13 @@ internal static class PatternFunctions
         var template = call[3].Kind is LuaKind.Table or LuaKind.Function ? null
             : call[3].Kind is LuaKind.String or LuaKind.Number
             ? call.Text(3) : throw call.Wrong(3, "string/function/table expected");
-        var (matcher, anchor) = (new PatternMatcher(lua, text, pattern), pattern.StartsWith('^') ? 1 : 0);
+        var matcher = new PatternMatcher(lua, text, pattern);
+        var anchor = pattern.StartsWith('^') ? 1 : 0;
         var (result, count, copied, lastEnd) = (new LuaText(lua), 0, 0, -1);
         lua.Work.Spend(SearchSteps);
         for (var start = 0; count < countMax && start <= (anchor == 1 ? 0 : text.Length); start++)
         {
-            var end = matcher.MatchAt(start, anchor);
+            var end = matcher.MatchAt(start = matcher.Skip(start), anchor);
             if (end < 0 || (end == lastEnd && lua.HasIntegers && call[3].Kind != LuaKind.Function))
             {
                 continue;
@@ -93,15 +97,15 @@ internal static class PatternFunctions
         (int)Math.Clamp(StringLibrary.PositionOf(call.Integer(3, 1), length) - 1, 0, length);
 
     /// <summary>The search of .NET can compare each position with the whole text, and cannot be stopped.</summary>
-    private static int IndexOf(LuaState lua, string text, string sought, int start)
+    private static int IndexOf(LuaState lua, ReadOnlySpan<char> text, string sought, int start)
     {
         for (; start + sought.Length <= text.Length; start++)
         {
-            var skipped = sought == "" ? 0 : text.AsSpan(start).IndexOf(sought[0]);
+            var skipped = sought == "" ? 0 : text[start..].IndexOf(sought[0]);
             skipped = skipped < 0 ? text.Length - start : skipped;
             start += skipped;
-            var common = text.AsSpan(start).CommonPrefixLength(sought);
-            lua.Work.Spend(2 + ((skipped + common) / 16));
+            var common = text[start..].CommonPrefixLength(sought);
+            lua.Work.Spend(1 + (((skipped / 2) + common) / WorkBudget.ScannedBytesPerStep));
             if (common == sought.Length)
             {
                 return start;

@@ -1,10 +1,9 @@
 namespace Synod.Api.Redis.Lua.Libraries;
 
 /// <summary>
-/// Matches a pattern of Lua by backtracking. Every comparison costs work, so any search can be stopped. The subject is
-/// the text from <paramref name="origin"/> on.
+/// Matches a pattern of Lua by backtracking. Every comparison costs work, so any search can be stopped.
 /// </summary>
-internal sealed class PatternMatcher(LuaState lua, string text, string pattern, int origin = 0)
+internal readonly ref struct PatternMatcher(LuaState lua, ReadOnlySpan<char> subject, string pattern)
 {
     private const int CapturesMax = 32;
 
@@ -15,9 +14,26 @@ internal sealed class PatternMatcher(LuaState lua, string text, string pattern, 
     private const int Open = -1;
     private const int Position = -2;
 
+    /// <summary>The stack of the thread is checked once for so many levels, whose frames are small.</summary>
+    private const int LevelsPerCheck = 8;
+
+    private readonly ReadOnlySpan<char> _text = subject;
     private readonly List<(int Start, int Length)> _captures = [];
 
     public int CaptureCount => _captures.Count;
+
+    /// <summary>The first position from one on at which a match can begin. It is the end of the text at most.</summary>
+    public int Skip(int position)
+    {
+        if (position >= _text.Length || pattern is [] or [_, '*' or '-' or '?', ..]
+            || "^$*+?.()[%-".Contains(pattern[0]))
+        {
+            return position;
+        }
+        var skipped = _text[position..].IndexOf(pattern[0]) is >= 0 and var index ? index : _text.Length - position;
+        lua.Work.Spend(1 + (skipped / Changes.WorkBudget.ScannedBytesPerStep));
+        return position + skipped;
+    }
 
     /// <summary>Matches the pattern from an index on at one position. Returns the end of the match, or -1.</summary>
     public int MatchAt(int position, int index)
@@ -31,8 +47,9 @@ internal sealed class PatternMatcher(LuaState lua, string text, string pattern, 
     {
         var (from, length) = number < _captures.Count ? _captures[number]
             : number == 0 ? (start, end - start) : throw Error("invalid capture index");
-        return length == Position ? (LuaValue)(from - origin + 1)
-            : length == Open ? throw Error("unfinished capture") : lua.Memory.Count(text.Substring(from, length));
+        return length == Position ? (LuaValue)(from + 1)
+            : length == Open ? throw Error("unfinished capture")
+            : lua.Memory.Count(new string(_text.Slice(from, length)));
     }
 
     private static bool IsInClass(char next, char name) => char.IsAsciiLetterUpper(name) != ((name | ' ') switch
@@ -66,16 +83,19 @@ internal sealed class PatternMatcher(LuaState lua, string text, string pattern, 
         {
             throw Error("pattern too complex");
         }
-        LuaState.RequireThreadStack();
+        if (depth % LevelsPerCheck == LevelsPerCheck - 1)
+        {
+            LuaState.RequireThreadStack();
+        }
         while (position >= 0)
         {
-            lua.Work.Spend(2);
+            lua.Work.Spend(1);
             switch (PatternAt(index), PatternAt(index + 1))
             {
                 case (char.MaxValue, _):
                     return position;
                 case ('$', char.MaxValue):
-                    return position == text.Length ? position : -1;
+                    return position == _text.Length ? position : -1;
                 case ('(' or ')', _):
                     return MatchCapture(position, index, depth + 1);
                 case ('%', 'b'):
@@ -85,8 +105,8 @@ internal sealed class PatternMatcher(LuaState lua, string text, string pattern, 
                     var set = PatternAt(index + 2) == '['
                         ? index + 2 : throw Error("missing '[' after '%f' in pattern");
                     index = EndOfItem(set);
-                    position = !Accepts(position == origin ? '\0' : text[position - 1], set, index)
-                        && Accepts(position == text.Length ? '\0' : text[position], set, index) ? position : -1;
+                    position = !Accepts(position == 0 ? '\0' : _text[position - 1], set, index)
+                        && Accepts(position == _text.Length ? '\0' : _text[position], set, index) ? position : -1;
                     continue;
                 case ('%', >= '0' and <= '9' and var digit):
                     (position, index) = (SkipCopy(position, digit - '1'), index + 2);
@@ -110,6 +130,7 @@ internal sealed class PatternMatcher(LuaState lua, string text, string pattern, 
         {
             count++;
         }
+        lua.Work.Spend(count / 4); // A comparison with one character has no price of its own.
         for (; count >= (sign == '+' ? 1 : 0); count += sign == '-' ? 1 : -1)
         {
             var result = Match(position + count, end + 1, depth);
@@ -146,11 +167,11 @@ internal sealed class PatternMatcher(LuaState lua, string text, string pattern, 
     {
         var (opener, closer) =
             index + 1 < pattern.Length ? (pattern[index], pattern[index + 1]) : throw Error("unbalanced pattern");
-        var open = position < text.Length && text[position] == opener ? 1 : -1;
-        while (open > 0 && ++position < text.Length)
+        var open = position < _text.Length && _text[position] == opener ? 1 : -1;
+        while (open > 0 && ++position < _text.Length)
         {
             lua.Work.Spend(1);
-            open += text[position] == closer ? -1 : text[position] == opener ? 1 : 0;
+            open += _text[position] == closer ? -1 : _text[position] == opener ? 1 : 0;
         }
         return open == 0 ? position + 1 : -1;
     }
@@ -160,7 +181,7 @@ internal sealed class PatternMatcher(LuaState lua, string text, string pattern, 
         var (start, length) = number >= 0 && number < _captures.Count && _captures[number].Length != Open
             ? _captures[number] : throw Error("invalid capture index");
         lua.Work.SpendCopy(2L * Math.Max(length, 0));
-        return length >= 0 && text.AsSpan(position).StartsWith(text.AsSpan(start, length)) ? position + length : -1;
+        return length >= 0 && _text[position..].StartsWith(_text.Slice(start, length)) ? position + length : -1;
     }
 
     /// <summary>The index behind a character, class or set.</summary>
@@ -182,11 +203,11 @@ internal sealed class PatternMatcher(LuaState lua, string text, string pattern, 
     }
 
     private bool AcceptsAt(int position, int index, int end) =>
-        position < text.Length && Accepts(text[position], index, end);
+        position < _text.Length && Accepts(_text[position], index, end);
 
     private bool Accepts(char next, int index, int end)
     {
-        lua.Work.Spend((1 + end - index) / 2);
+        lua.Work.Spend((end - index) / 2);
         if (pattern[index] != '[')
         {
             return pattern[index] == '%'

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Numerics;
+using System.Runtime.InteropServices;
 
 namespace Synod.Api.Redis.Lua.Libraries;
 
@@ -6,13 +8,15 @@ namespace Synod.Api.Redis.Lua.Libraries;
 internal static class StringLibrary
 {
     private const int ConversionSteps = 24;
+    private const ushort Letters = 26;
+    private const ushort CaseBit = 0x20;
 
     public static (string, LuaValue)[] All => BaseLibrary.Functions(
         ("len", static call => call.Return(call[1].Length ?? call.Text(1).Length)),
         ("sub", static call => call.Return(Slice(call, call.Integer(2), call.Integer(3, -1)))),
-        ("lower", Mapping(static (text, i) => char.IsAsciiLetterUpper(text[i]) ? (char)(text[i] + ' ') : text[i])),
-        ("upper", Mapping(static (text, i) => char.IsAsciiLetterLower(text[i]) ? (char)(text[i] - ' ') : text[i])),
-        ("reverse", Mapping(static (text, i) => text[^(i + 1)])),
+        ("lower", static call => Rewrite(call, static text => SwapCase(text, 'A'))),
+        ("upper", static call => Rewrite(call, static text => SwapCase(text, 'a'))),
+        ("reverse", static call => Rewrite(call, static text => text.Reverse())),
         ("byte", Bytes), ("char", Characters), ("rep", Repeat), ("format", Format),
         ("find", static call => PatternFunctions.Find(call, returnsPlace: true)),
         ("match", static call => PatternFunctions.Find(call, returnsPlace: false)),
@@ -38,19 +42,32 @@ internal static class StringLibrary
         return first > last ? default : ((int)first - 1, (int)(last - first + 1));
     }
 
-    private static NativeBody Mapping(Func<string, int, char> characterAt) => call =>
+    private static int Rewrite(LuaCall call, Action<Span<char>> change)
     {
         var text = call.Text(1);
-        call.Lua.Work.Spend(text.Length / 2);
+        call.Lua.Work.SpendCopy(text.Length);
         call.Lua.Memory.Count(LuaMemory.StringBytes + text.Length);
-        return call.Return(string.Create(text.Length, (text, characterAt), static (result, source) =>
+        return call.Return(string.Create(text.Length, (text, change), static (result, source) =>
         {
-            for (var i = 0; i < result.Length; i++)
-            {
-                result[i] = source.characterAt(source.text, i);
-            }
+            source.text.CopyTo(result);
+            source.change(result);
         }));
-    };
+    }
+
+    /// <summary>Changes the case of the 26 letters from one on.</summary>
+    private static void SwapCase(Span<char> text, char first)
+    {
+        var blocks = MemoryMarshal.Cast<char, Vector<ushort>>(text);
+        foreach (ref var block in blocks)
+        {
+            block ^= Vector.LessThan(block - new Vector<ushort>(first), new Vector<ushort>(Letters))
+                & new Vector<ushort>(CaseBit);
+        }
+        foreach (ref var next in text[(blocks.Length * Vector<ushort>.Count)..])
+        {
+            next ^= (char)((uint)(next - first) < Letters ? CaseBit : 0);
+        }
+    }
 
     private static int Bytes(LuaCall call)
     {
