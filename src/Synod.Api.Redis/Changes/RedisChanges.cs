@@ -130,19 +130,23 @@ public sealed class RedisChanges : IChangeFunction
     }
 
     /// <summary>The longest value that a command or part of a transaction creates by writing at an offset.</summary>
-    internal static int LengthCreatedBy(ReadOnlySpan<byte> change)
+    internal static int LengthCreatedBy(ReadOnlySpan<byte> change) => Find(change) is { FirstCommand: { } first }
+        ? LengthCreatedBy(new Arguments(change), first) : OffsetOf(change);
+
+    /// <summary>The same for the commands that are the arguments from an index on.</summary>
+    internal static int LengthCreatedBy(Arguments arguments, int first)
     {
-        var (command, length) = (Find(change), 0L);
-        var arguments = new Arguments(change);
-        for (var i = command?.FirstCommand ?? int.MaxValue; command is not null && i < arguments.Count; i++)
+        var length = 0;
+        for (var i = first; i < arguments.Count; i++)
         {
-            length = Math.Max(length, OffsetOf(Find(arguments[i]), new Arguments(arguments[i])));
+            length = Math.Max(length, OffsetOf(arguments[i]));
         }
-        return (int)Math.Clamp(Math.Max(length, OffsetOf(command, arguments)), 0, RespLimits.ArgumentBytesMax);
+        return length;
     }
 
-    private static long OffsetOf(CommandSpec? command, Arguments arguments) =>
-        command?.WritesAt is { } offsetOf && command.Accepts(arguments.Count) ? offsetOf(arguments) : 0;
+    private static int OffsetOf(ReadOnlySpan<byte> bytes) =>
+        Find(bytes) is { WritesAt: { } offsetOf } command && command.Accepts(new Arguments(bytes).Count)
+            ? (int)Math.Clamp(offsetOf(new Arguments(bytes)), 0, RespLimits.ArgumentBytesMax) : 0;
 
     private static bool ReadsTimeToLive(CommandSpec? command, ReadOnlySpan<byte> bytes) =>
         command?.ReadsTimeToLive(new Arguments(bytes).Count) == true;

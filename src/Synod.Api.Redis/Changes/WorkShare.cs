@@ -12,7 +12,7 @@ namespace Synod.Api.Redis.Changes;
 internal readonly struct WorkShare(int changes)
 {
     /// <summary>
-    /// A part of a transaction also gets so many steps for each byte of its register, to decode and encode it. The
+    /// A part of a transaction also gets so many steps for each byte that its register has or gets at an offset. The
     /// registers lock some megabytes at a time and serve others in between, so that work needs no share.
     /// </summary>
     public const int StepsPerLockedByte = 2;

@@ -49,7 +49,8 @@ internal static class PartChange
         }
         if (register.Halvings > 0)
         {
-            register.Work.Grant((long)WorkShare.StepsPerLockedByte * register.Value.Length);
+            var length = Math.Max(register.Value.Length, RedisChanges.LengthCreatedBy(arguments, FirstCommand));
+            register.Work.Grant((long)WorkShare.StepsPerLockedByte * length);
         }
         reply.Array(arguments.Count - FirstCommand);
         var answer = new AnswerBuffer(RespLimits.OutcomeBytesMax);

@@ -105,6 +105,14 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
         Assert.InRange(_twin.Steps, WorkBudget.StepsMax / 60, StepsMax);
     }
 
+    /// <summary>One budget could create only 320 of these values.</summary>
+    [Fact]
+    public void A_part_of_a_transaction_can_create_the_longest_value_with_the_smallest_share()
+    {
+        var part = PartChange.Encode(2, 0, null, [Edit.CommandOf("SETRANGE", "k", "1000000", "x")]);
+        Assert.EndsWith(":1000001", _twin.Run(new Command(new WorkShare(16_384).Limit(part).ToArray())));
+    }
+
     [Fact]
     [Trait("Category", "Long")]
     public void A_transaction_reads_and_writes_more_collections_than_one_budget_can_decode()
