@@ -86,6 +86,9 @@ public record NodeOptions
     /// <summary>The most bytes of such decrees.</summary>
     public long UnappliedBytesMax { get; init; } = 64L << 20;
 
+    /// <summary>The work of a long command between two pauses.</summary>
+    internal long StepsBetweenPauses { get; init; } = CommandPauses.StepsDefault;
+
     /// <summary>A node whose disk sync takes longer than this cannot become leader until the sync ends.</summary>
     public TimeSpan StalledSync { get; init; } = TimeSpan.FromSeconds(3);
 }

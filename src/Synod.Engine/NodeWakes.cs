@@ -18,4 +18,7 @@ public sealed record NodeWakes(Action Core, Action Journal, Action Apply)
     /// a thread switch between a sync and the answers that wait for it.
     /// </summary>
     public Action JournalEvents { get; init; } = Core;
+
+    /// <summary>Sends the answers that would wait for the end of the apply actor's turn, which calls it.</summary>
+    internal Action SendAnswers { get; init; } = static () => { };
 }

@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Engine.Apply;
 using Synod.Engine.Requests;
 using Synod.Paxos;
 
@@ -72,6 +73,9 @@ public class StateMachineService
 
     /// <summary>Whether commands wait for the space of old versions that this cursor keeps.</summary>
     internal virtual bool IsInTheWay(ISnapshotCursor cursor) => false;
+
+    /// <summary>Called at the first pause of a long command; see <see cref="IPausingStateMachine"/>.</summary>
+    internal virtual PauseService BeginPauses() => new();
 
     /// <summary>
     /// Whether a command takes space; the others are accepted even when the disk is full. Called by the core actor.

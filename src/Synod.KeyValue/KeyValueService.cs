@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Engine;
+using Synod.Engine.Apply;
 using Synod.Engine.Requests;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
@@ -63,6 +64,8 @@ internal sealed class KeyValueService : StateMachineService
 
     internal override bool IsInTheWay(ISnapshotCursor cursor) =>
         _quota.IsPinned && cursor is StoreCursor { KeepsCompacted: true };
+
+    internal override PauseService BeginPauses() => new KeyValuePauses(_store, _leases);
 
     /// <inheritdoc/>
     public override bool TakesSpace(ReadOnlySpan<byte> command) => CommandGrowth.TakesSpace(command);

@@ -10,6 +10,9 @@ public sealed partial class OrderedStore
     /// <summary>The users and roles. Unlike the rest of the store, any thread may read this property.</summary>
     public AccessState Access => _space.Access;
 
+    /// <inheritdoc cref="Versions.KeySpace.AttachesKeys"/>
+    internal bool AttachesKeys => _space.AttachesKeys;
+
     internal bool AreKeysOfLeaseIn(long id, KeySet keys) => _leases.AreKeysIn(id, keys);
 
     /// <summary>

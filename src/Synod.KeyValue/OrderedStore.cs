@@ -19,7 +19,7 @@ namespace Synod.KeyValue;
 /// store's memory and are valid until the call returns.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
+public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IPausingStateMachine
 {
     /// <summary>
     /// The number of old events that each applied command reclaims after a compaction. A command usually creates fewer
@@ -132,6 +132,8 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
     /// <summary>The position after the last event. A watcher that starts here sees only new events.</summary>
     public EventPosition HistoryEnd => _events.End;
 
+    CommandPauses IPausingStateMachine.Pauses => _space.Pauses;
+
     /// <inheritdoc/>
     /// <remarks>
     /// If the effect depends on a damaged value, this throws before any change. If only the outcome does, it is null.
@@ -151,6 +153,7 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine
             _space.Begin();
             outcome = CarryOut(command, wantOutcome, out error);
             _space.Commit();
+            _space.AttachesKeys = false;
             if (_meter.IsExceeded)
             {
                 return _meter.Damage is null ? TooLarge(StoreError.DoneWithoutAnswer, outcome) : null;

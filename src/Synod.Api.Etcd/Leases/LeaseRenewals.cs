@@ -1,7 +1,7 @@
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Requests;
-using Synod.Hosting.Security;
+using Synod.Hosting.Serving;
 using Synod.KeyValue;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Requests;
@@ -61,8 +61,7 @@ internal sealed class LeaseRenewals(INode node, TimeProvider time)
     }
 
     private async Task<Renewal> CheckAndRenewAsync(long id, Caller caller) =>
-        await node.AuthorizeAsync(caller, linearizable: false, (rights, store) => rights.MayUseLease(id, store))
-            .ConfigureAwait(false) is { } refusal
+        await node.AuthorizeRenewalAsync(caller, id).ConfigureAwait(false) is { } refusal
             ? new Renewal(EtcdErrors.Of(refusal), 0, 0)
             : await RenewAsync(id).ConfigureAwait(false);
 

@@ -33,6 +33,8 @@ internal sealed class RangeCall(byte[] message, bool linearizable, PooledBuffer 
     /// <inheritdoc/>
     protected override bool IsPaused => _rest is not null;
 
+    internal override bool MayRunInPause(OrderedStore store) => true;
+
     /// <inheritdoc/>
     protected override bool IsAllowed(Rights rights, OrderedStore store) =>
         KvRequests.TryReadRange(message, out var query, out _) && rights.MayRead(query.Key, query.RangeEnd);

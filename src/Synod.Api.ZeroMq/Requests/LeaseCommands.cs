@@ -1,6 +1,6 @@
 using Synod.Coordination;
 using Synod.Engine.Requests;
-using Synod.Hosting.Security;
+using Synod.Hosting.Serving;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Requests;
@@ -43,9 +43,8 @@ internal sealed class LeaseCommands(StoreCalls calls, TimeProvider time)
 
     private async Task KeepAsync(Request request, long lease)
     {
-        if (!calls.Node.Access.RightsOf(request.Caller).MayWriteAll && await calls.Node
-            .AuthorizeAsync(request.Caller, linearizable: false, (rights, store) => rights.MayUseLease(lease, store))
-            .ConfigureAwait(false) is { } refusal)
+        if (!calls.Node.Access.RightsOf(request.Caller).MayWriteAll
+            && await calls.Node.AuthorizeRenewalAsync(request.Caller, lease).ConfigureAwait(false) is { } refusal)
         {
             request.Fail(refusal);
             return;

@@ -44,6 +44,8 @@ internal sealed class ApplyActor
     private readonly ChosenFile _chosen;
     private readonly Func<CommandEnvelope, bool> _isWanted;
     private readonly ValueRepair _repair;
+    private readonly ApplyInbox _inbox;
+    private readonly Action _pause;
 
     /// <summary>
     /// An interrupted decree, and all later ones. They count as unapplied, so the core stops at its limits for those.
@@ -52,6 +54,11 @@ internal sealed class ApplyActor
 
     /// <summary>The last slot of the journal at the start. Clients may have seen it, so no read shows less.</summary>
     private readonly Slot _recoveredUpTo;
+
+    /// <summary>The decree that is being applied, as a place in its batch.</summary>
+    private ApplyBatch? _batch;
+    private int _decree;
+    private CommandPauses? _pauses;
     private Instant _resumeAt;
     private long _appliedBytes;
     private ulong _session;
@@ -70,6 +77,9 @@ internal sealed class ApplyActor
         _chosen = chosen;
         _isWanted = e => e.Session == _session && _pending.Waits(e.Sequence);
         _repair = new ValueRepair(node);
+        _pauses = (_state.Machine as IPausingStateMachine)?.Pauses;
+        _inbox = new ApplyInbox(node, Run);
+        _pause = () => _inbox.Pause(_batch!, _decree, _waitingReads);
         _deferred = deferred;
         _recoveredUpTo = _state.AppliedUpTo + (ulong)deferred.Count;
         _appliedBytes = -deferred.Sum(static decree => (long)decree.Decree.Value.Length); // The core counts from 0.
@@ -79,16 +89,16 @@ internal sealed class ApplyActor
     /// <returns>When the next turn is due if no input comes.</returns>
     public Instant Turn(Instant now)
     {
-        _service.Advance(now);
+        _inbox.Advance(now);
         var taken = 0;
-        while (taken < BatchesPerTurn && _queues.Batches.TryTake(out var batch))
+        while (taken < BatchesPerTurn && _inbox.TryTakeBatch(out var batch))
         {
             taken++;
             Take(batch);
             batch.Clear();
             _queues.Spent.TryPost(batch);
         }
-        for (var i = 0; i < DirectPerTurn && _queues.Direct.TryTake(out var request); i++)
+        for (var i = 0; i < DirectPerTurn && _inbox.TryTakeDirect(out var request); i++)
         {
             Run(request);
         }
@@ -105,7 +115,7 @@ internal sealed class ApplyActor
             EndBatch();
             hasMore = true;
         }
-        if (hasMore || _queues.Batches.Count > 0 || _queues.Direct.Count > 0)
+        if (hasMore || !_inbox.IsEmpty)
         {
             return now;
         }
@@ -116,7 +126,7 @@ internal sealed class ApplyActor
     public void Stop(Failure failure)
     {
         // Nothing is applied any more, so the requests in batches that were not taken end as well.
-        while (_queues.Batches.TryTake(out var batch))
+        while (_inbox.TryTakeBatch(out var batch))
         {
             batch.FailAll(failure);
         }
@@ -126,7 +136,7 @@ internal sealed class ApplyActor
             FailAll(batch.Reads, failure);
         }
         _waitingReads.Clear();
-        while (_queues.Direct.TryTake(out var request))
+        while (_inbox.TryTakeDirect(out var request))
         {
             request.Fail(failure);
         }
@@ -141,7 +151,8 @@ internal sealed class ApplyActor
     {
         // This turn may have begun long before the core posted the batch. Without this call, timers that the commands
         // start would begin too early.
-        _service.Advance(batch.PostedAt);
+        _inbox.Advance(batch.PostedAt);
+        _batch = batch;
         _waitingReads.AddRange(batch.Reads); // Before the decrees, so that these reads end even if a command throws.
         foreach (var (session, sequence, request) in batch.Registrations)
         {
@@ -170,7 +181,8 @@ internal sealed class ApplyActor
             {
                 Install(batch.Install);
             }
-            if (_deferred.Count > 0 || !TryApply(decree))
+            _decree = i;
+            if (_deferred.Count > 0 || !TryApply(decree, _pauses))
             {
                 _deferred.Enqueue(decree);
             }
@@ -195,7 +207,7 @@ internal sealed class ApplyActor
 
     private void Resume()
     {
-        while (_deferred.TryPeek(out var decree) && TryApply(decree))
+        while (_deferred.TryPeek(out var decree) && TryApply(decree, pauses: null))
         {
             _deferred.Dequeue();
         }
@@ -227,9 +239,12 @@ internal sealed class ApplyActor
     }
 
     /// <returns>False if the decree needs a damaged value.</returns>
-    private bool TryApply(in LearnedDecree decree)
+    private bool TryApply(in LearnedDecree decree, CommandPauses? pauses)
     {
+        pauses?.Begin(_pause, _node.Options.StepsBetweenPauses);
         var applied = _state.Apply(decree, _isWanted);
+        pauses?.End();
+        _inbox.EndPauses();
         if (applied.Kind == AppliedKind.Interrupted)
         {
             return false;
@@ -274,6 +289,7 @@ internal sealed class ApplyActor
         _taker.GiveUp();
         _taker.Skip(slot);
         _state.Install(_builder.Take(slot));
+        _pauses = (_state.Machine as IPausingStateMachine)?.Pauses;
         _service.Installed(_state.Machine);
         // An undamaged snapshot can still contain a state that differs from that of the other replicas. The next
         // comparison detects this. It may be at this slot.

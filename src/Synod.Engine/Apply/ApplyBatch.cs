@@ -42,6 +42,9 @@ internal sealed class ApplyBatch
     /// </summary>
     public Slot Install { get; set; }
 
+    public bool IsEmpty => Install == Slot.Zero
+        && Registrations.Count + Decrees.Count + ChosenStatements.Count + Expiries.Count + Reads.Count == 0;
+
     /// <summary>
     /// Whether the apply actor must be woken. Registrations of the node's present session can wait for their decrees or
     /// expiries. Those of a replaced session get neither, so the apply actor must fail them.

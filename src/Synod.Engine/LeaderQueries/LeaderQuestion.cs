@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Engine.Apply;
 using Synod.Engine.Requests;
 using Synod.Paxos;
 
@@ -30,11 +31,16 @@ internal sealed class LeaderQuestion(
     ReadOnlyMemory<byte> question)
     : QueryRequest(linearizable: true)
 {
+    private PauseService? _pause;
+
+    /// <summary>Lets the service of a pause give the answer, if it admits the question.</summary>
+    public bool TryUse(PauseService pause) => (_pause = pause.Admits(question) ? pause : null) is not null;
+
     public override void Run(IStateMachine state)
     {
         if (leader == leadership.Leader) // Otherwise the asker learns of the new leader and asks there.
         {
-            var answer = service.Answer(question);
+            var answer = _pause is null ? service.Answer(question) : _pause.Answer(question);
             // The exception fails only this question. A peer would close the connection after a longer answer.
             ArgumentOutOfRangeException.ThrowIfGreaterThan(answer.Length, LeaderQuery.BytesMax);
             leadership.Replies.TryPost((via, new LeaderReply(id, answer)));

@@ -44,6 +44,8 @@ internal sealed class LocalMachine(MemoryMedium? files = null) : Machine
 
     public override Task RunAsync(Func<Task> method) => Task.Run(method);
 
+    public override void SendAnswers() => Burst.WakeNow();
+
     public override Action Coalesce(Action wake, bool onlyFromPool = false)
     {
         Action later = new CoalescedWake(wake).Request;

@@ -5,7 +5,7 @@ using Synod.KeyValue.Access;
 
 namespace Synod.Hosting.Security;
 
-/// <summary>Authorizes work that the store does not see, such as a change of members or the renewal of a lease.</summary>
+/// <summary>Authorizes work that the store does not see, such as a change of members.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class AccessChecks
 {

@@ -40,6 +40,11 @@ public static class NodeCalls
     public static Task<NodeAnswer<Outcome>> ExecuteAsync(this StateMachineNode node, ReadOnlyMemory<byte> command) =>
         RunAsync<Outcome>(ended => node.Submit(new GroupCommand(command, ended)));
 
+    /// <summary>Checks whether the caller may renew a lease. It does not wait for a long command.</summary>
+    internal static async Task<Failure?> AuthorizeRenewalAsync(this INode node, Caller caller, long lease) =>
+        (await RunAsync<bool>(ended => node.Submit(new RenewalCheck(lease, ended) { Caller = caller }))
+            .ConfigureAwait(false)).Failure;
+
     private static Task<NodeAnswer<T>> RunAsync<T>(Action<Ending<T>> submit)
     {
         var ended = new Ending<T>();
@@ -64,6 +69,18 @@ public static class NodeCalls
         public override void Fail(Failure failure) => ended.Fail(failure);
 
         protected override bool IsAllowed(Rights rights, OrderedStore store) => isAllowed(rights, store);
+    }
+
+    private sealed class RenewalCheck(long lease, Ending<bool> ended) : ReadRequest(linearizable: false)
+    {
+        public override void Run(OrderedStore store) => ended.Done(true);
+
+        public override void Fail(Failure failure) => ended.Fail(failure);
+
+        /// <summary>If the lease only loses keys, the verdict holds before the command or after it.</summary>
+        internal override bool MayRunInPause(OrderedStore store) => !store.AttachesKeys;
+
+        protected override bool IsAllowed(Rights rights, OrderedStore store) => rights.MayUseLease(lease, store);
     }
 
     private sealed class KeysWrite(ReadOnlyMemory<byte> command, Ending<Outcome> ended) : WriteRequest(command)

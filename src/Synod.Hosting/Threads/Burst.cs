@@ -42,14 +42,19 @@ public readonly ref struct Burst
     /// <summary>Ends the burst.</summary>
     public void Dispose()
     {
-        if (--_delayed.Depth > 0)
+        if (--_delayed.Depth == 0)
         {
-            return;
+            WakeNow();
         }
+    }
+
+    /// <summary>Makes the delayed calls of this thread, although its burst may go on.</summary>
+    internal static void WakeNow()
+    {
         // A wake can run other work on this thread, and that work can have a burst of its own.
-        while (_delayed.Wakes is [var wake, ..])
+        for (var wakes = _ofThread?.Wakes; wakes is [var wake, ..];)
         {
-            _delayed.Wakes.RemoveAt(0);
+            wakes.RemoveAt(0);
             wake();
         }
     }

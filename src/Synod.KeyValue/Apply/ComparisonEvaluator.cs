@@ -7,6 +7,8 @@ namespace Synod.KeyValue.Apply;
 /// <summary>Evaluates the comparisons of transactions.</summary>
 internal static class ComparisonEvaluator
 {
+    private const int KeySteps = 8;
+
     /// <summary>Whether the comparison holds for every key of its interval.</summary>
     public static bool Holds(KeySpace space, in Comparison comparison)
     {
@@ -27,6 +29,7 @@ internal static class ComparisonEvaluator
             while (walk.Next(out var number))
             {
                 any = true;
+                space.Spend(KeySteps);
                 if (!Holds(space, in comparison, in space.Versions[number]))
                 {
                     return false;

@@ -1,6 +1,7 @@
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Reads;
+using Synod.KeyValue.Requests;
 using Synod.KeyValue.Versions;
 using Synod.Storage.Values;
 
@@ -12,6 +13,9 @@ namespace Synod.KeyValue.Apply;
 /// </summary>
 internal sealed class OperationRunner(KeySpace space, RangeReader ranges, OutcomeMeter meter)
 {
+    /// <summary>The work to copy a key into an outcome.</summary>
+    private const int CopySteps = 40;
+
     private readonly VersionList _deleted = new();
 
     /// <summary>The number of executed puts, including those within transactions.</summary>
@@ -28,6 +32,7 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
     /// </param>
     public StoreError Validate(in PutOperation put, bool inTxn)
     {
+        space.AttachesKeys |= put.Lease != 0;
         var lease = put.Lease != 0 && space.Leases.Find(put.Lease) == 0
             ? StoreError.LeaseNotFound
             : StoreError.None;
@@ -119,9 +124,15 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
         RangeScan? rest;
         try
         {
-            // A transaction cannot pause. One pass is allowed, but a sort reads each value many times.
-            var stepsMax = query.SortTarget == SortTarget.Value ? StoreWork.StepsMax : long.MaxValue;
-            result = ranges.Read(in query, ref found, stepsMax, out rest);
+            // Later commands wait. One pass is allowed, but a sort reads each value many times.
+            var end = query.SortTarget == SortTarget.Value ? space.Versions.Steps + StoreWork.StepsMax : long.MaxValue;
+            result = ranges.Read(in query, ref found, ReadSlices.StepsMin, out rest);
+            while (rest is not null && space.Versions.Steps < end)
+            {
+                space.Spend(CopySteps * ReadSlices.StepsMin);
+                (result, rest) = rest.TryFinish(in query, ref found, ReadSlices.StepsMin)
+                    ? (rest.Result, null) : (result, rest);
+            }
         }
         catch (DamagedValueException damage)
         {
@@ -156,6 +167,7 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
         var copies = new List<StoredKeyValue>(_deleted.Count);
         foreach (var version in _deleted.All)
         {
+            space.Spend(CopySteps);
             if (Copy(version) is not { } copy)
             {
                 return [];

@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Contracts.Memory;
 using Synod.KeyValue.Versions;
 using Synod.Paxos;
@@ -73,10 +74,11 @@ internal sealed class LeaseAttachments(StructTable<LeaseRecord> leases, VersionT
     }
 
     /// <summary>Lists the newest versions of a lease's keys, in no particular order.</summary>
-    public void List(uint lease, VersionList into)
+    public void List(uint lease, VersionList into, CommandPauses pauses)
     {
         for (var number = leases[lease].FirstAttachment; number != 0; number = _links[number].After)
         {
+            pauses.Spend(1);
             into.Add(_links[number].Version);
         }
     }

@@ -80,7 +80,8 @@ internal sealed class LeaseKeeper(IServiceHost host)
     public void LeaderCommandApplied() => _openCommands = Math.Max(0, _openCommands - 1);
 
     /// <summary>Answers a query about leases. The caller has confirmed that this node leads.</summary>
-    public ReadOnlyMemory<byte> Answer(ReadOnlyMemory<byte> question, OrderedStore store)
+    public ReadOnlyMemory<byte> Answer(
+        ReadOnlyMemory<byte> question, OrderedStore store, Predicate<long>? isPending = null)
     {
         if (!LeaseMessages.TryReadQuestion(question, out var ids, out var renews))
         {
@@ -89,7 +90,8 @@ internal sealed class LeaseKeeper(IServiceHost host)
         var answers = new LeaseAnswer[ids.Length];
         for (var i = 0; i < answers.Length; i++)
         {
-            answers[i] = AnswerFor(store, ids[i], renews);
+            answers[i] = isPending?.Invoke(ids[i]) == true
+                ? new LeaseAnswer(LeaseState.Pending, 0, 0) : AnswerFor(store, ids[i], renews);
         }
         return LeaseMessages.WriteAnswers(store.CurrentRevision, answers);
     }

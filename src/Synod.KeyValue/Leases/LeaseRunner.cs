@@ -115,7 +115,7 @@ internal sealed class LeaseRunner(KeySpace space)
     public ReadOnlySpan<uint> KeysOf(uint number)
     {
         _keys.Clear();
-        _leases.ListKeys(number, _keys);
+        _leases.ListKeys(number, _keys, space.Pauses);
         KeySort.Sort(space, _keys.All);
         return _keys.All;
     }
@@ -133,13 +133,15 @@ internal sealed class LeaseRunner(KeySpace space)
     /// <summary>Whether a set has all keys of a lease. A lease that does not exist has no keys.</summary>
     public bool AreKeysIn(long id, KeySet set)
     {
-        _keys.Clear();
+        var keys = space.Pauses.IsPaused ? new VersionList() : _keys; // The paused command can be using that list.
+        keys.Clear();
         if (_leases.Find(id) is var number and not 0)
         {
-            _leases.ListKeys(number, _keys);
+            _leases.ListKeys(number, keys, space.Pauses);
         }
-        foreach (var version in _keys.All)
+        foreach (var version in keys.All)
         {
+            space.Spend(KeySort.VisitSteps);
             if (!set.Covers(new KeyInterval(space.KeyOf(version), default)))
             {
                 return false;

@@ -165,7 +165,8 @@ internal sealed class LeaseTable
     }
 
     /// <summary>Lists the newest versions of a lease's keys, in no particular order.</summary>
-    public void ListKeys(uint number, VersionList into) => _attachments.List(number, into);
+    public void ListKeys(uint number, VersionList into, Contracts.CommandPauses pauses) =>
+        _attachments.List(number, into, pauses);
 
     /// <summary>Writes all leases for a snapshot.</summary>
     public void WriteTo(IBufferWriter<byte> output)

@@ -17,23 +17,24 @@ internal sealed class RangeReader(KeySpace space)
         where TSink : IKeyValueSink, allows ref struct
     {
         rest = null;
-        var now = space.VisibleRevision;
+        var now = space.ReadRevision;
         var revision = query.Revision > 0 ? query.Revision : now;
         if (revision > now || revision < space.CompactedRevision)
         {
             return new RangeResult(revision > now ? StoreError.FutureRevision : StoreError.Compacted, now, 0, false);
         }
         var interval = new KeyInterval(query.Key, query.RangeEnd);
+        var isNewest = revision == space.VisibleRevision;
         if (interval.IsPoint)
         {
-            var number = space.Find(query.Key, revision == now ? long.MaxValue : revision);
+            var number = space.Find(query.Key, isNewest ? long.MaxValue : revision);
             if (number != 0 && !query.CountOnly && Passes(space, in query, number))
             {
                 Emit(space, in query, number, ref sink);
             }
             return new RangeResult(StoreError.None, now, number != 0 ? 1 : 0, false);
         }
-        if (interval.IsEmpty || (query.CountOnly && revision == now))
+        if (interval.IsEmpty || (query.CountOnly && isNewest))
         {
             return new RangeResult(StoreError.None, now, interval.IsEmpty ? 0 : space.LiveKeysIn(interval), false);
         }

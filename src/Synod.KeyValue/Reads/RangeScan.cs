@@ -31,7 +31,7 @@ internal sealed class RangeScan(KeySpace space)
 
     public void Begin(in RangeQuery query, long revision) =>
         (_revision, _beganAt, IsSorting, _nextKey, _hasWalked, _count, _passed, _emitted) =
-        (revision, space.VisibleRevision, query.IsSorted && !query.CountOnly, null, false, 0, 0, 0);
+        (revision, space.ReadRevision, query.IsSorted && !query.CountOnly, null, false, 0, 0, 0);
 
     /// <summary>Reads for about so many steps. Each call must pass the same query.</summary>
     /// <returns>Whether the read has ended.</returns>

@@ -58,6 +58,12 @@ public abstract class ReadRequest(bool linearizable) : QueryRequest(linearizable
     /// <param name="store">The store. It can be read during the call.</param>
     public abstract void Run(OrderedStore store);
 
+    /// <summary>
+    /// Whether the read is right while a command has made only some of its changes. Ranges are: they show the last
+    /// revision. Events, cursors, transactions and the keys of leases are not.
+    /// </summary>
+    internal virtual bool MayRunInPause(OrderedStore store) => false;
+
     /// <summary>Whether a caller without the role root may make this read. By default it may not.</summary>
     /// <param name="rights">The rights of the caller in the state that would be read.</param>
     /// <param name="store">The store. It can be read during the call.</param>

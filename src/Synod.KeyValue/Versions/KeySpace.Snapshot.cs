@@ -25,6 +25,9 @@ internal sealed partial class KeySpace
         return PinFrom(CompactedRevision);
     }
 
+    /// <summary>Like <see cref="Pin"/>, for a read that can run in a pause.</summary>
+    public long PinForRead() => Pauses.IsPaused ? PinFrom(CompactedRevision) : Pin();
+
     /// <summary>Releases the versions that the events below a revision have superseded.</summary>
     /// <returns>The revision, for <see cref="Unpin"/>.</returns>
     public long MovePin(long from, long to)

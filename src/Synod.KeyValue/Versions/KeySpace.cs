@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Contracts.Index;
 using Synod.Contracts.Memory;
 using Synod.KeyValue.Access;
@@ -16,6 +17,9 @@ namespace Synod.KeyValue.Versions;
 /// </summary>
 internal sealed partial class KeySpace
 {
+    /// <summary>The work to delete a key, in steps of <see cref="CommandPauses"/>.</summary>
+    private const int DeletionSteps = 40;
+
     private readonly KeyIndex _index;
     private long _firstOfRequest;
     private ulong _effectSum;
@@ -46,6 +50,11 @@ internal sealed partial class KeySpace
 
     public VersionHolds Holds { get; }
 
+    public CommandPauses Pauses { get; } = new();
+
+    /// <summary>Whether the running command attaches keys to leases. Otherwise leases can only lose keys.</summary>
+    public bool AttachesKeys { get; set; }
+
     public AccessState Access
     {
         get => Volatile.Read(ref field);
@@ -69,6 +78,9 @@ internal sealed partial class KeySpace
     /// <summary>The revision that a read sees. Within a request it includes the request's own changes.</summary>
     public long VisibleRevision => HasChanged ? Revision + 1 : Revision;
 
+    /// <summary>The same for a read that begins now. In a pause, it belongs to another request.</summary>
+    public long ReadRevision => Pauses.IsPaused ? Revision : VisibleRevision;
+
     /// <summary>The running hash over all effects.</summary>
     public ulong EffectSum => _effectSum;
 
@@ -88,6 +100,17 @@ internal sealed partial class KeySpace
             Revision++;
             _firstOfRequest = Events.End;
         }
+    }
+
+    /// <summary>
+    /// Counts work of a command, and can pause. Reads in the pause overwrite the path of the last search in the index,
+    /// and the last value from a file.
+    /// </summary>
+    public void Spend(long steps)
+    {
+        var counted = Versions.Steps;
+        Pauses.Spend(steps);
+        Versions.Steps = counted; // Otherwise those reads would count against the limit of the command.
     }
 
     /// <summary>The version of a key at a revision, or 0 if the key did not exist.</summary>
@@ -149,6 +172,7 @@ internal sealed partial class KeySpace
         }
         if (interval.IsPoint)
         {
+            Spend(DeletionSteps);
             var only = _index.Locate(interval.Key);
             return only.Found && DeleteAt(only, deleted) ? 1 : 0;
         }
@@ -167,6 +191,7 @@ internal sealed partial class KeySpace
                 position = new KeyPosition(leaf.Next, 0, false);
                 continue;
             }
+            Spend(DeletionSteps * leaf.Count);
             _index.Locate(_index.KeyAt(position));
             for (var slot = position.Slot; slot < leaf.Count; slot++)
             {

@@ -11,7 +11,7 @@ internal sealed class VersionHold(KeySpace space)
     private KeySpace? _space = space;
     private int _users;
 
-    public long CompactedRevision { get; } = space.Pin();
+    public long CompactedRevision { get; } = space.PinForRead();
 
     /// <summary>Whether the store has taken the versions back. The hold cannot be read any more.</summary>
     public bool IsRevoked => _space is null;

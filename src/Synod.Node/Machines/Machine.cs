@@ -42,6 +42,11 @@ internal abstract class Machine
     /// <param name="onlyFromPool">Whether callers with a thread of their own wake at once.</param>
     public virtual Action Coalesce(Action wake, bool onlyFromPool = false) => wake;
 
+    /// <summary>Sends the answers of an actor with <see cref="ActorRole.SendsAnswers"/>, which calls it.</summary>
+    public virtual void SendAnswers()
+    {
+    }
+
     /// <summary>Runs an async method that the application has called, outside the context of that caller.</summary>
     public virtual Task RunAsync(Func<Task> method) => method();
 

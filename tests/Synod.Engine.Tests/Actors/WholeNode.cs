@@ -71,7 +71,10 @@ internal sealed class WholeNode
             options,
             new NodeEnvironment(
                 directory, journal, Peers, Observer, _seed, new NodeWakes(
-                    static () => { }, static () => { }, () => OnApplyWoken?.Invoke())));
+                    static () => { }, static () => { }, () => OnApplyWoken?.Invoke())
+                {
+                    SendAnswers = () => OnPauseEnded?.Invoke(),
+                }));
         ValueDisk = _snapshotDisk.OtherHandle();
         var opening = Node.OpenJournal(_journalDisk, _snapshotDisk, null, hasValueFiles ? ValueDisk : null);
         while (!opening.Step())
@@ -88,6 +91,9 @@ internal sealed class WholeNode
 
     /// <summary>Called within the turn that wakes the apply actor.</summary>
     public Action? OnApplyWoken { get; set; }
+
+    /// <summary>Called at the end of each pause of a long command.</summary>
+    public Action? OnPauseEnded { get; set; }
 
     public DataDirectory Directory { get; }
 

@@ -100,6 +100,8 @@ internal sealed class ClientRead(Operation operation, bool linearizable, Action<
 
     public override void Fail(Failure failure) => end(operation, failure);
 
+    internal override bool MayRunInPause(OrderedStore store) => true;
+
     /// <summary>Keeps what a read of one key found.</summary>
     internal struct OneKey : IKeyValueSink
     {

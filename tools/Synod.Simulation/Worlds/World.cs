@@ -111,6 +111,7 @@ internal sealed partial class World
         RequestTimeout = Options.NodeTimeout,
         OutstandingMax = Options.OutstandingMax,
         WaitingReadsMax = Options.OutstandingMax,
+        StepsBetweenPauses = 0, // Every deletion pauses, so that the judges see the answers from pauses.
     };
 
     /// <summary>Starts all nodes and waits until they vote and there is a leader.</summary>

@@ -37,6 +37,7 @@ internal sealed class LogActors : IDisposable
         {
             Requests = machine.Coalesce(TakeInput),
             JournalEvents = _core.TurnOrWake,
+            SendAnswers = machine.SendAnswers,
         };
     }
 

@@ -1,0 +1,46 @@
+namespace Synod.Contracts;
+
+/// <summary>A state machine whose commands can take long. See docs/decisions/0080.</summary>
+internal interface IPausingStateMachine
+{
+    CommandPauses Pauses { get; }
+}
+
+/// <summary>
+/// Counts the work of the running command, and lets the node serve some requests in between. A pause is a call from
+/// within the command, so no other command, snapshot or timer sees its state. No result depends on the pauses.
+/// </summary>
+internal sealed class CommandPauses
+{
+    /// <summary>A step takes about 25 nanoseconds, so a command pauses every few milliseconds.</summary>
+    public const long StepsDefault = 100_000;
+
+    private Action? _serve;
+    private long _stepsBetween;
+    private long _left = long.MaxValue;
+
+    /// <summary>Whether the caller runs in a pause. The state can then have a part of the command's effects.</summary>
+    public bool IsPaused { get; private set; }
+
+    /// <summary>The next command may pause, until <see cref="End"/>.</summary>
+    public void Begin(Action serve, long stepsBetween) =>
+        (_serve, _stepsBetween, _left) = (serve, stepsBetween, stepsBetween);
+
+    public void End() => _left = long.MaxValue;
+
+    /// <summary>Counts work, and can pause. The caller must hold nothing that a read overwrites.</summary>
+    public void Spend(long steps)
+    {
+        if ((_left -= steps) < 0)
+        {
+            Pause();
+        }
+    }
+
+    private void Pause()
+    {
+        (IsPaused, _left) = (true, long.MaxValue);
+        _serve!();
+        (IsPaused, _left) = (false, _stepsBetween);
+    }
+}
