@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Engine;
+using Synod.Engine.Apply;
 using Synod.Engine.Requests;
 using Synod.Paxos;
 using Synod.ZooKeeper.Clients;
@@ -20,10 +21,16 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
     /// <summary>A buffer that one long reply has enlarged beyond this is replaced.</summary>
     private const int KeptBufferBytesMax = 2 << 20;
 
+    /// <summary>The work to look for the watches of a change, or to send one event.</summary>
+    private const int EventSteps = 20;
+
     /// <summary>Each connection is in here at most once.</summary>
     private readonly ConcurrentQueue<ClientHandler> _woken = new();
     private readonly SortedDictionary<long, ClientHandler> _attached = [];
     private readonly List<ClientHandler> _unflushed = [];
+
+    /// <summary>The connections whose next request waits for the paused command, each at most once.</summary>
+    private readonly List<ClientHandler> _postponed = [];
     private readonly WakeUp _wakeUp = new();
     private SessionKeeper _keeper = null!;
     private ByteWriter _body = new();
@@ -86,6 +93,16 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
 
     public override Instant Turn(Instant now, bool isIdle)
     {
+        _postponed.ForEach(static client => client.Resume());
+        _postponed.Clear();
+        var next = ServeClients(now);
+        EventChecks.Restart();
+        return Instant.Min(next, _keeper.Turn(now, State));
+    }
+
+    /// <returns>When the next turn is due.</returns>
+    public Instant ServeClients(Instant now)
+    {
         Renewals.TakeAnswers(now);
         for (var left = _woken.Count; left > 0 && _woken.TryDequeue(out var client); left--)
         {
@@ -93,9 +110,12 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
         }
         _unflushed.ForEach(static client => client.Flush());
         _unflushed.Clear();
-        EventChecks.Restart();
-        return Instant.Min(Renewals.Ask(now), _keeper.Turn(now, State));
+        return Renewals.Ask(now);
     }
+
+    public void Postpone(ClientHandler client) => _postponed.Add(client);
+
+    internal override PauseService BeginPauses() => new TreePauses(this, _keeper);
 
     public override void Stop(Failure failure)
     {
@@ -105,7 +125,8 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
         CloseWoken();
     }
 
-    public void Changed(EventType type, Znode node) => Watches.Fire(type, node, State.Zxids.Last);
+    public void Changed(EventType type, Znode node) =>
+        State.Pauses.Spend(EventSteps * (1L + Watches.Fire(type, node, State.Zxids.Last)));
 
     public void Detached(long session)
     {

@@ -10,13 +10,16 @@ using Synod.ZooKeeper.Tree;
 namespace Synod.ZooKeeper;
 
 /// <summary>The replicated state: nodes, sessions and the last zxid. See decisions 0054 and 0055.</summary>
-internal sealed class TreeState : IStateMachine, INumberedState
+internal sealed class TreeState : IStateMachine, INumberedState, IPausingStateMachine
 {
     /// <summary>The name of the group, and the key whose permissions count for the tree.</summary>
     public const string Name = "zookeeper";
 
     /// <summary>The most nodes that one sweep deletes. The leader proposes further sweeps for the rest.</summary>
     public const int SweptMax = 1024;
+
+    /// <summary>The work to delete a node, in steps of <see cref="CommandPauses"/>.</summary>
+    private const int DeletionSteps = 120;
 
     private readonly TreeChanges _changes;
     private readonly ByteWriter _body = new();
@@ -44,6 +47,14 @@ internal sealed class TreeState : IStateMachine, INumberedState
     public TreeWork Work { get; } = new();
 
     public ITreeObserver? Observer { get; set; }
+
+    public CommandPauses Pauses { get; } = new();
+
+    /// <summary>The zxid of the end of a session while its nodes are deleted and reported; otherwise null.</summary>
+    public long? EndingZxid { get; private set; }
+
+    /// <summary>The last zxid whose changes and events are complete.</summary>
+    public long CompleteZxid => EndingZxid - 1 ?? Zxids.Last;
 
     public long Bytes => Nodes.Bytes + Sessions.Bytes;
 
@@ -98,6 +109,10 @@ internal sealed class TreeState : IStateMachine, INumberedState
         };
         return wantOutcome ? new TreeOutcome(result) { Session = attached, Replies = _replies.Memory } : null;
     }
+
+    /// <summary>Whether a node exists as it was at <see cref="CompleteZxid"/>, while a command pauses.</summary>
+    public bool IsUntouched(ReadOnlySpan<byte> path) =>
+        EndingZxid is { } zxid && Nodes.Find(path) is { } node && node.Pzxid != zxid;
 
     public void MoveNumbers(long certain, long count)
     {
@@ -268,13 +283,16 @@ internal sealed class TreeState : IStateMachine, INumberedState
     private void End(Session session)
     {
         var zxid = Zxids.Next();
+        EndingZxid = zxid;
         foreach (var path in Nodes.EphemeralsOf(session.Id).ToList())
         {
             _changes.Delete(Nodes.Find(path)!, zxid);
+            Pauses.Spend(DeletionSteps);
         }
         Sessions.Remove(session);
         Silences.Forget(session.Id);
         _changes.Commit(Observer);
+        EndingZxid = null;
         Observer?.Detached(session.Id);
     }
 }

@@ -38,6 +38,7 @@ internal sealed class ClientHandler
     private Moment? _renewingSince;
     private long _turnBytes;
     private bool _isUnflushed;
+    private bool _isPostponed;
     private bool _hasHadAccess;
 
     /// <summary>How many requests at the start of the queue had arrived before the last sync began.</summary>
@@ -139,6 +140,13 @@ internal sealed class ClientHandler
                 return;
             }
         }
+    }
+
+    /// <summary>The command for which the next request has waited has ended.</summary>
+    public void Resume()
+    {
+        _isPostponed = false;
+        Wake();
     }
 
     public void Renewed(Moment askedAt)
@@ -276,11 +284,25 @@ internal sealed class ClientHandler
     private bool IsAllowedWrite(in Request request) =>
         request.Op == OpCode.CloseSession || (request.Op.IsWrite() && Access >= TreeAccess.Write);
 
+    /// <summary>A watch on such a node is right too, because the events follow all deletions.</summary>
+    private bool MayRunInPause(in Request request) => _writes.IsEmpty
+        && request.Op is OpCode.Exists or OpCode.GetData or OpCode.GetAcl or OpCode.GetChildren or OpCode.GetChildren2
+        && _service.State.IsUntouched(new JuteReader(request.Body).Buffer());
+
     private bool TryStep()
     {
         if (IsEnding || IsSyncing || !_waiting.TryPeek(out var next) || !IsCovered(next)
             || !Port.CheckRoom(isPing: false))
         {
+            return false;
+        }
+        if (_service.State.Pauses.IsPaused && !MayRunInPause(next))
+        {
+            if (!_isPostponed)
+            {
+                _isPostponed = true;
+                _service.Postpone(this);
+            }
             return false;
         }
         var before = _waiting.Count;
@@ -355,7 +377,7 @@ internal sealed class ClientHandler
         // Clients compare later changes with this zxid. Before their watches are restored, it must not advance.
         var zxid = request.Op is OpCode.Auth or OpCode.Sasl or OpCode.Ping or OpCode.SetWatches or OpCode.SetWatches2
             ? 0
-            : _service.State.Zxids.Last;
+            : _service.State.CompleteZxid;
         var frame = _service.BeginFrame();
         frame.Reply(request.Xid, zxid, error, body);
         Send(frame.Span);

@@ -104,7 +104,8 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
         _byClient.Remove(client);
     }
 
-    public void Fire(EventType type, Znode node, long zxid)
+    /// <returns>The number of connections that watch this change.</returns>
+    public int Fire(EventType type, Znode node, long zxid)
     {
         if (_fired.Zxid != zxid)
         {
@@ -113,7 +114,7 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
         }
         if (Count == 0)
         {
-            return;
+            return 0;
         }
         var once = type switch
         {
@@ -144,7 +145,9 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
                 RemoveAll(client); // Otherwise a long multi would still build its events.
             }
         }
+        var count = _receivers.Count;
         _receivers.Clear();
+        return count;
     }
 
     private static int TablesOf(WatchKinds kinds) =>

@@ -97,14 +97,16 @@ internal sealed class SessionKeeper(IServiceHost host, TreeOptions options)
     }
 
     /// <summary>Renews sessions. A quorum has confirmed this leader after the question came.</summary>
-    public byte[] Renew(ReadOnlySpan<byte> question, TreeState state)
+    public byte[] Renew(ReadOnlySpan<byte> question, TreeState state, Predicate<long>? isPending = null)
     {
         Follow();
         var reader = new JuteReader(question);
         var answer = new byte[question.Length / sizeof(long)];
         for (var i = 0; i < answer.Length; i++)
         {
-            answer[i] = (byte)(state.Sessions.Find(reader.Long()) is not { } session ? Renewal.Gone
+            var id = reader.Long();
+            answer[i] = (byte)(isPending?.Invoke(id) == true ? Renewal.AskAgain
+                : state.Sessions.Find(id) is not { } session ? Renewal.Gone
                 : Keeps(state) ? Renew(session, state) : Renewal.AskAgain);
         }
         return answer;

@@ -1,5 +1,6 @@
 using Synod.Simulation.Nodes;
 using Synod.ZooKeeper.Protocol;
+using Synod.ZooKeeper.Sessions;
 
 namespace Synod.ZooKeeper.Tests.Simulation;
 
@@ -78,6 +79,57 @@ public sealed class ConnectionTests
         greedy.Handler.Turn();
         Assert.Equal(1, _tree.Replies - before);
         Assert.True(_tree.World.Until(s_timeout, () => greedy.Arrived.Count == 3));
+    }
+
+    /// <summary>The simulator pauses after each deleted node and each event.</summary>
+    [Fact]
+    public void Pings_and_reads_of_other_nodes_pass_the_end_of_a_session_and_see_no_part_of_it()
+    {
+        var (large, reader, lister) = (Open(_leader), Open(_leader), Open(_leader));
+        var state = _tree.ServiceOf(_leader.Life!).State;
+        Run(large, Call.Multi([Call.Create("/parent"), Call.Create("/other"), .. Enumerable.Range(0, 100).Select(
+            static i => Call.Create($"/parent/{i}", CreateMode.Ephemeral))]));
+        Run(reader, Call.Exists("/parent/0", watch: true));
+        var (before, passed) = (state.Zxids.Last, new List<Reply>());
+        reader.OnFlushed = () =>
+        {
+            if (state.Pauses.IsPaused)
+            {
+                passed.AddRange(reader.Arrived.Select(static frame => Reply.Read(frame)));
+                reader.Arrived.Clear();
+                reader.Handler.Receive((byte[])[.. new Call(OpCode.Ping).ToFrame(2), .. Call.Get("/other").ToFrame(3)]);
+                lister.Handler.Receive(Call.Children("/parent").ToFrame(4));
+                Assert.Empty(lister.Arrived);
+            }
+        };
+        Run(large, new Call(OpCode.CloseSession));
+        Assert.Equal("Deleted /parent/0", passed[0].Event);
+        Assert.InRange(passed.Count(static reply => reply is { Xid: 2, Error: ErrorCode.Ok }), 100, 200);
+        Assert.Equal([before], passed.Where(static reply => reply.Xid == 3).Select(static r => r.Zxid).Distinct());
+        Assert.Empty(Reply.Read(Receive(lister)).Names);
+    }
+
+    [Fact]
+    public void A_renewal_in_a_pause_contradicts_no_command_that_is_chosen_and_not_applied()
+    {
+        var service = _tree.ServiceOf(_leader.Life!);
+        var sessions = Enumerable.Range(0, 4).Select(_ => Open(_leader).Handler.Session!).ToList();
+        _tree.World.Run(TimeSpan.FromSeconds(1));
+        var (pauses, question) = (service.BeginPauses(), service.BeginBody());
+        foreach (var (session, op) in sessions.Zip([OpCode.Sync, OpCode.CloseSession]))
+        {
+            var command = service.BeginFrame();
+            TreeCommands.BeginWrites(command, CommandKind.Deletions, session, 1, new([], false), 0, 0);
+            command.Raw(new Call(op).ToFrame(1));
+            pauses.Expect(command.Span);
+        }
+        pauses.Expect(TreeCommands.Verdicts(default, [(sessions[2], Verdict.Expired)]));
+        pauses.Expect(TreeCommands.Handshake(new Handshake(0, 4000, sessions[3].Id, new byte[16], true)));
+        sessions.ForEach(session => question.Long(session.Id));
+        question.Long(long.MaxValue);
+        Assert.Equal(
+            [Renewal.Renewed, .. Enumerable.Repeat(Renewal.AskAgain, 4)],
+            pauses.Answer(question.Memory).ToArray().Select(static answer => (Renewal)answer));
     }
 
     /// <summary>The command <c>deleteall</c> of zkCli sends such requests.</summary>

@@ -26,13 +26,16 @@ internal sealed class SimulatedPort : IClientPort
 
     public Instant HeardAt { get; set; }
 
+    /// <summary>Called when frames are sent.</summary>
+    public Action? OnFlushed { get; set; }
+
     public bool IsBroken => _isClosed || _life.IsDead;
 
     public TreeAccess Access => TreeAccess.Write;
 
     public bool CheckRoom(bool isPing)
     {
-        var isFull = !isPing && _world.Chance.OneIn(50);
+        var isFull = !isPing && OnFlushed is null && _world.Chance.OneIn(50);
         if (isFull)
         {
             _world.World.Scheduler.After(TimeSpan.FromMilliseconds(3), Handler.Wake);
@@ -64,6 +67,7 @@ internal sealed class SimulatedPort : IClientPort
         {
             Arrived.Enqueue(frame);
         }
+        OnFlushed?.Invoke();
     }
 
     public void Close(string? reason)
