@@ -53,6 +53,9 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
 
     public Renewals Renewals { get; private set; } = null!;
 
+    /// <summary>The connection with a <see cref="ChildListing"/>. Others wait, because it takes memory.</summary>
+    public ClientHandler? Lister { get; set; }
+
     /// <summary>The connections that have a session.</summary>
     public IReadOnlyCollection<ClientHandler> Attached => _attached.Values;
 

@@ -39,6 +39,7 @@ internal sealed class ClientHandler
     private long _turnBytes;
     private bool _isUnflushed;
     private bool _isPostponed;
+    private ChildListing? _listing;
     private bool _hasHadAccess;
 
     /// <summary>How many requests at the start of the queue had arrived before the last sync began.</summary>
@@ -130,6 +131,12 @@ internal sealed class ClientHandler
         while (_pings.TryPeek(out var ping) && IsCovered(ping) && Port.CheckRoom(isPing: true))
         {
             Reply(_pings.Dequeue(), ErrorCode.Ok, default);
+        }
+        if (_listing is not null)
+        {
+            ContinueListing(_service.Options.ChildrenPerTurnMax);
+            Wake();
+            return;
         }
         _turnBytes = 0;
         for (var steps = 0; !IsClosed && TryStep(); steps++)
@@ -226,6 +233,7 @@ internal sealed class ClientHandler
             return;
         }
         IsClosed = true;
+        EndListing();
         Port.Close(reason);
         if (Session is null)
         {
@@ -291,7 +299,7 @@ internal sealed class ClientHandler
 
     private bool TryStep()
     {
-        if (IsEnding || IsSyncing || !_waiting.TryPeek(out var next) || !IsCovered(next)
+        if (IsEnding || IsSyncing || _listing is not null || !_waiting.TryPeek(out var next) || !IsCovered(next)
             || !Port.CheckRoom(isPing: false))
         {
             return false;
@@ -327,15 +335,62 @@ internal sealed class ClientHandler
             IsSyncing = true;
             _service.Node.Submit(new Sync(this, _waiting.Count));
         }
-        else
+        else if (LargeParentOf(next) is not { } parent)
         {
             Answer(_waiting.Dequeue());
+        }
+        else
+        {
+            BeginListing(parent);
         }
         _turnBytes += next.Frame.Length + _service.Work.Steps;
         _service.Work.Restart();
         _synced = Math.Max(0, _synced - (before - _waiting.Count));
         return _waiting.Count < before;
     }
+
+    private Znode? LargeParentOf(in Request request) =>
+        request.Op is OpCode.GetChildren or OpCode.GetChildren2 && Access != TreeAccess.None
+        && _service.State.Nodes.FindLarge(new JuteReader(request.Body).Buffer()) is { } parent
+        && parent.Children > _service.Options.ChildrenPerTurnMax ? parent : null;
+
+    private void BeginListing(Znode parent)
+    {
+        Wake();
+        if (_service.Lister is not null)
+        {
+            return;
+        }
+        var (request, state) = (_waiting.Dequeue(), _service.State);
+        var runner = new ReadRunner(this, state.Nodes, _service.Watches, _service.BeginBody(), _service.Work)
+        {
+            OmitsBody = true,
+        };
+        if (runner.Run(request.Op, request.Body) is not ErrorCode.Ok and var error)
+        {
+            Reply(request, error, default);
+            return;
+        }
+        _listing = new ChildListing(request, state.CompleteZxid, parent, state.Nodes.CopyChildrenOf(parent));
+        _service.Lister = this;
+    }
+
+    private void ContinueListing(int count)
+    {
+        var (listing, frame) = (_listing!, new ByteWriter(64));
+        if (listing.TryFinish(count, frame))
+        {
+            EndListing();
+            Send(frame.Span);
+            Port.Ended(listing.Request, listing.Error);
+            if (listing.LaterFrames.Length > 0)
+            {
+                Send(listing.LaterFrames.Span);
+            }
+        }
+    }
+
+    private void EndListing() => (_listing, _service.Lister) = (null, _listing is null ? _service.Lister : null);
 
     private void Answer(Request request)
     {
@@ -386,6 +441,15 @@ internal sealed class ClientHandler
 
     private void Send(ReadOnlySpan<byte> frames)
     {
+        if (_listing is { LaterFrames: var later })
+        {
+            later.Raw(frames);
+            if (later.Length > ChildListing.LaterBytesMax)
+            {
+                ContinueListing(int.MaxValue);
+            }
+            return;
+        }
         Port.Send(frames);
         if (!_isUnflushed)
         {

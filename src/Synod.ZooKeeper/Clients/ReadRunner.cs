@@ -13,6 +13,9 @@ internal readonly ref struct ReadRunner(
 
     private const int StepsPerListedNode = 3;
 
+    /// <summary>Whether the caller writes the body of a <c>getChildren</c>. Its checks and its watch remain.</summary>
+    public bool OmitsBody { get; init; }
+
     /// <summary>Runs a request and writes the body of its reply.</summary>
     public ErrorCode Run(OpCode op, ReadOnlySpan<byte> body)
     {
@@ -76,7 +79,10 @@ internal readonly ref struct ReadRunner(
         {
             return error;
         }
-        Write(op, node);
+        if (!OmitsBody)
+        {
+            Write(op, node);
+        }
         return !isWatching || watches.TryAdd(client, path, op == OpCode.GetData ? WatchKinds.Data : WatchKinds.Children)
             ? ErrorCode.Ok
             : ErrorCode.QuotaExceeded;

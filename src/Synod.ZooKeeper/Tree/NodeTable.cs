@@ -66,6 +66,17 @@ internal sealed class NodeTable
         }
     }
 
+    /// <summary>The children as they are now, in the same order.</summary>
+    public StoredNode[] CopyChildrenOf(Znode parent)
+    {
+        var children = new StoredNode[parent.Children];
+        for (var (i, place) = (0, _links[PlaceOf(parent.Path)].FirstChild); place != None; place = _links[place].Next)
+        {
+            children[i++] = _nodes[place];
+        }
+        return children;
+    }
+
     public int DescendantsOf(Znode node) => _links[PlaceOf(node.Path)].Descendants;
 
     public IEnumerable<byte[]> EphemeralsOf(long session) =>

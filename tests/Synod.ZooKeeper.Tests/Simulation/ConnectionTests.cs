@@ -132,6 +132,31 @@ public sealed class ConnectionTests
             pauses.Answer(question.Memory).ToArray().Select(static answer => (Renewal)answer));
     }
 
+    /// <summary>The simulator lists one child in each turn.</summary>
+    [Fact]
+    public void Writes_pass_a_long_list_of_children_which_shows_its_zxid_before_later_events()
+    {
+        var (lister, second, writer) = (Open(_leader), Open(_leader), Open(_leader));
+        string[] names = [.. Enumerable.Range(1000, 2000).Select(static i => $"{i}")];
+        Run(writer, Call.Create("/p"));
+        foreach (var some in names.Chunk(100))
+        {
+            Run(writer, Call.Multi([.. some.Select(static name => Call.Create($"/p/{name}"))]));
+        }
+        var service = _tree.ServiceOf(_leader.Life!);
+        var zxid = service.State.Zxids.Last;
+        lister.Handler.Receive((Call.Children("/p", watch: true) with { Op = OpCode.GetChildren2 }).ToFrame(1));
+        Assert.True(_tree.World.Until(s_timeout, () => service.Lister is not null));
+        second.Handler.Receive(Call.Children("/p").ToFrame(1));
+        Run(writer, Call.Multi(Call.Delete("/p/1000"), Call.Create("/p/new")));
+        Assert.Empty(lister.Arrived);
+        var list = Reply.Read(Receive(lister));
+        Assert.Equal(names, list.Names);
+        Assert.Equal((zxid, zxid), (list.Zxid, list.Stat.Pzxid));
+        Assert.Equal("ChildrenChanged /p", Reply.Read(Receive(lister)).Event);
+        Assert.Equal([.. names[1..], "new"], Reply.Read(Receive(second)).Names);
+    }
+
     /// <summary>The command <c>deleteall</c> of zkCli sends such requests.</summary>
     [Fact]
     public void A_member_with_a_full_disk_takes_a_multi_of_deletions()

@@ -37,8 +37,8 @@ internal sealed class TreeWorld
             Seed = seed,
             Clients = 0,
             StateMachine = life => TreeState.Create(life.Number),
-            Service = life => _services[life] =
-                new TreeService(new TreeOptions(new Clock(life, bug)) { HasLinearizableReads = HasLinearizableReads }),
+            Service = life => _services[life] = new TreeService(
+                new(new Clock(life, bug)) { HasLinearizableReads = HasLinearizableReads, ChildrenPerTurnMax = 1 }),
             Faults = new FaultMix
             {
                 Wipes = false,
