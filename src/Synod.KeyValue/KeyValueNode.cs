@@ -82,6 +82,8 @@ public sealed class KeyValueNode : INode
     /// <inheritdoc/>
     public void Submit(WriteRequest request)
     {
+        request.Pauses = _service.Slices;
+
         // An older member would skip a command that names its caller, and its store would differ from then on.
         // Users can exist only after all members are upgraded.
         if (Access.Revision != AccessState.Initial.Revision)

@@ -140,6 +140,7 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IP
     /// </remarks>
     public Outcome? Apply(Slot slot, ReadOnlySpan<byte> command, bool wantOutcome)
     {
+        (_operations.DefersRanges, DefersNextRanges) = (DefersNextRanges, false);
         _space.Reclaim(ReclaimedPerCommand);
         _space.Values.Write();
         var error = CommandValidation.ValidateForApply(command);
@@ -168,6 +169,7 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IP
     /// </param>
     public StoreOutcome ReadTransaction(ReadOnlySpan<byte> command)
     {
+        (_operations.DefersRanges, DefersNextRanges) = (DefersNextRanges, false);
         var error = CommandValidation.ValidateForApply(command);
         if (error == StoreError.None && !CommandValidation.IsReadOnly(command))
         {
@@ -283,6 +285,9 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IP
 
     /// <inheritdoc cref="KeySpace.BytesDeletedAtCompaction"/>
     internal long BytesDeletedAtCompaction() => _space.BytesDeletedAtCompaction();
+
+    /// <summary>Whether the next outcome may contain a <see cref="DeferredRange"/>.</summary>
+    internal bool DefersNextRanges { get; set; }
 
     /// <summary>The holds of answers that are read in pieces.</summary>
     internal VersionHolds Holds => _space.Holds;

@@ -29,8 +29,10 @@ public sealed class OutcomeBytesTests
     [Fact]
     public void Every_outcome_survives_as_bytes()
     {
+        // Only client sessions keep bytes, and their commands defer no range.
         Assert.Equal(
-            typeof(StoreOutcome).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(StoreOutcome))).ToHashSet(),
+            typeof(StoreOutcome).Assembly.GetTypes()
+                .Where(type => type.IsSubclassOf(typeof(StoreOutcome)) && type != typeof(DeferredRange)).ToHashSet(),
             Outcomes.Select(outcome => outcome.GetType()).ToHashSet());
         foreach (var outcome in Outcomes)
         {

@@ -24,6 +24,9 @@ internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer ans
     /// <inheritdoc/>
     public AuditObject Subject => AuditObject.Of("key", CommandPeek.KeyOf(Command.Span));
 
+    /// <summary>Whether <see cref="Answer"/> has left the answer and its <see cref="End"/> to later turns.</summary>
+    protected bool IsPaused { get; set; }
+
     /// <inheritdoc/>
     public void Submit(INode node) => node.Submit(this);
 
@@ -49,11 +52,16 @@ internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer ans
         {
             status = EtcdErrors.DoneWithoutAnswer;
         }
-        _core.End(status);
+        if (!IsPaused)
+        {
+            End(status);
+        }
     }
 
     /// <inheritdoc/>
     public sealed override void Fail(Failure failure) => _core.End(EtcdErrors.Of(failure));
+
+    protected void End(GrpcStatus status) => _core.End(status);
 
     /// <summary>Writes the frame of the answer, or returns an error. The apply actor calls it.</summary>
     protected abstract GrpcStatus Answer(Outcome outcome, OrderedStore store, PooledBuffer answer);

@@ -3,6 +3,7 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.KeyValue;
 using Synod.KeyValue.Outcomes;
+using Synod.KeyValue.Versions;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Streaming;
@@ -17,7 +18,8 @@ internal static class LargeOutcomes
         outcome.Versions is not null || (outcome is TxnOutcome txn && txn.Responses.Any(IsLarge));
 
     /// <summary>Writes a message. Its keys follow its other fields, because protobuf permits any order.</summary>
-    public static void Write(PooledBuffer answer, StoreOutcome outcome, ResponseHeader header, OrderedStore store)
+    public static void Write(
+        PooledBuffer answer, StoreOutcome outcome, ResponseHeader header, OrderedStore store, VersionHold? hold = null)
     {
         switch (outcome)
         {
@@ -25,25 +27,25 @@ internal static class LargeOutcomes
                 new TxnResponse { Header = header, Succeeded = txn.Succeeded }.WriteTo(answer);
                 foreach (var response in txn.Responses)
                 {
-                    WriteOperation(answer, response, store);
+                    WriteOperation(answer, response, store, hold);
                 }
                 break;
             case RangeOutcome { Versions: { } versions } range:
                 new RangeResponse { Header = header, Count = range.Count, More = range.More }.WriteTo(answer);
-                WriteKeys(answer, RangeResponse.KvsFieldNumber, versions, store);
+                WriteKeys(answer, RangeResponse.KvsFieldNumber, versions, store, hold);
                 break;
             case DeleteOutcome { Versions: { } versions } delete:
                 new DeleteRangeResponse { Header = header, Deleted = delete.Deleted }.WriteTo(answer);
-                WriteKeys(answer, DeleteRangeResponse.PrevKvsFieldNumber, versions, store);
+                WriteKeys(answer, DeleteRangeResponse.PrevKvsFieldNumber, versions, store, hold);
                 break;
             default:
                 new PutResponse { Header = header }.WriteTo(answer);
-                WriteKeys(answer, PutResponse.PrevKvFieldNumber, outcome.Versions!, store);
+                WriteKeys(answer, PutResponse.PrevKvFieldNumber, outcome.Versions!, store, hold);
                 break;
         }
     }
 
-    private static void WriteOperation(PooledBuffer answer, StoreOutcome outcome, OrderedStore store)
+    public static void WriteOperation(PooledBuffer answer, StoreOutcome outcome, OrderedStore store, VersionHold? hold)
     {
         var operation = Begin(answer, TxnResponse.ResponsesFieldNumber);
         if (IsLarge(outcome))
@@ -55,7 +57,7 @@ internal static class LargeOutcomes
                 PutOutcome => ResponseOp.ResponsePutFieldNumber,
                 _ => ResponseOp.ResponseTxnFieldNumber,
             });
-            Write(answer, outcome, OutcomeAnswers.InnerHeader(outcome), store);
+            Write(answer, outcome, OutcomeAnswers.InnerHeader(outcome), store, hold);
             End(answer, response);
         }
         else
@@ -65,23 +67,24 @@ internal static class LargeOutcomes
         End(answer, operation);
     }
 
-    private static void WriteKeys(PooledBuffer answer, int field, OutcomeVersions versions, OrderedStore store)
+    private static void WriteKeys(
+        PooledBuffer answer, int field, OutcomeVersions versions, OrderedStore store, VersionHold? hold)
     {
-        var keys = new AnswerKeys(answer, store, field, versions.WithoutValues);
+        var keys = new AnswerKeys(answer, store, field, versions.WithoutValues, hold);
         foreach (var number in versions.Numbers)
         {
             keys.Take(store.KeyOf(number, versions.WithoutValues));
         }
     }
 
-    private static (int Offset, long Start) Begin(PooledBuffer answer, int field)
+    public static (int Offset, long Start) Begin(PooledBuffer answer, int field)
     {
         ProtobufWriter.Varint(answer, ((ulong)field << 3) | (ulong)WireType.LengthDelimited);
         answer.Append(LengthBytes);
         return (answer.Length - LengthBytes, answer.TotalLength);
     }
 
-    private static void End(PooledBuffer answer, (int Offset, long Start) message)
+    public static void End(PooledBuffer answer, (int Offset, long Start) message)
     {
         var length = answer.TotalLength - message.Start;
         var bytes = answer.At(message.Offset, LengthBytes);

@@ -75,7 +75,7 @@ internal sealed class ApplyActor
         _taker = taker;
         _builder = builder;
         _chosen = chosen;
-        _isWanted = e => e.Session == _session && _pending.Waits(e.Sequence);
+        _isWanted = IsWanted;
         _repair = new ValueRepair(node);
         _pauses = (_state.Machine as IPausingStateMachine)?.Pauses;
         _inbox = new ApplyInbox(node, Run);
@@ -236,6 +236,13 @@ internal sealed class ApplyActor
         }
         _service.Preload(CollectionsMarshal.AsSpan(_preloaded));
         _preloaded.Clear();
+    }
+
+    private bool IsWanted(CommandEnvelope envelope)
+    {
+        var request = envelope.Session == _session ? _pending.Find(envelope.Sequence) : null;
+        request?.BeforeApply(_state.Machine);
+        return request is not null;
     }
 
     /// <returns>False if the decree needs a damaged value.</returns>

@@ -24,6 +24,8 @@ internal sealed class PendingCommands
     public bool Waits(ulong sequence) =>
         sequence >= AnsweredBelow && sequence < _end && _ring[sequence] is not null;
 
+    public CommandRequest? Find(ulong sequence) => Waits(sequence) ? _ring[sequence] : null;
+
     /// <summary>Takes the request out, if it still waits.</summary>
     public bool TryTake(ulong sequence, out CommandRequest request)
     {

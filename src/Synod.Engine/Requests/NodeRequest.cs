@@ -29,6 +29,11 @@ public abstract class CommandRequest(ReadOnlyMemory<byte> command) : NodeRequest
     /// </summary>
     public ClientCommandId? Client { get; init; }
 
+    /// <summary>The command is applied right after this call, and only this request gets its outcome.</summary>
+    internal virtual void BeforeApply(IStateMachine state)
+    {
+    }
+
     /// <summary>The command was chosen, and this node has just applied it.</summary>
     /// <param name="outcome">The outcome.</param>
     /// <param name="state">The state right after the command, or after the retry; may be read during the call.</param>

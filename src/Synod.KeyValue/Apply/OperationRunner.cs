@@ -18,6 +18,9 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
 
     private readonly VersionList _deleted = new();
 
+    /// <summary>Whether the outcome of the next command may contain a <see cref="DeferredRange"/>.</summary>
+    public bool DefersRanges { get; set; }
+
     /// <summary>The number of executed puts, including those within transactions.</summary>
     public long Puts { get; private set; }
 
@@ -108,13 +111,20 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
         return new DeleteOutcome(space.VisibleRevision, count, previous) { Named = meter.TakeVersions() };
     }
 
-    public StoreOutcome? Range(in RangeQuery query, bool wantOutcome)
+    /// <param name="query">What to read.</param>
+    /// <param name="wantOutcome">Whether to read at all.</param>
+    /// <param name="isBeforeWrites">Whether the transaction has further puts or deletions.</param>
+    public StoreOutcome? Range(in RangeQuery query, bool wantOutcome, bool isBeforeWrites)
     {
         if (!wantOutcome || meter is { IsExceeded: true, HasNamedAll: false })
         {
             return null;
         }
-        if (meter.WorkAt(space.Versions.Steps) > StoreWork.StepsMax)
+        // No revision shows the state between two writes of one transaction.
+        var mayDefer = DefersRanges && !new KeyInterval(query.Key, query.RangeEnd).IsPoint
+            && (!isBeforeWrites || !space.HasChanged || query.Revision > 0);
+        var work = meter.WorkAt(space.Versions.Steps);
+        if (!mayDefer && work > StoreWork.StepsMax)
         {
             meter.RefuseWork();
             return null;
@@ -126,7 +136,14 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
         {
             // Later commands wait. One pass is allowed, but a sort reads each value many times.
             var end = query.SortTarget == SortTarget.Value ? space.Versions.Steps + StoreWork.StepsMax : long.MaxValue;
-            result = ranges.Read(in query, ref found, ReadSlices.StepsMin, out rest);
+            result = ranges.Read(in query, ref found, Math.Max(0, ReadSlices.StepsMin - work), out rest);
+            if (rest is not null && mayDefer)
+            {
+                meter.TakeVersions();
+                rest = new RangeScan(space);
+                rest.Begin(in query, query.Revision > 0 ? query.Revision : space.VisibleRevision);
+                return new DeferredRange(space.VisibleRevision, in query, rest);
+            }
             while (rest is not null && space.Versions.Steps < end)
             {
                 space.Spend(CopySteps * ReadSlices.StepsMin);

@@ -16,13 +16,16 @@ internal sealed class TxnRunner(KeySpace space, OperationRunner operations)
     private int _branchCount;
     private int _nextBranch;
 
+    // The selected puts and deletions that have not run yet.
+    private int _writesLeft;
+
     /// <summary>Executes a valid transaction.</summary>
     /// <param name="body">The reader, positioned after the kind of the command.</param>
     /// <param name="wantOutcome">Whether to create an outcome.</param>
     /// <param name="error">Why the transaction was refused, or None. A refused transaction changes nothing.</param>
     public StoreOutcome? Run(CommandReader body, bool wantOutcome, out StoreError error)
     {
-        _branchCount = 0;
+        (_branchCount, _writesLeft) = (0, 0);
         var reader = body;
         ChooseBranch(ref reader);
 
@@ -63,6 +66,7 @@ internal sealed class TxnRunner(KeySpace space, OperationRunner operations)
         {
             var kind = reader.Kind();
             var chosen = index < shape.Success == holds;
+            _writesLeft += chosen && kind is CommandKind.Put or CommandKind.DeleteRange ? 1 : 0;
             if (chosen && kind == CommandKind.Txn)
             {
                 ChooseBranch(ref reader);
@@ -128,6 +132,7 @@ internal sealed class TxnRunner(KeySpace space, OperationRunner operations)
 
     private StoreOutcome? CarryOut(ref CommandReader reader, CommandKind kind, bool wantOutcome)
     {
+        _writesLeft -= kind is CommandKind.Put or CommandKind.DeleteRange ? 1 : 0;
         switch (kind)
         {
             case CommandKind.Put:
@@ -135,7 +140,7 @@ internal sealed class TxnRunner(KeySpace space, OperationRunner operations)
             case CommandKind.DeleteRange:
                 return operations.Delete(reader.DeleteRange(), wantOutcome);
             case CommandKind.Range:
-                return operations.Range(reader.Range(), wantOutcome);
+                return operations.Range(reader.Range(), wantOutcome, isBeforeWrites: _writesLeft > 0);
             default:
                 return CarryOut(ref reader, wantOutcome);
         }

@@ -10,6 +10,12 @@ namespace Synod.KeyValue.Requests;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class WriteRequest(ReadOnlyMemory<byte> command) : CommandRequest(command)
 {
+    /// <summary>Whether the request reads a <see cref="Outcomes.DeferredRange"/> of its outcome.</summary>
+    internal virtual bool ReadsDeferredRanges => false;
+
+    /// <summary>Gives those ranges their slices. The node sets it when it accepts the request.</summary>
+    internal ReadSlices? Pauses { get; set; }
+
     /// <inheritdoc/>
     public sealed override void Applied(Outcome outcome, IStateMachine state) => Applied(outcome, (OrderedStore)state);
 
@@ -17,6 +23,9 @@ public abstract class WriteRequest(ReadOnlyMemory<byte> command) : CommandReques
     /// <param name="outcome">The outcome.</param>
     /// <param name="store">The store right after the command. It can be read during the call.</param>
     public abstract void Applied(Outcome outcome, OrderedStore store);
+
+    internal sealed override void BeforeApply(IStateMachine state) =>
+        ((OrderedStore)state).DefersNextRanges = ReadsDeferredRanges && Pauses is not null;
 
     /// <summary>Writes the caller into the command. The node calls it once, when it accepts the request.</summary>
     internal void NameCaller()

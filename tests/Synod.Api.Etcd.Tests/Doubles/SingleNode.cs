@@ -26,12 +26,14 @@ public sealed class SingleNode : INode, IDisposable
     private readonly BlockingCollection<NodeRequest> _requests = [];
     private readonly Thread _actor;
     private readonly OrderedStore _store = new();
+    private readonly ReadSlices _slices;
     private ulong _slot;
     private long _skipped;
     private byte[]? _missed;
 
     public SingleNode(WatchLimits? limits = null, string clientUrl = "http://127.0.0.1:0")
     {
+        _slices = new ReadSlices(Post);
         Hub = new WatchHub(limits ?? new WatchLimits(), _store);
         Members = [new Member(new NodeId(1), 0xabc1, "n1", ["http://127.0.0.1:2380"], [clientUrl])];
         Status = StatusWith(new NodeId(1));
@@ -67,6 +69,9 @@ public sealed class SingleNode : INode, IDisposable
 
     /// <summary>The hub gets a turn after this time without a request.</summary>
     public TimeSpan Tick { get; set; } = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>Called before each slice of a long read. Without it, no read pauses.</summary>
+    public Action<OrderedStore>? BeforeSlice { get; set; }
 
     /// <summary>The number of applied writes.</summary>
     public long Writes { get; private set; }
@@ -160,6 +165,7 @@ public sealed class SingleNode : INode, IDisposable
                 Open.Wait();
                 Handle(request);
             }
+            _slices.Turn(_store);
             while (Hub.Turn(
                 _store, new Instant((Environment.TickCount64 * 1_000_000) + Interlocked.Read(ref _skipped))))
             {
@@ -203,6 +209,8 @@ public sealed class SingleNode : INode, IDisposable
             case WriteRequest write:
                 Writes++;
                 _slot++;
+                write.Pauses = _slices;
+                _store.DefersNextRanges = BeforeSlice is not null && write.ReadsDeferredRanges;
                 write.Applied(_store.Apply(new Slot(_slot), write.Command.Span, wantOutcome: true)!, _store);
                 Status = StatusWith(Status.Leader);
                 break;
@@ -211,6 +219,7 @@ public sealed class SingleNode : INode, IDisposable
                 {
                     _store.Apply(new Slot(++_slot), missed, wantOutcome: false);
                 }
+                read.Pauses = BeforeSlice is null ? null : _slices;
                 read.Run(_store);
                 break;
             case Pass pass:
@@ -230,6 +239,10 @@ public sealed class SingleNode : INode, IDisposable
                 break;
             case WatchHubRequest watch:
                 watch.Run(Hub, _store);
+                break;
+            case QueryRequest slice:
+                BeforeSlice!(_store);
+                slice.Run(_store);
                 break;
         }
     }

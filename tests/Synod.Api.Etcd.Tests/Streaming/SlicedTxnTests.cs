@@ -1,0 +1,105 @@
+using System.Buffers;
+using System.Text;
+using Google.Protobuf;
+using Synod.Hosting.Serving;
+using Synod.KeyValue;
+using Synod.KeyValue.Commands;
+using Synod.Paxos;
+using Synod.Protocol.Etcd;
+
+namespace Synod.Api.Etcd.Tests;
+
+/// <summary>The long ranges of a transaction are read after it, in slices, while other commands are applied.</summary>
+public sealed class SlicedTxnTests
+{
+    private const int Keys = 6000;
+    private const string Txn = "/etcdserverpb.KV/Txn";
+
+    [Theory]
+    [InlineData("all sorted page count old nested", 6)]
+    [InlineData("all put nested old page", 4)]
+    [InlineData("delete old all", 2)]
+    [InlineData("put all old delete sorted", 2)]
+    public async Task The_answer_is_the_one_without_slices(string operations, int slicesMin)
+    {
+        var request = new TxnRequest { Success = { operations.Split(' ').Select(OperationOf) } };
+        await using RunningApi whole = await OpenAsync(), sliced = await OpenAsync();
+        var slices = 0;
+        sliced.Node.BeforeSlice = store => Disturb(store, ++slices);
+        Assert.Equal(
+            await whole.Client.CallAsync(Txn, request, TxnResponse.Parser),
+            await sliced.Client.CallAsync(Txn, request, TxnResponse.Parser));
+        Assert.InRange(slices, slicesMin, 4 * slicesMin);
+    }
+
+    [Fact]
+    public async Task Without_its_versions_a_read_begins_again_and_a_write_is_done_without_an_answer()
+    {
+        await using var api = await OpenAsync();
+        var slices = 0;
+        api.Node.BeforeSlice = store =>
+        {
+            if (++slices is 1 or 3)
+            {
+                Disturb(store, slices);
+                store.Holds.RevokeCompacted();
+            }
+        };
+        var read = await api.Client.CallAsync(
+            Txn, new TxnRequest { Success = { OperationOf("all") } }, TxnResponse.Parser);
+        Assert.Equal(Keys - 1, read.Responses[0].ResponseRange.Kvs.Count);
+        var write = new TxnRequest { Success = { OperationOf("put"), OperationOf("all") } };
+        var (ending, _) = await api.Client.SendAsync(Txn, GrpcClient.Frame(write.ToByteArray()));
+        Assert.Equal((int)Protocol.EtcdErrors.DoneWithoutAnswer.Code, ending.Code);
+    }
+
+    private static RequestOp OperationOf(string name)
+    {
+        var range = new RangeRequest { Key = Text("k"), RangeEnd = Text("l") };
+        (range.Limit, range.Revision, range.CountOnly) =
+            (name is "page" or "count" ? 10 : 0, name is "old" or "count" ? Keys - 500 : 0, name == "count");
+        range.SortTarget = name == "sorted" ? RangeRequest.Types.SortTarget.Value : default;
+        return name switch
+        {
+            "put" => new() { RequestPut = new() { Key = Text("k1100"), Value = Text("new"), PrevKv = true } },
+            "delete" => new() { RequestDeleteRange = new() { Key = Text("k2"), RangeEnd = Text("k3"), PrevKv = true } },
+            "nested" => new() { RequestTxn = new() { Success = { OperationOf("all") } } },
+            _ => new() { RequestRange = range },
+        };
+    }
+
+    private static ByteString Text(string text) => ByteString.CopyFromUtf8(text);
+
+    private static byte[] KeyOf(int key) => Encoding.ASCII.GetBytes($"k{1000 + key}");
+
+    private static async Task<RunningApi> OpenAsync()
+    {
+        var api = await RunningApi.OpenAsync();
+        await api.Node.ReadAsync(Engine.Requests.Caller.Anonymous, false, static (_, _) => true, static store =>
+        {
+            for (var key = 0; key < Keys; key++)
+            {
+                Apply(store, writer => writer.Put(new PutOperation { Key = KeyOf(key), Value = KeyOf(Keys - key) }));
+            }
+            return true;
+        });
+        return api;
+    }
+
+    /// <summary>Deletes a key, and frees all versions that no hold keeps.</summary>
+    private static void Disturb(OrderedStore store, int key)
+    {
+        Apply(store, writer => writer.DeleteRange(new DeleteOperation { Key = KeyOf(key) }));
+        Apply(store, writer => writer.Compact(store.CurrentRevision));
+        store.Reclaim(int.MaxValue);
+    }
+
+    private static void Apply(OrderedStore store, Action<CommandWriter> write)
+    {
+        var command = new ArrayBufferWriter<byte>();
+        var writer = new CommandWriter(command);
+        writer.Begin();
+        write(writer);
+        store.Apply(Slot.Zero, command.WrittenSpan, wantOutcome: false);
+    }
+}
