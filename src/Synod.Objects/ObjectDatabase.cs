@@ -16,7 +16,7 @@ namespace Synod.Objects;
 /// slot. Votes that have waited for locks continue in steps of their own; a start after a crash repeats missing ones.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ObjectDatabase : IStoredStateMachine, IDisposable
+public sealed class ObjectDatabase : IStoredStateMachine, IPausingStateMachine, IDisposable
 {
     /// <summary>The most numbers that one command reserves.</summary>
     public const uint NewOidsMax = 100_000;
@@ -28,6 +28,7 @@ public sealed class ObjectDatabase : IStoredStateMachine, IDisposable
     private readonly TransactionBoard _board;
     private readonly GarbageMarks _marks;
     private readonly Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? _open;
+    private readonly CommandPauses _pauses = new();
     private readonly MapChanges _changes = new();
     private readonly List<Action<IObjectObserver>> _events = [];
     private RevisionRemoval? _removal;
@@ -77,6 +78,9 @@ public sealed class ObjectDatabase : IStoredStateMachine, IDisposable
     public IEnumerable<OpenTransactionInfo> OpenTransactions =>
         _board.All.Select(static open => new OpenTransactionInfo(open.Key, open.Step, open.State));
 
+    /// <summary>Commands pause only before a step is saved, so loads see the tables of the last step.</summary>
+    CommandPauses IPausingStateMachine.Pauses => _pauses;
+
     internal IEnumerable<PlannedWrite> VotedWrites => _board.All.SelectMany(static open => open.Writes);
 
     /// <summary>
@@ -99,6 +103,11 @@ public sealed class ObjectDatabase : IStoredStateMachine, IDisposable
         _removal = hasMore ? _removal : null;
         return hasMore;
     }
+
+    /// <summary>Whether a command can change what a load returns. A vote cannot.</summary>
+    internal static bool MayChangeLoads(ReadOnlySpan<byte> command) => command is not [(byte)CommandKind.Add
+        or (byte)CommandKind.AddChunk or (byte)CommandKind.Vote or (byte)CommandKind.Abort or (byte)CommandKind.Expire
+        or (byte)CommandKind.Renew or (byte)CommandKind.NewOids, ..];
 
     /// <summary>Returns the present content, which later commands do not affect. Dispose it soon.</summary>
     public IMapReader Freeze() => _map.Freeze();
@@ -194,7 +203,7 @@ public sealed class ObjectDatabase : IStoredStateMachine, IDisposable
                 var isComplete = TryAdd(open, reader.U32(), reader.Bytes());
                 open.DemandedTid = reader.U64();
                 open.Info = TransactionInfo.Read(ref reader);
-                if (!isComplete || reader.IsBad || !open.TryReadOperations() || !open.HasAllChunks)
+                if (!isComplete || reader.IsBad || !open.TryReadOperations(_pauses) || !open.HasAllChunks)
                 {
                     End(open, new VoteRefused(VoteRefusal.Unknown, 0, 0, 0));
                     return false;
@@ -247,7 +256,7 @@ public sealed class ObjectDatabase : IStoredStateMachine, IDisposable
     private void Vote(OpenTransaction open)
     {
         _board.Free(open);
-        var plan = new VotePlan(Tables, Progress.PackedUpTo, open);
+        var plan = new VotePlan(Tables, Progress.PackedUpTo, open, _pauses);
         if (!_board.TryLock(open, plan.Writes, plan.Reads))
         {
             if (open.State != OpenState.Waiting)
@@ -300,7 +309,7 @@ public sealed class ObjectDatabase : IStoredStateMachine, IDisposable
         }
         var last = Progress.LastTid;
         var tid = open.DemandedTid > last ? open.DemandedTid : now > last ? now : TransactionTime.Next(last);
-        var step = new CommitStep(_map, _changes, Progress);
+        var step = new CommitStep(_map, _changes, Progress, _pauses);
         var committed = step.Add(tid, open.Info, open.Writes);
         var blobs = open.Operations.Where(static each => each.Kind == OperationKind.Blob)
             .Select(each => (BlobPlace?)new BlobPlace(key, (uint)(each.Tid >> 32), (uint)each.Tid));
@@ -323,7 +332,7 @@ public sealed class ObjectDatabase : IStoredStateMachine, IDisposable
         {
             return false;
         }
-        var step = new CommitStep(_map, _changes, Progress);
+        var step = new CommitStep(_map, _changes, Progress, _pauses);
         foreach (var (tid, info, writes) in restored)
         {
             var committed = step.Add(tid, info, writes);

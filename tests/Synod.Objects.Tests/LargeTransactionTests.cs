@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Objects.Storage;
 using Synod.Paxos;
 
@@ -7,6 +8,28 @@ public sealed class LargeTransactionTests
 {
     private const int Count = 200;
     private const int RecordBytes = 100_000;
+
+    /// <summary>The commit writes some of these revisions ahead of its step.</summary>
+    [Fact]
+    public void A_large_vote_and_its_commit_pause_and_loads_see_no_part_of_them()
+    {
+        using var test = new TestDatabase();
+        var (first, key, pauses) = (test.Store(0, 0, "old"), test.Begin(), 0);
+        ((IPausingStateMachine)test.Database).Pauses.Begin(
+            () =>
+            {
+                pauses++;
+                Assert.Equal(("old", null, first), (test.Load(0), test.Load(1), test.Database.Progress.LastTid));
+            },
+            stepsBetween: 1000);
+        test.Vote(key, writer => Enumerable.Range(0, Count).ToList().ForEach(
+            oid => writer.Store((ulong)oid, oid == 0 ? first : 0, new byte[RecordBytes / 4])));
+        Assert.InRange(pauses, Count / 10, 2 * Count);
+        pauses = 0;
+        test.Commit(key);
+        Assert.InRange(pauses, Count / 10, 2 * Count);
+        Assert.Equal(Count, test.Database.Progress.Objects);
+    }
 
     [Fact]
     public void A_large_commit_writes_small_batches_and_survives_a_crash_after_each()

@@ -28,8 +28,11 @@ internal sealed class QueryQueue(ZeoConnection connection, ClientOutbox outbox)
     /// <summary>Adds a query. After a scan, the waiting requests of other clients run first.</summary>
     public void Submit(
         bool linearizable, Action<ObjectDatabase> run, bool isScan = false,
-        Predicate<ObjectDatabase>? isShort = null) =>
-        connection.Node.Submit(new ObjectQuery(linearizable, database => Add(database, run, isScan, isShort), Fail));
+        Predicate<ObjectDatabase>? isShort = null) => connection.Node.Submit(
+        new ObjectQuery(linearizable, database => Add(database, run, isScan, isShort), Fail)
+        {
+            MayRunInPause = isShort is not null, // Only loads and status calls can be short.
+        });
 
     /// <summary>Adds a query on the thread that answers queries.</summary>
     public void Add(

@@ -5,6 +5,7 @@ using Synod.Api.Zeo.Connections;
 using Synod.Api.Zeo.Protocol;
 using Synod.Contracts;
 using Synod.Engine;
+using Synod.Engine.Apply;
 using Synod.Engine.Requests;
 using Synod.Objects;
 using Synod.Objects.Storage;
@@ -171,6 +172,8 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
             new("leader", _host.Status.Leader.ToString()),
         ];
     }
+
+    internal override PauseService BeginPauses() => new DatabasePauses();
 
     private ZeoConnection? OwnerOf(TransactionKey key) =>
         key.Owner == Owner ? _connections.Find(connection => connection.Owns(key)) : null;

@@ -11,6 +11,9 @@ namespace Synod.Api.Zeo.Databases;
 internal sealed class ObjectQuery(bool linearizable, Action<ObjectDatabase> run, Action<Failure> fail)
     : QueryRequest(linearizable)
 {
+    /// <summary>Whether it is right although a paused commit has written revisions ahead of its step.</summary>
+    public bool MayRunInPause { get; init; }
+
     /// <inheritdoc/>
     public override void Run(IStateMachine state) => run((ObjectDatabase)state);
 

@@ -7,10 +7,14 @@ namespace Synod.Objects.Transactions;
 /// <param name="map">The content before the step.</param>
 /// <param name="changes">Receives the changes.</param>
 /// <param name="progress">The numbers before the step.</param>
-internal sealed class CommitStep(IOrderedMap map, MapChanges changes, Progress progress)
+/// <param name="pauses">Counts the work.</param>
+internal sealed class CommitStep(IOrderedMap map, MapChanges changes, Progress progress, CommandPauses pauses)
 {
     /// <summary>Records are written ahead of the step in batches of this size.</summary>
     private const int BatchBytes = 4 << 20;
+
+    /// <summary>The same in records. A command cannot pause within a batch.</summary>
+    private const int BatchRecords = 16_384;
 
     /// <summary>The newest revisions of the objects that this step has written.</summary>
     private readonly Dictionary<ulong, (ulong Tid, bool HasData)> _written = [];
@@ -28,6 +32,7 @@ internal sealed class CommitStep(IOrderedMap map, MapChanges changes, Progress p
         var records = PutRevisions(tid, writes).OrderBy(static each => each.Write.Oid).ToList();
         foreach (var (write, length, checksum) in records)
         {
+            pauses.Spend(Operation.Steps);
             if (!_written.TryGetValue(write.Oid, out var before))
             {
                 before = (new ObjectTables(map).NewestOf(write.Oid, out var hadData), hadData);
@@ -62,11 +67,12 @@ internal sealed class CommitStep(IOrderedMap map, MapChanges changes, Progress p
         var (batch, bytes) = (new MapChanges(), 0L);
         foreach (var write in writes)
         {
+            pauses.Spend(Operation.Steps);
             var data = write.Data?.Invoke();
             ObjectTables.Put(batch, write.Oid, new Revision(tid, data, write.DataTid));
             records.Add((write, data.GetValueOrDefault().Length, Crc32C.Of(data.GetValueOrDefault().Span)));
             bytes += data.GetValueOrDefault().Length;
-            if (bytes >= BatchBytes)
+            if (bytes >= BatchBytes || batch.All.Count == BatchRecords)
             {
                 map.Write(batch);
                 (batch, bytes) = (new MapChanges(), 0);

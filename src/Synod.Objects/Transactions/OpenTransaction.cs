@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Objects.Storage;
 
@@ -23,6 +24,8 @@ public enum OpenState : byte
 /// <summary>A transaction that is not committed.</summary>
 internal sealed class OpenTransaction(IMapReader map, TransactionKey key)
 {
+    private const int BytesPerStep = 32;
+
     public TransactionKey Key => key;
 
     public OpenState State { get; set; }
@@ -69,10 +72,16 @@ internal sealed class OpenTransaction(IMapReader map, TransactionKey key)
 
     /// <summary>Reads the operations of the pieces since the last vote.</summary>
     /// <returns>False if they are malformed, or if a piece is missing.</returns>
-    public bool TryReadOperations()
+    public bool TryReadOperations(CommandPauses? pauses = null)
     {
         var from = Pieces.Length;
-        return Pieces.TryJoin() && Operation.TryRead(Pieces.Read, from, Pieces.Length, Operations);
+        return Pieces.TryJoin() && Operation.TryRead(Read, from, Pieces.Length, Operations);
+
+        ReadOnlyMemory<byte> Read(long start, int length)
+        {
+            pauses?.Spend(Operation.Steps + (length / BytesPerStep));
+            return Pieces.Read(start, length);
+        }
     }
 
     public ReadOnlyMemory<byte> Header()

@@ -38,6 +38,9 @@ internal delegate ReadOnlyMemory<byte> LazyRecord();
 /// <param name="Data">The content; null for none.</param>
 internal readonly record struct Operation(OperationKind Kind, ulong Oid, ulong Tid, LazyRecord? Data)
 {
+    /// <summary>The work of one pass for one operation, in steps of <see cref="Contracts.CommandPauses"/>.</summary>
+    public const int Steps = 60;
+
     private const int HeaderBytesMax = 22;
 
     public static void Write(ByteWriter writer, OperationKind kind, ulong oid, ulong tid, ReadOnlyMemory<byte>? data)

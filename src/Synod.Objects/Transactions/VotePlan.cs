@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Objects.Storage;
 using Synod.Paxos;
 
@@ -12,6 +13,7 @@ internal sealed class VotePlan
     private readonly ObjectTables _tables;
     private readonly ulong _packedUpTo;
     private readonly OpenTransaction _open;
+    private readonly CommandPauses? _pauses;
     private readonly SortedDictionary<ulong, PlannedWrite> _writes = [];
     private readonly SortedDictionary<ulong, Operation> _stores = [];
     private readonly SortedSet<ulong> _undone = [];
@@ -19,12 +21,13 @@ internal sealed class VotePlan
     /// <summary>The place of each object's last write. In this order, a commit reads every piece only once.</summary>
     private readonly Dictionary<ulong, int> _places = [];
 
-    public VotePlan(ObjectTables tables, ulong packedUpTo, OpenTransaction open)
+    public VotePlan(ObjectTables tables, ulong packedUpTo, OpenTransaction open, CommandPauses? pauses = null)
     {
-        (_tables, _packedUpTo, _open) = (tables, packedUpTo, open);
+        (_tables, _packedUpTo, _open, _pauses) = (tables, packedUpTo, open, pauses);
         var (writes, reads) = (new SortedSet<ulong>(open.Conflicts), new SortedSet<ulong>());
         foreach (var operation in open.Operations)
         {
+            pauses?.Spend(Operation.Steps);
             if (operation.Kind == OperationKind.Check)
             {
                 reads.Add(operation.Oid);
@@ -62,6 +65,7 @@ internal sealed class VotePlan
         }
         foreach (var (place, operation) in _open.Operations.Index())
         {
+            _pauses?.Spend(Operation.Steps);
             if (operation.Data is not null)
             {
                 _places[operation.Oid] = place;
@@ -74,6 +78,8 @@ internal sealed class VotePlan
         var conflicts = new List<StoreConflict>();
         foreach (var (oid, store) in _stores)
         {
+            _pauses?.Spend(Operation.Steps);
+
             // An object without a revision accepts any number, because clients choose it freely for new objects.
             var newest = _tables.NewestOf(oid, out _);
             if (newest != 0 && newest != store.Tid)
@@ -139,6 +145,7 @@ internal sealed class VotePlan
         }
         foreach (var oid in undone.Oids)
         {
+            _pauses?.Spend(Operation.Steps);
             _tables.TryGet(oid, tid, out var written);
             var newest = _tables.NewestOf(oid, out _);
             var present = _writes.TryGetValue(oid, out var planned) ? planned.Data?.Invoke()

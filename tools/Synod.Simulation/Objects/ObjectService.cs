@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Engine;
+using Synod.Engine.Apply;
 using Synod.Engine.Requests;
 using Synod.Objects;
 using Synod.Objects.Storage;
@@ -100,6 +101,8 @@ internal sealed class ObjectService(ObjectWorld world, Life life) : StateMachine
         return hasMore ? now : _lookDue;
     }
 
+    internal override PauseService BeginPauses() => new Pauses();
+
     private ObjectConnection? OwnerOf(TransactionKey key) =>
         key.Owner == Owner ? _connections.Find(connection => connection.Owns(key)) : null;
 
@@ -107,6 +110,18 @@ internal sealed class ObjectService(ObjectWorld world, Life life) : StateMachine
     {
         _connections.ForEach(static connection => connection.Close());
         _connections.Clear();
+    }
+
+    /// <summary>All simulated queries are loads or registrations.</summary>
+    private sealed class Pauses : PauseService
+    {
+        private bool _mayChangeLoads;
+
+        public override void Expect(ReadOnlySpan<byte> command) =>
+            _mayChangeLoads |= ObjectDatabase.MayChangeLoads(command);
+
+        public override bool Admits(QueryRequest read) =>
+            read is ObjectQuery && !(read.Linearizable && _mayChangeLoads);
     }
 }
 
