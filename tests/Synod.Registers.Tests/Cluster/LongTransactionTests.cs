@@ -49,6 +49,19 @@ public sealed class LongTransactionTests
         Assert.InRange(_sent.Values.Max(), WindowBytes / 2, 3 * WindowBytes);
     }
 
+    /// <summary>An unordered pipeline starts such changes together.</summary>
+    [Fact]
+    public void Single_changes_of_long_values_have_a_window_too_and_short_ones_pass()
+    {
+        Prepare(exist: true);
+        var changes = Array.ConvertAll(Keys, key => _cluster.Begin(1, key, "big 9000"));
+        _cluster.Change(1, "other", "set x");
+        Assert.InRange(changes.Count(static change => change.HasEnded), 0, Keys.Length / 2);
+        _cluster.Run(() => changes.All(static change => change.HasEnded));
+        Assert.All(Keys, key => Assert.Equal(9000, _cluster.Read(2, key)?.Length));
+        Assert.InRange(_sent.Values.Max(), WindowBytes, 6 * WindowBytes);
+    }
+
     [Fact]
     public void A_recovery_has_the_same_window()
     {
