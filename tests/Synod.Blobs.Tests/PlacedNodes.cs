@@ -29,7 +29,7 @@ internal sealed class PlacedNodes
 
     public List<Member> Members { get; }
 
-    public MemberRoll Roll { get; private set; }
+    public MemberRoll Roll { get; set; }
 
     public PlacementView View => Members[0].Node.Placement.View!;
 
@@ -63,6 +63,20 @@ internal sealed class PlacedNodes
     {
         Members.Remove(member);
         Members.ForEach(peer => peer.Link(member, PeerEventKind.LinkDown));
+    }
+
+    /// <summary>Replaces a member by a new process with the same disk and no links.</summary>
+    public Member Restart(Member old)
+    {
+        var member = new Member(this, old.Id);
+        old.Disk.ToList().ForEach(chunk => member.Disk.Add(chunk.Key, chunk.Value));
+        return Members[Members.IndexOf(old)] = member;
+    }
+
+    public static void Link(Member one, Member other, PeerEventKind kind)
+    {
+        one.Link(other, kind);
+        other.Link(one, kind);
     }
 
     public void Wait(int seconds) => Run(Members[0], node => node.Actor.DelayAsync(TimeSpan.FromSeconds(seconds)));

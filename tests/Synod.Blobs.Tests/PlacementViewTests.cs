@@ -140,14 +140,15 @@ public sealed class PlacementViewTests
     public void Layouts_and_reports_survive_their_encoding_and_a_cut_one_is_refused()
     {
         var view = Report(Settled(4), 1, static r => r with { Zone = "Zürich", Space = new(5, -7), IsFull = true });
-        var (layout, report) = (view.NextLayout()!, view.Members[0].Report!);
+        var (layout, report) = (view.NextLayout()!, view.Members[0].Report! with { MissedOwners = [new(2), new(9)] });
 
-        var read = Layout.Read(layout.ToBytes())!;
+        var (read, heard) = (Layout.Read(layout.ToBytes())!, HolderReport.Read(report.ToPacket())!);
 
         Assert.Equal(layout with { Holders = read.Holders, Table = read.Table }, read);
         Assert.Equal(layout.Holders, read.Holders);
         Assert.Equal(layout.Table!.Slots, read.Table!.Slots);
-        Assert.Equal(report, HolderReport.Read(report.ToPacket()));
+        Assert.Equal(report with { MissedOwners = heard.MissedOwners }, heard);
+        Assert.Equal(report.MissedOwners, heard.MissedOwners);
         Assert.Null(HolderReport.Read(report.ToPacket()[..^1]));
         Assert.Throws<BlobException>(() => Layout.Read(layout.ToBytes()[..^1]));
     }

@@ -1,6 +1,7 @@
 using Synod.Blobs.Chunks;
 using Synod.Blobs.Maintenance;
 using Synod.Blobs.Metadata;
+using Synod.Contracts;
 
 namespace Synod.Blobs.Tests;
 
@@ -53,6 +54,60 @@ public sealed class ShareTests
         cluster.Kill(cluster.Members[1]);
         cluster.Wait(seconds: 1);
         Assert.Equal(0, cluster.View.FailuresTolerated);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void No_status_counts_the_copy_of_an_owner_that_only_the_upload_cannot_reach(bool dies, int tolerated)
+    {
+        var cluster = new PlacedNodes(3);
+        var (third, uploader, owner) = (cluster.Members[0], cluster.Members[1], cluster.Members[2]);
+        PlacedNodes.Link(uploader, owner, PeerEventKind.LinkDown);
+        cluster.Wait(seconds: 1);
+        cluster.Put(uploader, [1]);
+        Assert.Empty(owner.Disk);
+        cluster.Run(third, node => node.Actor.DelayAsync(TimeSpan.Zero));
+        third.Node.Placement.Exchange(third.Node.Environment.Placement!);
+        Assert.Equal(1, cluster.View.FailuresTolerated);
+
+        cluster.Wait(seconds: 5);
+        if (dies)
+        {
+            cluster.Kill(uploader);
+        }
+        cluster.Wait(seconds: 4);
+        Assert.Equal(tolerated, cluster.View.FailuresTolerated);
+
+        if (!dies)
+        {
+            PlacedNodes.Link(uploader, owner, PeerEventKind.LinkUp);
+        }
+        cluster.Wait(seconds: 25);
+        Assert.Single(owner.Disk);
+        Assert.Equal(tolerated + 1, cluster.View.FailuresTolerated);
+    }
+
+    [Fact]
+    public void An_owner_that_was_cut_off_doubts_its_share_although_the_others_have_forgotten_their_uploads()
+    {
+        var (cluster, disk) = (new PlacedNodes(3), new TaskCompletionSource());
+        var owner = cluster.Members[2];
+        cluster.Members[..2].ForEach(member => PlacedNodes.Link(member, owner, PeerEventKind.LinkDown));
+        cluster.Wait(seconds: 1);
+        cluster.Put(cluster.Members[0], [1]);
+        var restarted = cluster.Members[..2].ConvertAll(cluster.Restart);
+        PlacedNodes.Link(restarted[0], restarted[1], PeerEventKind.LinkUp);
+        cluster.Wait(seconds: 3);
+
+        owner.Stall = disk.Task;
+        restarted.ForEach(member => PlacedNodes.Link(member, owner, PeerEventKind.LinkUp));
+        cluster.Wait(seconds: 4);
+        Assert.Empty(owner.Disk);
+        Assert.Equal(1, cluster.View.FailuresTolerated);
+        disk.SetResult();
+        cluster.Wait(seconds: 2);
+        Assert.Equal(2, cluster.View.FailuresTolerated);
     }
 
     [Fact]

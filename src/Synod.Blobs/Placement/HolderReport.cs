@@ -1,6 +1,7 @@
 using System.Text;
 using Synod.Blobs.Chunks;
 using Synod.Contracts.Messages;
+using Synod.Paxos;
 
 namespace Synod.Blobs.Placement;
 
@@ -64,6 +65,9 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
     /// <summary>See <see cref="LateCopies.Exist"/>.</summary>
     public bool HasLateCopies { get; init; }
 
+    /// <summary>The owners that the sender's uploads have left without a copy, and that may not know it yet.</summary>
+    public IReadOnlyList<NodeId> MissedOwners { get; init; } = [];
+
     /// <summary>Returns null for a malformed packet. Later versions can add fields at its end.</summary>
     public static HolderReport? Read(ReadOnlyMemory<byte> packet)
     {
@@ -90,6 +94,7 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
             MetadataPercent = r.U8(),
             MissMark = r.U64(),
             HasLateCopies = r.Flag(),
+            MissedOwners = ReadMembers(ref r),
         };
         return r.IsBad || message != MemberMessage.Report || !Enum.IsDefined(wish) ? null : report;
     }
@@ -129,8 +134,23 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
         w.U8(MetadataPercent);
         w.U64(MissMark);
         Flag(HasLateCopies);
+        w.U8((byte)MissedOwners.Count);
+        foreach (var owner in MissedOwners)
+        {
+            w.U32(owner.Number);
+        }
         return w.Memory;
 
         void Flag(bool flag) => w.U8(flag ? (byte)1 : (byte)0);
+    }
+
+    private static NodeId[] ReadMembers(ref ByteReader reader)
+    {
+        var members = new NodeId[reader.U8()];
+        for (var index = 0; index < members.Length; index++)
+        {
+            members[index] = new(reader.U32());
+        }
+        return members;
     }
 }

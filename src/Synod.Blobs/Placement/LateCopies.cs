@@ -30,7 +30,8 @@ internal sealed class LateCopies(BlobNode node)
         await (node.Actor.Now < _until ? Task.CompletedTask : patience);
         _open++;
         node.Actor.Start(() => WatchAsync(missed, patience));
-        if (Exist && node.Placement.Reports.Of(node.Environment.Self)?.HasLateCopies != true)
+        var sent = node.Placement.Reports.Of(node.Environment.Self);
+        if (sent is null || (Exist ? !sent.HasLateCopies : (await missed).Except(sent.MissedOwners).Any()))
         {
             node.Placement.Exchange(node.Environment.Placement!);
         }
@@ -44,7 +45,7 @@ internal sealed class LateCopies(BlobNode node)
         var owners = await missed;
         owners.ForEach(node.Placement.Reports.TellMissed);
 
-        // The status already counts a silent owner.
+        // The report names a silent owner, so that no status counts it twice.
         _until = isLate || owners.Exists(node.Calls.Reaches) ? node.Actor.Now + Aftermath : _until;
         _open--;
     }

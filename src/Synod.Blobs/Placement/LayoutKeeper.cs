@@ -73,6 +73,7 @@ internal sealed class LayoutKeeper(BlobNode node)
         {
             Layout = _layout?.Number ?? 0,
             HasLateCopies = Late.Exist,
+            MissedOwners = Reports.ListMissedOwners(roll),
             IsFull = node.Environment.IsDiskFull(),
             MetadataPercent = (byte)Math.Clamp(100 * node.Environment.MetadataFill(), 0, byte.MaxValue),
         });

@@ -77,8 +77,7 @@ internal sealed record PlacementView(
             - (IsComplete ? 0 : Layout.CopiesLacked + Layout.Holders.Count(HasFailed)));
 
     /// <summary>The copies that uploads can have left out. Each has stored a majority.</summary>
-    private int CopiesMissed => Layout is null ? 0 : Math.Min(
-        (Layout.Copies - 1) / 2, Layout.Holders.Count(h => ProgressOf(h) is { HasMissed: true, IsIntact: true }));
+    private int CopiesMissed => Layout is null ? 0 : Math.Min((Layout.Copies - 1) / 2, Layout.Holders.Count(HasMissed));
 
     private int CopiesLate =>
         Members.Any(static member => member.Report is { HasLateCopies: true }) ? (Layout!.Copies - 1) / 2 : 0;
@@ -130,6 +129,9 @@ internal sealed record PlacementView(
     private ShareProgress? ProgressOf(Holder holder) => ReportOf(holder.Id)?.Progress;
 
     private bool IsDone(Holder holder) => ProgressOf(holder)?.IsDoneUnder(Layout!) == true;
+
+    private bool HasMissed(Holder holder) => ProgressOf(holder) is { IsIntact: true } progress
+        && (progress.HasMissed || Members.Any(member => member.Report?.MissedOwners.Contains(holder.Id) == true));
 
     private bool HasFailed(Holder holder) => ProgressOf(holder) is not { IsIntact: true };
 

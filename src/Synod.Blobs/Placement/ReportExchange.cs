@@ -9,12 +9,16 @@ internal sealed class ReportExchange(BlobNode node)
     private static readonly TimeSpan SendEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan HoldsFor = TimeSpan.FromSeconds(4);
 
+    /// <summary>An owner that is in contact reports a missed copy itself within this time.</summary>
+    private static readonly TimeSpan MissIsReportedAfter = TimeSpan.FromSeconds(2);
+
     private readonly Dictionary<NodeId, (HolderReport Report, Instant Until)> _reports = [];
 
     /// <summary>The peers that know the packet. Others would refuse the link.</summary>
     private readonly SortedSet<NodeId> _readers = [];
     private Dictionary<NodeId, TimeSpan> _silences = [];
     private readonly Dictionary<NodeId, ulong> _missMarks = [];
+    private readonly SortedDictionary<NodeId, Instant> _missedUntil = [];
     private HolderReport? _sent;
     private Instant _sendAt;
     private Instant _countedAt = Instant.Never;
@@ -35,6 +39,26 @@ internal sealed class ReportExchange(BlobNode node)
             return;
         }
         (_missMarks[owner], _sendAt) = (node.NewId(), default);
+        _missedUntil[owner] = node.Actor.Now + MissIsReportedAfter;
+    }
+
+    /// <summary>
+    /// See <see cref="HolderReport.MissedOwners"/>. An owner that is silent here can be in contact with other members.
+    /// </summary>
+    public List<NodeId> ListMissedOwners(MemberRoll roll)
+    {
+        foreach (var (owner, until) in _missedUntil.ToList())
+        {
+            if (roll.Find(owner) is null || (Of(owner) is not null && until <= node.Actor.Now))
+            {
+                _missedUntil.Remove(owner);
+            }
+            else if (Of(owner) is null)
+            {
+                _missedUntil[owner] = node.Actor.Now + MissIsReportedAfter;
+            }
+        }
+        return [.. _missedUntil.Keys];
     }
 
     /// <summary>Takes an event of the control lane. Returns false for a malformed packet.</summary>
@@ -49,8 +73,12 @@ internal sealed class ReportExchange(BlobNode node)
             _reports[e.From] = (report, node.Actor.Now + HoldsFor);
             return true;
         }
-        CountLateCopiesOf(e.From);
-        _reports.Remove(e.From);
+        TakeOverMissesOf(e.From);
+        if (_reports.Remove(e.From) && _reports.Keys.All(peer => Of(peer) is null))
+        {
+            // The others can store chunks without this member, and forget that in a restart.
+            node.Placement.CountMiss();
+        }
         _readers.Remove(e.From);
         if (e is { Kind: PeerEventKind.LinkUp, FeatureLevel: >= LinkLevel.Placement })
         {
@@ -63,7 +91,8 @@ internal sealed class ReportExchange(BlobNode node)
     /// <summary>Sends a report at once if others wait for its news. Mere figures wait for the next second.</summary>
     public void Send(HolderReport own)
     {
-        if (node.Actor.Now >= _sendAt || _sent is null || NewsIn(own) != NewsIn(_sent))
+        if (node.Actor.Now >= _sendAt || _sent is null || NewsIn(own) != NewsIn(_sent)
+            || !own.MissedOwners.SequenceEqual(_sent.MissedOwners))
         {
             (_sent, _sendAt) = (own, node.Actor.Now + SendEvery);
             foreach (var peer in _readers)
@@ -92,18 +121,22 @@ internal sealed class ReportExchange(BlobNode node)
                 ? new HeardMember(member, report)
                 : new HeardMember(member, null, _silences.GetValueOrDefault(member.Id) + passed)),
         ];
-        heard.FindAll(static member => member.Report is null).ForEach(member => CountLateCopiesOf(member.Id));
+        heard.FindAll(static member => member.Report is null).ForEach(member => TakeOverMissesOf(member.Id));
         (_silences, _countedAt) = (heard.ToDictionary(static each => each.Id, static each => each.Silence), now);
         return heard;
     }
 
     /// <summary>A member that has become silent no longer says whose copies it has left out.</summary>
-    private void CountLateCopiesOf(NodeId silent)
+    private void TakeOverMissesOf(NodeId silent)
     {
-        if (_reports.GetValueOrDefault(silent) is ({ HasLateCopies: true } report, var until))
+        if (_reports.TryGetValue(silent, out var last))
         {
-            _reports[silent] = (report with { HasLateCopies = false }, until);
-            node.Placement.CountMiss();
+            _reports[silent] = (last.Report with { HasLateCopies = false, MissedOwners = [] }, last.Until);
+            last.Report.MissedOwners.ToList().ForEach(TellMissed);
+            if (last.Report.HasLateCopies)
+            {
+                node.Placement.CountMiss();
+            }
         }
     }
 }
