@@ -136,8 +136,9 @@ public sealed class BlobNode
         await Environment.Disk.ReadAsync(id, buffer) ?? await Actor.RunAsync(() => Copies.ReadAsync(id));
 
     /// <summary>
-    /// For the result of a conditional change. After a lost write, a member without a vote looks for that result.
-    /// Without an ended upload in it, two equal requests could both succeed. The next pass removes that upload.
+    /// For the result of a change that would fail if it were repeated. After a lost write, a member without a vote
+    /// looks for that result. Without an ended upload in it, two rival requests could both succeed. The next pass
+    /// removes that upload.
     /// </summary>
     internal ObjectRecord MakeUnique(ObjectRecord record) =>
         Relay.IsNeeded ? record.Begin(NewId(), Environment.Self, Uploads.ContainsKey) : record;

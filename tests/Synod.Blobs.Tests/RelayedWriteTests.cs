@@ -1,5 +1,6 @@
 using System.Text;
 using Synod.Blobs.Metadata;
+using Synod.Blobs.Placement;
 using Synod.Registers.Requests;
 
 namespace Synod.Blobs.Tests;
@@ -64,6 +65,25 @@ public sealed class RelayedWriteTests
 
         void Delete() =>
             _cluster.Run(Learner, node => node.Catalog.UpdateAsync(Key, _ => node.MakeUnique(ObjectRecord.Empty)));
+    }
+
+    [Fact]
+    public void A_result_from_before_the_relay_was_needed_does_not_count_as_unique()
+    {
+        Set(Voter, "old");
+        Lose(0, hasHappened: false, rival: ObjectRecord.Empty);
+        var error = Assert.Throws<BlobException>(() => _cluster.Run(Learner, node =>
+        {
+            var placing = _cluster.Roll;
+            _cluster.Roll = placing with { Copies = ContentCopies.Unset };
+            return node.Catalog.UpdateAsync(Key, _ =>
+            {
+                var result = node.MakeUnique(ObjectRecord.Empty);
+                _cluster.Roll = placing;
+                return result;
+            });
+        }));
+        Assert.Equal(BlobFailure.Unknown, error.Failure);
     }
 
     [Fact]

@@ -114,7 +114,7 @@ internal static class MultipartOperations
     }
 
     public static Task AbortAsync(S3Call call, ObjectKey key) =>
-        call.Catalog.UpdateAsync(key, record => record.WithoutMultipart(Find(call, record).Id));
+        call.Catalog.UpdateAsync(key, record => call.Store.MakeUnique(record.WithoutMultipart(Find(call, record).Id)));
 
     public static async Task ListPartsAsync(S3Call call, Bucket bucket, ObjectKey key)
     {

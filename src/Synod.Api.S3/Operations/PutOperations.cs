@@ -84,7 +84,8 @@ internal static class PutOperations
             sourceInSameKey?.CheckUnchanged(record);
             Conditions.CheckWrite(call, record.Current);
             record = record.With(version = version with { Id = call.Store.NewVersionId(current), Modified = now });
-            return Conditions.AreInWrite(call) && version.Extents.Count == 0 ? call.Store.MakeUnique(record) : record;
+            var isConditional = Conditions.AreInWrite(call) || sourceInSameKey is not null;
+            return isConditional && version.Extents.Count == 0 ? call.Store.MakeUnique(record) : record;
         });
         await AcknowledgeAsync(call, bucket, version, upload.ConfirmBucketAsync(bucket));
         return version;

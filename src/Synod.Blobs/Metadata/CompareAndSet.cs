@@ -38,7 +38,7 @@ public sealed class CompareAndSet : IChangeFunction
     }
 
     /// <inheritdoc/>
-    public bool TakesSpace(ReadOnlySpan<byte> change) => change.Length > sizeof(ulong);
+    public bool TakesSpace(ReadOnlySpan<byte> change) => change.Length > sizeof(ulong) && !LeavesOnlyUploads(change);
 
     internal static ulong VersionOf(in RegisterView view) => view.Payload is null ? 0 : view.Version;
 
@@ -63,6 +63,14 @@ public sealed class CompareAndSet : IChangeFunction
         BinaryPrimitives.TryReadUInt64LittleEndian(outcome, out var version)
             ? new(RecordCodec.Write(ObjectRecord.Empty.Begin(blob, node, static _ => true)), version, 0, null)
             : null;
+
+    /// <summary>
+    /// Such a change of an existing record counts as a deletion. Otherwise an ended upload would keep its object on a
+    /// full disk, where no pass can cancel that upload.
+    /// </summary>
+    private static bool LeavesOnlyUploads(ReadOnlySpan<byte> change) =>
+        BinaryPrimitives.ReadUInt64LittleEndian(change) is > 0 and < Announcement
+        && RecordCodec.HasOnlyUploads(change[sizeof(ulong)..]);
 
     /// <summary>
     /// It writes nothing if the record has another upload of the node, because only the node knows whether that one has

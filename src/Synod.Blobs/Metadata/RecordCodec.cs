@@ -100,6 +100,9 @@ internal static class RecordCodec
             }
         }, HasGrants(record) ? SettingsFormat : Format);
 
+    /// <summary>Whether a payload is the record of an object with no version and no multipart upload.</summary>
+    public static bool HasOnlyUploads(ReadOnlySpan<byte> payload) => payload is [Format, 0, 0, 0, 0, 0, 0, 0, 0, _, ..];
+
     public static ObjectRecord ReadObject(ReadOnlyMemory<byte>? payload) => payload is not { } bytes
         ? ObjectRecord.Empty
         : bytes.Span is not [SettingsFormat, ..] ? Read(bytes, ReadRecord)

@@ -120,9 +120,11 @@ internal sealed class RegisterCalls(IRegisterNode registers, MetadataRelay? rela
         for (var attempt = 0; attempt < UpdateAttemptsMax; attempt++, seen = null)
         {
             var current = seen ?? await ReadAsync(key);
+            // The change makes its result unique only if the relay is needed while it runs.
+            var isRelayed = relay?.IsNeeded == true;
             var next = await change(current.Payload);
             if (next.Span.SequenceEqual(current.Payload.GetValueOrDefault().Span)
-                || await (relay is { IsNeeded: true }
+                || await (isRelayed && relay!.IsNeeded
                     ? relay.WriteAsync(key, next, current, ignoresMemoryLimit)
                     : WriteAsync(key, next, CompareAndSet.VersionOf(current), ignoresMemoryLimit)))
             {
