@@ -52,9 +52,6 @@ internal sealed class KeyProposer(
     /// <summary>The proposer's state in the current round.</summary>
     public RegisterProposer Proposer { get; } = new(configuration);
 
-    /// <summary>The bytes that its round has in the window of long values.</summary>
-    public int WindowBytes { get; set; }
-
     /// <summary>The random wait after refusals.</summary>
     public Backoff Backoff { get; } = new(options.BackoffMin, options.BackoffMax);
 

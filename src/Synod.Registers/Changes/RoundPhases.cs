@@ -47,8 +47,6 @@ internal sealed class RoundPhases(
     public void Begin(KeyProposer key, ulong persistedUpTo)
     {
         context.Memory.Reserve(key, 0);
-        var wasInWindow = key.WindowBytes > 0;
-        table.LeaveWindow(key);
         var state = context.Acceptor.Find(key.Key.Span);
         key.Horizon = state.AcceptedBallot.IsNone ? context.Horizons.State.Own : 0;
         if (forwarding.TryForward(key, state))
@@ -59,10 +57,6 @@ internal sealed class RoundPhases(
         {
             key.Stage = Stage.BackingOff;
             table.Wait(key, context.Options.RefusalPatience);
-        }
-        else if (!table.TryEnterWindow(key, state.AcceptedValue?.Length ?? 0, wasInWindow))
-        {
-            table.Wait(key, RoundTable.WindowCheckEvery);
         }
         else if (application.NeedsAges(key, state.AcceptedValue))
         {

@@ -6,18 +6,8 @@ namespace Synod.Registers.Changes;
 /// <summary>The registers with a change in progress, their timers, and those whose next round is due.</summary>
 internal sealed class RoundTable(RegisterContext context)
 {
-    /// <summary>The window of long values is as large as those of so many transactions.</summary>
-    private const int WindowFactor = 4;
-
-    /// <summary>A value is long if fewer of its length fill the window of a transaction.</summary>
-    private const int ShortValuesMin = 128;
-
-    public static readonly TimeSpan WindowCheckEvery = TimeSpan.FromMilliseconds(5);
-
     private readonly KeyTable<KeyProposer> _keys = new();
     private readonly Queue<KeyProposer> _ready = new();
-    private long _windowBytes;
-    private Instant _waitedForUntil;
 
     public AttemptTable<KeyProposer> Attempts { get; } = new(
         context.DrawTicket(), () => new KeyProposer(context.Configuration, context.Options, context.Expiries));
@@ -44,28 +34,6 @@ internal sealed class RoundTable(RegisterContext context)
             Queue(proposer);
         }
     }
-
-    /// <summary>
-    /// Whether a round may begin on a value of this length. Each round copies its whole value, also for a short change.
-    /// Without a window, one turn could put all registers into the queue of the journal.
-    /// </summary>
-    /// <param name="key">The register.</param>
-    /// <param name="valueBytes">The length of its value.</param>
-    /// <param name="wasInside">Whether it has just left. Then waiting registers go first, or they could starve.</param>
-    public bool TryEnterWindow(KeyProposer key, int valueBytes, bool wasInside)
-    {
-        if (valueBytes <= context.Options.StepBytesMax / ShortValuesMin)
-        {
-            return true;
-        }
-        var isFull = _windowBytes >= (long)WindowFactor * context.Options.StepBytesMax;
-        _waitedForUntil = isFull ? context.Now + WindowCheckEvery : _waitedForUntil;
-        key.WindowBytes = isFull || (wasInside && context.Now <= _waitedForUntil) ? 0 : valueBytes;
-        _windowBytes += key.WindowBytes;
-        return key.WindowBytes > 0;
-    }
-
-    public void LeaveWindow(KeyProposer key) => (_windowBytes, key.WindowBytes) = (_windowBytes - key.WindowBytes, 0);
 
     /// <summary>Sets the timer of a register.</summary>
     public void Wait(KeyProposer key, TimeSpan time) => Attempts.SetDue(key, context.Now + time);
@@ -126,7 +94,6 @@ internal sealed class RoundTable(RegisterContext context)
     public void Release(KeyProposer key)
     {
         context.Memory.Reserve(key, 0);
-        LeaveWindow(key);
         _keys.Remove(key);
         key.End();
         Attempts.Release(key);

@@ -49,17 +49,15 @@ public sealed class LongTransactionTests
         Assert.InRange(_sent.Values.Max(), WindowBytes / 2, 3 * WindowBytes);
     }
 
-    /// <summary>An unordered pipeline starts such changes together.</summary>
     [Fact]
-    public void Single_changes_of_long_values_have_a_window_too_and_short_ones_pass()
+    public void Changes_that_wait_for_a_quorum_do_not_copy_their_long_values_again_and_again()
     {
         Prepare(exist: true);
-        var changes = Array.ConvertAll(Keys, key => _cluster.Begin(1, key, "big 9000"));
-        _cluster.Change(1, "other", "set x");
-        Assert.InRange(changes.Count(static change => change.HasEnded), 0, Keys.Length / 2);
-        _cluster.Run(() => changes.All(static change => change.HasEnded));
-        Assert.All(Keys, key => Assert.Equal(9000, _cluster.Read(2, key)?.Length));
-        Assert.InRange(_sent.Values.Max(), WindowBytes, 6 * WindowBytes);
+        _cluster.StalledDisks.UnionWith([1, 2, 3]);
+        Array.ForEach(Keys, key => _cluster.Begin(1, key, "big 9000"));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        _cluster.Pass(500);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 20L * Keys.Length * ValueBytes);
     }
 
     [Fact]
