@@ -105,9 +105,11 @@ internal sealed class SessionKeeper(IServiceHost host, TreeOptions options)
         for (var i = 0; i < answer.Length; i++)
         {
             var id = reader.Long();
-            answer[i] = (byte)(isPending?.Invoke(id) == true ? Renewal.AskAgain
-                : state.Sessions.Find(id) is not { } session ? Renewal.Gone
-                : Keeps(state) ? Renew(session, state) : Renewal.AskAgain);
+
+            // A pending session is heard too. Otherwise it could expire before its client asks again.
+            var renewal = state.Sessions.Find(id) is not { } session ? Renewal.Gone
+                : Keeps(state) ? Renew(session, state) : Renewal.AskAgain;
+            answer[i] = (byte)(isPending?.Invoke(id) == true ? Renewal.AskAgain : renewal);
         }
         return answer;
     }

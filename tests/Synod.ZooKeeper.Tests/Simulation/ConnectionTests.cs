@@ -157,6 +157,20 @@ public sealed class ConnectionTests
         Assert.Equal([.. names[1..], "new"], Reply.Read(Receive(second)).Names);
     }
 
+    /// <summary>Otherwise the scan right after the command could end the session before the next question.</summary>
+    [Fact]
+    public void A_renewal_that_must_be_repeated_after_a_pause_ends_the_silence_of_its_session()
+    {
+        var (service, session) = (_tree.ServiceOf(_leader.Life!), Open(_leader).Handler.Session!);
+        _tree.World.Run(s_timeout / 2);
+        Assert.True(service.TimeLeftOf(session) < s_timeout);
+        var (pauses, question) = (service.BeginPauses(), service.BeginBody());
+        pauses.Expect(TreeCommands.Verdicts(default, [(session, Verdict.Silent)]));
+        question.Long(session.Id);
+        Assert.Equal([(byte)Renewal.AskAgain], pauses.Answer(question.Memory).ToArray());
+        Assert.Equal(session.Life, service.TimeLeftOf(session));
+    }
+
     /// <summary>The command <c>deleteall</c> of zkCli sends such requests.</summary>
     [Fact]
     public void A_member_with_a_full_disk_takes_a_multi_of_deletions()
