@@ -1,5 +1,4 @@
 using Synod.Engine.Apply;
-using Synod.Paxos;
 using Synod.ZooKeeper.Protocol;
 using Synod.ZooKeeper.Sessions;
 
@@ -54,5 +53,5 @@ internal sealed class TreePauses(TreeService service, SessionKeeper keeper) : Pa
         question.Span, service.State,
         isPending: id => _changing.Contains(id) || service.State.Sessions.Find(id) is null);
 
-    public override void Turn(Instant now) => service.ServeClients(now);
+    public override void Turn() => service.ServeClientsInPause();
 }

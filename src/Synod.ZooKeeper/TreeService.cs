@@ -37,6 +37,9 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
     private ByteWriter _frame = new();
     private volatile bool _isStopped;
 
+    /// <summary>The latest time of the engine, and the reading of the monotonic clock when it came.</summary>
+    private (Instant Engine, Instant Clock) _advanced;
+
     public TreeOptions Options => options;
 
     public StateMachineNode Node { get; private set; } = null!;
@@ -74,7 +77,11 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
         Watches = new WatchTable(State.Comparer, options.WatchBytesMax);
     }
 
-    public override void Advance(Instant now) => _keeper.Advance(now, State);
+    public override void Advance(Instant now)
+    {
+        _advanced = now > _advanced.Engine ? (now, options.Clock.Now.Monotonic) : _advanced;
+        _keeper.Advance(now, State);
+    }
 
     public override void BeforeCommand(ReadOnlySpan<byte> command)
     {
@@ -103,8 +110,15 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
         return Instant.Min(next, _keeper.Turn(now, State));
     }
 
+    /// <summary>
+    /// In a pause, only batches advance the time of the engine, and a member that is cut off gets none. It must still
+    /// disconnect its clients before their sessions end.
+    /// </summary>
+    public void ServeClientsInPause() =>
+        ServeClients(_advanced.Engine + (options.Clock.Now.Monotonic - _advanced.Clock));
+
     /// <returns>When the next turn is due.</returns>
-    public Instant ServeClients(Instant now)
+    private Instant ServeClients(Instant now)
     {
         Renewals.TakeAnswers(now);
         for (var left = _woken.Count; left > 0 && _woken.TryDequeue(out var client); left--)

@@ -89,7 +89,7 @@ internal sealed class ApplyActor
     /// <returns>When the next turn is due if no input comes.</returns>
     public Instant Turn(Instant now)
     {
-        _inbox.Advance(now);
+        _service.Advance(now);
         var taken = 0;
         while (taken < BatchesPerTurn && _inbox.TryTakeBatch(out var batch))
         {
@@ -151,7 +151,7 @@ internal sealed class ApplyActor
     {
         // This turn may have begun long before the core posted the batch. Without this call, timers that the commands
         // start would begin too early.
-        _inbox.Advance(batch.PostedAt);
+        _service.Advance(batch.PostedAt);
         _batch = batch;
         _waitingReads.AddRange(batch.Reads); // Before the decrees, so that these reads end even if a command throws.
         foreach (var (session, sequence, request) in batch.Registrations)

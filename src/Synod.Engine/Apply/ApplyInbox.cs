@@ -24,7 +24,6 @@ internal sealed class ApplyInbox(NodeContext node, Action<QueryRequest> run)
     private readonly Queue<ApplyBatch> _batches = new();
     private readonly Queue<QueryRequest> _direct = new();
     private PauseService? _service;
-    private Instant _now;
 
     /// <summary>The service has seen all commands up to this slot. Null after a snapshot or an old format.</summary>
     private Slot? _expectedUpTo;
@@ -36,12 +35,6 @@ internal sealed class ApplyInbox(NodeContext node, Action<QueryRequest> run)
 
     public bool TryTakeDirect([NotNullWhen(true)] out QueryRequest? read) =>
         _direct.TryDequeue(out read) || _queues.Direct.TryTake(out read);
-
-    public void Advance(Instant now)
-    {
-        _now = now > _now ? now : _now;
-        node.Service.Advance(now);
-    }
 
     /// <summary>Runs one pause.</summary>
     /// <param name="batch">The batch of the running command.</param>
@@ -69,7 +62,7 @@ internal sealed class ApplyInbox(NodeContext node, Action<QueryRequest> run)
         }
         for (var i = 0; i < InputsPerPause && _batches.Count < HeldMax && _queues.Batches.TryTake(out var later); i++)
         {
-            Advance(later.PostedAt); // Otherwise a renewal would count from before its request.
+            node.Service.Advance(later.PostedAt); // Otherwise a renewal would count from before its request.
             Expect(later, 0);
             RunAdmitted(later.Reads);
             if (later.IsEmpty)
@@ -85,7 +78,7 @@ internal sealed class ApplyInbox(NodeContext node, Action<QueryRequest> run)
         {
             RunOrHold(read);
         }
-        _service.Turn(_now);
+        _service.Turn();
         node.Wakes.SendAnswers();
     }
 

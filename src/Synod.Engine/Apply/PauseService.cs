@@ -1,5 +1,4 @@
 using Synod.Engine.Requests;
-using Synod.Paxos;
 
 namespace Synod.Engine.Apply;
 
@@ -23,8 +22,8 @@ internal class PauseService
     /// <inheritdoc cref="StateMachineService.Answer"/>
     public virtual ReadOnlyMemory<byte> Answer(ReadOnlyMemory<byte> question) => default;
 
-    /// <summary>Called once in each pause, with the latest time that the apply actor knows.</summary>
-    public virtual void Turn(Instant now)
+    /// <summary>Called once in each pause. The engine knows no later time than that of the last batch.</summary>
+    public virtual void Turn()
     {
     }
 }

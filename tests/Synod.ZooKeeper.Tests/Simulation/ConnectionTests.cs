@@ -42,6 +42,23 @@ public sealed class ConnectionTests
         }
     }
 
+    /// <summary>Without batches, the engine knows no later time. Events keep the client from noticing.</summary>
+    [Fact]
+    public void A_member_that_is_cut_off_also_disconnects_a_lock_holder_during_a_long_command()
+    {
+        var holder = Open(_follower);
+        CutOffFollower();
+        _tree.World.Run(SessionKeeper.Grace);
+        holder.Handler.Receive(Call.Exists("/").ToFrame(1));
+        _tree.World.Run(SessionKeeper.Grace);
+        var pauses = _tree.ServiceOf(_follower.Life!).BeginPauses();
+        pauses.Turn();
+        Assert.False(holder.IsBroken);
+        _tree.World.Scheduler.Skip(s_timeout / 2);
+        pauses.Turn();
+        Assert.True(holder.IsBroken);
+    }
+
     [Fact]
     public void A_client_that_pings_late_stays_connected()
     {
