@@ -36,8 +36,8 @@ internal sealed class MessageParser(int bytesMax, int framesMax, IMessageBudget?
     /// <summary>Whether the connection sent something that is not a frame. Nothing more can be read from it.</summary>
     public bool IsFaulty { get; private set; }
 
-    /// <summary>Whether a long incomplete message holds memory while other messages are refused.</summary>
-    public bool IsBlockingOthers => _bytes.Count > SmallBytes && budget?.FreeBytes <= 0;
+    /// <summary>Whether an incomplete message holds memory while other messages are refused.</summary>
+    public bool IsBlockingOthers => _bytes.Count > 0 && budget?.FreeBytes <= 0;
 
     /// <summary>Reads up to the end of the next message.</summary>
     /// <param name="input">The received bytes; the read part is removed.</param>

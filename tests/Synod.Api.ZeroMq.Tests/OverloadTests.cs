@@ -131,6 +131,18 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         Assert.Equal((true, "put", 0), (messages[^1].IsProblemTemporary, Text(messages[^1], 0), _budget.Bytes));
     }
 
+    /// <summary>Otherwise they would keep all long requests out for as long as they stay connected.</summary>
+    [Fact]
+    public void Short_requests_that_stall_and_fill_the_budget_fall_under_the_rule_for_slow_clients()
+    {
+        var request = Encode("put", new byte[TopicBytes]);
+        var parsers = Enumerable.Range(0, 1 + (BudgetBytes / TopicBytes)).Select(_ => NewParser(_budget)).ToList();
+        Assert.All(parsers, parser => Assert.Null(Parse(parser, request[..^1])));
+        Assert.True(Parse(NewParser(_budget), Encode("put", new byte[ValueBytes]))!.IsProblemTemporary);
+        Assert.All(parsers, static parser => Assert.True(parser.IsBlockingOthers));
+        Assert.False(NewParser(_budget).IsBlockingOthers);
+    }
+
     [Fact]
     [Checklist("30")]
     public async Task A_spent_budget_refuses_long_answers_but_no_writes_or_short_reads()
