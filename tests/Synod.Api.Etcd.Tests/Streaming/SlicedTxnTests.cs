@@ -33,6 +33,58 @@ public sealed class SlicedTxnTests
     }
 
     [Fact]
+    public async Task Random_transactions_have_the_answers_without_slices_and_release_their_holds()
+    {
+        var (random, slices, puts) = (new Random(1), 0, 0);
+        await using RunningApi whole = await OpenAsync(), sliced = await OpenAsync();
+        sliced.Node.BeforeSlice = _ => slices++;
+        for (var round = 0; round < 20; round++)
+        {
+            var request = TxnOf(depth: 0);
+            Assert.Equal(
+                await whole.Client.CallAsync(Txn, request, TxnResponse.Parser),
+                await sliced.Client.CallAsync(Txn, request, TxnResponse.Parser));
+        }
+        Assert.InRange(slices, 10, int.MaxValue);
+        Assert.Equal(new NodeAnswer<bool>(false, null), await sliced.Node.ReadAsync(
+            Engine.Requests.Caller.Anonymous, false, static (_, _) => true, static store =>
+            {
+                store.Holds.RevokeUnused();
+                Disturb(store, 1);
+                return store.HasWaste;
+            }));
+
+        TxnRequest TxnOf(int depth) => new()
+        {
+            Compare = { new Compare { Key = Text("k1001"), Version = random.Next(2) } },
+            Success = { Enumerable.Range(0, random.Next(5)).Select(_ => Next(depth)).ToList() },
+            Failure = { Enumerable.Range(0, random.Next(5)).Select(_ => Next(depth)).ToList() },
+        };
+
+        RequestOp Next(int depth) => random.Next(depth < 2 ? 7 : 6) switch
+        {
+            0 => new() { RequestPut = new() { Key = Text($"k{2000 + ++puts}"), Value = Text("new"), PrevKv = true } },
+            1 => new() { RequestDeleteRange = new() { Key = Text($"k{5000 + ++puts}"), PrevKv = true } },
+            6 => new() { RequestTxn = TxnOf(depth + 1) },
+            _ => new()
+            {
+                RequestRange = new()
+                {
+                    Key = Text($"k{random.Next(1, 3)}"),
+                    RangeEnd = Text(random.Next(3) == 0 ? "k21" : "l"),
+                    Limit = random.Next(4) == 0 ? 0 : random.Next(1, 50),
+                    Revision = random.Next(3) == 0 ? random.Next(Keys - 2000, Keys) : 0,
+                    SortTarget = (RangeRequest.Types.SortTarget)(random.Next(2) * random.Next(5)),
+                    SortOrder = (RangeRequest.Types.SortOrder)random.Next(3),
+                    KeysOnly = random.Next(3) == 0,
+                    CountOnly = random.Next(5) == 0,
+                    MinModRevision = random.Next(4) == 0 ? random.Next(Keys) : 0,
+                },
+            },
+        };
+    }
+
+    [Fact]
     public async Task Without_its_versions_a_read_begins_again_and_a_write_is_done_without_an_answer()
     {
         await using var api = await OpenAsync();

@@ -122,6 +122,26 @@ public sealed class ScriptLimitTests
         Assert.InRange(_edit.Steps, 75_000, 80_000);
     }
 
+    /// <summary>Two such strings share one buffer for their searches, and the garbage forces measurements.</summary>
+    [Fact]
+    public void Searches_in_long_strings_of_pieces_equal_those_in_their_copies() =>
+        Assert.Equal(":1", _edit.Evaluate("""
+        local function same(...) return table.concat({...}, '|') end
+        local base, seen = {('abc,'):rep(2e4), ('12;'):rep(2e4)}, {}
+        for round = 1, 150 do
+          local whole = base[round % 2 + 1]
+          local at, mark = math.random(2000, #whole - 2000), '<' .. round .. '>'
+          local s = whole:sub(2, at) .. mark .. whole:sub(at + 1)
+          local c = table.concat({whole:sub(2, at), mark, whole:sub(at + 1)})
+          assert(same(s:find('<(%d+)>()')) == same(at, at + #mark - 1, round, at + #mark))
+          assert(same(s:match('>(..)', at - 9)) == same(c:match('>(..)', at - 9)))
+          local part, copy = s:sub(at - 700, at + 700), c:sub(at - 700, at + 700)
+          seen[part] = round
+          assert(seen[copy] == round and not s:find('<', at + 1, true) and s == c)
+        end
+        return 1
+        """));
+
     /// <summary>The result of <c>table.concat</c> is always a copy.</summary>
     [Theory]
     [InlineData(500, 3000)]

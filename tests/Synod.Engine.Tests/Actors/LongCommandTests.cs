@@ -112,6 +112,27 @@ public sealed class LongCommandTests
         Assert.Equal(2, Store.LeaseCount);
     }
 
+    [Fact]
+    public void A_fault_in_a_pause_ends_each_request_once()
+    {
+        var (command, write, pauses) = (DeletionOf(), WholeNode.PutOf(1), 0);
+        RecordedRead[] reads = [new(linearizable: true), new(linearizable: false)];
+        _world.Node.Submit(command);
+        _world.OnPauseEnded = () =>
+        {
+            if (++pauses == 1)
+            {
+                _world.Node.Submit(write);
+                Array.ForEach(reads, _world.Node.Submit);
+            }
+            TurnOthers();
+            Paxos.Check.That(pauses < 3);
+        };
+        _world.RunUntil("the fault is reported", () => _world.Node.Fault is not null);
+        _world.Turn();
+        Assert.All([command.Ended, write.Ended, reads[0].Ended, reads[1].Ended], static e => Assert.Equal(1, e.Count));
+    }
+
     private static RecordedWrite GrantOf(long id) => WriteOf(writer => writer.LeaseGrant(new(id, TtlSeconds)));
 
     private static RecordedWrite RevokeOf(long id) => WriteOf(writer => writer.LeaseRevoke(id));
