@@ -44,6 +44,8 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         }
         await client.CallAsync("txn", ["put", key + "a", "a", "", "put", key + "b", new byte[ValueBytes], ""]);
         await client.PutAsync(key, "last");
+        // The answer to a write can come before its update.
+        Assert.True(SpinWait.SpinUntil(() => _budget.Bytes >= ValueBytes, RawClient.Patience));
         using (server.HoldApplied())
         {
             Assert.InRange(_budget.Bytes, ValueBytes, BudgetBytes + ValueBytes);
