@@ -167,17 +167,24 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IP
     /// <param name="command">
     /// A valid command for which <see cref="CommandValidation.IsReadOnly"/> is true. Other commands are refused.
     /// </param>
-    public StoreOutcome ReadTransaction(ReadOnlySpan<byte> command)
+    public StoreOutcome ReadTransaction(ReadOnlySpan<byte> command) => ReadTransaction(command, null, 0)!;
+
+    /// <summary>Begins the comparisons of a read-only transaction at the current revision.</summary>
+    internal ComparisonScan BeginComparisons() => new(_space);
+
+    /// <summary>Executes a read-only transaction at the revision of its comparisons.</summary>
+    /// <returns>Null if the comparisons have paused after about so many steps. The next call continues them.</returns>
+    internal StoreOutcome? ReadTransaction(ReadOnlySpan<byte> command, ComparisonScan? scan, long stepsMax)
     {
         (_operations.DefersRanges, DefersNextRanges) = (DefersNextRanges, false);
-        var error = CommandValidation.ValidateForApply(command);
-        if (error == StoreError.None && !CommandValidation.IsReadOnly(command))
-        {
-            error = StoreError.NotReadOnly;
-        }
-        error = error == StoreError.None && !IsLight(command) ? StoreError.TooMuchWork : error;
+        var error = scan is { IsPaused: true } ? StoreError.None : ValidateRead(command);
         _meter.Begin(Steps);
-        var outcome = error == StoreError.None ? CarryOut(command, true, out error) : null;
+        scan?.BeginSlice(stepsMax);
+        var outcome = error == StoreError.None ? CarryOut(command, true, out error, scan) : null;
+        if (scan is { IsPaused: true })
+        {
+            return null;
+        }
         if (_meter.IsExceeded)
         {
             return _meter.Damage is { } damage ? throw damage
@@ -296,10 +303,16 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IP
     internal KeyValueView KeyOf(uint version, bool withoutValue) =>
         new(_space, in _space.Versions[version], withoutValue) { Number = version };
 
+    private StoreError ValidateRead(ReadOnlySpan<byte> command) =>
+        CommandValidation.ValidateForApply(command) is not StoreError.None and var error ? error
+            : !CommandValidation.IsReadOnly(command) ? StoreError.NotReadOnly
+            : IsLight(command) ? StoreError.None : StoreError.TooMuchWork;
+
     private ErrorOutcome TooLarge(StoreError error, StoreOutcome? outcome) =>
         new(_space.Revision, error) { Uncopied = _meter.HasNamedAll ? outcome : null };
 
-    private StoreOutcome? CarryOut(ReadOnlySpan<byte> command, bool wantOutcome, out StoreError error)
+    private StoreOutcome? CarryOut(
+        ReadOnlySpan<byte> command, bool wantOutcome, out StoreError error, ComparisonScan? scan = null)
     {
         var reader = new CommandReader(command);
         error = StoreError.None;
@@ -312,7 +325,7 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IP
             case CommandKind.DeleteRange:
                 return _operations.Delete(reader.DeleteRange(), wantOutcome);
             case CommandKind.Txn:
-                return _transactions.Run(reader, wantOutcome, out error);
+                return _transactions.Run(reader, wantOutcome, out error, scan);
             case CommandKind.Compact:
                 error = _space.Compact(reader.Compact());
                 return error == StoreError.None && wantOutcome ? new CompactOutcome(_space.Revision) : null;

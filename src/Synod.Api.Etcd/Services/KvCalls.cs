@@ -6,8 +6,10 @@ using Synod.Contracts;
 using Synod.Engine.Requests;
 using Synod.KeyValue;
 using Synod.KeyValue.Access;
+using Synod.KeyValue.Apply;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Requests;
+using Synod.KeyValue.Versions;
 
 namespace Synod.Api.Etcd.Services;
 
@@ -79,15 +81,19 @@ internal sealed class GuardedTxnCall(ReadOnlyMemory<byte> command, PooledBuffer 
     };
 }
 
-/// <summary>A request for a transaction that only reads.</summary>
+/// <summary>A request for a transaction that only reads. All its slices see the revision of the first one.</summary>
 internal sealed class ReadTxnCall(
     ReadOnlyMemory<byte> command, bool linearizable, PooledBuffer answer, ApiIdentity identity)
     : ReadCall(linearizable, answer)
 {
+    private ComparisonScan? _comparisons;
+
+    /// <summary>Keeps the versions from the first pause of the comparisons on.</summary>
+    private VersionHold? _hold;
     private SlicedTxnAnswer? _rest;
 
     /// <inheritdoc/>
-    protected override bool IsPaused => _rest is not null;
+    protected override bool IsPaused => _hold is not null || _rest is not null;
 
     /// <inheritdoc/>
     protected override bool IsAllowed(Rights rights, OrderedStore store) => rights.MayRun(command.Span, store);
@@ -95,21 +101,24 @@ internal sealed class ReadTxnCall(
     /// <inheritdoc/>
     protected override GrpcStatus Answer(OrderedStore store, PooledBuffer answer)
     {
-        if (_rest is { IsRevoked: true })
+        if (_hold is { IsRevoked: true } || _rest is { IsRevoked: true })
         {
             EndSlices();
             answer.Clear();
         }
-        if (_rest is null)
+        if (_rest is null && !IsAbandoned)
         {
-            store.DefersNextRanges = Pauses is not null;
-            var outcome = store.ReadTransaction(command.Span);
-            if ((_rest = SlicedTxnAnswer.Of(outcome, store, answer, identity.Now)) is null)
+            if (Compare(store) is not { } outcome)
             {
+                return GrpcStatus.Ok;
+            }
+            if ((_rest = SlicedTxnAnswer.Of(outcome, store, answer, identity.Now, _hold)) is null)
+            {
+                EndSlices();
                 return KvAnswers.Write(outcome, store, answer, identity.Now);
             }
         }
-        if (IsAbandoned || _rest.TryFinish(this, Pauses!))
+        if (IsAbandoned || _rest!.TryFinish(this, Pauses!))
         {
             EndSlices();
         }
@@ -120,6 +129,25 @@ internal sealed class ReadTxnCall(
     protected override void EndSlices()
     {
         _rest?.Dispose();
-        _rest = null;
+        _hold?.Release();
+        (_comparisons, _hold, _rest) = (null, null, null);
+    }
+
+    /// <summary>Runs a slice of the comparisons. Returns the outcome after the last one, and pauses before.</summary>
+    private StoreOutcome? Compare(OrderedStore store)
+    {
+        if (Pauses is null)
+        {
+            return store.ReadTransaction(command.Span);
+        }
+        var steps = _hold is null ? Pauses.FirstSteps(store) : ReadSlices.StepsMax;
+        store.DefersNextRanges = true;
+        var outcome = store.ReadTransaction(command.Span, _comparisons ??= store.BeginComparisons(), steps);
+        if (outcome is null)
+        {
+            _hold ??= store.Holds.Take();
+            Pauses.Pause(this, isSorting: false, wasResumed: false);
+        }
+        return outcome;
     }
 }

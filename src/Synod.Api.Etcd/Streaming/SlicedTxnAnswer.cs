@@ -17,20 +17,26 @@ internal sealed class SlicedTxnAnswer : IDisposable
     private readonly VersionHold _hold;
     private readonly IEnumerator<(bool IsSorting, bool HasBegun)> _slices;
 
-    private SlicedTxnAnswer(TxnOutcome txn, ResponseHeader header, OrderedStore store, PooledBuffer answer)
+    private SlicedTxnAnswer(
+        TxnOutcome txn, ResponseHeader header, OrderedStore store, PooledBuffer answer, VersionHold? older)
     {
-        (_store, _answer, _hold) = (store, answer, store.Holds.Take());
+        (_store, _answer, _hold) = (store, answer, older?.AddUser() ?? store.Holds.Take());
         _slices = WriteFrame(txn, header).GetEnumerator();
     }
 
     /// <summary>Whether writes have taken the space of its versions, or a snapshot has replaced the store.</summary>
     public bool IsRevoked => _hold.IsRevoked;
 
-    /// <summary>Returns null if the outcome is complete. Call it before the next command.</summary>
+    /// <summary>
+    /// Returns null if the outcome is complete and needs no <paramref name="older"/> hold for its versions. Call it
+    /// before the next command.
+    /// </summary>
     public static SlicedTxnAnswer? Of(
-        StoreOutcome outcome, OrderedStore store, PooledBuffer answer, in HeaderFields fields) =>
-        (outcome is ErrorOutcome error ? error.Uncopied : outcome) is TxnOutcome txn && DeferredRange.IsIn(txn)
-            ? new(txn, fields.Header(txn.Revision), store, answer) : null;
+        StoreOutcome outcome, OrderedStore store, PooledBuffer answer, in HeaderFields fields,
+        VersionHold? older = null) =>
+        (outcome is ErrorOutcome error ? error.Uncopied : outcome) is TxnOutcome txn
+        && (older is not null || DeferredRange.IsIn(txn))
+            ? new(txn, fields.Header(txn.Revision), store, answer, older) : null;
 
     /// <summary>Writes the next slice. Unless it was the last one, the read runs again in a later turn.</summary>
     public bool TryFinish(ReadRequest read, ReadSlices slices)

@@ -7,7 +7,7 @@ namespace Synod.KeyValue.Apply;
 /// <summary>Evaluates the comparisons of transactions.</summary>
 internal static class ComparisonEvaluator
 {
-    private const int KeySteps = 8;
+    public const int KeySteps = 8;
 
     /// <summary>Whether the comparison holds for every key of its interval.</summary>
     public static bool Holds(KeySpace space, in Comparison comparison)
@@ -36,10 +36,16 @@ internal static class ComparisonEvaluator
                 }
             }
         }
-        // If no key exists, the numbers to compare are 0. A value comparison without a key is false, even for "not
-        // equal".
-        return any || (comparison.Target != ComparisonTarget.Value && Holds(space, in comparison, default));
+        return any || HoldsFor(space, in comparison, 0);
     }
+
+    /// <summary>
+    /// Whether the comparison holds for one version; 0 means that no key exists. The numbers to compare are then 0, and
+    /// a value comparison is false, even for "not equal".
+    /// </summary>
+    public static bool HoldsFor(KeySpace space, in Comparison comparison, uint version) => version != 0
+        ? Holds(space, in comparison, in space.Versions[version])
+        : comparison.Target != ComparisonTarget.Value && Holds(space, in comparison, default);
 
     private static bool Holds(KeySpace space, in Comparison comparison, in VersionRecord record)
     {

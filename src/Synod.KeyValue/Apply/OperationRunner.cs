@@ -51,14 +51,16 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
     }
 
     /// <summary>Checks a range read within a transaction.</summary>
-    public StoreError Validate(in RangeQuery query)
+    public StoreError Validate(in RangeQuery query, ReadPoint? began)
     {
+        var (now, compacted) = began ?? new(space.Revision, space.CompactedRevision);
+
         // Within a transaction only 0 means the current revision; a negative revision does not.
-        if (query.Revision != 0 && query.Revision < space.CompactedRevision)
+        if (query.Revision != 0 && query.Revision < compacted)
         {
             return StoreError.Compacted;
         }
-        return query.Revision > space.Revision ? StoreError.FutureRevision : StoreError.None;
+        return query.Revision > now ? StoreError.FutureRevision : StoreError.None;
     }
 
     public StoreOutcome? Put(in PutOperation put, bool wantOutcome)
@@ -114,7 +116,8 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
     /// <param name="query">What to read.</param>
     /// <param name="wantOutcome">Whether to read at all.</param>
     /// <param name="isBeforeWrites">Whether the transaction has further puts or deletions.</param>
-    public StoreOutcome? Range(in RangeQuery query, bool wantOutcome, bool isBeforeWrites)
+    /// <param name="began">When a transaction that only reads began; null for now.</param>
+    public StoreOutcome? Range(in RangeQuery query, bool wantOutcome, bool isBeforeWrites, ReadPoint? began)
     {
         if (!wantOutcome || meter is { IsExceeded: true, HasNamedAll: false })
         {
@@ -130,19 +133,20 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
             return null;
         }
         var found = new KeyValueList(meter);
+        var now = began?.Revision ?? space.VisibleRevision;
         RangeResult result;
         RangeScan? rest;
         try
         {
             // Later commands wait. One pass is allowed, but a sort reads each value many times.
             var end = query.SortTarget == SortTarget.Value ? space.Versions.Steps + StoreWork.StepsMax : long.MaxValue;
-            result = ranges.Read(in query, ref found, Math.Max(0, ReadSlices.StepsMin - work), out rest);
+            result = ranges.Read(in query, ref found, Math.Max(0, ReadSlices.StepsMin - work), out rest, began);
             if (rest is not null && mayDefer)
             {
                 meter.TakeVersions();
                 rest = new RangeScan(space);
-                rest.Begin(in query, query.Revision > 0 ? query.Revision : space.VisibleRevision);
-                return new DeferredRange(space.VisibleRevision, in query, rest);
+                rest.Begin(in query, query.Revision > 0 ? query.Revision : now);
+                return new DeferredRange(now, in query, rest);
             }
             while (rest is not null && space.Versions.Steps < end)
             {
@@ -162,8 +166,8 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
             return null;
         }
         return result.Error != StoreError.None
-            ? new ErrorOutcome(result.Revision, result.Error)
-            : new RangeOutcome(result.Revision, found.All, result.Count, result.More)
+            ? new ErrorOutcome(now, result.Error)
+            : new RangeOutcome(now, found.All, result.Count, result.More)
             {
                 Named = meter.TakeVersions(query.KeysOnly),
             };

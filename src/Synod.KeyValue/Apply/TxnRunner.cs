@@ -18,16 +18,23 @@ internal sealed class TxnRunner(KeySpace space, OperationRunner operations)
 
     // The selected puts and deletions that have not run yet.
     private int _writesLeft;
+    private ComparisonScan? _scan;
 
     /// <summary>Executes a valid transaction.</summary>
     /// <param name="body">The reader, positioned after the kind of the command.</param>
     /// <param name="wantOutcome">Whether to create an outcome.</param>
     /// <param name="error">Why the transaction was refused, or None. A refused transaction changes nothing.</param>
-    public StoreOutcome? Run(CommandReader body, bool wantOutcome, out StoreError error)
+    /// <param name="scan">For a transaction that only reads: its comparisons. If they pause, nothing else runs.</param>
+    public StoreOutcome? Run(CommandReader body, bool wantOutcome, out StoreError error, ComparisonScan? scan)
     {
-        (_branchCount, _writesLeft) = (0, 0);
+        (_branchCount, _writesLeft, _scan) = (0, 0, scan);
         var reader = body;
         ChooseBranch(ref reader);
+        if (scan is { IsPaused: true })
+        {
+            error = StoreError.None;
+            return null;
+        }
 
         // Puts are checked before ranges. This decides which error is returned when both are invalid.
         reader = body;
@@ -55,7 +62,7 @@ internal sealed class TxnRunner(KeySpace space, OperationRunner operations)
         for (var index = 0; index < shape.Comparisons; index++)
         {
             var comparison = reader.Compare();
-            holds = holds && ComparisonEvaluator.Holds(space, in comparison);
+            holds = holds && (_scan?.Holds(in comparison) ?? ComparisonEvaluator.Holds(space, in comparison));
         }
         if (_branchCount == _branches.Length)
         {
@@ -94,7 +101,7 @@ internal sealed class TxnRunner(KeySpace space, OperationRunner operations)
             {
                 error = kind == CommandKind.Put
                     ? operations.Validate(reader.Put(), inTxn: true)
-                    : operations.Validate(reader.Range());
+                    : operations.Validate(reader.Range(), _scan?.Point);
             }
             else
             {
@@ -127,7 +134,8 @@ internal sealed class TxnRunner(KeySpace space, OperationRunner operations)
                 responses[next++] = response;
             }
         }
-        return responses is null ? null : new TxnOutcome(space.VisibleRevision, holds, responses);
+        var revision = _scan?.Point.Revision ?? space.VisibleRevision;
+        return responses is null ? null : new TxnOutcome(revision, holds, responses);
     }
 
     private StoreOutcome? CarryOut(ref CommandReader reader, CommandKind kind, bool wantOutcome)
@@ -140,7 +148,7 @@ internal sealed class TxnRunner(KeySpace space, OperationRunner operations)
             case CommandKind.DeleteRange:
                 return operations.Delete(reader.DeleteRange(), wantOutcome);
             case CommandKind.Range:
-                return operations.Range(reader.Range(), wantOutcome, isBeforeWrites: _writesLeft > 0);
+                return operations.Range(reader.Range(), wantOutcome, isBeforeWrites: _writesLeft > 0, _scan?.Point);
             default:
                 return CarryOut(ref reader, wantOutcome);
         }

@@ -13,13 +13,15 @@ internal sealed class RangeReader(KeySpace space)
     /// <param name="sink">Receives the keys.</param>
     /// <param name="stepsMax">The read pauses after about so many steps of <see cref="Apply.StoreWork"/>.</param>
     /// <param name="rest">Null if the read has ended. Otherwise it continues the read, and has the result.</param>
-    public RangeResult Read<TSink>(in RangeQuery query, ref TSink sink, long stepsMax, out RangeScan? rest)
+    /// <param name="began">When the request began, if it has a hold since then; null for now.</param>
+    public RangeResult Read<TSink>(
+        in RangeQuery query, ref TSink sink, long stepsMax, out RangeScan? rest, ReadPoint? began = null)
         where TSink : IKeyValueSink, allows ref struct
     {
         rest = null;
-        var now = space.ReadRevision;
+        var (now, compacted) = began ?? new(space.ReadRevision, space.CompactedRevision);
         var revision = query.Revision > 0 ? query.Revision : now;
-        if (revision > now || revision < space.CompactedRevision)
+        if (revision > now || revision < compacted)
         {
             return new RangeResult(revision > now ? StoreError.FutureRevision : StoreError.Compacted, now, 0, false);
         }

@@ -84,6 +84,77 @@ public sealed class SlicedTxnTests
         };
     }
 
+    [Theory]
+    [InlineData("all point old count nested", false)]
+    [InlineData("point page", false)]
+    [InlineData("point", true)]
+    [InlineData("future", false)]
+    public async Task Long_comparisons_run_in_slices_at_the_revision_of_the_first(string operations, bool fails)
+    {
+        var (from, to, less) = (Text("k"), Text("l"), Compare.Types.CompareResult.Less);
+        var unchanged = new Compare { Key = from, RangeEnd = to, Version = 1 };
+        var end = fails ? Keys : Keys + 2;
+        var inner = new TxnRequest
+        {
+            Compare =
+            {
+                new Compare { Key = Text("k1001"), Version = 1 },
+                new Compare { Key = Text("m"), RangeEnd = Text("n"), Version = 0 },
+                new Compare(unchanged) { Target = Compare.Types.CompareTarget.Value, Result = less, Value = to },
+                new Compare(unchanged) { Target = Compare.Types.CompareTarget.Mod, Result = less, ModRevision = end },
+            },
+            Success = { operations.Split(' ').Select(OperationOf) },
+        };
+        var request = new TxnRequest
+        {
+            Compare = { Enumerable.Repeat(unchanged, 6) },
+            Success = { new RequestOp { RequestTxn = inner }, OperationOf("point") },
+        };
+        await using RunningApi whole = await OpenAsync(), sliced = await OpenAsync();
+        var slices = 0;
+        sliced.Node.BeforeSlice = store =>
+        {
+            Apply(store, writer => writer.Put(new PutOperation { Key = KeyOf(Keys - 1), Value = "m"u8 }));
+            Apply(store, writer => writer.Put(new PutOperation { Key = "m"u8 }));
+            Disturb(store, ++slices);
+        };
+        if (operations == "future")
+        {
+            Assert.Equal(await whole.Client.FailAsync(Txn, request), await sliced.Client.FailAsync(Txn, request));
+        }
+        else
+        {
+            var expected = await whole.Client.CallAsync(Txn, request, TxnResponse.Parser);
+            Assert.Equal(!fails, expected.Responses[0].ResponseTxn.Succeeded);
+            Assert.Equal(expected, await sliced.Client.CallAsync(Txn, request, TxnResponse.Parser));
+        }
+        Assert.InRange(slices, 4, 30);
+        Assert.Equal(new NodeAnswer<bool>(false, null), await sliced.Node.ReadAsync(
+            Engine.Requests.Caller.Anonymous, false, static (_, _) => true, static store =>
+            {
+                store.Holds.RevokeUnused();
+                store.Reclaim(int.MaxValue);
+                return store.HasWaste;
+            }));
+    }
+
+    [Fact]
+    public async Task Without_their_versions_the_comparisons_begin_again()
+    {
+        await using var api = await OpenAsync();
+        api.Node.BeforeSlice = store =>
+        {
+            api.Node.BeforeSlice = static _ => { };
+            Disturb(store, 1);
+            store.Holds.RevokeCompacted();
+        };
+        var unchanged = new Compare { Key = Text("k"), RangeEnd = Text("l"), Version = 1 };
+        var request = new TxnRequest { Success = { OperationOf("point") } };
+        request.Compare.AddRange([unchanged, unchanged, unchanged]);
+        var read = await api.Client.CallAsync(Txn, request, TxnResponse.Parser);
+        Assert.Equal((Keys + 2L, 0L), (read.Header.Revision, read.Responses[0].ResponseRange.Count));
+    }
+
     [Fact]
     public async Task Without_its_versions_a_read_begins_again_and_a_write_is_done_without_an_answer()
     {
@@ -115,6 +186,8 @@ public sealed class SlicedTxnTests
         {
             "put" => new() { RequestPut = new() { Key = Text("k1100"), Value = Text("new"), PrevKv = true } },
             "delete" => new() { RequestDeleteRange = new() { Key = Text("k2"), RangeEnd = Text("k3"), PrevKv = true } },
+            "point" => new() { RequestRange = new() { Key = Text("k1001") } },
+            "future" => new() { RequestRange = new() { Key = Text("k1001"), Revision = Keys + 2 } },
             "nested" => new() { RequestTxn = new() { Success = { OperationOf("all") } } },
             _ => new() { RequestRange = range },
         };
