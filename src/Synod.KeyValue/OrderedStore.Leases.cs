@@ -50,15 +50,10 @@ public sealed partial class OrderedStore
     }
 
     /// <summary>All leases, ordered by id.</summary>
-    public IReadOnlyList<LeaseView> Leases() => Array.ConvertAll(LeaseIds(), id => View(_space.Leases.Find(id)));
+    public IReadOnlyList<LeaseView> Leases() => LeaseIds().Order().Select(id => View(_space.Leases.Find(id))).ToArray();
 
-    /// <summary>The ids of all leases, in ascending order.</summary>
-    internal long[] LeaseIds()
-    {
-        var ids = Array.ConvertAll(_space.Leases.All.ToArray(), number => _space.Leases[number].Id);
-        Array.Sort(ids);
-        return ids;
-    }
+    /// <summary>The ids of all leases, in no particular order.</summary>
+    internal long[] LeaseIds() => Array.ConvertAll(_space.Leases.All.ToArray(), number => _space.Leases[number].Id);
 
     private LeaseView View(uint number)
     {

@@ -1,0 +1,49 @@
+using Synod.Hosting.Serving;
+using Synod.KeyValue;
+using Synod.KeyValue.Commands;
+using Synod.KeyValue.Reads;
+using Synod.Paxos;
+using Synod.Protocol.Etcd;
+
+namespace Synod.Api.Etcd.Tests;
+
+/// <summary>Long lists of leases and of their keys are sorted in slices, while other commands are applied.</summary>
+public sealed class SlicedLeaseTests
+{
+    private const string Service = "/etcdserverpb.Lease/";
+    private const int Slice = SlicedSort<long>.SliceItems;
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(Slice, 0)]
+    [InlineData(2 * Slice, 3)]
+    [InlineData((2 * Slice) + 1, 5)]
+    public async Task The_list_of_leases_shows_one_state_in_order(int count, int slicesExpected)
+    {
+        await using var api = await RunningApi.OpenAsync();
+        var (random, slices) = (new Random(1), 0);
+        var ids = Enumerable.Range(0, count).Select(_ => random.NextInt64(long.MinValue, long.MaxValue)).ToList();
+        await ChangeAsync(api, store => ids.ForEach(id => Apply(store, writer => writer.LeaseGrant(new(id, 100)))));
+        api.Node.BeforeSlice = store =>
+        {
+            if (++slices > 1)
+            {
+                Apply(store, writer => writer.LeaseRevoke(ids[slices]));
+            }
+        };
+        var list = await api.Client.CallAsync(
+            Service + "LeaseLeases", new LeaseLeasesRequest(), LeaseLeasesResponse.Parser);
+        Assert.Equal(ids.Order(), list.Leases.Select(static lease => lease.ID));
+        Assert.Equal(slicesExpected, slices);
+    }
+
+    private static Task<NodeAnswer<bool>> ChangeAsync(RunningApi api, Action<OrderedStore> change) =>
+        api.Node.ReadAsync(Engine.Requests.Caller.Anonymous, false, static (_, _) => true, store =>
+        {
+            change(store);
+            return true;
+        });
+
+    private static void Apply(OrderedStore store, Action<CommandWriter> write) =>
+        store.Apply(Slot.Zero, CommandWriter.Create(write), wantOutcome: false);
+}
