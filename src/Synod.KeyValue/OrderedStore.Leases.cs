@@ -1,6 +1,8 @@
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Outcomes;
+using Synod.KeyValue.Reads;
+using Synod.KeyValue.Versions;
 using Synod.Paxos;
 
 namespace Synod.KeyValue;
@@ -54,6 +56,22 @@ public sealed partial class OrderedStore
 
     /// <summary>The ids of all leases, in no particular order.</summary>
     internal long[] LeaseIds() => Array.ConvertAll(_space.Leases.All.ToArray(), number => _space.Leases[number].Id);
+
+    /// <summary>
+    /// The newest versions of a lease's keys, in key order. If commands are applied between two slices, the caller
+    /// needs a <see cref="VersionHold"/>.
+    /// </summary>
+    internal SlicedSort<uint> VersionsOfLease(long id)
+    {
+        var versions = new VersionList();
+        if (_space.Leases.Find(id) is var number and not 0)
+        {
+            _space.Leases.ListKeys(number, versions, _space.Pauses);
+        }
+        return new(
+            versions.All.ToArray(),
+            Comparer<uint>.Create((left, right) => _space.KeyOf(left).SequenceCompareTo(_space.KeyOf(right))));
+    }
 
     private LeaseView View(uint number)
     {

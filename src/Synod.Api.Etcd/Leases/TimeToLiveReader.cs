@@ -22,13 +22,7 @@ internal sealed class TimeToLiveReader(INode node, StoreAccess access, ApiIdenti
 
     public async Task<IMessage> TimeToLiveAsync(LeaseTimeToLiveRequest request, CancellationToken cancelled)
     {
-        var (lease, keys, revision) = await access.ReadAsync(
-            (rights, store) => request.Keys ? rights.MayReadLease(request.ID, store) : rights.IsUser,
-            store => (
-                store.TryGetLease(request.ID, out var found) ? found : default,
-                request.Keys ? store.KeysOfLease(request.ID) : [],
-                store.CurrentRevision),
-            cancelled).ConfigureAwait(false);
+        var (lease, keys, revision) = await ReadAsync(request, cancelled).ConfigureAwait(false);
         var answer = new LeaseTimeToLiveResponse
         {
             Header = identity.Now.Header(revision),
@@ -42,8 +36,23 @@ internal sealed class TimeToLiveReader(INode node, StoreAccess access, ApiIdenti
         }
         answer.TTL = seconds;
         answer.GrantedTTL = lease.TtlSeconds;
-        answer.Keys.AddRange(keys.Select(UnsafeByteOperations.UnsafeWrap));
+        answer.Keys.AddRange(keys.Select(static key => UnsafeByteOperations.UnsafeWrap(key)));
         return answer;
+    }
+
+    private Task<(LeaseView Lease, List<byte[]> Keys, long Revision)> ReadAsync(
+        LeaseTimeToLiveRequest request, CancellationToken cancelled)
+    {
+        if (!request.Keys)
+        {
+            return access.ReadAsync<(LeaseView, List<byte[]>, long)>(
+                static (rights, _) => rights.IsUser,
+                store => (store.TryGetLease(request.ID, out var found) ? found : default, [], store.CurrentRevision),
+                cancelled);
+        }
+        var read = new LeaseKeysRead(request.ID, cancelled) { Caller = access.Caller };
+        node.Submit(read);
+        return read.Answer.WaitAsync(cancelled);
     }
 
     /// <summary>Returns the remaining whole seconds of a lease; null if it expired.</summary>

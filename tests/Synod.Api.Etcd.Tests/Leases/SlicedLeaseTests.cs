@@ -1,3 +1,4 @@
+using System.Text;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
@@ -36,6 +37,53 @@ public sealed class SlicedLeaseTests
         Assert.Equal(ids.Order(), list.Leases.Select(static lease => lease.ID));
         Assert.Equal(slicesExpected, slices);
     }
+
+    [Theory]
+    [InlineData(false, 5)]
+    [InlineData(true, 6)]
+    public async Task The_keys_of_a_lease_show_one_revision_in_order(bool revokesHold, int slicesExpected)
+    {
+        await using var api = await RunningApi.OpenAsync();
+        var keys = Enumerable.Range(0, (2 * Slice) + 9).Select(static key => $"k{key * 7919 % 100_003}").ToList();
+        await ChangeAsync(api, store =>
+        {
+            Apply(store, static writer => writer.LeaseGrant(new(7, 100)));
+            keys.ForEach(key => Apply(store, writer => writer.Put(new() { Key = Bytes(key), Lease = 7 })));
+        });
+        var slices = 0;
+        api.Node.BeforeSlice = store =>
+        {
+            if (++slices > 1)
+            {
+                Apply(store, writer => writer.DeleteRange(new() { Key = Bytes(keys[slices - 2]) }));
+                Apply(store, static writer => writer.Put(new() { Key = "other"u8 }));
+                Apply(store, writer => writer.Compact(store.CurrentRevision));
+                if (revokesHold && slices == 2)
+                {
+                    store.Holds.RevokeCompacted();
+                }
+                store.Reclaim(int.MaxValue);
+                Apply(store, writer => writer.Put(new() { Key = Bytes($"new{slices}") })); // It reuses freed versions.
+            }
+        };
+        var lease = await api.Client.CallAsync(
+            Service + "LeaseTimeToLive", new LeaseTimeToLiveRequest { ID = 7, Keys = true },
+            LeaseTimeToLiveResponse.Parser);
+        Assert.Equal(
+            keys.Skip(revokesHold ? 1 : 0).Order(StringComparer.Ordinal),
+            lease.Keys.Select(static key => key.ToStringUtf8()));
+        Assert.Equal((keys.Count + (revokesHold ? 4L : 1L), slicesExpected), (lease.Header.Revision, slices));
+        var hasWaste = true;
+        await ChangeAsync(api, store =>
+        {
+            store.Holds.RevokeUnused();
+            store.Reclaim(int.MaxValue);
+            hasWaste = store.HasWaste;
+        });
+        Assert.False(hasWaste);
+    }
+
+    private static byte[] Bytes(string text) => Encoding.ASCII.GetBytes(text);
 
     private static Task<NodeAnswer<bool>> ChangeAsync(RunningApi api, Action<OrderedStore> change) =>
         api.Node.ReadAsync(Engine.Requests.Caller.Anonymous, false, static (_, _) => true, store =>
