@@ -34,6 +34,7 @@ SHORT_BYTES = 64 << 10
 LONG_BYTES = 260 << 10  # Both stores keep such content in a file of its own.
 PORTS = 16
 SETTLE_SECONDS_MAX = 300
+MEGABYTES_MIN = 160  # Smaller members are full before the last one has joined.
 BEGAN = time.monotonic()
 
 
@@ -302,9 +303,11 @@ def main() -> None:
     parser = harness.parser(__doc__, 24000, 3 * PORTS)
     parser.add_argument("--garage", type=harness.executable, metavar="PATH", help="the executable of Garage")
     parser.add_argument("--megabytes", type=harness.positive, default=320,
-                        help="the capacity of a member, at least 32; the loads follow it (default: %(default)s)")
+                        help="the capacity of a member; the loads follow it (default: %(default)s)")
     parser.add_argument("--only-garage", action="store_true", help="leave Synod out")
     options = parser.parse_args()
+    if options.megabytes < MEGABYTES_MIN:
+        parser.error(f"--megabytes must be at least {MEGABYTES_MIN}")
     s3_stores.enter_namespace()
     for kind, program in (Synod, None if options.only_garage else options.synod), (Garage, options.garage):
         with harness.data_folder(options.data) as root, contextlib.ExitStack() as stack:
