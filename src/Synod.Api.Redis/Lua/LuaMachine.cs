@@ -133,6 +133,9 @@ internal static class LuaMachine
             case Op.Global:
                 lua.Push(LuaOperators.Index(lua, lua.Globals, next.Constant));
                 break;
+            case Op.SetGlobal when Array.IndexOf(lua.OwnGlobals, next.Constant.String) is >= 0 and var own:
+                lua[own] = lua.Pop();
+                break;
             case Op.SetGlobal:
                 lua.Globals.Set(lua, next.Constant, lua.Pop());
                 break;

@@ -42,6 +42,9 @@ internal sealed class LuaState
 
     public LuaTable Globals { get; init; } = null!;
 
+    /// <summary>The globals that belong to this run. Their values are in the first places of the stack.</summary>
+    public string[] OwnGlobals { get; init; } = [];
+
     public LuaTable StringMetatable { get; init; } = null!;
 
     /// <summary>Whether the script was written for Lua 5.4. Otherwise all arithmetic uses doubles.</summary>

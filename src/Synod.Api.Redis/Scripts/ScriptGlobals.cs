@@ -56,6 +56,9 @@ internal static class ScriptGlobals
 
     public static LuaTable StringMetatable { get; }
 
+    /// <summary>Redis refuses to replace these two, but scripts for the releases may do that.</summary>
+    public static string[] OfEachRun { get; } = ["KEYS", "ARGV"];
+
     private static (string, LuaValue)[] Functions => BaseLibrary.Functions(
         ("call", static call => ScriptRun.Of(call.Lua).Execute(call, out var isError) is var answer && isError
             ? throw call.Lua.Raise(answer) : call.Return(answer)),
@@ -85,9 +88,9 @@ internal static class ScriptGlobals
     private static int FindGlobal(LuaCall call)
     {
         var (lua, name) = (call.Lua, call.Text(2));
-        if (name is "KEYS" or "ARGV")
+        if (Array.IndexOf(lua.OwnGlobals, name) is >= 0 and var own)
         {
-            return call.Return(name == "KEYS" ? ScriptRun.Of(lua).Keys : ScriptRun.Of(lua).Values);
+            return call.Return(lua[own]);
         }
         return name is "coroutine" or "load" or "getfenv" or "setfenv" or "newproxy" ? Note(call, name) : 0;
     }

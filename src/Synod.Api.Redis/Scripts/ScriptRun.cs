@@ -39,10 +39,6 @@ internal sealed class ScriptRun : LibraryState
         Seed = SplitMix64.Mix(register.NextSeed() ^ _permissions.Seed ^ (ulong)_now);
     }
 
-    public LuaTable Keys { get; private set; } = null!;
-
-    public LuaTable Values { get; private set; } = null!;
-
     /// <summary>The version of the protocol in which the script gets answers.</summary>
     public int Protocol
     {
@@ -62,6 +58,7 @@ internal sealed class ScriptRun : LibraryState
         var lua = new LuaState(_register.Work, argumentBytes)
         {
             Globals = ScriptGlobals.Globals,
+            OwnGlobals = ScriptGlobals.OfEachRun,
             StringMetatable = ScriptGlobals.StringMetatable,
             HasIntegers = _script.Chunk.HasIntegers,
             Host = this,
@@ -72,8 +69,8 @@ internal sealed class ScriptRun : LibraryState
         {
             _keys.Add(change[index].ToArray());
         }
-        Keys = PushList(lua, change, ScriptChange.FirstKey, keys.Length);
-        Values = PushList(lua, change, ScriptChange.FirstKey + keys.Length, end - ScriptChange.FirstKey - keys.Length);
+        PushList(lua, change, ScriptChange.FirstKey, keys.Length);
+        PushList(lua, change, ScriptChange.FirstKey + keys.Length, end - ScriptChange.FirstKey - keys.Length);
         lua.Push(new LuaClosure(_script.Chunk.Main, []));
         if (Call(lua) is { } error)
         {
@@ -124,7 +121,7 @@ internal sealed class ScriptRun : LibraryState
         throw new LimitException(lua.Place is { } place ? $"{refusal}, on @{place}" : refusal);
     }
 
-    private static LuaTable PushList(LuaState lua, Arguments change, int first, int count)
+    private static void PushList(LuaState lua, Arguments change, int first, int count)
     {
         count = Math.Max(count, 0);
         var list = new LuaTable(lua, count);
@@ -133,7 +130,6 @@ internal sealed class ScriptRun : LibraryState
         {
             list.Set(lua, i + 1, lua.Memory.Count(Encoding.Latin1.GetString(change[first + i])));
         }
-        return list;
     }
 
     /// <summary>Returns null, or the error for the script.</summary>

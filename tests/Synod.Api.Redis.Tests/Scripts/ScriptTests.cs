@@ -66,6 +66,8 @@ public sealed class ScriptTests(RedisUnderTest server) : IClassFixture<RedisUnde
     [InlineData("error('stop')", "-ERR user_script:1: stop")]
     [InlineData("return x()", "-ERR user_script:1: Script attempted to access nonexistent global variable 'x'")]
     [InlineData("string.x = 1", "-ERR user_script:1: Attempt to modify a readonly table")]
+    [InlineData("x = 1", "-ERR user_script:1: Attempt to modify a readonly table")]
+    [InlineData("KEYS = {} error('stop')", "-ERR user_script:1: stop")]
     public void A_script_that_fails_changes_nothing(string script, string error)
     {
         using var client = new RespClient(server.Port);
@@ -74,6 +76,20 @@ public sealed class ScriptTests(RedisUnderTest server) : IClassFixture<RedisUnde
             error + " script: ", client.Ask("EVAL", $"redis.call('set', KEYS[1], 'new') {script}", "1", "failing"),
             StringComparison.Ordinal);
         Assert.Equal("\"old\"", client.Ask("GET failing"));
+    }
+
+    [Fact]
+    public void A_script_can_replace_its_own_arguments()
+    {
+        const string Script = """
+            local function first() return ARGV[1] end
+            ARGV = cjson.decode(ARGV[1])
+            KEYS = KEYS[1]
+            return KEYS .. first() .. _G.ARGV[2]
+            """;
+        using var client = new RespClient(server.Port);
+        Assert.Equal("\"kab\"", client.Ask("EVAL", Script, "1", "k", """["a", "b"]"""));
+        Assert.Equal("\"lcd\"", client.Ask("EVAL", Script, "1", "l", """["c", "d"]"""));
     }
 
     [Fact]
