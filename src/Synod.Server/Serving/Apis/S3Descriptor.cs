@@ -93,7 +93,8 @@ internal sealed class S3Descriptor() : ApiDescriptor("s3", "http", 9000)
         if (options.Copies == ContentCopies.Three && settings.ReadText(DiscoverySettings.Discover) is not null)
         {
             settings.Refuse(Copies, "3 does not work with --discover, because a platform can stop all three members "
-                + "of a chunk before it has moved. Use --initial-cluster");
+                + "of a chunk before it has moved. Use --initial-cluster. To keep the data of a cluster with "
+                + "discovery, restore its backup on those members");
         }
         if (capacity is not null && options.CapacityBytes is not >= PlacementOptions.CapacityBytesMin)
         {
