@@ -61,6 +61,7 @@ public sealed class LinkTests(ITestOutputHelper output)
 
     [Checklist("30")]
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_member_behind_a_narrow_link_does_not_slow_the_others_and_catches_up_and_may_lead_behind_a_slow_one()
     {
         var (narrow, good) = (new LinkWeather(), new LinkWeather());

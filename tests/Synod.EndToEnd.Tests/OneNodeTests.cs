@@ -129,8 +129,12 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
         await AssertContentAsync(founders[0], "first");
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task An_old_copy_of_a_stopped_member_is_refilled() =>
+        A_member_that_returns_from_an_old_copy_is_refilled_before_it_votes(isCopiedWhileRunning: false);
+
     [Theory]
-    [InlineData(false)]
     [InlineData(true)]
     public async Task A_member_that_returns_from_an_old_copy_is_refilled_before_it_votes(bool isCopiedWhileRunning)
     {

@@ -35,6 +35,7 @@ public sealed class SmallMemoryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_full_store_refuses_writes_is_read_and_restarted_and_recovers_when_keys_are_deleted()
     {
         string[] quota = ["--quota-backend-bytes", "80000000"];

@@ -9,6 +9,7 @@ public sealed class NodeSampleTests
     private const int PortsOfASample = 40;
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Three_members_count_the_same_although_one_was_killed()
     {
         var lines = await RunAsync("Synod.Samples.StateMachine");

@@ -48,6 +48,7 @@ public sealed class FullRegistersTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_directory_with_more_than_the_limit_opens_and_takes_deletions()
     {
         // The low quota of the keys leaves more for the registers.

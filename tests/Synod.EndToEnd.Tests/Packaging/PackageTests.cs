@@ -12,6 +12,7 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
     private readonly LocalFeed _feed = new();
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task The_tool_installs_from_a_local_folder_and_runs()
     {
         using var package = await _feed.PackAsync("src/Synod.Server", "Synod.Tool");

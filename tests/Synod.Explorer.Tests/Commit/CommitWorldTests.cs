@@ -109,14 +109,14 @@ public class CommitWorldTests
     [Theory]
     [Trait("Category", "Long")]
     [InlineData("an acceptor loses its disk", 15)]
+    [InlineData("forgets that the transaction is finished", 15)]
+    [InlineData("an acceptor loses its marks of finished transactions", 16)]
     public void Both_outcomes_are_reached_in_a_slow_world_if_a_role(string bug, int steps) =>
         Both_outcomes_are_reached_if_a_role(bug, steps);
 
     [Theory]
     [InlineData("aborts without the results of phase 1", 15)]
     [InlineData("phase 1 of one acceptor", 12)]
-    [InlineData("forgets that the transaction is finished", 15)]
-    [InlineData("an acceptor loses its marks of finished transactions", 16)]
     [InlineData("an acceptor answers before the write", 12)]
     public void Both_outcomes_are_reached_if_a_role(string bug, int steps) =>
         AssertFound(bug, CommitProperties.NeverBoth, steps);

@@ -39,6 +39,7 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
         A_cluster_stays_quick_small_punctual_and_strong("Absence, Expiry");
 
     [Fact]
+    [Trait("Category", "Long")]
     public void Keys_and_objects_of_days_end_in_time_through_daily_deployments()
     {
         var life = Live(seed: 1, Hardships.Deployments | Hardships.Expiry, days: 9);
