@@ -72,7 +72,7 @@ internal sealed class ClientHandler
 
     /// <summary>Opens or resumes the session. Any thread may call it, once.</summary>
     /// <param name="handshake">With the granted timeout, and with a random password for a new session.</param>
-    public void Connect(Handshake handshake) => _service.Node.Submit(new Attachment(this, handshake));
+    public void Connect(Handshake handshake) => _service.Node.Submit(new Attachment(_service, this, handshake));
 
     /// <summary>Takes whole frames, each with at least a header. One thread at a time may call it.</summary>
     public void Receive(ReadOnlyMemory<byte> frames)
@@ -439,7 +439,7 @@ internal sealed class ClientHandler
         Port.Ended(request, error);
     }
 
-    private void Send(ReadOnlySpan<byte> frames)
+    public void Send(ReadOnlySpan<byte> frames)
     {
         if (_listing is { LaterFrames: var later })
         {
@@ -458,43 +458,14 @@ internal sealed class ClientHandler
         }
     }
 
-    private void Attach(Handshake handshake, TreeOutcome outcome, Moment askedAt)
+    /// <summary>Gives the connection the session that its <see cref="Attachment"/> has got.</summary>
+    public void Attach(Session session, Moment askedAt)
     {
-        if (outcome.Result is CommandResult.Done or CommandResult.Expired)
-        {
-            var frame = _service.BeginFrame();
-            handshake.WriteAnswer(frame, outcome.Session?.Id ?? 0);
-            Send(frame.Span);
-        }
-        if (outcome.Session is not { } session)
-        {
-            Close(outcome.Result switch
-            {
-                CommandResult.Expired => null,
-                CommandResult.ClientIsAhead => $"it has seen the zxid 0x{handshake.ZxidSeen:x}, which this cluster has "
-                    + "not reached. It comes from another cluster: restart it, or import that cluster's data",
-                CommandResult.TooManySessions => $"the cluster has {SessionTable.SessionsMax} sessions",
-                _ => "its handshake is malformed",
-            });
-            return;
-        }
         // If the client has left meanwhile, the next turn closes the connection again, now with its session.
         (Session, _renewedAt, IsClosed) = (session, askedAt, false);
         _service.Add(session.Id, this);
         CheckAccess();
         Wake();
-    }
-
-    /// <summary>The handshake goes through the log, so this member has all that the client has seen anywhere.</summary>
-    private sealed class Attachment(ClientHandler client, Handshake handshake)
-        : CommandRequest(TreeCommands.Handshake(handshake))
-    {
-        private readonly Moment _askedAt = client._service.Options.Clock.Now;
-
-        public override void Applied(Outcome outcome, IStateMachine state) =>
-            client.Attach(handshake, (TreeOutcome)outcome, _askedAt);
-
-        public override void Fail(Failure failure) => client.Fail("its handshake", failure);
     }
 
     private sealed class Sync(ClientHandler client, int requests) : QueryRequest(linearizable: true)
