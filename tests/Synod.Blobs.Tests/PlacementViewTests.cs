@@ -120,7 +120,7 @@ public sealed class PlacementViewTests
 
     [Fact]
     [Checklist("46")]
-    public void The_setting_changes_when_all_members_run_and_those_with_a_wish_agree()
+    public void The_setting_changes_when_all_members_run_and_their_flags_agree()
     {
         Assert.Null(Settled(5).WantedCopies);
         var view = Report(Settled(5), 1, static r => r with { Wish = ContentCopies.All });

@@ -90,7 +90,7 @@ public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
         Assert.True(SpinWait.SpinUntil(() => Answers.Used!() == 0, TimeSpan.FromMinutes(1)));
     }
 
-    /// <summary>The budget is not short, so the stalled client may stay for ever.</summary>
+    /// <summary>Enough memory is free, so the server does not disconnect the stalled client.</summary>
     [Fact]
     [Checklist("30")]
     public void A_stalled_command_that_may_keep_its_memory_causes_no_error_for_another_one()
