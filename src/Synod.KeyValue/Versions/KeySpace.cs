@@ -1,3 +1,4 @@
+using System.Numerics;
 using Synod.Contracts;
 using Synod.Contracts.Index;
 using Synod.Contracts.Memory;
@@ -18,7 +19,7 @@ namespace Synod.KeyValue.Versions;
 internal sealed partial class KeySpace
 {
     /// <summary>The work to delete a key, in steps of <see cref="CommandPauses"/>.</summary>
-    private const int DeletionSteps = 40;
+    public const int DeletionSteps = 40;
 
     private readonly KeyIndex _index;
     private long _firstOfRequest;
@@ -191,10 +192,14 @@ internal sealed partial class KeySpace
                 position = new KeyPosition(leaf.Next, 0, false);
                 continue;
             }
-            Spend(DeletionSteps * leaf.Count);
+            Spend(DeletionSteps * BitOperations.PopCount(leaf.Live));
             _index.Locate(_index.KeyAt(position));
             for (var slot = position.Slot; slot < leaf.Count; slot++)
             {
+                if ((leaf.Live >> slot & 1) == 0)
+                {
+                    continue; // Otherwise a few keys among many deleted ones would take as long as all of them.
+                }
                 if (!interval.IsUnbounded && Bytes[leaf.Keys[slot]].SequenceCompareTo(interval.RangeEnd) >= 0)
                 {
                     return count;
