@@ -33,8 +33,9 @@ public sealed class ZeoApi : IConnectionApi
     public ZeoApi(
         HostedNode node, IReadOnlyList<ZeoDatabase> databases, IReadOnlyList<string> listenUrls, ILoggerFactory loggers)
         : this((node ?? throw new ArgumentNullException(nameof(node))).Groups, databases, loggers) =>
-        (ListenUrls, Clients, _members, Memory) =
-            (listenUrls, node.ContextOf("zeo"), node.Node.Node.Membership, new(node.Memory.MemoryBytes, node.Ledger));
+        (ListenUrls, Clients, _members, Memory, RefusesLongWrites) = (
+            listenUrls, node.ContextOf("zeo"), node.Node.Node.Membership, new(node.Memory.MemoryBytes, node.Ledger),
+            node.Options.RefusesLongWrites);
 
     /// <summary>Creates an API that does not listen. Connections are given to <see cref="ServeAsync"/>.</summary>
     /// <param name="groups">The nodes of the databases by the names of their groups.</param>
@@ -47,6 +48,9 @@ public sealed class ZeoApi : IConnectionApi
         _log = loggers.CreateLogger("Synod.Api.Zeo");
         Troubles = new ClientLog("ZEO", _log);
     }
+
+    /// <summary>Whether it refuses transactions that would delay other clients for more than about 100 ms.</summary>
+    public bool RefusesLongWrites { get; init; }
 
     internal ClientLog Troubles { get; }
 

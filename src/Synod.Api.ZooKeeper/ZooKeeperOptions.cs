@@ -22,6 +22,9 @@ public sealed record ZooKeeperOptions
     /// <summary>Whether each read sees all acknowledged writes. Otherwise only a read after a sync does.</summary>
     public bool HasLinearizableReads { get; init; }
 
+    /// <summary>Whether this member refuses writes that would delay other clients for more than about 100 ms.</summary>
+    public bool RefusesLongWrites { get; init; }
+
     /// <summary>A client that asks for a shorter session timeout gets this one.</summary>
     public TimeSpan SessionTimeoutMin { get; init; } = TimeSpan.FromSeconds(4);
 

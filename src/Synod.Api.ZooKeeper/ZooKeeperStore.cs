@@ -35,6 +35,7 @@ public sealed class ZooKeeperStore
             CreateService = () => Service = new TreeService(new TreeOptions(new SystemClock())
             {
                 HasLinearizableReads = options.HasLinearizableReads,
+                RefusesLongWrites = options.RefusesLongWrites,
                 SweepEvery = options.SweepInterval,
                 TreeBytesMax = () => _data.BytesMax,
                 WatchBytesMax = () => WatchShare.BytesMax,

@@ -15,16 +15,24 @@ internal sealed class CommandPauses
     /// <summary>A step takes about 25 nanoseconds, so a command pauses every few milliseconds.</summary>
     public const long StepsDefault = 100_000;
 
+    /// <summary>About 50 ms: half of what a node that refuses long writes allows.</summary>
+    private const long LongSteps = 2_000_000;
+
     private Action? _serve;
     private long _stepsBetween;
     private long _left = long.MaxValue;
+    private long _spent;
+    private long _longCommands;
+
+    /// <summary>The number of commands that have reached <see cref="LongSteps"/>. Any thread may read it.</summary>
+    public long LongCommands => Volatile.Read(ref _longCommands);
 
     /// <summary>Whether the caller runs in a pause. The state can then have a part of the command's effects.</summary>
     public bool IsPaused { get; private set; }
 
     /// <summary>The next command may pause, until <see cref="End"/>.</summary>
     public void Begin(Action serve, long stepsBetween) =>
-        (_serve, _stepsBetween, _left) = (serve, stepsBetween, stepsBetween);
+        (_serve, _stepsBetween, _left, _spent) = (serve, stepsBetween, stepsBetween, 0);
 
     public void End() => _left = long.MaxValue;
 
@@ -39,6 +47,9 @@ internal sealed class CommandPauses
 
     private void Pause()
     {
+        var wasLong = _spent >= LongSteps;
+        _spent += _stepsBetween - _left;
+        Volatile.Write(ref _longCommands, _longCommands + (!wasLong && _spent >= LongSteps ? 1 : 0));
         (IsPaused, _left) = (true, long.MaxValue);
         _serve!();
         (IsPaused, _left) = (false, _stepsBetween);

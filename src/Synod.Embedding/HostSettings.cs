@@ -60,6 +60,7 @@ internal static class HostSettings
             ExpectsExistingCluster = options.Join,
             Groups = options.StateMachines,
             QuotaBytes = options.StoreBytesMax,
+            RefusesLongWrites = options.RefuseLongWrites,
             HttpApis = [static hosted => EtcdApi.For(hosted, [])],
             PeersInMemory = options.Network ?? (isAlone ? new MemoryNetwork() : null),
             FilesInMemory = options.Files,

@@ -108,6 +108,12 @@ public sealed class SynodNodeOptions
     public long StateBytesMax { get; set; }
 
     /// <summary>
+    /// Whether this node refuses the writes of keys and objects that would delay other clients for more than about
+    /// 100 ms, such as the deletion of a million keys. Set it on all members.
+    /// </summary>
+    public bool RefuseLongWrites { get; set; }
+
+    /// <summary>
     /// A backup that the start restores if the data directory is empty and <see cref="Join"/> is off. With
     /// <see cref="Discover"/> it is <c>NAME=FILE</c>: the instance with that name restores it, and the others join.
     /// </summary>

@@ -26,8 +26,10 @@ internal static class HostedApis
         keys.Observer.MemberListChanged += () => members.Learned(keys.Service.Members);
         var metrics = parts.Add(new OpenParts()); // They outlast the server, which reads them.
         var http = parts.Add(new HttpHost(HttpOptionsOf(options, limits, tls), setup.Loggers));
-        metrics.Add(new NodeMetrics(keys.Service, keys.Observer, http.MeterScope)).AddShares(limits.Ledger);
         var (groups, registers) = (new GroupNodes(life.Stores), RegistersOf(life));
+        var own = metrics.Add(new NodeMetrics(keys.Service, keys.Observer, http.MeterScope));
+        own.AddShares(limits.Ledger);
+        own.AddLongWrites(keys.Node, groups);
         groups.Measure(metrics.Add(life.Measure(http.MeterScope)).Create("Synod.Engine"));
         http.NodePages["/state"] = new StatePage(life.Health);
         var hosted = new HostedNode(keys.Service, http, life, roundTrips)

@@ -120,6 +120,12 @@ public sealed record NodeHostOptions
     /// </summary>
     public int TransactionOperationsMax { get; init; } = CommandLimits.Default.TransactionOperationsMax;
 
+    /// <summary>
+    /// Whether this node refuses the writes that would delay other clients for more than about 100 ms. Members can
+    /// differ in it. The tree of ZooKeeper has an option of its own.
+    /// </summary>
+    public bool RefusesLongWrites { get; init; }
+
     /// <summary>Whether the API for keys is also served as JSON.</summary>
     public bool ServesJson { get; init; } = true;
 
@@ -165,6 +171,7 @@ public sealed record NodeHostOptions
         SnapshotCount = SnapshotCount,
         QuotaBytes = QuotaBytes,
         RequestBytesMax = RequestBytesMax,
+        RefusesLongWrites = RefusesLongWrites,
         WatchProgressInterval = WatchProgressInterval,
         TurnsInline = TurnsInline,
         FurtherApis = ConnectionApis.Count + DedicatedHttpApis.Count,

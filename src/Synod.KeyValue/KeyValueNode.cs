@@ -8,6 +8,7 @@ using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Apply;
 using Synod.KeyValue.Commands;
+using Synod.KeyValue.Leases;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Requests;
 using Synod.KeyValue.Watches;
@@ -44,6 +45,10 @@ public sealed class KeyValueNode : INode
 {
     private readonly KeyValueService _service;
 
+    /// <summary>Null unless this node refuses long writes.</summary>
+    private readonly LeaseAdmission? _leases;
+    private readonly Func<long, int> _weightBoundOfLease;
+
     /// <summary>Creates a node. It does not start any I/O.</summary>
     /// <param name="options">The identity and limits of the node.</param>
     /// <param name="environment">The disk, network and clock of the node.</param>
@@ -52,6 +57,7 @@ public sealed class KeyValueNode : INode
     {
         ClusterId = options.ClusterId;
         _service = new KeyValueService(options, observer);
+        (_leases, _weightBoundOfLease) = (options.RefusesLongWrites ? new() : null, _service.WeightBoundOfLease);
         Node = new StateMachineNode(options, OrderedStore.WithFiles(options.Values), _service, environment);
     }
 
@@ -94,13 +100,13 @@ public sealed class KeyValueNode : INode
         {
             request.Fail(Failure.LimitExceeded);
         }
-        else if (StoreWork.IsAlwaysLight(request.Command.Span, Figures.BytesUsed))
+        else if (StoreWork.IsAlwaysLight(request.Command.Span, Figures.BytesUsed) && TryAdmit(request) is { } admitted)
         {
-            Node.Submit(request);
+            Node.Submit(admitted);
         }
         else
         {
-            Node.Submit(new WorkCheck(Node, request));
+            Node.Submit(new WorkCheck(Node, request, _leases));
         }
     }
 
@@ -140,23 +146,40 @@ public sealed class KeyValueNode : INode
     /// <summary>See <see cref="SessionOwners.Excess"/>. Call it within a read.</summary>
     internal List<ulong> FindExcessSessions() => SessionOwners.Excess(Node.State.Sessions.Clients);
 
+    /// <summary>The request to propose; null if only the store can tell whether the write is short.</summary>
+    private CommandRequest? TryAdmit(WriteRequest write) => _leases is null ? write
+        : OrderedStore.IsAlwaysShort(write.Command.Span, out var attached)
+            ? _leases.TryAdmit(write, attached, _weightBoundOfLease) : null;
+
     /// <summary>
-    /// Proposes a transaction only if the keys of this member let it end in time. Before the node has joined, the check
-    /// waits for a leader, as every other command does.
+    /// Proposes a write only if the keys of this member let it end in time. Before the node has joined, the check waits
+    /// for a leader, as every other command does. If long writes are refused, it sees all acknowledged keys.
     /// </summary>
-    private sealed class WorkCheck(StateMachineNode node, WriteRequest write)
-        : QueryRequest(linearizable: !node.Status.Serving)
+    private sealed class WorkCheck(StateMachineNode node, WriteRequest write, LeaseAdmission? leases)
+        : QueryRequest(linearizable: leases is not null || !node.Status.Serving)
     {
+        /// <summary>Such a retry only gets its kept outcome. A refusal would deny a write that was done.</summary>
+        private bool HasRun =>
+            write.Client is { } id && node.State.Sessions.Clients.Find(id.Session)?.OutcomeOf(id.Sequence) is not null;
+
         public override void Run(IStateMachine state)
         {
             var store = (OrderedStore)state;
-            if (store.IsLight(write.Command.Span))
+            if (HasRun)
             {
                 node.Submit(write);
             }
+            else if (store.CheckWork(write.Command.Span, out var attached) is not StoreError.None and var error)
+            {
+                write.Applied(new ErrorOutcome(store.CurrentRevision, error), store);
+            }
+            else if ((leases is null ? write : leases.TryAdmit(write, attached, store.WeightOfLease)) is { } admitted)
+            {
+                node.Submit(admitted);
+            }
             else
             {
-                write.Applied(new ErrorOutcome(store.CurrentRevision, StoreError.TooMuchWork), store);
+                write.Fail(Failure.TooManyRequests); // Open writes have the rest of the lease's room, and can fail.
             }
         }
 

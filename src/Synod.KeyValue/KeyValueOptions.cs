@@ -38,4 +38,7 @@ public sealed record KeyValueOptions : NodeOptions
     /// gets an error, because the answer is too large.
     /// </summary>
     public long OutcomeBytesMax { get; init; } = long.MaxValue;
+
+    /// <summary>Whether this node refuses the writes that would delay other clients for more than 100 ms.</summary>
+    public bool RefusesLongWrites { get; init; }
 }

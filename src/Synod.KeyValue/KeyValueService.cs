@@ -59,6 +59,10 @@ internal sealed class KeyValueService : StateMachineService
     /// <summary>The counters of the store, for metrics.</summary>
     public StoreFigures Figures { get; } = new();
 
+    /// <inheritdoc cref="OrderedStore.WeightBoundOfLease"/>
+    public int WeightBoundOfLease(long id) =>
+        Volatile.Read(ref _store)?.WeightBoundOfLease(id) ?? LeaseAdmission.WeightMax;
+
     /// <inheritdoc/>
     public override CommandRoom Room => (CommandRoom)Volatile.Read(ref _room);
 
@@ -176,6 +180,7 @@ internal sealed class KeyValueService : StateMachineService
     {
         _store = store;
         store.OutcomeBytesMax = _options.OutcomeBytesMax;
+        store.RefusesLongWrites = _options.RefusesLongWrites;
         Figures.Show(store);
     }
 

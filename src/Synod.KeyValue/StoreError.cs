@@ -65,6 +65,12 @@ public enum StoreError
     /// <summary>The request compares, reads or sorts so much that it would hold up the other clients.</summary>
     TooMuchWork = 16,
 
+    /// <summary>The write would take long, and <see cref="KeyValueOptions.RefusesLongWrites"/> is set.</summary>
+    WriteTooLong = 17,
+
+    /// <summary>Likewise, a put would give its lease so many keys that the end of the lease would take long.</summary>
+    LeaseFull = 18,
+
     /// <summary>The time to live of a lease is longer than <see cref="LeaseLimits.TtlSecondsMax"/>.</summary>
     LeaseTtlTooLarge = 20,
 

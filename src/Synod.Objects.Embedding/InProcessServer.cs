@@ -23,7 +23,10 @@ internal sealed class InProcessServer(Func<SynodNode> find, string name) : IServ
         }
         var database = (ZeoDatabase)node.Options.Additions[name];
         var groups = new Dictionary<string, StateMachineNode> { [database.GroupName] = host.Group(database.GroupName) };
-        var api = new ZeoApi(groups, [database], NullLoggerFactory.Instance);
+        var api = new ZeoApi(groups, [database], NullLoggerFactory.Instance)
+        {
+            RefusesLongWrites = node.Options.RefuseLongWrites,
+        };
         var (toNode, toClient) = (new Pipe(), new Pipe());
         _ = ServeAsync(api, toNode.Reader, toClient.Writer);
         return Task.FromResult(new Link(toClient.Reader, toNode.Writer, Owner: null));

@@ -26,6 +26,9 @@ internal sealed record TreeOptions(ITreeClock Clock)
     /// <summary>Whether each read sees all writes that were acknowledged before it arrived.</summary>
     public bool HasLinearizableReads { get; init; }
 
+    /// <summary>Whether the limits of <see cref="Clients.LongWrites"/> hold for the clients of this member.</summary>
+    public bool RefusesLongWrites { get; init; }
+
     /// <summary>A longer list of children takes several turns. So many names take some milliseconds.</summary>
     public int ChildrenPerTurnMax { get; init; } = 20_000;
 

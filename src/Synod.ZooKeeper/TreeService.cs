@@ -74,7 +74,10 @@ internal sealed class TreeService(TreeOptions options) : StateMachineService, IT
     {
         (Node, _keeper, Renewals) = ((StateMachineNode)host, new SessionKeeper(host, options), new Renewals(this));
         Installed(state);
-        Watches = new WatchTable(State.Comparer, options.WatchBytesMax);
+        Watches = new WatchTable(State.Comparer, options.WatchBytesMax)
+        {
+            EventsMax = options.RefusesLongWrites ? LongWrites.EventsMax : WatchTable.EventsPerZxidMax,
+        };
     }
 
     public override void Advance(Instant now)

@@ -33,6 +33,8 @@ public sealed class ServerUnderTest : IAsyncLifetime
     internal Func<string, ZeoDatabase> Create { get; init; } =
         static name => new ZeoDatabase(name) { RemovesUnreachable = name != KeepingDatabase };
 
+    internal bool RefusesLongWrites { get; init; }
+
     internal ZeoApi Api { get; private set; } = null!;
 
     internal CommandWindow Window => Api.WindowOf(new ZeoDatabase(Names[0]));
@@ -50,6 +52,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
                 AdvertiseClientUrls = [client],
                 ListenPeerUrl = peer,
                 InitialCluster = [new ClusterMember("n1", peer)],
+                RefusesLongWrites = RefusesLongWrites,
                 Groups = [.. databases.Select(static (database, place) => database.GroupOf((uint)place + 1))],
                 ConnectionApis =
                 [

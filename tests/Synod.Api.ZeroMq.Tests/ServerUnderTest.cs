@@ -23,6 +23,8 @@ public sealed class ServerUnderTest : IAsyncLifetime
     /// <summary>The address for ZeroMQ clients.</summary>
     public string Url => $"ipc://{_directory}/zmq";
 
+    internal bool RefusesLongWrites { get; init; }
+
     internal KeyValueNode Node { get; private set; } = null!;
 
     internal Task ChangeAsync(WriteOperation operation) =>
@@ -53,6 +55,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
                 AdvertiseClientUrls = [client],
                 ListenPeerUrl = peer,
                 InitialCluster = [new ClusterMember("n1", peer)],
+                RefusesLongWrites = RefusesLongWrites,
                 ConnectionApis =
                 [
                     hosted =>

@@ -30,6 +30,32 @@ public sealed class EmbeddedStoreTests
         public int From { get; set; }
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_node_that_refuses_long_writes_does_so_for_objects_and_keys()
+    {
+        await using var cluster = await SynodTestCluster.StartAsync(
+            1, static options => options.AddObjectStore(Name).RefuseLongWrites = true);
+        await using var store = cluster.OpenObjectStore<Bank>(Name);
+        var refusal = await Assert.ThrowsAnyAsync<ObjectStoreException>(() => store.WriteAsync(async bank =>
+        {
+            for (var i = 0; i < 12_000; i++)
+            {
+                await bank.Accounts.SetAsync(i, new Account());
+            }
+        }));
+        Assert.Contains("more than 12000 objects", refusal.Message, StringComparison.Ordinal);
+        await CreateAccountsAsync(store);
+
+        for (var i = 0; i < 40; i++)
+        {
+            (await cluster.Client.Keys.PutAsync($"k{i}{new string('x', 1_400_000)}", "")).EnsureDone();
+        }
+        var result = await cluster.Client.Keys.DeleteAsync(Synod.Client.KeyRange.Prefix("k"));
+        Assert.Contains(
+            "--refuse-long-writes", Assert.IsType<Synod.Client.NotDone>(result).Reason, StringComparison.Ordinal);
+    }
+
     private static Task CreateAccountsAsync(ObjectStore<Bank> store) => store.WriteAsync(async bank =>
     {
         for (var i = 0; i < Accounts; i++)

@@ -47,6 +47,40 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
     }
 
     [Fact]
+    public async Task A_server_that_refuses_long_writes_imports_all_before_a_long_transaction()
+    {
+        using (var file = File.Create(Source))
+        {
+            var writer = new FileStorageWriter(file);
+            foreach (var (place, objects) in ((ulong[])[6_001, 6_001, 12_001]).Index())
+            {
+                writer.Begin(new FileTransaction(FirstTid + (ulong)place, (byte)' ', default, default, default));
+                for (var oid = 0UL; oid < objects; oid++)
+                {
+                    writer.Add(new FileRecord(oid, Bytes("x"), 0));
+                }
+                writer.End();
+            }
+            writer.Flush();
+        }
+        var strict = new ServerUnderTest { Databases = 1, RefusesLongWrites = true };
+        await strict.InitializeAsync();
+        try
+        {
+            using var error = new StringWriter();
+            Assert.Equal(1, await SynodCommandLine.RunAsync(
+                ["objects", "import", Source, "--storage", "t1", "--endpoints", $"unix://{strict.SocketPath}"],
+                TextWriter.Null, error));
+            Assert.Contains("--refuse-long-writes", error.ToString(), StringComparison.Ordinal);
+            Assert.Equal(FirstTid + 1, await strict.ReadAsync(static tables => tables.NewestOf(0, out _)));
+        }
+        finally
+        {
+            await strict.DisposeAsync();
+        }
+    }
+
+    [Fact]
     public async Task An_import_and_an_export_continue()
     {
         WriteSource(Transactions);

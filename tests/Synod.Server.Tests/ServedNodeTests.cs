@@ -5,6 +5,7 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Api.Zeo.Tests;
 using Synod.Hosting;
 using Synod.Hosting.Cluster;
+using Synod.KeyValue;
 using Synod.Server.CommandLine;
 using Synod.Server.Serving;
 
@@ -42,6 +43,49 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
 
         static string TxnOf(int puts) => """{"success":[""" + string.Join(',', Enumerable.Range(0, puts).Select(
             static i => $$$"""{"request_put":{"key":"{{{i:d4}}}"}}""")) + "]}";
+    }
+
+    [Fact]
+    public async Task The_flag_for_long_writes_refuses_a_transaction_that_repeats_a_deletion()
+    {
+        await StartAsync(("refuse-long-writes", "true"));
+        await PutAsync(Convert.ToBase64String([(byte)'k', .. new byte[999 * 512]]), "");
+        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("txn", TxnOf(101)));
+        Assert.Equal(1, _node!.Store.State.Store.KeyCount);
+        Assert.Equal(HttpStatusCode.OK, await PostAsync("txn", TxnOf(100)));
+
+        static string TxnOf(int deletions) => """{"success":[""" + string.Join(
+            ',', Enumerable.Repeat("""{"request_delete_range":{"key":"aw==","range_end":"bA=="}}""", deletions)) + "]}";
+    }
+
+    /// <summary>Each key has 500 KB, so it counts as about 1,000 short ones.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    [Checklist("30")]
+    [Trait("Category", "Long")]
+    public async Task The_flag_refuses_long_deletions_and_full_leases_and_a_deletion_in_parts_passes(bool refuses)
+    {
+        const int Keys = 104;
+        await StartAsync(("refuse-long-writes", refuses ? "true" : "false"));
+        Assert.Equal(HttpStatusCode.OK, await PostAsync("../lease/grant", """{"ID":7,"TTL":600}"""));
+        for (var i = 0; i < Keys; i++)
+        {
+            var key = Convert.ToBase64String([(byte)'k', (byte)i, .. new byte[(999 * 512) - 2]]);
+            var status = await PostAsync("put", $$"""{"key":"{{key}}","lease":7}""");
+            Assert.Equal(refuses && i >= 75 ? HttpStatusCode.PreconditionFailed : HttpStatusCode.OK, status);
+            await (status == HttpStatusCode.OK ? Task.CompletedTask : PutAsync(key, ""));
+        }
+        await PutAsync("bA==", "");
+        var (exitCode, error) = await RunAsync("del", "--prefix", "k", "--endpoints", $"{_url}");
+        Assert.Equal((refuses ? 1 : 0, refuses), (exitCode, error.Contains("--in-parts", StringComparison.Ordinal)));
+        using var output = new StringWriter();
+        Assert.Equal(0, await SynodCommandLine.RunAsync(
+            ["del", "--prefix", "k", "--in-parts", "--endpoints", $"{_url}"], output, TextWriter.Null));
+        Assert.StartsWith($"{(refuses ? Keys : 0)} keys deleted", output.ToString(), StringComparison.Ordinal);
+        Assert.Matches(
+            """synod_long_writes_total\{[^}]*store="keys"[^}]*\} 0""",
+            await _http.GetStringAsync(new Uri($"{_url}/metrics"), _deadline.Token));
     }
 
     [Fact]

@@ -73,6 +73,13 @@ internal sealed class LeasesCall(PooledBuffer answer, ApiIdentity identity) : Re
             return Pause(); // A long list first waits among the sorts. Otherwise each waiting call would keep its ids.
         }
         _ids ??= Begin(store, answer);
+        if (_ids is null)
+        {
+            EndSlices();
+            return new GrpcStatus(
+                GrpcCode.FailedPrecondition,
+                "etcdserver: too many leases and keys to check for --refuse-long-writes; list them as root");
+        }
         while (!_ids.TryFinish(id => Write(answer, id)))
         {
             if (Pauses is not null)
@@ -94,12 +101,14 @@ internal sealed class LeasesCall(PooledBuffer answer, ApiIdentity identity) : Re
         ProtobufWriter.Field(answer, IdField, id);
     }
 
-    private SlicedSort<long> Begin(OrderedStore store, PooledBuffer answer)
+    private SlicedSort<long>? Begin(OrderedStore store, PooledBuffer answer)
     {
+        if (store.LeaseIdsFor(store.Access.RightsOf(Caller)) is not { } ids)
+        {
+            return null;
+        }
         _frame = AnswerWriter.BeginFrame(answer);
         AnswerWriter.Header(answer, identity.Now, store.CurrentRevision);
-        var (ids, rights) = (store.LeaseIds(), store.Access.RightsOf(Caller));
-        ids = rights.MayReadAll ? ids : Array.FindAll(ids, id => rights.MayListLease(id, store));
         return new(ids, Comparer<long>.Default);
     }
 

@@ -30,6 +30,12 @@ internal static class StoreErrors
         StoreError.DoneWithoutAnswer => EtcdErrors.DoneWithoutAnswer,
         StoreError.TooMuchWork => Invalid(
             "the request compares, reads or sorts too many keys; split it, narrow its ranges, or set a limit"),
+        StoreError.WriteTooLong => Invalid(
+            "the write deletes, compares or reads too many keys for --refuse-long-writes; split it, or delete at most "
+            + "100000 keys at once, as synod del --prefix --in-parts does"),
+        StoreError.LeaseFull => Unmet(
+            $"the lease would have more than {KeyValue.Leases.LeaseAdmission.WeightMax} keys, the limit of "
+            + "--refuse-long-writes; use several leases"),
         StoreError.Corrupt => EtcdErrors.Corrupt,
         StoreError.UnknownAlarm => EtcdErrors.UnknownAlarm,
         StoreError.NotAllowed => EtcdErrors.Of(Failure.NotAllowed),

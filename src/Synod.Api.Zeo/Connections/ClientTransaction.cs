@@ -1,5 +1,6 @@
 using Synod.Objects;
 using Synod.Objects.Storage;
+using Synod.Objects.Transactions;
 
 namespace Synod.Api.Zeo.Connections;
 
@@ -35,6 +36,9 @@ internal sealed class ClientTransaction(
 
     public ulong DemandedTid => demandedTid;
 
+    /// <summary>Whether the limits of <see cref="LongTransactions"/> hold.</summary>
+    public bool MustBeShort { get; init; }
+
     /// <summary>The operations that were not sent to the cluster yet.</summary>
     public OperationWriter Operations { get; set; } = new();
 
@@ -67,6 +71,7 @@ internal sealed class ClientTransaction(
     {
         _bytes += bytes;
         _operations += bytes > 0 ? 1 : 0;
+        Problem ??= MustBeShort ? LongTransactions.ProblemOf(_operations, _bytes) : null;
         Problem ??= _bytes > BytesMax ? $"the transaction has more than {BytesMax} bytes; commit it in parts, or use blobs"
             : _operations > OperationsMax ? $"the transaction has more than {OperationsMax} objects; commit it in parts"
             : (long)_operations * OperationMemoryBytes > budget.SingleBytesMax
@@ -85,7 +90,8 @@ internal sealed class ClientTransaction(
     }
 
     /// <summary>Counts the objects of an undo. <see cref="TryCount"/> follows, and counts one of them.</summary>
-    public void CountUndone(int objects) => _operations += Math.Max(0, objects - 1);
+    public void CountUndone(int objects, long bytes) =>
+        (_operations, _bytes) = (_operations + Math.Max(0, objects - 1), _bytes + bytes);
 
     /// <summary>Makes the next vote fail, and returns most of the transaction's memory.</summary>
     public void Refuse(string problem)

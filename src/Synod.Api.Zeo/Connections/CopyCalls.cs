@@ -3,6 +3,7 @@ using Synod.Api.Zeo.Protocol;
 using Synod.Hosting.Limits;
 using Synod.Objects;
 using Synod.Objects.Storage;
+using Synod.Objects.Transactions;
 
 namespace Synod.Api.Zeo.Connections;
 
@@ -123,9 +124,10 @@ internal sealed class CopyCalls(ZeoConnection connection)
         var reader = request.Read();
         var lastTid = reader.ReadId();
         var transactions = new List<(ulong Tid, TransactionInfo Info, byte[] Operations)>();
+        var objects = 0L;
         for (var left = reader.ReadArrayHeader(); left > 0; left--)
         {
-            transactions.Add(ReadTransaction(ref reader));
+            transactions.Add(ReadTransaction(ref reader, ref objects));
         }
         var command = ObjectCommands.RestoreTransactions(lastTid, transactions);
         var problem = command.Length > MemoryBudget.RequestBytesMost
@@ -133,6 +135,7 @@ internal sealed class CopyCalls(ZeoConnection connection)
             : transactions.Select(static each => ZeoExtension.ProblemOf(each.Info.Extension))
                 .FirstOrDefault(static each => each is not null)
                 ?? connection.Database!.Hub.Clock.ProblemOf(transactions.LastOrDefault().Tid);
+        problem ??= connection.RefusesLongWrites ? LongTransactions.ProblemOf(objects, command.Length) : null;
         if (problem is not null)
         {
             connection.Answer(ZeoErrors.Transaction(request.Id, problem));
@@ -143,7 +146,8 @@ internal sealed class CopyCalls(ZeoConnection connection)
             ZeoMessage.Answer(id, (ref MessagePackWriter writer) => writer.Write(((CommandDone)outcome).IsDone))));
     }
 
-    private static (ulong Tid, TransactionInfo Info, byte[] Operations) ReadTransaction(ref MessagePackReader reader)
+    private static (ulong Tid, TransactionInfo Info, byte[] Operations) ReadTransaction(
+        ref MessagePackReader reader, ref long objects)
     {
         if (reader.ReadArrayHeader() != 6)
         {
@@ -153,8 +157,9 @@ internal sealed class CopyCalls(ZeoConnection connection)
         var status = reader.ReadData() is { Length: 1 } text ? text.Span[0] : TransactionInfo.None.Status;
         var (user, description) = (reader.ReadData(), reader.ReadData());
         var extension = reader.ReadExtension();
-        var operations = new OperationWriter();
-        for (var left = reader.ReadArrayHeader(); left > 0; left--)
+        var (operations, count) = (new OperationWriter(), reader.ReadArrayHeader());
+        objects += Math.Max(1, count);
+        for (var left = count; left > 0; left--)
         {
             if (reader.ReadArrayHeader() != 3)
             {

@@ -158,6 +158,7 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
             _current = new ClientTransaction(
                 number, key, new TransactionInfo(status, user, description, extension), tid, budget)
             {
+                MustBeShort = connection.RefusesLongWrites,
                 Problem = user.Length + description.Length + extension.Length > PieceBytes
                     ? $"user, description and extension have more than {PieceBytes} bytes"
                     : ZeoExtension.ProblemOf(extension) ?? connection.Database.Hub.Clock.ProblemOf(tid),
@@ -248,7 +249,10 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
             return;
         }
         open.Operations.Undo(tid);
-        open.CountUndone(tables.TryGetTransaction(tid, out var undone) ? undone.Oids.Count : 0);
+        if (tables.TryGetTransaction(tid, out var undone))
+        {
+            open.CountUndone(undone.Oids.Count, open.MustBeShort ? LongTransactions.BytesOfUndo(tables, undone) : 0);
+        }
     }
 
     private static ulong Restore(ref MessagePackReader reader, ClientTransaction open)

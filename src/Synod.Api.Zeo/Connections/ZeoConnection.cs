@@ -136,6 +136,8 @@ internal sealed class ZeoConnection
 
     public IEnumerable<(string Name, StateMachineNode Node)> OtherDatabases => _api.DatabasesBeside(Database!);
 
+    public bool RefusesLongWrites => _api.RefusesLongWrites;
+
     public void PackKeptObjects(string referrer) => _log.PackKeptObjects(Database!.Name, referrer);
 
     public void PackFailed(string reason) => _log.PackFailed(Database!.Name, reason);

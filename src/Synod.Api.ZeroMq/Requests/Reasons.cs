@@ -57,6 +57,8 @@ internal static class Reasons
         StoreError.AnswerTooLarge => (Limit, "the answer is too large"),
         StoreError.LeaseTtlTooLarge => (Limit, "the time to live is too long"),
         StoreError.TooManyLeases => (Limit, "there are too many leases"),
+        StoreError.LeaseFull => (Limit, "the lease has as many keys as --refuse-long-writes allows; use several"),
+        StoreError.WriteTooLong => (Limit, "the transaction is too long for --refuse-long-writes; split it"),
         StoreError.NoSpace => (Limit, "the store is full; delete keys, compact, and clear the alarm"),
         StoreError.Corrupt => (Limit, "a member has corrupt data; see the alarms of the cluster"),
         StoreError.NotAllowed => (Denied, Of(Failure.NotAllowed).Text),

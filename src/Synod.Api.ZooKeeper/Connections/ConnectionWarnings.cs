@@ -18,7 +18,7 @@ internal sealed class ConnectionWarnings(ClientLog log, EndPoint? address)
         }
     }
 
-    public void Ended(OpCode op, ErrorCode error)
+    public void Ended(OpCode op, ErrorCode error, string? problem)
     {
         // The reply to SASL only lacks its token.
         error = op == OpCode.Sasl ? ErrorCode.AuthFailed : error;
@@ -35,7 +35,7 @@ internal sealed class ConnectionWarnings(ClientLog log, EndPoint? address)
             ErrorCode.QuotaExceeded =>
                 $"its {op} exceeds the memory for the tree or for watches. Delete nodes, or give the members more "
                 + "memory",
-            _ => null,
+            _ => problem,
         };
         if (cause is not null && _logged.Add(error))
         {

@@ -109,7 +109,7 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
             ErrorCode.QuotaExceeded => RequestResult.ServerError,
             _ => RequestResult.ClientError,
         };
-        _warnings.Ended(request.Op, error);
+        _warnings.Ended(request.Op, error, request.Problem);
         if (error == ErrorCode.NoAuth || request.Op == OpCode.SetAcl)
         {
             User.Audit(request, error switch

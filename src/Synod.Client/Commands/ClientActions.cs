@@ -34,10 +34,40 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
             var range = prefix ? KeyRange.Prefix(key) : KeyRange.One(key);
             var request = new DeleteRangeRequest { Key = range.Key, RangeEnd = range.RangeEnd };
             var answer = await client.DeleteRangeAsync(request, cancellation).ConfigureAwait(false);
-            var noun = answer.Deleted == 1 ? "key" : "keys";
-            await output.WriteLineAsync($"{answer.Deleted} {noun} deleted, revision {answer.Header?.Revision}")
-                .ConfigureAwait(false);
+            await PrintDeletedAsync(answer.Deleted, answer.Header).ConfigureAwait(false);
         });
+
+    /// <summary>Deletes the keys with a prefix page by page. It prints their number also after a failure.</summary>
+    public Task<int> DeleteInPartsAsync(string prefix, CancellationToken cancellation) =>
+        ChangeAsync(async client =>
+        {
+            var (range, deleted, last) = (KeyRange.Prefix(prefix), 0L, default(ResponseHeader));
+            var pages = RangePages.ReadAsync(
+                page => client.RangeAsync(new(page) { Revision = 0 }, cancellation), // History can be compacted.
+                new RangeRequest { Key = range.Key, RangeEnd = range.RangeEnd, KeysOnly = true });
+            try
+            {
+                await foreach (var page in pages.ConfigureAwait(false))
+                {
+                    last = page.Header;
+                    if (page.Kvs is [var first, ..])
+                    {
+                        var end = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);
+                        var answer = await client
+                            .DeleteRangeAsync(new() { Key = first.Key, RangeEnd = end }, cancellation)
+                            .ConfigureAwait(false);
+                        (deleted, last) = (deleted + answer.Deleted, answer.Header);
+                    }
+                }
+            }
+            finally
+            {
+                await (last is null ? Task.CompletedTask : PrintDeletedAsync(deleted, last)).ConfigureAwait(false);
+            }
+        });
+
+    private Task PrintDeletedAsync(long count, ResponseHeader? header) =>
+        output.WriteLineAsync($"{count} {(count == 1 ? "key" : "keys")} deleted, revision {header?.Revision}");
 
     /// <summary>Prints keys and values.</summary>
     public Task<int> GetAsync(GetOptions options, CancellationToken cancellation) =>

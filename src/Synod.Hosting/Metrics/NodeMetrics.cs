@@ -1,5 +1,7 @@
 using System.Diagnostics.Metrics;
+using Synod.Contracts;
 using Synod.Engine;
+using Synod.Engine.Lifecycle;
 using Synod.Hosting.Limits;
 using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
@@ -43,6 +45,16 @@ internal sealed class NodeMetrics : IDisposable
         static Measurement<long> Of(MemoryLedger.Entry entry, long bytes) =>
             new(bytes, new("part", entry.Part), new KeyValuePair<string, object?>("purpose", entry.Purpose));
     }
+
+    /// <summary>Only <see cref="CommandPauses.LongCommands"/> is read from the states, so no turn is needed.</summary>
+    internal void AddLongWrites(StateMachineNode keys, IReadOnlyDictionary<string, StateMachineNode> groups) =>
+        _meter.CreateObservableCounter(
+            "synod_long_writes_total",
+            () => groups.Prepend(new(StoreName.Keys.Text, keys)).SelectMany(static store =>
+                store.Value.State.Machine is IPausingStateMachine { Pauses.LongCommands: var count }
+                    ? [new Measurement<long>(count, new KeyValuePair<string, object?>("store", store.Key))]
+                    : Array.Empty<Measurement<long>>()),
+            description: "Applied writes with the work of more than about 50 ms, by store.");
 
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();

@@ -14,7 +14,7 @@ namespace Synod.KeyValue.Apply;
 internal sealed class OperationRunner(KeySpace space, RangeReader ranges, OutcomeMeter meter)
 {
     /// <summary>The work to copy a key into an outcome.</summary>
-    private const int CopySteps = 40;
+    public const int CopySteps = 40;
 
     private readonly VersionList _deleted = new();
 

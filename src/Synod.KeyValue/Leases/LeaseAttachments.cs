@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Synod.Contracts;
 using Synod.Contracts.Memory;
+using Synod.KeyValue.Apply;
 using Synod.KeyValue.Versions;
 using Synod.Paxos;
 
@@ -21,6 +23,13 @@ internal sealed class LeaseAttachments(StructTable<LeaseRecord> leases, VersionT
 
     public long AllocatedBytes => _links.AllocatedBytes;
 
+    /// <summary>The set of lease ids above <see cref="LeaseAdmission.LargeWeight"/>. Any thread may read it.</summary>
+    public ImmutableSortedSet<long> Large
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    } = [];
+
     /// <summary>Attaches a key to a lease. <paramref name="version"/> is the newest version of the key.</summary>
     public void Attach(uint lease, uint version)
     {
@@ -34,7 +43,7 @@ internal sealed class LeaseAttachments(StructTable<LeaseRecord> leases, VersionT
             _links[link.After].Before = number;
         }
         record.FirstAttachment = number;
-        record.Keys++;
+        Count(ref record, version, 1);
         versions.AttachmentOf(version) = number;
     }
 
@@ -68,7 +77,7 @@ internal sealed class LeaseAttachments(StructTable<LeaseRecord> leases, VersionT
         {
             _links[link.After].Before = link.Before;
         }
-        record.Keys--;
+        Count(ref record, version, -1);
         link = new LeaseAttachment { After = _free };
         _free = number;
     }
@@ -80,6 +89,28 @@ internal sealed class LeaseAttachments(StructTable<LeaseRecord> leases, VersionT
         {
             pauses.Spend(1);
             into.Add(_links[number].Version);
+        }
+    }
+
+    /// <summary>Whether the newest versions of all keys of a lease match. It stops at the first other one.</summary>
+    public bool TrueForAll(uint lease, Predicate<uint> matches)
+    {
+        var number = leases[lease].FirstAttachment;
+        while (number != 0 && matches(_links[number].Version))
+        {
+            number = _links[number].After;
+        }
+        return number == 0;
+    }
+
+    private void Count(ref LeaseRecord record, uint version, int sign)
+    {
+        var wasLarge = record.Weight > LeaseAdmission.LargeWeight;
+        record.Keys += sign;
+        record.Weight += sign * WriteWork.WeightOf(versions[version].Key.Length);
+        if (wasLarge != record.Weight > LeaseAdmission.LargeWeight)
+        {
+            Large = wasLarge ? Large.Remove(record.Id) : Large.Add(record.Id);
         }
     }
 }

@@ -32,6 +32,9 @@ internal struct LeaseRecord
     /// <summary>Local: the <see cref="LeaseTable.Term"/> of that moment; 0 if it came with a snapshot.</summary>
     public int CheckpointTerm;
 
+    /// <summary>Local: the sum of <see cref="Apply.WriteWork.WeightOf"/> over the attached keys.</summary>
+    public int Weight;
+
     /// <summary>
     /// Local: by how much the recorded time exceeded the full time. Such a checkpoint only tells the rest of a grace.
     /// </summary>

@@ -131,24 +131,13 @@ internal sealed class LeaseRunner(KeySpace space)
     }
 
     /// <summary>Whether a set has all keys of a lease. A lease that does not exist has no keys.</summary>
-    public bool AreKeysIn(long id, KeySet set)
-    {
-        var keys = space.Pauses.IsPaused ? new VersionList() : _keys; // The paused command can be using that list.
-        keys.Clear();
-        if (_leases.Find(id) is var number and not 0)
-        {
-            _leases.ListKeys(number, keys, space.Pauses);
-        }
-        foreach (var version in keys.All)
+    public bool AreKeysIn(long id, KeySet set) =>
+        _leases.Find(id) is var number && (number == 0 || _leases.TrueForAllKeys(number, version =>
         {
             space.Spend(KeySort.VisitSteps);
-            if (!set.Covers(new KeyInterval(space.KeyOf(version), default)))
-            {
-                return false;
-            }
-        }
-        return true;
-    }
+            space.Versions.Steps += KeySort.VisitSteps;
+            return set.Covers(new KeyInterval(space.KeyOf(version), default));
+        }));
 
     /// <summary>Deletes the keys that are attached to a lease, in key order.</summary>
     public void DeleteKeysOf(uint number)

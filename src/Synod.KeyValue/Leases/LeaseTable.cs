@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Collections.Immutable;
 using Synod.Contracts.Memory;
 using Synod.KeyValue.Versions;
 using Synod.Paxos;
@@ -63,6 +64,9 @@ internal sealed class LeaseTable
 
     /// <summary>The record number of the lease to check first, or 0.</summary>
     public uint First => _queue.First;
+
+    /// <inheritdoc cref="LeaseAttachments.Large"/>
+    public ImmutableSortedSet<long> Large => _attachments.Large;
 
     public ref LeaseRecord this[uint number] => ref _records[number];
 
@@ -167,6 +171,9 @@ internal sealed class LeaseTable
     /// <summary>Lists the newest versions of a lease's keys, in no particular order.</summary>
     public void ListKeys(uint number, VersionList into, Contracts.CommandPauses pauses) =>
         _attachments.List(number, into, pauses);
+
+    /// <inheritdoc cref="LeaseAttachments.TrueForAll"/>
+    public bool TrueForAllKeys(uint number, Predicate<uint> matches) => _attachments.TrueForAll(number, matches);
 
     /// <summary>Writes all leases for a snapshot.</summary>
     public void WriteTo(IBufferWriter<byte> output)

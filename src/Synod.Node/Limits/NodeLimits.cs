@@ -98,6 +98,7 @@ internal sealed class NodeLimits
                 ProgressInterval = _options.WatchProgressInterval,
             },
             Compaction = _options.Compaction,
+            RefusesLongWrites = _options.RefusesLongWrites,
             // etcd's snapshots cost almost nothing, so its operators set counts that would rewrite a large
             // store all day.
             Snapshots = _options.SnapshotCount is { } count

@@ -38,6 +38,8 @@ internal sealed record NodeSettings(string Name, string DataDirectory, IReadOnly
 
     public int RequestBytesMax { get; init; }
 
+    public bool RefusesLongWrites { get; init; }
+
     public TimeSpan WatchProgressInterval { get; init; } = new WatchLimits().ProgressInterval;
 
     public bool TurnsInline { get; init; }

@@ -16,6 +16,8 @@ internal sealed class CommitStep(IOrderedMap map, MapChanges changes, Progress p
     /// <summary>The same in records. A command cannot pause within a batch.</summary>
     private const int BatchRecords = 16_384;
 
+    private const int BytesPerStep = 8;
+
     /// <summary>The newest revisions of the objects that this step has written.</summary>
     private readonly Dictionary<ulong, (ulong Tid, bool HasData)> _written = [];
 
@@ -72,6 +74,7 @@ internal sealed class CommitStep(IOrderedMap map, MapChanges changes, Progress p
             ObjectTables.Put(batch, write.Oid, new Revision(tid, data, write.DataTid));
             records.Add((write, data.GetValueOrDefault().Length, Crc32C.Of(data.GetValueOrDefault().Span)));
             bytes += data.GetValueOrDefault().Length;
+            pauses.Spend(data.GetValueOrDefault().Length / BytesPerStep);
             if (bytes >= BatchBytes || batch.All.Count == BatchRecords)
             {
                 map.Write(batch);

@@ -78,9 +78,18 @@ internal static class ClientCommands
     {
         var key = new Argument<string>("key") { Description = "The key, or with --prefix the start of keys." };
         var prefix = Prefix();
-        var command = new Command("del", "Delete a key, or with --prefix all keys that begin with it.") { key, prefix };
-        Bind(command, (parsed, actions, cancellation) =>
-            actions.DeleteAsync(parsed.GetRequiredValue(key), parsed.GetValue(prefix), cancellation));
+        var inParts = new Option<bool>("--in-parts")
+        {
+            Description = "With --prefix: use many short writes, which delay no other client. Others can see the "
+                + "state between them.",
+        };
+        var command = new Command("del", "Delete a key, or with --prefix all keys that begin with it.")
+        {
+            key, prefix, inParts,
+        };
+        Bind(command, (parsed, actions, cancellation) => parsed.GetValue(prefix) && parsed.GetValue(inParts)
+            ? actions.DeleteInPartsAsync(parsed.GetRequiredValue(key), cancellation)
+            : actions.DeleteAsync(parsed.GetRequiredValue(key), parsed.GetValue(prefix), cancellation));
         return command;
     }
 

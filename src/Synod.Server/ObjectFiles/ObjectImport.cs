@@ -1,6 +1,7 @@
 using MessagePack;
 using Synod.Objects.FileStorage;
 using Synod.Objects.FileStorage.Blobs;
+using Synod.Objects.Transactions;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.ObjectFiles;
@@ -30,6 +31,7 @@ internal sealed class ObjectImport(
     private readonly Queue<(ulong LastTid, int Transactions, long Bytes, double Share)> _unanswered = new();
     private readonly List<(FileTransaction Transaction, List<FileRecord> Records)> _batch = [];
     private long _batchBytes;
+    private int _batchObjects;
     private ulong _last;
 
     /// <summary>Whether the end of the file is a part of a transaction, which was not copied.</summary>
@@ -41,7 +43,7 @@ internal sealed class ObjectImport(
     /// <summary>Copies all transactions that the database does not have.</summary>
     public void Run() => copy.Run(client =>
     {
-        (_last, _batchBytes) = (client.LastTid, 0);
+        (_last, _batchBytes, _batchObjects) = (client.LastTid, 0, 0);
         _batch.Clear();
         while (_unanswered.TryPeek(out var sent) && sent.LastTid <= _last)
         {
@@ -53,7 +55,13 @@ internal sealed class ObjectImport(
         {
             if (TryReadSmall(reader, next) is { } records)
             {
+                var objects = Math.Max(1, records.Count);
+                if (_batchObjects + objects > LongTransactions.ObjectsMax)
+                {
+                    SendBatch(client, reader); // Otherwise a server that refuses long writes would refuse the batch.
+                }
                 _batch.Add((next, records));
+                _batchObjects += objects;
                 MissingBlobs += records.Count(static record => record.IsBlob);
                 if (_batchBytes >= BatchBytes)
                 {
@@ -149,7 +157,7 @@ internal sealed class ObjectImport(
         });
         _last = _batch[^1].Transaction.Tid;
         _unanswered.Enqueue((_last, _batch.Count, _batchBytes, (double)reader.Position / reader.Length));
-        _batchBytes = 0;
+        (_batchBytes, _batchObjects) = (0, 0);
         _batch.Clear();
         TakeAnswers(client, UnansweredMax);
     }

@@ -129,6 +129,7 @@ internal sealed partial class ServeOptionsReader : ISettingReader
                 SnapshotCount = ReadSnapshotCount(),
                 QuotaBytes = ReadQuota(),
                 RequestBytesMax = ReadRequestBytes(),
+                RefusesLongWrites = ReadTruth(ServeSettings.RefuseLongWrites, false),
                 StreamsPerConnectionMax = ReadMaxConcurrentStreams(),
                 WatchProgressInterval =
                     ReadInterval(ServeSettings.WatchProgressInterval, new WatchLimits().ProgressInterval),

@@ -47,6 +47,7 @@ internal static class ServeSettings
     public const string QuotaBackendBytes = "quota-backend-bytes";
     public const string MaxRequestBytes = "max-request-bytes";
     public const string MaxTxnOps = "max-txn-ops";
+    public const string RefuseLongWrites = "refuse-long-writes";
     public const string Cors = "cors";
     public const string MaxConcurrentStreams = "max-concurrent-streams";
     public const string WatchProgressInterval = "watch-progress-notify-interval";
@@ -110,6 +111,9 @@ internal static class ServeSettings
             + "[default: 0: a third of the disk]"),
         new(MaxRequestBytes, "BYTES", "The size limit of a write request, up to 32 MiB. [default: 1572864]"),
         new(MaxTxnOps, "N", "The most comparisons of a transaction, and operations of each branch. [default: 128]"),
+        new(RefuseLongWrites, ServeSetting.Switch,
+            "Refuse writes that would delay other clients for more than about 100 ms, such as the deletion of a "
+            + "million keys. Set it on every node. [default: false]"),
         new(Cors, "ORIGINS",
             "Origins of other web sites that may use the JSON gateway, comma-separated, or * for all. [default: none]"),
         new(MaxConcurrentStreams, "N",

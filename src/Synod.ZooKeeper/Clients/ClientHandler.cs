@@ -322,7 +322,9 @@ internal sealed class ClientHandler
             IsEnding = last == OpCode.CloseSession && _waiting.Count < before;
             if (last is null && _writes.IsEmpty)
             {
-                Reply(_waiting.Dequeue(), ErrorCode.Marshalling, default);
+                // Not QuotaExceeded, because older clients close their connection at that code.
+                var error = _writes.Problem is null ? ErrorCode.Marshalling : ErrorCode.BadArguments;
+                Reply(_waiting.Dequeue() with { Problem = _writes.Problem }, error, default);
             }
         }
         else if (!_writes.IsEmpty)

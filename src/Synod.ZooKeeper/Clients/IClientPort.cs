@@ -19,6 +19,9 @@ internal readonly record struct Request(ReadOnlyMemory<byte> Frame, int Xid, OpC
     /// <summary>The index of the part that has failed a multi.</summary>
     public int FailedPart { get; init; }
 
+    /// <summary>Why this member has refused it, for the log; null if the error code tells it.</summary>
+    public string? Problem { get; init; }
+
     public ReadOnlySpan<byte> Body => Frame.Span[(Frames.LengthBytes + HeaderBytes)..];
 }
 

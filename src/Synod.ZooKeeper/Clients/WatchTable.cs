@@ -46,6 +46,9 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
     private (long Zxid, int Events) _fired;
     private int _recursive;
 
+    /// <summary>See <see cref="EventsPerZxidMax"/>.</summary>
+    public int EventsMax { get; init; } = EventsPerZxidMax;
+
     /// <summary>The pairs of a connection and a path.</summary>
     public int Count { get; private set; }
 
@@ -104,6 +107,24 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
         _byClient.Remove(client);
     }
 
+    /// <summary>The most events of a change for watches that stay. The others fire only once in a multi.</summary>
+    public long CountLasting(ReadOnlySpan<byte> path, bool changesParent)
+    {
+        var count = 0L;
+        for (var level = 0; level < 2 || _recursive > 0; level++, path = Paths.ParentOf(path))
+        {
+            if (_byPath.TryGetValue(path, out var watched))
+            {
+                count += watched.Recursive + (level == 0 || (level == 1 && changesParent) ? watched.Persistent : 0);
+            }
+            if (!Paths.HasParent(path) || Paths.IsRoot(path))
+            {
+                break;
+            }
+        }
+        return count;
+    }
+
     /// <returns>The number of connections that watch this change.</returns>
     public int Fire(EventType type, Znode node, long zxid)
     {
@@ -132,9 +153,9 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
         foreach (var client in _receivers)
         {
             _notified.Remove(client);
-            if (++_fired.Events > EventsPerZxidMax && !_notifiedAboveLimit.Add(client))
+            if (++_fired.Events > EventsMax && !_notifiedAboveLimit.Add(client))
             {
-                client.Disconnect($"one write has more than {EventsPerZxidMax} events. Split its multi");
+                client.Disconnect($"one write has more than {EventsMax} events. Split its multi");
                 RemoveAll(client);
                 continue;
             }
@@ -176,7 +197,9 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
     private void Set(ClientHandler client, Watched watched, WatchKinds kinds)
     {
         var before = watched.Clients.GetValueOrDefault(client);
-        _recursive += ((kinds & WatchKinds.Recursive) - (before & WatchKinds.Recursive)) / (int)WatchKinds.Recursive;
+        _recursive += ChangeOf(WatchKinds.Recursive);
+        watched.Recursive += ChangeOf(WatchKinds.Recursive);
+        watched.Persistent += ChangeOf(WatchKinds.Persistent);
         var added = Math.Sign((int)kinds) - Math.Sign((int)before);
         (Count, Bytes) = (Count + added, Bytes + (added * (OverheadBytes + watched.Path.Length)));
         CountByTable += TablesOf(kinds) - TablesOf(before);
@@ -192,6 +215,8 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
         {
             _byPath.Remove(watched.Path);
         }
+
+        int ChangeOf(WatchKinds kind) => ((kinds & kind) - (before & kind)) / (int)kind;
     }
 
     private sealed class Watched(byte[] path)
@@ -199,5 +224,9 @@ internal sealed class WatchTable(BytesComparer comparer, Func<long> bytesMax)
         public byte[] Path => path;
 
         public Dictionary<ClientHandler, WatchKinds> Clients { get; } = [];
+
+        public int Persistent { get; set; }
+
+        public int Recursive { get; set; }
     }
 }

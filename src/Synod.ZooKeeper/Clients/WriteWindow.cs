@@ -27,33 +27,42 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
     /// <summary>With this much <see cref="TreeWork"/> in the log, further writes wait, so others go between.</summary>
     private const long OpenStepsMax = TreeWork.StepsMax / 5;
 
+    /// <summary>So the events of one command stay near <see cref="LongWrites.EventsMax"/>.</summary>
+    private const long EventSteps = OpenStepsMax / LongWrites.EventsMax;
+
     private readonly Queue<Command> _open = new();
     private Command? _last;
     private long _sequence;
     private long _openSteps;
+    private int _openEphemerals;
     private int _readsBetween;
 
     public bool IsEmpty => _open.Count == 0;
 
     public bool HasRoom => _open.Count < CommandsMax && _openSteps < OpenStepsMax;
 
+    /// <summary>The limit of <see cref="LongWrites"/> that the last refused write exceeds, or null.</summary>
+    public string? Problem { get; private set; }
+
     public IEnumerable<Request> OpenWrites => _open.SelectMany(static command => command.Writes);
 
     /// <summary>Takes writes from the start of the queue, and submits them as one command.</summary>
-    /// <returns>The last operation in the command; null if the first is a multi that needs too much work.</returns>
+    /// <returns>The last operation in the command; null if the first needs too much work.</returns>
     public OpCode? Submit(Queue<Request> waiting, Func<Request, bool> isReady)
     {
-        var steps = StepsOf(waiting.Peek());
-        if (steps > TreeWork.StepsMax && waiting.Peek().Op == OpCode.Multi)
+        var cost = Add(default, waiting.Peek());
+        if (cost.Problem is not null || (cost.Steps > TreeWork.StepsMax && waiting.Peek().Op == OpCode.Multi))
         {
+            Problem = cost.Problem;
             return null;
         }
         List<Request> writes = [waiting.Dequeue()];
         var bytes = writes[0].Frame.Length;
         while (writes[^1].Op != OpCode.CloseSession && waiting.TryPeek(out var next) && isReady(next)
-            && (bytes += next.Frame.Length) <= CommandBytesMax && steps + StepsOf(next) is <= OpenStepsMax and var sum)
+            && (bytes += next.Frame.Length) <= CommandBytesMax
+            && Add(cost, next) is { Steps: <= OpenStepsMax, Problem: null } sum)
         {
-            steps = sum;
+            cost = sum;
             writes.Add(waiting.Dequeue());
         }
         var frees = writes.TrueForAll(static write => WriteRunner.OnlyDeletes(write.Op, write.Body));
@@ -62,8 +71,8 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
             command, frees ? CommandKind.Deletions : CommandKind.Writes, client.Session!, ++_sequence, client.Caller,
             service.Options.Clock.Now.UnixMilliseconds, service.Options.TreeBytesMax());
         writes.ForEach(write => command.Raw(write.Frame.Span));
-        _open.Enqueue(_last = new Command(this, command.Span.ToArray(), writes) { Steps = steps });
-        _openSteps += steps;
+        _open.Enqueue(_last = new Command(this, command.Span.ToArray(), writes) { Cost = cost });
+        (_openSteps, _openEphemerals) = (_openSteps + cost.Steps, _openEphemerals + cost.Ephemerals);
         service.Node.Submit(_last);
         return writes[^1].Op;
     }
@@ -80,8 +89,21 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
         return true;
     }
 
-    private long StepsOf(in Request write) =>
-        new WriteEstimate(service.State.Nodes, client.Caller, service.Work).StepsOf(write.Op, write.Body);
+    private Cost Add(Cost before, in Request write)
+    {
+        var nodes = service.State.Nodes;
+        var steps = new WriteEstimate(nodes, client.Caller, service.Work).StepsOf(write.Op, write.Body);
+        if (!service.Options.RefusesLongWrites || write.Op == OpCode.CloseSession)
+        {
+            return before with { Steps = before.Steps + steps };
+        }
+        // The estimate includes the search for watches, which very deep paths make long.
+        var size = LongWrites.SizeOf(write, steps <= TreeWork.StepsMax ? service.Watches : null);
+        var earlier = nodes.CountEphemeralsOf(client.Session!.Id) + _openEphemerals + before.Ephemerals;
+        return new(
+            before.Steps + steps + (size.Events * EventSteps), before.Ephemerals + size.Ephemerals,
+            LongWrites.ProblemOf(size, earlier));
+    }
 
     private bool MayTakeLong(in Request read) => read.Op is OpCode.MultiRead or OpCode.GetEphemerals
         || (read.Op is OpCode.GetChildren or OpCode.GetChildren2
@@ -98,7 +120,8 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
         {
             Check.That(_open.Dequeue() == command);
             _last = IsEmpty ? null : _last;
-            _openSteps -= command.Steps;
+            _openSteps -= command.Cost.Steps;
+            _openEphemerals -= command.Cost.Ephemerals;
             _readsBetween -= command.Reads?.Count ?? 0;
             client.Written(command.Writes, outcome.Replies.Span, command.Reads);
         }
@@ -120,13 +143,15 @@ internal sealed class WriteWindow(TreeService service, ClientHandler client)
     /// <summary>The protocol has no error for an unknown outcome, and none for "try again".</summary>
     private void Failed(Failure failure) => client.Fail("a write", failure);
 
+    private readonly record struct Cost(long Steps, int Ephemerals, string? Problem);
+
     private sealed class Command(WriteWindow window, byte[] bytes, List<Request> writes) : CommandRequest(bytes)
     {
         public List<Request> Writes => writes;
 
         public List<Request>? Reads { get; set; }
 
-        public long Steps { get; init; }
+        public Cost Cost { get; init; }
 
         public bool WasEarly { get; set; }
 

@@ -47,6 +47,10 @@ internal sealed class NodeTable
 
     public ulong Sum { get; private set; }
 
+    /// <summary>A very long path counts several times, because a deletion looks for watches at each ancestor.</summary>
+    public static int WeightOf(ReadOnlySpan<byte> path) =>
+        1 + (int)Math.Min(path.Length * (path.Count(Paths.Separator) + 16L) / 32_768, short.MaxValue);
+
     public Znode? Find(ReadOnlySpan<byte> path) =>
         _places.TryGetValue(path, out var place) ? _nodes[place].Read(this) : null;
 
@@ -82,6 +86,7 @@ internal sealed class NodeTable
     public IEnumerable<byte[]> EphemeralsOf(long session) =>
         _ephemerals.GetViewBetween((session, []), (session, [byte.MaxValue])).Select(static entry => entry.Path);
 
+    /// <summary>The sum of <see cref="WeightOf"/> over the ephemeral nodes of a session.</summary>
     public int CountEphemeralsOf(long session) => _ephemeralCounts.GetValueOrDefault(session);
 
     /// <summary>A container or a node with a TTL that a sweep at this time deletes; null if there is none.</summary>
@@ -213,8 +218,8 @@ internal sealed class NodeTable
         {
             _ = sign > 0 ? set.Add((key.Value, node.Path)) : set.Remove((key.Value, node.Path));
         }
-        if (node.Kind == NodeKind.Ephemeral
-            && (CollectionsMarshal.GetValueRefOrAddDefault(_ephemeralCounts, node.Owner, out _) += sign) == 0)
+        if (node.Kind == NodeKind.Ephemeral && (CollectionsMarshal.GetValueRefOrAddDefault(
+            _ephemeralCounts, node.Owner, out _) += sign * WeightOf(node.Path)) == 0)
         {
             _ephemeralCounts.Remove(node.Owner);
         }

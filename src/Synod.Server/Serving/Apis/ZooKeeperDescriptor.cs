@@ -48,6 +48,9 @@ internal sealed class ZooKeeperDescriptor() : ApiDescriptor("zookeeper", "zookee
         var options = new ZooKeeperOptions
         {
             HasLinearizableReads = settings.ReadTruth(LinearizableReads, false),
+            // The node reads it too, and reports a wrong value.
+            RefusesLongWrites = settings.ReadText(ServeSettings.RefuseLongWrites) is { Length: > 0 } text
+                && EtcdSettings.SwitchOf(text) == true,
             SessionTimeoutMin = settings.ReadInterval(TimeoutMin, usual.SessionTimeoutMin),
             SessionTimeoutMax = settings.ReadInterval(TimeoutMax, usual.SessionTimeoutMax),
             SweepInterval = settings.ReadInterval(SweepInterval, usual.SweepInterval),
