@@ -13,7 +13,8 @@ namespace Synod.Engine.Apply;
 
 /// <summary>
 /// The apply actor: applies chosen commands in slot order, ends the requests that wait for them, and runs reads. A long
-/// read delays only this actor, and never a heartbeat.
+/// read delays only this actor, and never a heartbeat. An exception ends the node, so each open request is always in
+/// exactly one place that <see cref="Stop"/> empties.
 /// </summary>
 internal sealed class ApplyActor
 {
@@ -45,6 +46,7 @@ internal sealed class ApplyActor
     private readonly Func<CommandEnvelope, bool> _isWanted;
     private readonly ValueRepair _repair;
     private readonly ApplyInbox _inbox;
+    private readonly Action<QueryRequest> _run;
     private readonly Action _pause;
 
     /// <summary>
@@ -78,7 +80,7 @@ internal sealed class ApplyActor
         _isWanted = IsWanted;
         _repair = new ValueRepair(node);
         _pauses = (_state.Machine as IPausingStateMachine)?.Pauses;
-        _inbox = new ApplyInbox(node, Run);
+        _inbox = new ApplyInbox(node, _run = Run);
         _pause = () => _inbox.Pause(_batch!, _decree, _waitingReads);
         _deferred = deferred;
         _recoveredUpTo = _state.AppliedUpTo + (ulong)deferred.Count;
@@ -94,7 +96,8 @@ internal sealed class ApplyActor
         while (taken < BatchesPerTurn && _inbox.TryTakeBatch(out var batch))
         {
             taken++;
-            Take(batch);
+            Take(_batch = batch);
+            _batch = null;
             batch.Clear();
             _queues.Spent.TryPost(batch);
         }
@@ -126,6 +129,7 @@ internal sealed class ApplyActor
     public void Stop(Failure failure)
     {
         // Nothing is applied any more, so the requests in batches that were not taken end as well.
+        _batch?.FailAll(failure);
         while (_inbox.TryTakeBatch(out var batch))
         {
             batch.FailAll(failure);
@@ -133,7 +137,7 @@ internal sealed class ApplyActor
         _pending.Restart(failure);
         foreach (var batch in _waitingReads)
         {
-            FailAll(batch.Reads, failure);
+            batch.Fail(failure);
         }
         _waitingReads.Clear();
         while (_inbox.TryTakeDirect(out var request))
@@ -152,19 +156,9 @@ internal sealed class ApplyActor
         // This turn may have begun long before the core posted the batch. Without this call, timers that the commands
         // start would begin too early.
         _service.Advance(batch.PostedAt);
-        _batch = batch;
-        _waitingReads.AddRange(batch.Reads); // Before the decrees, so that these reads end even if a command throws.
-        foreach (var (session, sequence, request) in batch.Registrations)
-        {
-            if (session == _session)
-            {
-                _pending.Add(sequence, request);
-            }
-            else
-            {
-                request.Fail(Failure.Stopped); // Its session was replaced after the command had left.
-            }
-        }
+        _waitingReads.AddRange(batch.Reads); // Before the decrees, so that their pauses can run these reads.
+        batch.Reads.Clear();
+        Register(batch.Registrations);
         foreach (var statement in batch.ChosenStatements)
         {
             _chosen.Write(statement); // Otherwise a killed process could show less after its restart than before.
@@ -203,6 +197,30 @@ internal sealed class ApplyActor
             }
         }
         EndBatch();
+    }
+
+    private void Register(List<Registration> registrations)
+    {
+        var taken = 0;
+        try
+        {
+            foreach (var (session, sequence, request) in registrations)
+            {
+                if (session == _session)
+                {
+                    _pending.Add(sequence, request);
+                }
+                taken++;
+                if (session != _session)
+                {
+                    request.Fail(Failure.Stopped); // Its session was replaced after the command had left.
+                }
+            }
+        }
+        finally
+        {
+            registrations.RemoveRange(0, taken);
+        }
     }
 
     private void Resume()
@@ -353,11 +371,7 @@ internal sealed class ApplyActor
                 _waitingReads[kept++] = batch;
                 continue;
             }
-            foreach (var read in batch.Reads)
-            {
-                Run(read);
-            }
-            _sessions.ReadsEnded += batch.Reads.Count;
+            _sessions.ReadsEnded += batch.End(_run);
         }
         _waitingReads.RemoveRange(kept, _waitingReads.Count - kept);
     }
@@ -372,8 +386,7 @@ internal sealed class ApplyActor
         {
             if (now - _waitingReads[i].Since >= _node.Options.RequestTimeout + _sessions.LinkProgress)
             {
-                FailAll(_waitingReads[i].Reads, Failure.NoLeader);
-                _sessions.ReadsEnded += _waitingReads[i].Reads.Count;
+                _sessions.ReadsEnded += _waitingReads[i].Fail(Failure.NoLeader);
                 _waitingReads.RemoveAt(i);
             }
         }
@@ -393,6 +406,11 @@ internal sealed class ApplyActor
         try
         {
             request.Applied(outcome, _state.Machine);
+        }
+        catch (InvariantViolatedException)
+        {
+            request.Fail(Failure.AnswerFailed);
+            throw;
         }
         catch (Exception e) when (e is not InvariantViolatedException)
         {
@@ -415,6 +433,11 @@ internal sealed class ApplyActor
         {
             request.Fail(Failure.ValueDamaged); // The repair reports the damage.
         }
+        catch (InvariantViolatedException)
+        {
+            request.Fail(Failure.Stopped);
+            throw;
+        }
         catch (Exception e) when (e is not InvariantViolatedException)
         {
             Fail(request, e);
@@ -425,13 +448,5 @@ internal sealed class ApplyActor
     {
         _node.Observer.RequestFailed(why);
         request.Fail(Failure.AnswerFailed);
-    }
-
-    private static void FailAll(List<QueryRequest> reads, Failure failure)
-    {
-        foreach (var read in reads)
-        {
-            read.Fail(failure);
-        }
     }
 }

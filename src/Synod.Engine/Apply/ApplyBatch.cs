@@ -11,7 +11,40 @@ internal readonly record struct Registration(ulong Session, ulong Sequence, Comm
 internal readonly record struct Expiry(ulong Session, ulong Sequence, Failure Failure);
 
 /// <summary>Reads that can run when all slots up to the index are applied. They fail if that takes too long.</summary>
-internal readonly record struct ReadBatch(Slot Index, List<QueryRequest> Reads, Instant Since);
+internal readonly record struct ReadBatch(Slot Index, List<QueryRequest> Reads, Instant Since)
+{
+    /// <summary>Ends reads in their order, and removes them. After an exception, only open ones remain.</summary>
+    /// <param name="end">Ends a read, even if it throws.</param>
+    /// <param name="isDue">Selects the reads; null for all.</param>
+    /// <returns>The number of ended reads.</returns>
+    public int End(Action<QueryRequest> end, Predicate<QueryRequest>? isDue = null)
+    {
+        var (kept, ended) = (0, 0);
+        try
+        {
+            while (kept + ended < Reads.Count)
+            {
+                var read = Reads[kept + ended];
+                if (isDue is null || isDue(read))
+                {
+                    ended++;
+                    end(read);
+                }
+                else
+                {
+                    Reads[kept++] = read;
+                }
+            }
+        }
+        finally
+        {
+            Reads.RemoveRange(kept, ended);
+        }
+        return ended;
+    }
+
+    public int Fail(Failure failure) => End(read => read.Fail(failure));
+}
 
 /// <summary>
 /// The results of one turn of the core actor. The apply actor processes them in this order: registrations, chosen
@@ -74,12 +107,7 @@ internal sealed class ApplyBatch
             Registrations.RemoveAt(Registrations.Count - 1);
             request.Fail(failure);
         }
-        while (Reads.Count > 0)
-        {
-            var reads = Reads[^1].Reads;
-            Reads.RemoveAt(Reads.Count - 1);
-            reads.ForEach(read => read.Fail(failure));
-        }
+        Reads.ForEach(reads => reads.Fail(failure));
         Clear();
     }
 

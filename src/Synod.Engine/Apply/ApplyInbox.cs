@@ -9,7 +9,8 @@ namespace Synod.Engine.Apply;
 
 /// <summary>
 /// The inputs of the apply actor. In a pause of a long command it runs the reads that the <see cref="PauseService"/>
-/// admits. All other inputs keep their order, and wait as if the command had not paused.
+/// admits. All other inputs keep their order, and wait as if the command had not paused. After an exception,
+/// every request that has not ended is still here.
 /// </summary>
 /// <param name="node">The node.</param>
 /// <param name="run">Runs a read.</param>
@@ -62,17 +63,7 @@ internal sealed class ApplyInbox(NodeContext node, Action<QueryRequest> run)
         }
         for (var i = 0; i < InputsPerPause && _batches.Count < HeldMax && _queues.Batches.TryTake(out var later); i++)
         {
-            node.Service.Advance(later.PostedAt); // Otherwise a renewal would count from before its request.
-            Expect(later, 0);
-            RunAdmitted(later.Reads);
-            if (later.IsEmpty)
-            {
-                _queues.Spent.TryPost(later);
-            }
-            else
-            {
-                _batches.Enqueue(later);
-            }
+            ServeAndHold(later);
         }
         for (var i = 0; i < InputsPerPause && _direct.Count < HeldMax && _queues.Direct.TryTake(out var read); i++)
         {
@@ -111,25 +102,51 @@ internal sealed class ApplyInbox(NodeContext node, Action<QueryRequest> run)
 
     private void RunOrHold(QueryRequest read)
     {
-        if (_service!.Admits(read))
+        var isAdmitted = false;
+        try
         {
-            run(read);
+            if (isAdmitted = _service!.Admits(read))
+            {
+                run(read);
+            }
         }
-        else
+        finally
         {
-            _direct.Enqueue(read);
+            if (!isAdmitted)
+            {
+                _direct.Enqueue(read);
+            }
+        }
+    }
+
+    private void ServeAndHold(ApplyBatch batch)
+    {
+        try
+        {
+            node.Service.Advance(batch.PostedAt); // Otherwise a renewal would count from before its request.
+            Expect(batch, 0);
+            RunAdmitted(batch.Reads);
+        }
+        finally
+        {
+            if (batch.IsEmpty)
+            {
+                _queues.Spent.TryPost(batch);
+            }
+            else
+            {
+                _batches.Enqueue(batch);
+            }
         }
     }
 
     private void RunAdmitted(List<ReadBatch> batches)
     {
-        foreach (var (index, reads, _) in batches)
+        foreach (var batch in batches)
         {
-            if (index <= _expectedUpTo && reads.FindAll(IsAdmitted) is [_, ..] admitted)
+            if (batch.Index <= _expectedUpTo)
             {
-                reads.RemoveAll(IsAdmitted);
-                node.Sessions.ReadsEnded += admitted.Count;
-                admitted.ForEach(run);
+                node.Sessions.ReadsEnded += batch.End(run, IsAdmitted);
             }
         }
         batches.RemoveAll(static batch => batch.Reads.Count == 0);

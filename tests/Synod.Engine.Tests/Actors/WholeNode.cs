@@ -25,9 +25,10 @@ internal sealed class WholeNode
     /// <param name="adjust">Changes its options.</param>
     /// <param name="hasSmallDisk">Segments and batches are small.</param>
     /// <param name="before">An earlier life, which has been left alone since: its disks are gone on with.</param>
+    /// <param name="service">Takes the place of the store's service. Then there is no <see cref="KeyValue"/>.</param>
     public WholeNode(
         Func<KeyValueOptions, KeyValueOptions>? adjust = null, bool hasSmallDisk = false, WholeNode? before = null,
-        ulong seed = 7, TimeSpan? verifyPause = null, bool hasValueFiles = false)
+        ulong seed = 7, TimeSpan? verifyPause = null, bool hasValueFiles = false, StateMachineService? service = null)
     {
         _journalDisk = before?._journalDisk.Reopened() ?? new MemoryDisk();
         _snapshotDisk = before?._snapshotDisk.Reopened() ?? new MemoryDisk();
@@ -67,14 +68,14 @@ internal sealed class WholeNode
         {
             journal = journal with { SegmentBytes = 1 << 18, BatchBytesMax = 1 << 16, WriteBytesMax = 1 << 16 };
         }
-        KeyValue = new KeyValueNode(
-            options,
-            new NodeEnvironment(
-                directory, journal, Peers, Observer, _seed, new NodeWakes(
-                    static () => { }, static () => { }, () => OnApplyWoken?.Invoke())
-                {
-                    SendAnswers = () => OnPauseEnded?.Invoke(),
-                }));
+        var wakes = new NodeWakes(static () => { }, static () => { }, () => OnApplyWoken?.Invoke())
+        {
+            SendAnswers = () => OnPauseEnded?.Invoke(),
+        };
+        var environment = new NodeEnvironment(directory, journal, Peers, Observer, _seed, wakes);
+        Node = service is null
+            ? (KeyValue = new KeyValueNode(options, environment)).Node
+            : new StateMachineNode(options, new OrderedStore(), service, environment);
         ValueDisk = _snapshotDisk.OtherHandle();
         var opening = Node.OpenJournal(_journalDisk, _snapshotDisk, null, hasValueFiles ? ValueDisk : null);
         while (!opening.Step())
@@ -84,10 +85,10 @@ internal sealed class WholeNode
         Node.Start(opening, _journalDisk);
     }
 
-    public StateMachineNode Node => KeyValue.Node;
+    public StateMachineNode Node { get; }
 
     /// <summary>The key-value store on the node.</summary>
-    public KeyValueNode KeyValue { get; }
+    public KeyValueNode KeyValue { get; } = null!;
 
     /// <summary>Called within the turn that wakes the apply actor.</summary>
     public Action? OnApplyWoken { get; set; }
