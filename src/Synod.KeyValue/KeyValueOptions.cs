@@ -15,6 +15,9 @@ public sealed record KeyValueOptions : NodeOptions
     /// <summary>How much history is kept.</summary>
     public CompactionOptions Compaction { get; init; } = new();
 
+    /// <inheritdoc cref="Reads.SliceSizes"/>
+    internal Reads.SliceSizes Slices { get; init; } = new();
+
     /// <summary>
     /// The quota: the most bytes that the store can use, including history. Near the quota history is compacted,
     /// unless <see cref="Compaction"/> is off. At the quota writes that take space are refused.

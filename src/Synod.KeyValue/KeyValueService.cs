@@ -176,6 +176,7 @@ internal sealed class KeyValueService : StateMachineService
     {
         _store = store;
         store.OutcomeBytesMax = _options.OutcomeBytesMax;
+        store.Slices = _options.Slices;
         Figures.Show(store);
     }
 

@@ -70,7 +70,8 @@ public sealed partial class OrderedStore
         }
         return new(
             versions.All.ToArray(),
-            Comparer<uint>.Create((left, right) => _space.KeyOf(left).SequenceCompareTo(_space.KeyOf(right))));
+            Comparer<uint>.Create((left, right) => _space.KeyOf(left).SequenceCompareTo(_space.KeyOf(right))),
+            Slices.SortedItems);
     }
 
     private LeaseView View(uint number)

@@ -296,6 +296,13 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IP
     /// <summary>Whether the next outcome may contain a <see cref="DeferredRange"/>.</summary>
     internal bool DefersNextRanges { get; set; }
 
+    /// <inheritdoc cref="SliceSizes"/>
+    internal SliceSizes Slices
+    {
+        get => _operations.Slices;
+        set => _operations.Slices = value;
+    }
+
     /// <summary>The holds of answers that are read in pieces.</summary>
     internal VersionHolds Holds => _space.Holds;
 

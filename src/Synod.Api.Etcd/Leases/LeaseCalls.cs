@@ -68,7 +68,7 @@ internal sealed class LeasesCall(PooledBuffer answer, ApiIdentity identity) : Re
             EndSlices();
             return GrpcStatus.Ok;
         }
-        if (!_isPaused && Pauses is not null && store.LeaseCount > SlicedSort<long>.SliceItems)
+        if (!_isPaused && Pauses is not null && store.LeaseCount > store.Slices.SortedItems)
         {
             return Pause(); // A long list first waits among the sorts. Otherwise each waiting call would keep its ids.
         }
@@ -100,7 +100,7 @@ internal sealed class LeasesCall(PooledBuffer answer, ApiIdentity identity) : Re
         AnswerWriter.Header(answer, identity.Now, store.CurrentRevision);
         var (ids, rights) = (store.LeaseIds(), store.Access.RightsOf(Caller));
         ids = rights.MayReadAll ? ids : Array.FindAll(ids, id => rights.MayListLease(id, store));
-        return new(ids, Comparer<long>.Default);
+        return new(ids, Comparer<long>.Default, store.Slices.SortedItems);
     }
 
     private GrpcStatus Pause()

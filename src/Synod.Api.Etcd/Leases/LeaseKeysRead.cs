@@ -40,7 +40,7 @@ internal sealed class LeaseKeysRead(long id, CancellationToken cancelled) : Read
         if (_versions is null)
         {
             store.TryGetLease(id, out var lease);
-            if (!_hasWaited && Pauses is not null && lease.Keys > SlicedSort<uint>.SliceItems)
+            if (!_hasWaited && Pauses is not null && lease.Keys > store.Slices.SortedItems)
             {
                 // A long list first waits among the sorts. Otherwise each waiting call would keep its numbers.
                 _hasWaited = true;

@@ -140,7 +140,7 @@ internal sealed class ReadTxnCall(
         {
             return store.ReadTransaction(command.Span);
         }
-        var steps = _hold is null ? Pauses.FirstSteps(store) : ReadSlices.StepsMax;
+        var steps = _hold is null ? Pauses.FirstSteps(store) : store.Slices.StepsMax;
         store.DefersNextRanges = true;
         var outcome = store.ReadTransaction(command.Span, _comparisons ??= store.BeginComparisons(), steps);
         if (outcome is null)

@@ -5,7 +5,6 @@ using Synod.Hosting.Audit;
 using Synod.KeyValue;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Reads;
-using Synod.KeyValue.Requests;
 using Synod.KeyValue.Versions;
 
 namespace Synod.Api.Etcd.Services;
@@ -53,7 +52,7 @@ internal sealed class RangeCall(byte[] message, bool linearizable, PooledBuffer 
         var sink = new AnswerKeys(answer, store, KeyValuesField, query.KeysOnly, _hold);
         if (_rest is { } rest)
         {
-            return IsAbandoned || rest.TryFinish(query, ref sink, ReadSlices.StepsMax)
+            return IsAbandoned || rest.TryFinish(query, ref sink, store.Slices.StepsMax)
                 ? Finish(rest.Result, answer) : Pause(store);
         }
         _frame = AnswerWriter.BeginFrame(answer);

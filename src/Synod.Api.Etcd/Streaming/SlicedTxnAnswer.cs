@@ -103,6 +103,6 @@ internal sealed class SlicedTxnAnswer : IDisposable
     {
         var query = range.Query;
         var sink = new AnswerKeys(_answer, _store, RangeResponse.KvsFieldNumber, query.KeysOnly, _hold);
-        return range.Scan.TryFinish(query, ref sink, ReadSlices.StepsMax);
+        return range.Scan.TryFinish(query, ref sink, _store.Slices.StepsMax);
     }
 }

@@ -1,7 +1,6 @@
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Reads;
-using Synod.KeyValue.Requests;
 using Synod.KeyValue.Versions;
 using Synod.Storage.Values;
 
@@ -20,6 +19,8 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
 
     /// <summary>Whether the outcome of the next command may contain a <see cref="DeferredRange"/>.</summary>
     public bool DefersRanges { get; set; }
+
+    public SliceSizes Slices { get; set; } = new();
 
     /// <summary>The number of executed puts, including those within transactions.</summary>
     public long Puts { get; private set; }
@@ -140,7 +141,7 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
         {
             // Later commands wait. One pass is allowed, but a sort reads each value many times.
             var end = query.SortTarget == SortTarget.Value ? space.Versions.Steps + StoreWork.StepsMax : long.MaxValue;
-            result = ranges.Read(in query, ref found, Math.Max(0, ReadSlices.StepsMin - work), out rest, began);
+            result = ranges.Read(in query, ref found, Math.Max(0, Slices.StepsMin - work), out rest, began);
             if (rest is not null && mayDefer)
             {
                 meter.TakeVersions();
@@ -150,8 +151,8 @@ internal sealed class OperationRunner(KeySpace space, RangeReader ranges, Outcom
             }
             while (rest is not null && space.Versions.Steps < end)
             {
-                space.Spend(CopySteps * ReadSlices.StepsMin);
-                (result, rest) = rest.TryFinish(in query, ref found, ReadSlices.StepsMin)
+                space.Spend(CopySteps * Slices.StepsMin);
+                (result, rest) = rest.TryFinish(in query, ref found, Slices.StepsMin)
                     ? (rest.Result, null) : (result, rest);
             }
         }

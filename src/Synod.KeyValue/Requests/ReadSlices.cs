@@ -10,20 +10,17 @@ namespace Synod.KeyValue.Requests;
 /// <param name="submit">Runs a read in the next turn of the apply actor.</param>
 internal sealed class ReadSlices(Action<QueryRequest> submit)
 {
-    /// <summary>One slice takes some milliseconds.</summary>
-    public const long StepsMax = 100_000;
-
-    /// <summary>Every new read gets so many steps, so that a short one never waits for long ones.</summary>
-    public const long StepsMin = 4_000;
-
     /// <summary>The open calls of the APIs limit both lengths.</summary>
     private readonly LinkedList<ReadRequest> _walks = [];
     private readonly LinkedList<ReadRequest> _sorts = [];
     private long _stepsAtTurn;
 
     /// <summary>The steps for the first slice of a read. The new reads of a turn share one slice.</summary>
-    public long FirstSteps(OrderedStore store) =>
-        _sorts.Count > 0 ? StepsMin : Math.Clamp(StepsMax - (store.Steps - _stepsAtTurn), StepsMin, StepsMax);
+    public long FirstSteps(OrderedStore store)
+    {
+        var (most, least, _) = store.Slices;
+        return _sorts.Count > 0 ? least : Math.Clamp(most - (store.Steps - _stepsAtTurn), least, most);
+    }
 
     /// <summary>Runs the read again in a later turn.</summary>
     public void Pause(ReadRequest read, bool isSorting, bool wasResumed)

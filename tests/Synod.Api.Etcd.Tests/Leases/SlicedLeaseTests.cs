@@ -12,7 +12,7 @@ namespace Synod.Api.Etcd.Tests;
 public sealed class SlicedLeaseTests
 {
     private const string Service = "/etcdserverpb.Lease/";
-    private const int Slice = SlicedSort<long>.SliceItems;
+    private const int Slice = SliceSizes.SortedItemsDefault;
 
     [Theory]
     [InlineData(0, 0)]
