@@ -46,17 +46,56 @@ public sealed class ConnectionTests
     [Fact]
     public void A_member_that_is_cut_off_also_disconnects_a_lock_holder_during_a_long_command()
     {
-        var holder = Open(_follower);
-        CutOffFollower();
-        _tree.World.Run(SessionKeeper.Grace);
-        holder.Handler.Receive(Call.Exists("/").ToFrame(1));
-        _tree.World.Run(SessionKeeper.Grace);
-        var pauses = _tree.ServiceOf(_follower.Life!).BeginPauses();
-        pauses.Turn();
-        Assert.False(holder.IsBroken);
-        _tree.World.Scheduler.Skip(s_timeout / 2);
-        pauses.Turn();
-        Assert.True(holder.IsBroken);
+        var (holder, leader) = (Open(_follower), _tree.ServiceOf(_leader.Life!).State);
+        Run(holder, Call.Create("/lock", CreateMode.Ephemeral));
+        var moments = new List<(bool IsConnected, bool IsLocked)>();
+        RunLongCommand(_follower, _ =>
+        {
+            CutOffFollower();
+            holder.Handler.Receive(Call.Exists("/lock").ToFrame(1));
+            moments.Add((!holder.IsBroken, leader.Nodes.Find("/lock"u8) is not null));
+        });
+        Assert.Equal([(true, true), (false, true), (false, false)], moments.Distinct());
+    }
+
+    /// <summary>The follower applies and acknowledges commands that the leader has not reached.</summary>
+    [Fact]
+    public void A_leader_in_a_long_command_renews_only_sessions_that_no_later_command_changes()
+    {
+        var (steady, moved) = (Open(_leader), Open(_leader));
+        var later = new List<SimulatedPort>();
+        var ping = new Call(OpCode.Ping).ToFrame(Frames.PingXid);
+        RunLongCommand(_leader, pause =>
+        {
+            if (pause == 0)
+            {
+                later.AddRange([Connect(_follower), Connect(_follower, session: moved.Handler.Session!.Id)]);
+            }
+            else if (pause == 20)
+            {
+                Array.ForEach([steady, moved, later[0]], port => port.Handler.Receive(ping));
+            }
+            else if (pause == 25)
+            {
+                Assert.Equal([1, 0, 1, 1], later.Prepend(moved).Prepend(steady).Select(static p => p.Arrived.Count));
+            }
+        }, nodes: 26);
+        Assert.True(_tree.World.Until(s_timeout, () => later[0].Arrived.Count == 2 && moved.IsBroken));
+        Assert.Empty(moved.Arrived);
+    }
+
+    [Fact]
+    public void A_client_that_loses_its_right_between_two_slices_gets_no_list_and_lets_the_next_one_begin()
+    {
+        var (lister, second, service) = (Open(_leader), Open(_leader), _tree.ServiceOf(_leader.Life!));
+        Run(second, Call.Multi([Call.Create("/p"), .. Enumerable.Range(0, 20).Select(i => Call.Create($"/p/{i}"))]));
+        _tree.World.ApplyLatency = static () => TimeSpan.FromMilliseconds(10);
+        lister.Handler.Receive(Call.Children("/p").ToFrame(1));
+        Assert.True(_tree.World.Until(s_timeout, () => service.Lister is not null));
+        second.Handler.Receive(Call.Children("/p").ToFrame(1));
+        lister.Access = Clients.TreeAccess.None;
+        Assert.Equal(20, Reply.Read(Receive(second)).Names.Length);
+        Assert.Equal((true, 0), (lister.IsBroken, lister.Arrived.Count));
     }
 
     [Fact]
@@ -214,10 +253,31 @@ public sealed class ConnectionTests
         }
     }
 
-    private SimulatedPort Connect(Machine member, int timeout = TimeoutMilliseconds)
+    /// <summary>Ends a session with many nodes. One member takes 100 ms for each, and pauses in between.</summary>
+    private void RunLongCommand(Machine slow, Action<int> afterPause, int nodes = 100)
+    {
+        var (large, pauses) = (Open(_leader), 0);
+        Run(large, Call.Multi([.. Enumerable.Range(0, nodes).Select(i => Call.Create($"/{i}", CreateMode.Ephemeral))]));
+        _tree.World.Run(TimeSpan.FromMilliseconds(200));
+        _tree.World.WorkAfterPause = life =>
+        {
+            if (life.Machine != slow || pauses == nodes)
+            {
+                return TimeSpan.Zero;
+            }
+            afterPause(pauses++);
+            return TimeSpan.FromMilliseconds(100);
+        };
+        large.Handler.Receive(new Call(OpCode.CloseSession).ToFrame(1));
+        _tree.World.Until(s_timeout, () => pauses > 0);
+        Assert.Null(slow.Life!.Node!.Fault); // An assertion that fails in a pause ends the node.
+        Assert.Equal(nodes, pauses);
+    }
+
+    private SimulatedPort Connect(Machine member, int timeout = TimeoutMilliseconds, long session = 0)
     {
         var port = new SimulatedPort(_tree, member.Life!);
-        port.Handler.Connect(new Handshake(0, timeout, 0, new byte[16], true));
+        port.Handler.Connect(new Handshake(0, timeout, session, new byte[16], true));
         return port;
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Synod.Paxos;
 using Synod.Simulation.Nodes;
 using Synod.ZooKeeper.Clients;
@@ -31,7 +32,7 @@ internal sealed class SimulatedPort : IClientPort
 
     public bool IsBroken => _isClosed || _life.IsDead;
 
-    public TreeAccess Access => TreeAccess.Write;
+    public TreeAccess Access { get; set; } = TreeAccess.Write;
 
     public bool CheckRoom(bool isPing)
     {
@@ -59,7 +60,16 @@ internal sealed class SimulatedPort : IClientPort
         }
     }
 
-    public void Ended(in Request request, ErrorCode error) => _world.Replies++;
+    public void Ended(in Request request, ErrorCode error)
+    {
+        var state = _world.ServiceOf(_life).State;
+        _world.Replies++;
+        _world.RepliesInPauses += state.Pauses.IsPaused ? 1 : 0;
+        if (_world.Bug == TreeBug.LateZxid && request.Op == OpCode.GetChildren2 && _unflushed.Count > 0)
+        {
+            BinaryPrimitives.WriteInt64BigEndian(_unflushed.Last().AsSpan(sizeof(int)), state.CompleteZxid);
+        }
+    }
 
     public void Flush()
     {

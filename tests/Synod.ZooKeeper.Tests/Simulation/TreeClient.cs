@@ -5,20 +5,25 @@ using Synod.ZooKeeper.Protocol;
 namespace Synod.ZooKeeper.Tests.Simulation;
 
 /// <summary>
-/// Pipelines reads and writes of its own node and of a shared one, which it watches. It sometimes falls silent, moves
-/// to another member without closing its connection, or ends its session.
+/// Pipelines reads and writes of its own node and of a shared one, which it watches. It also changes, lists and
+/// watches the children of a third node. It sometimes falls silent, moves to another member without closing its
+/// connection, or ends its session.
 /// </summary>
 internal sealed class TreeClient(TreeWorld world, int number)
 {
     private const string Shared = "/shared";
+    private const string Parent = ChildrenJudge.Parent;
     private const int OpenMax = 40;
+    private const int ChildrenMax = 2;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
+    private static readonly Call s_list = Call.Children(Parent, watch: true) with { Op = OpCode.GetChildren2 };
 
     private readonly string _own = $"/client{number}";
     private readonly byte[] _password = [.. Enumerable.Repeat((byte)number, Frames.PasswordBytes)];
     private readonly Queue<Sent> _open = new();
     private readonly Queue<Instant> _pings = new();
+    private readonly Queue<string> _children = new();
     private SimulatedPort? _port;
     private Instant _connectedAt;
     private Instant _sentAt;
@@ -39,6 +44,12 @@ internal sealed class TreeClient(TreeWorld world, int number)
 
     /// <summary>The version of the shared node at which a watch is set and has not fired.</summary>
     private int? _watched;
+
+    /// <summary>Likewise, the zxid of the last change of the children.</summary>
+    private long? _listed;
+
+    /// <summary>Other clients soon wait for a write at a member that falls behind, and list nothing there.</summary>
+    public bool OnlyLists { get; init; }
 
     public bool IsIdle { get; set; }
 
@@ -100,6 +111,10 @@ internal sealed class TreeClient(TreeWorld world, int number)
         {
             Send(_watched is null && _open.Count == 0 ? [Call.Get(Shared, watch: true)] : []);
         }
+        else if (OnlyLists)
+        {
+            Send(_open.Count < 2 ? [s_list] : []);
+        }
         else if (world.Chance.OneIn(400))
         {
             _silentUntil = world.Now + world.Chance.Between(s_timeout / 2, s_timeout * 2);
@@ -117,9 +132,25 @@ internal sealed class TreeClient(TreeWorld world, int number)
                 3 => Call.Get(_own),
                 4 => Call.Set(Shared, ""),
                 5 when world.Chance.OneIn(4) => new Call(OpCode.Sync, "/"),
+                6 when world.Chance.OneIn(2) => ListOrChangeChildren(),
                 _ => Call.Get(Shared, watch: true),
             })]);
         }
+    }
+
+    private Call ListOrChangeChildren()
+    {
+        if (world.Chance.OneIn(2))
+        {
+            return s_list;
+        }
+        if (_children.Count == ChildrenMax)
+        {
+            return world.Lists.Delete(_children.Dequeue());
+        }
+        var child = world.Lists.NextChild();
+        _children.Enqueue(child);
+        return Call.Create(child);
     }
 
     private void Send(params Call[] calls)
@@ -127,7 +158,7 @@ internal sealed class TreeClient(TreeWorld world, int number)
         var firstXid = _xid + 1;
         foreach (var call in calls)
         {
-            _open.Enqueue(new Sent(++_xid, call, _sentAt = world.Now, world.SharedVersion));
+            _open.Enqueue(new Sent(++_xid, call, _sentAt = world.Now, world.SharedVersion, world.Lists.Pzxid));
         }
         if (world.Bug == TreeBug.SwappedRequests && calls is [{ Op: OpCode.SetData }, { Op: OpCode.SetData }])
         {
@@ -147,7 +178,12 @@ internal sealed class TreeClient(TreeWorld world, int number)
             return;
         }
         var reply = Reply.Read(frame);
-        if (reply.IsEvent)
+        if (reply.IsEvent && reply.Event.EndsWith(Parent, StringComparison.Ordinal))
+        {
+            world.Require(_listed is not null, "events", $"{_own} gets an event before the list that has set its watch");
+            _listed = null;
+        }
+        else if (reply.IsEvent)
         {
             _watched = null;
         }
@@ -172,17 +208,18 @@ internal sealed class TreeClient(TreeWorld world, int number)
         var isNew = _session == 0;
         if ((_session = session) == 0)
         {
-            (_port, _watched) = (null, null);
+            (_port, _watched, _listed) = (null, null, null);
             return;
         }
         _isAttached = true;
         Promised(_connectedAt);
-        if (_watched is not null)
+        if (_watched is not null || _listed is not null)
         {
-            Send(new Call(OpCode.SetWatches, _zxid, new[] { Shared }, 0, 0));
+            string[] data = _watched is null ? [] : [Shared], children = _listed is null ? [] : [Parent];
+            Send(new Call(OpCode.SetWatches, _zxid, data, 0, children));
         }
-        Send(Call.Create(Shared), Call.Create(_own, data: "0"), Call.Get(_own));
-        Send(isNew ? [Call.Create($"/session{session}", CreateMode.Ephemeral)] : []);
+        Send(Call.Create(Shared), Call.Create(Parent), Call.Create(_own, data: "0"), Call.Get(_own));
+        Send(isNew ? [Call.Create($"/session{session}", CreateMode.Ephemeral), ChildrenJudge.Twins(session)] : []);
     }
 
     private void Promised(Instant sentAt)
@@ -193,7 +230,17 @@ internal sealed class TreeClient(TreeWorld world, int number)
 
     private void Judge(Sent sent, Reply reply)
     {
-        world.Require(reply.Error is ErrorCode.Ok or ErrorCode.NodeExists, "order", $"{sent.Call} gets {reply.Error}");
+        if (reply.Error != ErrorCode.Ok)
+        {
+            var expected = sent.Call.Op == OpCode.Delete ? ErrorCode.NoNode : ErrorCode.NodeExists;
+            world.Require(reply.Error == expected, "order", $"{sent.Call} gets {reply.Error}");
+        }
+        if (world.Lists.Take(sent.Call, reply) is { } pzxid)
+        {
+            world.Require(!(pzxid > _listed), "events", $"{_own} sees a change of the children before its event");
+            world.Require(pzxid >= sent.Pzxid || !world.HasLinearizableReads, "order", $"{_own} lists old children");
+            _listed = sent.Call.Op == OpCode.GetChildren2 ? pzxid : _listed;
+        }
         switch (sent.Call)
         {
             case { Op: OpCode.Create, Fields: [_, _, _, (int)CreateMode.Ephemeral] }:
@@ -225,5 +272,5 @@ internal sealed class TreeClient(TreeWorld world, int number)
         }
     }
 
-    private sealed record Sent(int Xid, Call Call, Instant At, int SharedVersion);
+    private sealed record Sent(int Xid, Call Call, Instant At, int SharedVersion, long Pzxid);
 }

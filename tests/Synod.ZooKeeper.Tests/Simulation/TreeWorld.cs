@@ -16,6 +16,9 @@ public enum TreeBug
     NoWallClock,
     LateEvents,
     SwappedRequests,
+
+    /// <summary>A list of children has the zxid of its last slice.</summary>
+    LateZxid,
 }
 
 /// <summary>
@@ -28,7 +31,10 @@ internal sealed class TreeWorld
     private readonly Dictionary<Life, TreeService> _services = [];
     private readonly Dictionary<long, SessionRecord> _sessions = [];
 
-    public TreeWorld(ulong seed, TreeBug bug = TreeBug.None, TimeSpan? requestTimeout = null)
+    /// <summary>Whether slices and commands take time, and a further client only lists children.</summary>
+    private readonly bool _isSlow;
+
+    public TreeWorld(ulong seed, TreeBug bug = TreeBug.None, TimeSpan? requestTimeout = null, bool isSlow = false)
     {
         (Chance, Bug, HasLinearizableReads) = (new Chance(seed), bug, seed % 4 == 0);
         var often = TimeSpan.FromMilliseconds(900);
@@ -49,12 +55,16 @@ internal sealed class TreeWorld
             },
             Snapshots = RandomWorld.SmallSnapshots(Chance),
         };
+        (options, _isSlow) = (isSlow ? SlowCommands.WithShortLog(options) : options, isSlow);
         World = new World(options with { NodeTimeout = requestTimeout ?? options.NodeTimeout });
+        Lists = new ChildrenJudge(this);
     }
 
     public World World { get; }
 
     public Chance Chance { get; }
+
+    public ChildrenJudge Lists { get; }
 
     public TreeBug Bug { get; }
 
@@ -67,10 +77,13 @@ internal sealed class TreeWorld
 
     public int Replies { get; set; }
 
+    public int RepliesInPauses { get; set; }
+
     public int Expiries => _sessions.Values.Count(static session => session is { EndedAt: not null, IsClosing: false });
 
-    public IEnumerable<TreeState> States =>
-        World.Machines.Where(static m => m.IsWell).Select(static m => (TreeState)m.Life!.Node!.State.Machine);
+    /// <summary>The trees that are not within a command.</summary>
+    public IEnumerable<TreeState> States => World.Machines.Where(static m => m.IsWell)
+        .Select(static m => (TreeState)m.Life!.Node!.State.Machine).Where(static state => !state.Pauses.IsPaused);
 
     public TreeService ServiceOf(Life life) => _services[life];
 
@@ -88,10 +101,16 @@ internal sealed class TreeWorld
     {
         Require(World.Form(), "liveness", "the cluster does not form");
         List<TreeClient> clients = [.. Enumerable.Range(0, 5).Select(number => new TreeClient(this, number))];
+        clients.AddRange(_isSlow ? [new(this, clients.Count) { OnlyLists = true }] : []);
         clients.ForEach(static client => client.Tick());
         Look();
+        World.OnObserved = Lists.Look;
         var faults = new FaultInjector(World, Chance.Fork());
         faults.Start();
+        if (_isSlow)
+        {
+            SlowCommands.Start(World, faults, Chance.Fork());
+        }
         World.Run(TimeSpan.FromSeconds(15));
         faults.Stop();
         World.Heal([0, 1, 2]);
@@ -113,6 +132,7 @@ internal sealed class TreeWorld
                 !(session.EndedAt < session.PromisedUntil), "sessions",
                 $"session {id} ends at {session.EndedAt}, but a reply has promised {session.PromisedUntil}");
         }
+        Lists.Close();
         return World.Violations;
     }
 

@@ -10,15 +10,20 @@ public sealed class TreeWorldTests(ITestOutputHelper output)
     public void Trees_show_nothing_wrong()
     {
         var (first, count, replies, expiries) = (Read("SYNOD_FIRST", 1), Read("SYNOD_SEEDS", 6), 0, 0);
+        var (inPauses, interruptions) = (0, new List<Interruption>());
         for (var seed = first; seed < first + count; seed++)
         {
-            var world = new TreeWorld(seed);
+            var world = new TreeWorld(seed, isSlow: seed % 7 > 3);
             var violations = world.Run();
             Assert.True(violations.Count == 0, $"seed {seed}: {string.Join('\n', violations.Take(5))}");
             (replies, expiries) = (replies + world.Replies, expiries + world.Expiries);
+            inPauses += world.RepliesInPauses;
+            interruptions.AddRange(world.Lists.Interruptions);
         }
-        output.WriteLine($"{replies} replies, {expiries} expired sessions");
+        output.WriteLine($"{replies} replies, {inPauses} of them in pauses, {expiries} expired sessions");
+        output.WriteLine($"Between slices of lists: {string.Join(", ", interruptions.CountBy(static by => by))}");
         Assert.True(replies > 0 && expiries > 0);
+        Assert.True(count < 6 || (inPauses > 0 && interruptions.Contains(Interruption.Write)));
     }
 
     /// <summary>The seed decides whether the member takes the ping before it hears of the session's end.</summary>
@@ -32,8 +37,9 @@ public sealed class TreeWorldTests(ITestOutputHelper output)
     [InlineData(TreeBug.FrozenClock, "a reply has promised")]
     [InlineData(TreeBug.LateEvents, "before its event")]
     [InlineData(TreeBug.SwappedRequests, "order")]
-    public void The_judges_find_planted_bugs(TreeBug bug, string finding) => Assert.Contains(
-        Enumerable.Range(1, 10).SelectMany(seed => new TreeWorld((ulong)seed, bug).Run()),
+    [InlineData(TreeBug.LateZxid, "children", true)]
+    public void The_judges_find_planted_bugs(TreeBug bug, string finding, bool isSlow = false) => Assert.Contains(
+        Enumerable.Range(1, 10).SelectMany(seed => new TreeWorld((ulong)seed, bug, isSlow: isSlow).Run()),
         violation => violation.Contains(finding, StringComparison.Ordinal));
 
     private static int RepliesAfterSuspension(ulong seed, TreeBug bug)

@@ -34,6 +34,9 @@ internal sealed class LeaseJudge(Verdicts verdicts)
     /// <summary>How many ended by themselves.</summary>
     public int Expired { get; private set; }
 
+    /// <summary>The ascending ids of all leases, at the start and after each command for leases.</summary>
+    public List<long[]> Lists { get; } = [[]];
+
     /// <summary>The id of a lease that a client will ask for.</summary>
     public long NextId()
     {
@@ -119,6 +122,7 @@ internal sealed class LeaseJudge(Verdicts verdicts)
                 verdicts.Add("leases", $"lease {id} was never asked for, or is back");
             }
         }
+        Lists.Add([.. there.Order()]);
         _alive.Clear();
         _alive.UnionWith(there.Where(_all.ContainsKey));
     }

@@ -1,8 +1,4 @@
-using Synod.Contracts;
-using Synod.Engine.Requests;
-using Synod.KeyValue;
 using Synod.KeyValue.Commands;
-using Synod.KeyValue.Requests;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
@@ -23,19 +19,8 @@ internal static class Burst
         for (var i = 0; i < writes && life.KeyValue is not null; i++)
         {
             var value = ClientWrite.BytesOf(FirstValue + (chance.Next() >> 32));
-            life.Node!.Submit(
-                new Write(SideClient.Encode(writer => writer.Put(new PutOperation { Key = Key, Value = value }))));
-        }
-    }
-
-    private sealed class Write(byte[] command) : WriteRequest(command)
-    {
-        public override void Applied(Outcome outcome, OrderedStore store)
-        {
-        }
-
-        public override void Fail(Failure failure)
-        {
+            life.Node!.Submit(new UnaskedWrite(
+                SideClient.Encode(writer => writer.Put(new PutOperation { Key = Key, Value = value }))));
         }
     }
 }

@@ -1,7 +1,4 @@
-using Synod.Contracts;
-using Synod.Engine.Requests;
 using Synod.KeyValue;
-using Synod.KeyValue.Requests;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 using Synod.Simulation.Worlds;
@@ -82,17 +79,6 @@ internal sealed class SideLoad
                 life.Node!.Submit(new UnaskedWrite(SideClient.Encode(writer => writer.LeaseRevoke(lease.Id))));
             }
         });
-    }
-
-    private sealed class UnaskedWrite(byte[] command) : WriteRequest(command)
-    {
-        public override void Applied(Outcome outcome, OrderedStore store)
-        {
-        }
-
-        public override void Fail(Failure failure)
-        {
-        }
     }
 
     /// <summary>Watchers whose node will not get on look for one that will.</summary>

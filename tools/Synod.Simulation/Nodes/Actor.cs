@@ -28,20 +28,26 @@ internal interface IActorProcess
 
 /// <summary>
 /// One of a node's actors as the scheduler sees it: it has a turn when it asked for one or was woken, never two at a
-/// time, and always a little later than it would like.
+/// time, and always a little later than it would like. A turn may run the scheduler, so that time passes within it.
 /// </summary>
-internal sealed class Actor(IActorProcess process, string name, Func<Instant, Instant> turn)
+internal sealed class Actor(
+    IActorProcess process, string name, Func<Instant, Instant> turn, Func<TimeSpan>? latency = null)
 {
     private Instant _due = Instant.Never;
     private int _ticket;
     private Action? _run;
+    private bool _isLate;
+
+    public bool IsInTurn { get; private set; }
+
+    private TimeSpan Latency => latency is null ? process.TurnLatency() : latency();
 
     /// <summary>Something was posted to it.</summary>
     public void Wake()
     {
         if (process.IsRunning)
         {
-            Plan(process.Scheduler.Now + process.TurnLatency());
+            Plan(process.Scheduler.Now + Latency);
         }
     }
 
@@ -69,14 +75,25 @@ internal sealed class Actor(IActorProcess process, string name, Func<Instant, In
         {
             return; // Resuming wakes it.
         }
+        _isLate = IsInTurn;
+        if (IsInTurn)
+        {
+            return;
+        }
         var scheduler = process.Scheduler;
         scheduler.Note(TraceKind.Turn, (ulong)process.MachineIndex, name[0]);
+        IsInTurn = true;
         var next = turn(process.Clock.Read(scheduler.Now));
+        IsInTurn = false;
         process.AfterTurn(name);
+        if (_isLate)
+        {
+            Wake();
+        }
         if (process.IsRunning && next != Instant.Never)
         {
             var truth = process.Clock.WhenShows(next);
-            var least = scheduler.Now + process.TurnLatency();
+            var least = scheduler.Now + Latency;
             Plan(truth > least ? truth : least);
         }
     }

@@ -51,6 +51,7 @@ internal sealed class Life : IActorProcess, IDiskProcess
     private JournalOpening? _opening;
     private long _coreTurns;
     private Stage _stage;
+    private bool _hasDiedInCommand;
 
     public Life(Machine machine, ulong number)
     {
@@ -64,7 +65,8 @@ internal sealed class Life : IActorProcess, IDiskProcess
         _directory.Expect(machine.World.ClusterId, machine.Id, machine.Name);
         _core = new Actor(this, "core", CoreTurn);
         _journal = new Actor(this, "journal", now => Node!.JournalTurn(now));
-        _apply = new Actor(this, "apply", now => Node!.ApplyTurn(now));
+        _apply = new Actor(
+            this, "apply", now => Node!.ApplyTurn(now), () => machine.World.ApplyLatency?.Invoke() ?? TurnLatency());
         _links = new Actor(this, "links", now => Links!.Turn(now));
     }
 
@@ -99,6 +101,9 @@ internal sealed class Life : IActorProcess, IDiskProcess
 
     public bool IsPaused => Machine.IsPaused;
 
+    /// <summary>Time passes within a command. Later requests wait for its end, however long it takes.</summary>
+    public bool IsInCommand => _apply.IsInTurn;
+
     public int MachineIndex => Machine.Index;
 
     public Scheduler Scheduler => Machine.Scheduler;
@@ -106,7 +111,7 @@ internal sealed class Life : IActorProcess, IDiskProcess
     /// <summary>A disk fault was put into this life: the node may stop because of it.</summary>
     public bool HadDiskFault { get; set; }
 
-    /// <summary>When the node last could not work for a reason of its own machine: started, or paused.</summary>
+    /// <summary>When the node last could not answer for a reason of its own: started, paused, or in a command.</summary>
     public Instant ReadySince { get; set; }
 
     /// <summary>What the last decree that was applied asked for.</summary>
@@ -190,9 +195,24 @@ internal sealed class Life : IActorProcess, IDiskProcess
 
     public void AfterTurn(string actor)
     {
-        if (actor == "apply" || Node!.Fault is not null)
+        // Within a command, the state has only a part of its effects.
+        if ((actor == "apply" || Node!.Fault is not null) && !IsInCommand && !_hasDiedInCommand)
         {
             Machine.World.Observed(this);
+        }
+    }
+
+    /// <summary>Runs the world while a command works. If the process dies, the command ends here.</summary>
+    private void Work()
+    {
+        if (Machine.World.WorkAfterPause?.Invoke(this) is { Ticks: > 0 } time)
+        {
+            Scheduler.RunUntil(Scheduler.Now + time);
+            ReadySince = Scheduler.Now;
+            if (_hasDiedInCommand = IsDead)
+            {
+                throw new OperationCanceledException("The process has died within a command.");
+            }
         }
     }
 
@@ -253,7 +273,7 @@ internal sealed class Life : IActorProcess, IDiskProcess
         var nodeOptions = Machine.World.NodeOptionsOf(Machine, record.Identity);
         var environment = new NodeEnvironment(
             _directory, journal, peers, new Observer(Machine), Machine.DrawSeed(),
-            new NodeWakes(() => _core.Wake(), () => _journal.Wake(), () => _apply.Wake()));
+            new NodeWakes(() => _core.Wake(), () => _journal.Wake(), () => _apply.Wake()) { SendAnswers = Work });
         if (options.StateMachine is { } create)
         {
             Node = new StateMachineNode(
@@ -347,6 +367,8 @@ internal sealed class Life : IActorProcess, IDiskProcess
             machine.World.Judges.Heard(machine, notice);
             Say($"snapshot {notice.Kind} slot {notice.Slot} bytes {notice.Bytes} n{notice.Peer} {notice.Text}");
         }
+
+        public void RequestFailed(Exception exception) => machine.World.OnRequestFailed?.Invoke(machine, exception);
 
         public void Fault(string why) => Say($"FAULT {why}");
 

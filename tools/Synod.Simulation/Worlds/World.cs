@@ -87,6 +87,18 @@ internal sealed partial class World
     /// <summary>The newest member list that any node has learned of; null if the members have never changed.</summary>
     public MemberList? Members { get; set; }
 
+    /// <summary>Draws the time until a turn of an apply actor; null if it is as quick as the other actors.</summary>
+    public Func<TimeSpan>? ApplyLatency { get; set; }
+
+    /// <summary>Draws the time from a pause of a command to its next step. All other actors run meanwhile.</summary>
+    public Func<Life, TimeSpan>? WorkAfterPause { get; set; }
+
+    /// <summary>Called after each turn of an apply actor.</summary>
+    public Action<Life>? OnObserved { get; set; }
+
+    /// <summary>Called when an exception has prevented the answer to a request.</summary>
+    public Action<Machine, Exception>? OnRequestFailed { get; set; }
+
     public ulong ClusterId => Options.Seed | 1;
 
     public IReadOnlyList<string> Violations => Judges.Verdicts.All;
@@ -104,6 +116,7 @@ internal sealed partial class World
         Replica = Options.Replica,
         Snapshots = Options.Snapshots,
         Values = Options.Values ?? new(),
+        Slices = Options.Slices,
         Watches = Options.Load.Watches,
         Compaction = Options.Load.RevisionsKept > 0
             ? new CompactionOptions { Revisions = Options.Load.RevisionsKept }
@@ -224,7 +237,11 @@ internal sealed partial class World
                 $"{m.Name}{(m.IsPaused ? " paused" : "")} leader n{life.Node!.Status.Leader} ballot {life.Node.Status.Ballot} chosen {life.Node.Status.ChosenUpTo} applied {life.Node.State.AppliedUpTo} configuration {life.Node.Configuration.Number} fault {life.Node.Fault}")
             : $"{m.Name} recovering"));
 
-    internal void Observed(Life life) => Judges.Observed(life);
+    internal void Observed(Life life)
+    {
+        Judges.Observed(life);
+        OnObserved?.Invoke(life);
+    }
 
     internal void Died(Life life)
     {

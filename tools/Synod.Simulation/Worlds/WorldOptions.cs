@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Snapshots;
+using Synod.KeyValue.Reads;
 using Synod.KeyValue.Values;
 using Synod.Paxos.Multi;
 using Synod.Simulation.Faults;
@@ -63,6 +64,8 @@ internal sealed record WorldOptions
 
     /// <summary>When values move to files; null if nodes have no disk for them.</summary>
     public ValueOptions? Values { get; init; }
+
+    public SliceSizes Slices { get; init; } = new();
 
     /// <summary>What clients do besides.</summary>
     public LoadMix Load { get; init; } = new();
