@@ -83,6 +83,7 @@ run_long_tests() {
   done
   run_long "$((seeds / 20)) worlds with freezing peers" \
     random_worlds CatchUpWorldTests SYNOD_SEEDS="$((seeds / 20))"
+  run_long "$((seeds / 10)) worlds of reads in slices" random_worlds Reads_in_slices_show SYNOD_SEEDS="$((seeds / 10))"
   run_long "32 lives of a cluster" random_worlds A_cluster_stays_quick SYNOD_SEEDS=32
   run_long "48 lives with three copies" random_worlds No_move_of_three SYNOD_SEEDS=48
   run_long "$((seeds / 20)) worlds of one decree" random_worlds One_value_is_chosen SYNOD_SEEDS="$((seeds / 20))"

@@ -6,7 +6,7 @@ using Synod.Simulation.Time;
 
 namespace Synod.Simulation.Tests.Slices;
 
-/// <summary>Makes one long call after the other, sometimes leaves early, and counts what interrupts its calls.</summary>
+/// <summary>Makes one long call after the other, sometimes leaves early, and counts their interruptions.</summary>
 /// <param name="slices">The world.</param>
 /// <param name="chance">The draws of this client.</param>
 /// <param name="home">If set, the client makes only serializable reads there, which also run without a quorum.</param>

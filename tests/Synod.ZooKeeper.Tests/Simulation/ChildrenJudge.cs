@@ -74,9 +74,8 @@ internal sealed class ChildrenJudge(TreeWorld world)
             var paths = reply.Names.Select(static name => $"{Parent}/{name}").ToHashSet();
             _lists.Add((reply.Zxid, paths));
             world.Require(paths.Count == reply.Stat.Children && pzxid <= reply.Zxid, "children", "the stat differs");
-            world.Require(
-                paths.All(each => each[^1] is not ('a' or 'b') || paths.IsSupersetOf([$"{each[..^1]}a", $"{each[..^1]}b"])),
-                "children", $"the list at {reply.Zxid} shows half of a write");
+            var twins = paths.Where(static each => each[^1] is 'a' or 'b').CountBy(static each => each[..^1]);
+            world.Require(twins.All(static pair => pair.Value == 2), "children", "a list shows half of a write");
         }
         return pzxid;
     }
@@ -109,8 +108,8 @@ internal sealed class ChildrenJudge(TreeWorld world)
                 : list.Zxid >= created && list.Zxid < deleted);
             if (wrong >= 0)
             {
-                world.Require(
-                    false, "children", $"the list at {_lists[wrong].Zxid} contradicts {path} from {created} to {deleted}");
+                world.World.Judges.Verdicts.Add(
+                    "children", $"the list at {_lists[wrong].Zxid} contradicts {path}, from {created} to {deleted}");
             }
         }
     }

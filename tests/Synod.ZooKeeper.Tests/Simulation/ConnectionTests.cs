@@ -46,7 +46,8 @@ public sealed class ConnectionTests
     [Fact]
     public void A_member_that_is_cut_off_also_disconnects_a_lock_holder_during_a_long_command()
     {
-        var (holder, leader) = (Open(_follower), _tree.ServiceOf(_leader.Life!).State);
+        var (holder, leader) = (Connect(_follower, timeout: 1000), _tree.ServiceOf(_leader.Life!).State);
+        Receive(holder);
         Run(holder, Call.Create("/lock", CreateMode.Ephemeral));
         var moments = new List<(bool IsConnected, bool IsLocked)>();
         RunLongCommand(_follower, _ =>

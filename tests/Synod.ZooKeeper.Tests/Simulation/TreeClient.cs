@@ -180,7 +180,7 @@ internal sealed class TreeClient(TreeWorld world, int number)
         var reply = Reply.Read(frame);
         if (reply.IsEvent && reply.Event.EndsWith(Parent, StringComparison.Ordinal))
         {
-            world.Require(_listed is not null, "events", $"{_own} gets an event before the list that has set its watch");
+            world.Require(_listed is not null, "events", $"{_own} gets an event before the list of its watch");
             _listed = null;
         }
         else if (reply.IsEvent)

@@ -111,7 +111,7 @@ internal sealed class Life : IActorProcess, IDiskProcess
     /// <summary>A disk fault was put into this life: the node may stop because of it.</summary>
     public bool HadDiskFault { get; set; }
 
-    /// <summary>When the node last could not answer for a reason of its own: started, paused, or in a command.</summary>
+    /// <summary>When the node last could not answer for a reason of its own: started, paused or busy.</summary>
     public Instant ReadySince { get; set; }
 
     /// <summary>What the last decree that was applied asked for.</summary>
