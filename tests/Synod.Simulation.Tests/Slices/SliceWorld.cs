@@ -56,7 +56,8 @@ internal sealed class SliceWorld
         (_chance, _bug) = (new Chance(seed ^ 0x511CE), bug);
         var keys = _chance.OneIn(4) ? 150 : 24; // The larger number needs several leaves of the index.
         var (steps, options) = (_chance.Between(1, keys / 4), RandomWorld.OptionsOf(seed));
-        (options, _revokesHolds) = (seed % 4 == 0 ? options : SlowCommands.WithShortLog(options), _chance.OneIn(2));
+        options = seed % 4 == 0 ? options : SlowCommands.WithShortLog(options);
+        _revokesHolds = _chance.OneIn(2) && bug != SliceBug.HoldIsNotReleased;
         World = new World(options with
         {
             Clients = options.Readers + 2,
