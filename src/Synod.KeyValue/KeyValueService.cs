@@ -181,6 +181,7 @@ internal sealed class KeyValueService : StateMachineService
         _store = store;
         store.OutcomeBytesMax = _options.OutcomeBytesMax;
         store.RefusesLongWrites = _options.RefusesLongWrites;
+        store.Slices = _options.Slices;
         Figures.Show(store);
     }
 

@@ -68,7 +68,7 @@ internal sealed class LeasesCall(PooledBuffer answer, ApiIdentity identity) : Re
             EndSlices();
             return GrpcStatus.Ok;
         }
-        if (!_isPaused && Pauses is not null && store.LeaseCount > SlicedSort<long>.SliceItems)
+        if (!_isPaused && Pauses is not null && store.LeaseCount > store.Slices.SortedItems)
         {
             return Pause(); // A long list first waits among the sorts. Otherwise each waiting call would keep its ids.
         }
@@ -109,7 +109,7 @@ internal sealed class LeasesCall(PooledBuffer answer, ApiIdentity identity) : Re
         }
         _frame = AnswerWriter.BeginFrame(answer);
         AnswerWriter.Header(answer, identity.Now, store.CurrentRevision);
-        return new(ids, Comparer<long>.Default);
+        return new(ids, Comparer<long>.Default, store.Slices.SortedItems);
     }
 
     private GrpcStatus Pause()
