@@ -118,10 +118,19 @@ internal sealed class WaitingCall(
             _ended.SetException(broken);
             return;
         }
-        if (message is not null)
+        _ended.SetResult(message is null ? status : Answer(message));
+    }
+
+    private GrpcStatus Answer(IMessage message)
+    {
+        try
         {
             AnswerWriter.Frame(answer, message);
+            return GrpcStatus.Ok;
         }
-        _ended.SetResult(status);
+        catch (Exception e) when (e is AnswerTooLargeException or OutOfMemoryException)
+        {
+            return EtcdErrors.DoneWithoutAnswer; // The steps may have changed the store.
+        }
     }
 }

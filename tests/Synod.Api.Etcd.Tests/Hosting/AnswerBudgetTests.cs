@@ -146,6 +146,18 @@ public sealed class AnswerBudgetTests : IAsyncLifetime
         Assert.Contains("one revision has more bytes of events", last.CancelReason, StringComparison.Ordinal);
     }
 
+    /// <summary>Otherwise the call would stay open for ever, even after its deadline or a disconnect.</summary>
+    [Fact]
+    public async Task A_call_with_several_steps_ends_if_its_answer_is_over_the_limit()
+    {
+        _opened = await RunningApi.OpenAsync(() => new EtcdApiOptions { AnswerBytesMax = ValueBytes / 2 });
+        await Api.Client.PutAsync("election/1", new string('v', ValueBytes));
+        var ending = await Api.Client.FailAsync(
+            "/v3electionpb.Election/Leader", new LeaderRequest { Name = ByteString.CopyFromUtf8("election") });
+        Assert.Equal(8, ending.Code);
+        Assert.Contains("answer is too large", ending.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_returned_buffer_frees_its_part_of_the_budget()
     {
