@@ -10,4 +10,12 @@ public sealed class CallRefusedException : Exception
         : base(status.Message) => Status = status;
 
     internal GrpcStatus Status { get; }
+
+    internal static void ThrowUnlessOk(GrpcStatus status)
+    {
+        if (!status.IsOk)
+        {
+            throw new CallRefusedException(status);
+        }
+    }
 }

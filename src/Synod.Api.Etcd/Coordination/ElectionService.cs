@@ -1,23 +1,43 @@
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Synod.Api.Etcd.Hosting;
+using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
 using Synod.Coordination;
+using Synod.Engine.Requests;
 using Synod.KeyValue.Reads;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Coordination;
 
-/// <summary>Implements the unary methods of the service <c>Election</c>.</summary>
+/// <summary>Implements the service <c>Election</c>.</summary>
 internal sealed class ElectionService(OwnershipQueue queue, ApiIdentity identity)
 {
-    public const string Name = "v3electionpb.Election";
-
     private static readonly GrpcStatus NoLeader = new(GrpcCode.Unknown, "election: no leader");
     private static readonly GrpcStatus NotLeader = new(GrpcCode.Unknown, "election: not leader");
     private static readonly GrpcStatus NoLeaderField = new(GrpcCode.Unknown, "\"leader\" field must be provided");
 
+    public static GrpcMethod[] MethodsOf(GrpcService service, Func<Caller, ElectionService> of) =>
+    [
+        service.Waiting(
+            "Campaign", CampaignRequest.Parser, (request, call, ends) => of(call.Caller).CampaignAsync(request, ends),
+            waitsForOthers: true),
+        service.Waiting(
+            "Proclaim", ProclaimRequest.Parser, (request, call, _) => of(call.Caller).ProclaimAsync(request)),
+        service.Waiting(
+            "Leader", LeaderRequest.Parser, (request, call, ends) => of(call.Caller).LeaderAsync(request, ends)),
+        new ServerStreamMethod<LeaderRequest>(
+            service, "Observe", LeaderRequest.Parser,
+            (request, context, ends) => of(context.Caller).ObserveAsync(request.Name.Memory, ends))
+        {
+            WaitsForOthers = true,
+            SendsHeadersFirst = true,
+        },
+        service.Waiting("Resign", ResignRequest.Parser, (request, call, _) => of(call.Caller).ResignAsync(request)),
+    ];
+
     /// <summary>Waits until the caller is the leader.</summary>
-    public async Task<IMessage> CampaignAsync(CampaignRequest request, CancellationToken cancelled)
+    private async Task<IMessage> CampaignAsync(CampaignRequest request, CancellationToken cancelled)
     {
         var leader = await queue.AcquireAsync(
             request.Name.Memory, request.Lease, Checked(request.Value), NotLeader, cancelled).ConfigureAwait(false);
@@ -35,7 +55,7 @@ internal sealed class ElectionService(OwnershipQueue queue, ApiIdentity identity
     }
 
     /// <summary>Changes the leader's value, if the given leadership has not ended.</summary>
-    public async Task<IMessage> ProclaimAsync(ProclaimRequest request, CancellationToken cancelled)
+    private async Task<IMessage> ProclaimAsync(ProclaimRequest request)
     {
         var leader = EntryOf(request.Leader);
         if (leader.Lease != 0 && ResumedElections.LostLeaseOf(leader.Key.Span, leader.Lease) != 0)
@@ -48,32 +68,40 @@ internal sealed class ElectionService(OwnershipQueue queue, ApiIdentity identity
             : throw new CallRefusedException(NotLeader);
     }
 
-    public async Task<IMessage> LeaderAsync(LeaderRequest request, CancellationToken cancelled)
+    private async Task<IMessage> LeaderAsync(LeaderRequest request, CancellationToken cancelled)
     {
         var (leader, revision) = await queue.OwnerAsync(request.Name.Memory, cancelled).ConfigureAwait(false);
-        return leader is null ? throw new CallRefusedException(NoLeader) : AnswerOf(leader, revision, identity);
+        return leader is null ? throw new CallRefusedException(NoLeader) : AnswerOf(leader, revision);
     }
 
     /// <summary>Ends the given leadership. Succeeds also if it has already ended.</summary>
-    public async Task<IMessage> ResignAsync(ResignRequest request, CancellationToken cancelled)
+    private async Task<IMessage> ResignAsync(ResignRequest request)
     {
         var outcome = await queue.RemoveAsync(EntryOf(request.Leader)).ConfigureAwait(false);
         return new ResignResponse { Header = identity.Now.Header(outcome.Revision) };
     }
 
-    public static LeaderResponse AnswerOf(StoredKeyValue leader, long revision, ApiIdentity identity) => new()
+    /// <summary>The leader's key at the start and after every change. A slow client gets only the latest one.</summary>
+    private async IAsyncEnumerable<IMessage> ObserveAsync(
+        ReadOnlyMemory<byte> name, [EnumeratorCancellation] CancellationToken ends)
     {
-        Header = identity.Now.Header(revision),
-        Kv = new Synod.Protocol.Etcd.KeyValue
+        var sentRevision = 0L;
+        while (true)
         {
-            Key = UnsafeByteOperations.UnsafeWrap(leader.Key),
-            Value = UnsafeByteOperations.UnsafeWrap(leader.Value),
-            CreateRevision = leader.CreateRevision,
-            ModRevision = leader.ModRevision,
-            Version = leader.Version,
-            Lease = leader.Lease,
-        },
-    };
+            var (leader, revision) = await queue.OwnerAsync(name, ends).ConfigureAwait(false);
+            if (leader is not null && leader.ModRevision != sentRevision)
+            {
+                sentRevision = leader.ModRevision;
+                yield return AnswerOf(leader, revision);
+            }
+            await queue.Store
+                .WaitForChangeAsync([OwnershipQueue.RangeOf(name.Span)], revision + 1, deletesOnly: false, ends)
+                .ConfigureAwait(false);
+        }
+    }
+
+    private LeaderResponse AnswerOf(StoredKeyValue leader, long revision) =>
+        new() { Header = identity.Now.Header(revision), Kv = OutcomeAnswers.KeyValueOf(leader) };
 
     private static ReadOnlyMemory<byte> Checked(ByteString value) =>
         QueueKeys.IsMark(value.Span) ? throw new CallRefusedException(MarkedValues.Refusal) : value.Memory;

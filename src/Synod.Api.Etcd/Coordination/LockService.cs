@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Services;
+using Synod.Engine.Requests;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
 using Synod.Protocol.Etcd;
@@ -10,9 +11,15 @@ namespace Synod.Api.Etcd.Coordination;
 /// <summary>Implements the service <c>Lock</c>.</summary>
 internal sealed class LockService(OwnershipQueue queue, ApiIdentity identity)
 {
-    public const string Name = "v3lockpb.Lock";
-
     private static readonly GrpcStatus Lost = new(GrpcCode.Unknown, "mutex: session is expired");
+
+    public static GrpcMethod[] MethodsOf(GrpcService service, Func<Caller, LockService> of) =>
+    [
+        service.Waiting(
+            "Lock", LockRequest.Parser, (request, call, ends) => of(call.Caller).LockAsync(request, ends),
+            waitsForOthers: true),
+        service.Waiting("Unlock", UnlockRequest.Parser, (request, call, _) => of(call.Caller).UnlockAsync(request)),
+    ];
 
     /// <summary>Waits until the caller owns the lock.</summary>
     public async Task<IMessage> LockAsync(LockRequest request, CancellationToken cancelled)
@@ -26,7 +33,7 @@ internal sealed class LockService(OwnershipQueue queue, ApiIdentity identity)
         };
     }
 
-    public async Task<IMessage> UnlockAsync(UnlockRequest request, CancellationToken cancelled)
+    public async Task<IMessage> UnlockAsync(UnlockRequest request)
     {
         var outcome = await queue.Store.WriteAsync<DeleteOutcome>(
             writer => writer.DeleteRange(new DeleteOperation { Key = request.Key.Span })).ConfigureAwait(false);

@@ -31,7 +31,7 @@ internal sealed class WaitingCall(
     public AuditClient Client { get; set; }
 
     /// <summary>The name of the method.</summary>
-    public string Action { get; set; } = "";
+    public string Action { get; init; } = "";
 
     /// <summary>Finds the <see cref="Subject"/>. It can refuse an invalid request.</summary>
     public Func<AuditObject>? Describe { get; init; }
@@ -59,7 +59,7 @@ internal sealed class WaitingCall(
     public bool IsAbandoned => _end == Abandoned;
 
     /// <inheritdoc/>
-    public bool MayWaitLong => true;
+    public bool MayWaitLong { get; init; } = true;
 
     /// <inheritdoc/>
     public void Submit(INode node) => _ = RunAsync();

@@ -10,7 +10,7 @@ using Synod.Hosting.Serving;
 namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>A method of a gRPC service.</summary>
-internal abstract class GrpcMethod(string service, string name, string type = GrpcMethod.Unary) : IRequestCounts
+internal abstract class GrpcMethod(GrpcService service, string name, string type) : IRequestCounts
 {
     /// <summary>The <see cref="Type"/> of a method with one request and one answer.</summary>
     public const string Unary = "unary";
@@ -24,8 +24,7 @@ internal abstract class GrpcMethod(string service, string name, string type = Gr
     private readonly long[] _endings = new long[(int)GrpcCode.Unauthenticated + 1];
     private long _started;
 
-    /// <summary>The name of the service with its package.</summary>
-    public string Service => service;
+    public GrpcService Service { get; } = service;
 
     /// <summary>The name of the method.</summary>
     public string Name => name;
@@ -34,13 +33,13 @@ internal abstract class GrpcMethod(string service, string name, string type = Gr
     public string Type => type;
 
     /// <summary>The path of requests.</summary>
-    public string Path { get; } = $"/{service}/{name}";
+    public string Path { get; } = $"/{service.Name}/{name}";
 
     /// <summary>Which callers may call the method.</summary>
-    public Audience Audience { get; } = CallAdmission.AudienceOf(service, name);
+    public Audience Audience { get; } = CallAdmission.AudienceOf(service.Name, name);
 
     /// <summary>Whether calls may stay open until other clients do something.</summary>
-    public virtual bool WaitsForOthers => false;
+    public bool WaitsForOthers { get; init; }
 
     /// <summary>The number of calls since the start.</summary>
     public long Started => Interlocked.Read(ref _started);

@@ -9,8 +9,11 @@ namespace Synod.Api.Etcd.Hosting;
 internal sealed class MessageReadCall(bool linearizable, PooledBuffer answer, Func<OrderedStore, IMessage> make)
     : ReadCall(linearizable, answer)
 {
-    /// <summary>Whether the caller needs no user, so that the <see cref="Audience"/> of the method decides.</summary>
-    public bool NeedsNoUser { get; init; }
+    private bool NeedsNoUser { get; init; }
+
+    /// <summary>A read of this member's own state for any caller that the <see cref="Audience"/> admits.</summary>
+    public static MessageReadCall Local(PooledBuffer answer, Func<OrderedStore, IMessage> make) =>
+        new(linearizable: false, answer, make) { NeedsNoUser = true };
 
     /// <inheritdoc/>
     protected override bool IsAllowed(Rights rights, OrderedStore store) => NeedsNoUser || rights.IsUser;

@@ -26,7 +26,7 @@ internal sealed class RequestDispatcher
         EtcdApiOptions options, TimeProvider time, ILogger logger)
     {
         _methods = methods.ToFrozenDictionary(method => method.Path, StringComparer.Ordinal);
-        _services = methods.Select(method => method.Service).ToFrozenSet(StringComparer.Ordinal);
+        _services = methods.Select(method => method.Service.Name).ToFrozenSet(StringComparer.Ordinal);
         _gateway = gateway;
         _limits = limits;
         _admission = admission;

@@ -6,26 +6,26 @@ using Synod.Api.Etcd.Protocol;
 namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>A method with one request and many answers.</summary>
-internal abstract class ServerStreamMethod<T>(
-    string service, string name, MessageParser<T> parser, LeaderRequirement leader, int bytesMax,
-    CancellationToken closing)
+internal sealed class ServerStreamMethod<T>(
+    GrpcService service, string name, MessageParser<T> parser,
+    Func<T, ApiContext, CancellationToken, IAsyncEnumerable<IMessage>> answersOf)
     : GrpcMethod(service, name, ServerStream)
     where T : class, IMessage<T>
 {
     /// <summary>Whether a call begins although it requires a leader, and there is none.</summary>
-    protected virtual bool BeginsWithoutLeader => false;
+    public bool BeginsWithoutLeader { get; init; }
 
     /// <summary>Some clients wait for the response headers before they send a request.</summary>
-    protected virtual bool SendsHeadersFirst => false;
+    public bool SendsHeadersFirst { get; init; }
 
     /// <inheritdoc/>
-    public sealed override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
+    public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
     {
-        if (!BeginsWithoutLeader && !leader.MayStayOpen(http.Request))
+        if (!BeginsWithoutLeader && !Service.Leader.MayStayOpen(http.Request))
         {
             return Refuse(http, LeaderRequirement.Refusal);
         }
-        using var ends = new StreamEnd(http, context, leader, closing);
+        using var ends = new StreamEnd(http, context, Service.Leader, Service.Closing);
         GrpcResponse.Begin(http.Response);
         if (SendsHeadersFirst)
         {
@@ -37,7 +37,10 @@ internal abstract class ServerStreamMethod<T>(
             (var request, status) = await ReadRequestAsync(http, context.Incoming, ends.Token).ConfigureAwait(false);
             if (request is not null)
             {
-                status = await AnswerAsync(request, http, context, ends.Token).ConfigureAwait(false);
+                await foreach (var message in answersOf(request, context, ends.Token).ConfigureAwait(false))
+                {
+                    await SendAsync(message, http, context.Answer, ends.Token).ConfigureAwait(false);
+                }
             }
         }
         catch (CallRefusedException refused)
@@ -53,11 +56,7 @@ internal abstract class ServerStreamMethod<T>(
         return status;
     }
 
-    /// <summary>Sends the answers with <see cref="SendAsync"/>, and returns the status of the call.</summary>
-    protected abstract Task<GrpcStatus> AnswerAsync(
-        T request, HttpContext http, ApiContext context, CancellationToken ends);
-
-    protected async Task SendAsync(IMessage message, HttpContext http, PooledBuffer answer, CancellationToken ends)
+    private async Task SendAsync(IMessage message, HttpContext http, PooledBuffer answer, CancellationToken ends)
     {
         answer.Clear();
         AnswerWriter.Frame(answer, message);
@@ -70,7 +69,7 @@ internal abstract class ServerStreamMethod<T>(
     private async Task<(T? Request, GrpcStatus Status)> ReadRequestAsync(
         HttpContext http, IncomingBytes incoming, CancellationToken ends)
     {
-        var reader = http.Request.BodyReader;
+        var (reader, bytesMax) = (http.Request.BodyReader, Service.Options.MessageBytesMax);
         while (true)
         {
             var read = await reader.ReadAsync(ends).ConfigureAwait(false);

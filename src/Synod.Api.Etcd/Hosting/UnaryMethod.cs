@@ -19,10 +19,7 @@ namespace Synod.Api.Etcd.Hosting;
 internal delegate IUnaryCall? BeginUnary(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal);
 
 /// <summary>A method with one request and one answer.</summary>
-internal sealed class UnaryMethod(
-    string service, string name, INode node, LeaderRequirement leader, EtcdApiOptions options, BeginUnary begin,
-    bool waitsForOthers = false)
-    : GrpcMethod(service, name)
+internal sealed class UnaryMethod(GrpcService service, string name, BeginUnary begin) : GrpcMethod(service, name, Unary)
 {
     private static readonly Action<object?> OnDeadline = static call =>
         ((IUnaryCall)call!).TryAbandon(GrpcTimeout.Exceeded);
@@ -40,12 +37,10 @@ internal sealed class UnaryMethod(
         ((IUnaryCall)call!).TryAbandon(EtcdErrors.TimedOut);
 
     /// <inheritdoc/>
-    public override bool WaitsForOthers => waitsForOthers;
-
-    /// <inheritdoc/>
     public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
     {
-        if (!(waitsForOthers ? leader.MayStayOpen(http.Request) : leader.IsMet(http.Request)))
+        var leader = Service.Leader;
+        if (!(WaitsForOthers ? leader.MayStayOpen(http.Request) : leader.IsMet(http.Request)))
         {
             return Refuse(http, LeaderRequirement.Refusal);
         }
@@ -81,16 +76,16 @@ internal sealed class UnaryMethod(
         call.Caller = context.Caller;
         if (call is WaitingCall waiting)
         {
-            (waiting.Client, waiting.Action) = (context.Client, Name);
+            waiting.Client = context.Client;
         }
-        call.Submit(node);
+        call.Submit(Service.Node);
         // A call that waits for other clients must end when its own client disconnects. Other calls end soon anyway.
         await using var gone = call.MayWaitLong
             ? http.RequestAborted.UnsafeRegister(OnClientGone, call)
             : default;
         await using var lost = call.MayWaitLong
             ? leader.LossFor(http.Request)
-                .UnsafeRegister(waitsForOthers ? OnLeaderLost : OnLeaderLostDuringChange, call)
+                .UnsafeRegister(WaitsForOthers ? OnLeaderLost : OnLeaderLostDuringChange, call)
             : default;
         await using var late = context.Deadline.UnsafeRegister(OnDeadline, call);
         status = await call.Ended.ConfigureAwait(false);
@@ -112,7 +107,7 @@ internal sealed class UnaryMethod(
             else
             {
                 await context.Answers.WaitForClientAsync(
-                    AnswerPieces.WriteAsync(http, context.Answer.WrittenMemory), options.ClientReadMax, http.Abort)
+                    AnswerPieces.WriteAsync(http, context.Answer.WrittenMemory), Service.Options.ClientReadMax, http.Abort)
                     .ConfigureAwait(false);
             }
         }
@@ -133,8 +128,8 @@ internal sealed class UnaryMethod(
     {
         try
         {
-            await new AnswerStream(node, piece => AnswerPieces.WriteAsync(http, piece), http.Abort).SendAsync(answer)
-                .ConfigureAwait(false);
+            await new AnswerStream(Service.Node, piece => AnswerPieces.WriteAsync(http, piece), http.Abort)
+                .SendAsync(answer).ConfigureAwait(false);
         }
         finally
         {
@@ -150,7 +145,7 @@ internal sealed class UnaryMethod(
         call = null;
         var (buffer, answer) = (read.Buffer, context.Answer);
         var verdict = GrpcFrame.TryTake(
-            ref buffer, options.MessageBytesMax, out var message, out var length, context.Incoming.IsGzip);
+            ref buffer, Service.Options.MessageBytesMax, out var message, out var length, context.Incoming.IsGzip);
         consumed = buffer.End;
         if (verdict == FrameVerdict.Incomplete && !read.IsCompleted)
         {
@@ -159,7 +154,7 @@ internal sealed class UnaryMethod(
         }
         if (verdict != FrameVerdict.Message)
         {
-            status = GrpcFrame.Refusal(verdict, length, options.MessageBytesMax);
+            status = GrpcFrame.Refusal(verdict, length, Service.Options.MessageBytesMax);
             return true;
         }
         Received.Count(length);

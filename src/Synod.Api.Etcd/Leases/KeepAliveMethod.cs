@@ -12,10 +12,8 @@ namespace Synod.Api.Etcd.Leases;
 /// The method <c>LeaseKeepAlive</c>: reads renewals and responds in the same order. Up to <see cref="PendingMax"/>
 /// renewals run at the same time; then reading pauses until responses are sent.
 /// </summary>
-internal sealed class KeepAliveMethod(
-    LeaderRequirement leader, LeaseRenewals renewals, ApiIdentity identity, EtcdApiOptions options,
-    CancellationToken closing)
-    : GrpcMethod(LeaseService.Name, "LeaseKeepAlive", BidirectionalStream)
+internal sealed class KeepAliveMethod(GrpcService service, LeaseRenewals renewals, ApiIdentity identity)
+    : GrpcMethod(service, "LeaseKeepAlive", BidirectionalStream)
 {
     /// <summary>The maximum number of unanswered renewals in one stream.</summary>
     public const int PendingMax = 4096;
@@ -23,11 +21,11 @@ internal sealed class KeepAliveMethod(
     /// <inheritdoc/>
     public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
     {
-        if (!leader.MayStayOpen(http.Request))
+        if (!Service.Leader.MayStayOpen(http.Request))
         {
             return Refuse(http, LeaderRequirement.Refusal);
         }
-        using var ends = new StreamEnd(http, context, leader, closing);
+        using var ends = new StreamEnd(http, context, Service.Leader, Service.Closing);
         GrpcResponse.Begin(http.Response);
         // Some clients wait for the response headers before they send a request.
         await http.Response.BodyWriter.FlushAsync(http.RequestAborted).ConfigureAwait(false);
@@ -64,7 +62,7 @@ internal sealed class KeepAliveMethod(
             var buffer = read.Buffer;
             GrpcStatus refusal;
             while (TakeRequest(
-                LeaseKeepAliveRequest.Parser, ref buffer, options.MessageBytesMax, read.IsCompleted,
+                LeaseKeepAliveRequest.Parser, ref buffer, Service.Options.MessageBytesMax, read.IsCompleted,
                 context.Incoming.IsGzip, out refusal) is { ID: var id })
             {
                 var renewal = renewals.RenewAsync(id, context.Caller);

@@ -1,37 +1,26 @@
-using Google.Protobuf;
 using Synod.Api.Etcd.Hosting;
-using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
 using Synod.Coordination;
 using Synod.KeyValue.Commands;
+using Synod.KeyValue.Leases;
+using Synod.KeyValue.Outcomes;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Leases;
 
-/// <summary>Parses and validates the unary requests of the service <c>Lease</c>.</summary>
-internal sealed class LeaseService(ApiIdentity identity, TimeProvider time)
+/// <summary>Implements the service <c>Lease</c>.</summary>
+internal sealed class LeaseService(LeaseRenewals renewals, ApiIdentity identity, TimeProvider time)
 {
-    public const string Name = "etcdserverpb.Lease";
-
-    public IUnaryCall? Grant(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal)
-    {
-        if (RequestParser.Parse(LeaseGrantRequest.Parser, message, out refusal) is not { } request)
-        {
-            return null;
-        }
-        var grant = new LeaseGrant(request.ID == 0 ? NewId() : request.ID, request.TTL);
-        return Command(writer => writer.LeaseGrant(grant), answer, out refusal);
-    }
-
-    public IUnaryCall? Revoke(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal) =>
-        RequestParser.Parse(LeaseRevokeRequest.Parser, message, out refusal) is { } request
-            ? Command(writer => writer.LeaseRevoke(request.ID), answer, out refusal)
-            : null;
-
-    public IUnaryCall? Leases(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal) =>
-        RequestParser.Parse(LeaseLeasesRequest.Parser, message, out refusal) is not null
-            ? new LeasesCall(answer, identity)
-            : null;
+    public GrpcMethod[] MethodsOf(GrpcService service) =>
+    [
+        service.Unary("LeaseGrant", LeaseGrantRequest.Parser, Grant),
+        service.Unary("LeaseRevoke", LeaseRevokeRequest.Parser, Revoke),
+        new KeepAliveMethod(service, renewals, identity),
+        service.Waiting(
+            "LeaseTimeToLive", LeaseTimeToLiveRequest.Parser,
+            new TimeToLiveReader(service.Node, identity, time).TimeToLiveAsync),
+        service.Unary("LeaseLeases", LeaseLeasesRequest.Parser, (_, answer) => new LeasesCall(answer, identity)),
+    ];
 
     /// <summary>
     /// Creates a random positive id for a lease whose request has none. Collisions are not checked, because they are
@@ -39,10 +28,18 @@ internal sealed class LeaseService(ApiIdentity identity, TimeProvider time)
     /// </summary>
     public static long NewId() => Random.Shared.NextInt64(QueueKeys.ChosenLeaseMin, long.MaxValue);
 
-    private LeaseCommandCall? Command(Action<CommandWriter> operation, PooledBuffer answer, out GrpcStatus refusal)
+    private MessageWriteCall<LeaseGrantOutcome> Grant(LeaseGrantRequest request, PooledBuffer answer)
     {
-        var command = CommandWriter.Create(operation);
-        refusal = StoreErrors.StatusOf(CommandValidation.Validate(command, CommandLimits.Default));
-        return refusal.IsOk ? new LeaseCommandCall(command, answer, identity, time) : null;
+        var wanted = new LeaseGrant(request.ID == 0 ? NewId() : request.ID, request.TTL);
+        var since = time.GetTimestamp();
+        return new(CommandWriter.Create(writer => writer.LeaseGrant(wanted)), answer, grant =>
+            // The time to live began when the grant was applied, which this node may learn much later.
+            LeaseAnswer.Granted(grant.TtlSeconds).SecondsLeft(time.GetElapsedTime(since)) is not 0 and var seconds
+                ? new LeaseGrantResponse { Header = identity.Now.Header(grant.Revision), ID = grant.Id, TTL = seconds }
+                : null);
     }
+
+    private MessageWriteCall<LeaseRevokeOutcome> Revoke(LeaseRevokeRequest request, PooledBuffer answer) => new(
+        CommandWriter.Create(writer => writer.LeaseRevoke(request.ID)), answer,
+        revoke => new LeaseRevokeResponse { Header = identity.Now.Header(revoke.Revision) });
 }

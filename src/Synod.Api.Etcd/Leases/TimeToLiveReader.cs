@@ -13,16 +13,17 @@ namespace Synod.Api.Etcd.Leases;
 /// <summary>
 /// The method <c>LeaseTimeToLive</c>. The remaining time comes from the leader, the keys from this node.
 /// </summary>
-internal sealed class TimeToLiveReader(INode node, StoreAccess access, ApiIdentity identity, TimeProvider time)
+internal sealed class TimeToLiveReader(INode node, ApiIdentity identity, TimeProvider time)
 {
     private const long NoLease = -1;
 
     /// <summary>The delay before a new leader, which cannot answer yet, is asked again.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
 
-    public async Task<IMessage> TimeToLiveAsync(LeaseTimeToLiveRequest request, CancellationToken cancelled)
+    public async Task<IMessage> TimeToLiveAsync(
+        LeaseTimeToLiveRequest request, WaitingCall call, CancellationToken cancelled)
     {
-        var (lease, keys, revision) = await ReadAsync(request, cancelled).ConfigureAwait(false);
+        var (lease, keys, revision) = await ReadAsync(request, call.Caller, cancelled).ConfigureAwait(false);
         var answer = new LeaseTimeToLiveResponse
         {
             Header = identity.Now.Header(revision),
@@ -41,16 +42,16 @@ internal sealed class TimeToLiveReader(INode node, StoreAccess access, ApiIdenti
     }
 
     private Task<(LeaseView Lease, List<byte[]> Keys, long Revision)> ReadAsync(
-        LeaseTimeToLiveRequest request, CancellationToken cancelled)
+        LeaseTimeToLiveRequest request, Caller caller, CancellationToken cancelled)
     {
         if (!request.Keys)
         {
-            return access.ReadAsync<(LeaseView, List<byte[]>, long)>(
+            return new StoreAccess(node, caller).ReadAsync<(LeaseView, List<byte[]>, long)>(
                 static (rights, _) => rights.IsUser,
                 store => (store.TryGetLease(request.ID, out var found) ? found : default, [], store.CurrentRevision),
                 cancelled);
         }
-        var read = new LeaseKeysRead(request.ID, cancelled) { Caller = access.Caller };
+        var read = new LeaseKeysRead(request.ID, cancelled) { Caller = caller };
         node.Submit(read);
         return read.Answer.WaitAsync(cancelled);
     }

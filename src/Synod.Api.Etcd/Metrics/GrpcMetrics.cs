@@ -43,7 +43,7 @@ internal static class GrpcMetrics
     }
 
     /// <summary>Most methods are never called, and their empty histograms would be half of the page.</summary>
-    private static bool HasHistogram(GrpcMethod method) => method.Started > 0 || method.Service == KvService.Name;
+    private static bool HasHistogram(GrpcMethod method) => method.Started > 0 || method.Service.Name == KvService.Name;
 
     private static void WriteEndings(StringBuilder text, IReadOnlyList<GrpcMethod> methods)
     {
@@ -61,5 +61,5 @@ internal static class GrpcMetrics
     }
 
     private static string LabelsOf(GrpcMethod method) =>
-        $"grpc_method=\"{method.Name}\",grpc_service=\"{method.Service}\",grpc_type=\"{method.Type}\"";
+        $"grpc_method=\"{method.Name}\",grpc_service=\"{method.Service.Name}\",grpc_type=\"{method.Type}\"";
 }

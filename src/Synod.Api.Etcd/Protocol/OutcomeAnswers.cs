@@ -62,7 +62,7 @@ internal static class OutcomeAnswers
         };
     }
 
-    private static Synod.Protocol.Etcd.KeyValue KeyValueOf(StoredKeyValue stored) => new()
+    public static Synod.Protocol.Etcd.KeyValue KeyValueOf(StoredKeyValue stored) => new()
     {
         Key = UnsafeByteOperations.UnsafeWrap(stored.Key),
         Value = UnsafeByteOperations.UnsafeWrap(stored.Value),

@@ -4,9 +4,11 @@ using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Gateway;
 using Synod.Api.Etcd.Hosting;
+using Synod.Api.Etcd.Leases;
 using Synod.Api.Etcd.Metrics;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Watching;
+using Synod.Engine.Requests;
 using Synod.Hosting.Http;
 using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
@@ -41,36 +43,26 @@ internal sealed class ApiServices : IDisposable
         };
         var identity = new ApiIdentity(node);
         var kv = new KvService(node, identity, options);
-        var maintenance =
-            new MaintenanceService(node, identity, time, options.QuotaOf ?? (_ => options.StoreQuotaBytes));
-        var auth = new AuthService(node, authenticator, identity, _closing.Token);
-        var cluster = new ClusterService(node, identity, _closing.Token);
+        var renewals = new LeaseRenewals(node, time);
         _leader = new LeaderRequirement(node, options, time);
         _streams = new WatchStreams(node, identity, options, time, logger);
-        var coordination = new CoordinationMethods(node, _leader, identity, options, time, _closing.Token);
         DirectMethod[] direct =
         [
             Store("Range", kv.Range), Store("Put", kv.Put), Store("DeleteRange", kv.DeleteRange), Store("Txn", kv.Txn),
         ];
         GrpcMethod[] methods =
         [
-            .. coordination.All,
+            .. new LeaseService(renewals, identity, time).MethodsOf(Service("etcdserverpb.Lease")),
+            .. LockService.MethodsOf(Service("v3lockpb.Lock"), caller => new(Queue(caller), identity)),
+            .. ElectionService.MethodsOf(Service("v3electionpb.Election"), caller => new(Queue(caller), identity)),
             .. direct.Select(static method => method.Method),
-            Unary(KvService.Name, "Compact", kv.Compact),
-            new WatchMethod(_leader, _streams, options),
-            Unary(ClusterService.Name, "MemberList", cluster.List),
-            Unary(MaintenanceService.Name, "Status", maintenance.Status),
-            Unary(MaintenanceService.Name, "HashKV", maintenance.HashKv),
-            Unary(MaintenanceService.Name, "Hash", maintenance.Hash),
-            Unary(MaintenanceService.Name, "Defragment", maintenance.Defragment),
-            Unary(MaintenanceService.Name, "Alarm", maintenance.Alarm),
-            Unary(MaintenanceService.Name, "Downgrade", MaintenanceService.Downgrade),
-            Unary(MaintenanceService.Name, "MoveLeader", maintenance.MoveLeader),
-            new SnapshotMethod(node, _leader, identity, options, _closing.Token),
-            Unary(MaintenanceService.HealthName, "Check", maintenance.Check),
-            new HealthWatchMethod(node, _leader, options, time, _closing.Token),
-            .. auth.Methods.Select(method => Unary(AuthService.Name, method.Key, method.Value)),
-            .. cluster.Changes.Select(method => Unary(ClusterService.Name, method.Key, method.Value)),
+            new UnaryMethod(Service(KvService.Name), "Compact", kv.Compact),
+            new WatchMethod(Service("etcdserverpb.Watch"), _streams) { WaitsForOthers = true },
+            .. new MaintenanceService(node, identity, time, options.QuotaOf ?? (_ => options.StoreQuotaBytes))
+                .MethodsOf(Service("etcdserverpb.Maintenance")),
+            .. new HealthService(node, time).MethodsOf(Service("grpc.health.v1.Health")),
+            .. new AuthService(Service("etcdserverpb.Auth"), node, authenticator, identity).Methods,
+            .. new ClusterService(Service("etcdserverpb.Cluster"), node, identity).Methods,
         ];
         var health = new HealthPage(node, time, options.FaultElsewhere);
         Pages = new Dictionary<string, PlainPage>(
@@ -89,10 +81,12 @@ internal sealed class ApiServices : IDisposable
         Requests = new RequestDispatcher(methods, gateway, limits, admission, options, time, logger);
         Direct = new DirectService(direct, node, admission, limits, options, time, logger);
 
-        DirectMethod Store(string name, BeginStoreCall begin) => new(Unary(KvService.Name, name, begin.Invoke), begin);
+        GrpcService Service(string name) => new(name, node, _leader, options, _closing.Token);
 
-        UnaryMethod Unary(string service, string name, BeginUnary begin) =>
-            new(service, name, node, _leader, options, begin);
+        DirectMethod Store(string name, BeginStoreCall begin) =>
+            new(new UnaryMethod(Service(KvService.Name), name, begin.Invoke), begin);
+
+        OwnershipQueue Queue(Caller caller) => new(new StoreAccess(node, caller), renewals, time);
     }
 
     /// <summary>The methods of all services.</summary>

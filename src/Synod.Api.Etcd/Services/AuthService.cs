@@ -16,49 +16,50 @@ using Synod.Protocol.Etcd;
 namespace Synod.Api.Etcd.Services;
 
 /// <summary>The service <c>Auth</c>: logins, users and roles.</summary>
-internal sealed class AuthService(
-    INode node, Authenticator authenticator, ApiIdentity identity, CancellationToken closing)
+internal sealed class AuthService(GrpcService service, INode node, Authenticator authenticator, ApiIdentity identity)
 {
-    public const string Name = "etcdserverpb.Auth";
-
     private const int HeaderField = 1;
 
-    public Dictionary<string, BeginUnary> Methods => new()
-    {
-        ["Authenticate"] = Method<AuthenticateRequest>(AuthenticateAsync),
-        ["AuthStatus"] = Read<AuthStatusRequest>(
+    public GrpcMethod[] Methods =>
+    [
+        service.Waiting("Authenticate", AuthenticateRequest.Parser, AuthenticateAsync),
+        Read(
+            "AuthStatus", AuthStatusRequest.Parser,
             static (_, access) => new AuthStatusResponse { Enabled = access.IsEnabled, AuthRevision = access.Revision },
             static (_, _, _) => true),
-        ["AuthEnable"] = Change<AuthEnableRequest, AuthEnableResponse>(
-            static _ => new(AccessAction.Enable)),
-        ["AuthDisable"] = Change<AuthDisableRequest, AuthDisableResponse>(
-            static _ => new(AccessAction.Disable)),
-        ["UserAdd"] = Method<AuthUserAddRequest>(AddUserAsync, static r => AuditObject.Of("user", r.Name)),
-        ["UserChangePassword"] =
-            Method<AuthUserChangePasswordRequest>(ChangePasswordAsync, static r => AuditObject.Of("user", r.Name)),
-        ["UserList"] = Read<AuthUserListRequest>(
+        Change<AuthEnableRequest, AuthEnableResponse>("AuthEnable", static _ => new(AccessAction.Enable)),
+        Change<AuthDisableRequest, AuthDisableResponse>("AuthDisable", static _ => new(AccessAction.Disable)),
+        service.Waiting("UserAdd", AuthUserAddRequest.Parser, AddUserAsync, static r => AuditObject.Of("user", r.Name)),
+        service.Waiting(
+            "UserChangePassword", AuthUserChangePasswordRequest.Parser, ChangePasswordAsync,
+            static r => AuditObject.Of("user", r.Name)),
+        Read(
+            "UserList", AuthUserListRequest.Parser,
             static (_, access) => new AuthUserListResponse { Users = { access.Users.Keys } }),
-        ["UserGet"] = Read<AuthUserGetRequest>(
-            AuthMessages.UserOf, static (request, name, user) => user is not null && name == request.Name),
-        ["UserDelete"] = Change<AuthUserDeleteRequest, AuthUserDeleteResponse>(
-            static request => new(AccessAction.DeleteUser) { User = request.Name }),
-        ["UserGrantRole"] = Change<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>(
-            static request => new(AccessAction.GrantRole) { User = request.User, Role = request.Role }),
-        ["UserRevokeRole"] = Change<AuthUserRevokeRoleRequest, AuthUserRevokeRoleResponse>(
-            static request => new(AccessAction.RevokeRole) { User = request.Name, Role = request.Role }),
-        ["RoleList"] = Read<AuthRoleListRequest>(
+        Read(
+            "UserGet", AuthUserGetRequest.Parser, AuthMessages.UserOf,
+            static (request, name, user) => user is not null && name == request.Name),
+        Change<AuthUserDeleteRequest, AuthUserDeleteResponse>(
+            "UserDelete", static request => new(AccessAction.DeleteUser) { User = request.Name }),
+        Change<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>(
+            "UserGrantRole", static r => new(AccessAction.GrantRole) { User = r.User, Role = r.Role }),
+        Change<AuthUserRevokeRoleRequest, AuthUserRevokeRoleResponse>(
+            "UserRevokeRole", static r => new(AccessAction.RevokeRole) { User = r.Name, Role = r.Role }),
+        Read(
+            "RoleList", AuthRoleListRequest.Parser,
             static (_, access) => new AuthRoleListResponse { Roles = { access.Roles.Keys } }),
-        ["RoleGet"] = Read<AuthRoleGetRequest>(
-            AuthMessages.RoleOf, static (request, _, user) => user?.Roles.Contains(request.Role) == true),
-        ["RoleAdd"] = Change<AuthRoleAddRequest, AuthRoleAddResponse>(
-            static request => new(AccessAction.AddRole) { Role = request.Name }),
-        ["RoleDelete"] = Change<AuthRoleDeleteRequest, AuthRoleDeleteResponse>(
-            static request => new(AccessAction.DeleteRole) { Role = request.Role }),
-        ["RoleGrantPermission"] =
-            Change<AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse>(AuthMessages.ChangeOf),
-        ["RoleRevokePermission"] =
-            Change<AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse>(AuthMessages.ChangeOf),
-    };
+        Read(
+            "RoleGet", AuthRoleGetRequest.Parser, AuthMessages.RoleOf,
+            static (request, _, user) => user?.Roles.Contains(request.Role) == true),
+        Change<AuthRoleAddRequest, AuthRoleAddResponse>(
+            "RoleAdd", static request => new(AccessAction.AddRole) { Role = request.Name }),
+        Change<AuthRoleDeleteRequest, AuthRoleDeleteResponse>(
+            "RoleDelete", static request => new(AccessAction.DeleteRole) { Role = request.Role }),
+        Change<AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse>(
+            "RoleGrantPermission", AuthMessages.ChangeOf),
+        Change<AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse>(
+            "RoleRevokePermission", AuthMessages.ChangeOf),
+    ];
 
     private async Task<IMessage> AuthenticateAsync(AuthenticateRequest request, WaitingCall call, CancellationToken ends)
     {
@@ -109,23 +110,14 @@ internal sealed class AuthService(
             : throw AuthMessages.Invalid("the hashed password is not a bcrypt hash in base64");
     }
 
-    private BeginUnary Method<T>(
-        Func<T, WaitingCall, CancellationToken, Task<IMessage>> work, Func<T, AuditObject>? subjectOf = null)
-        where T : class, IMessage<T>, new()
-    {
-        var parser = new MessageParser<T>(static () => new T()).WithDiscardUnknownFields(true);
-        return (message, answer, out refusal) => RequestParser.Parse(parser, message, out refusal) is { } request
-            ? new WaitingCall((call, ends) => work(request, call, ends), answer, closing)
-            {
-                Describe = () => subjectOf?.Invoke(request) ?? default,
-            }
-            : null;
-    }
-
-    /// <param name="answer">Creates the answer without its header.</param>
-    /// <param name="isAllowed">Decides by the name and the user of a caller without the role root.</param>
-    private BeginUnary Read<T>(Func<T, AccessState, IMessage> answer, Func<T, string, User?, bool>? isAllowed = null)
-        where T : class, IMessage<T>, new() => Method<T>(async (request, call, ends) =>
+    /// <summary>
+    /// <c>answer</c> creates the answer without its header. <c>isAllowed</c> decides by the name and the user of a
+    /// caller without the role root.
+    /// </summary>
+    private UnaryMethod Read<T>(
+        string method, MessageParser<T> parser, Func<T, AccessState, IMessage> answer,
+        Func<T, string, User?, bool>? isAllowed = null)
+        where T : class, IMessage<T> => service.Waiting(method, parser, async (request, call, ends) =>
         {
             var name = call.Caller.Name;
             var (access, revision) = await new StoreAccess(node, call.Caller).ReadAsync(
@@ -135,9 +127,10 @@ internal sealed class AuthService(
             return WithHeader(answer(request, access), revision);
         });
 
-    private BeginUnary Change<T, TResponse>(Func<T, AccessChange> change)
+    private UnaryMethod Change<T, TResponse>(string method, Func<T, AccessChange> change)
         where T : class, IMessage<T>, new()
-        where TResponse : IMessage, new() => Method<T>(
+        where TResponse : IMessage, new() => service.Waiting(
+            method, new MessageParser<T>(static () => new T()),
             (request, call, _) => ChangeAsync<TResponse>(change(request), call),
             request => AuthMessages.SubjectOf(change(request)));
 

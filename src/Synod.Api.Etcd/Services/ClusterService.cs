@@ -12,38 +12,30 @@ using Synod.Protocol.Etcd;
 namespace Synod.Api.Etcd.Services;
 
 /// <summary>The service <c>Cluster</c>: lists and changes the members.</summary>
-internal sealed class ClusterService(INode node, ApiIdentity identity, CancellationToken closing)
+internal sealed class ClusterService(GrpcService service, INode node, ApiIdentity identity)
 {
-    public const string Name = "etcdserverpb.Cluster";
-
-    public Dictionary<string, BeginUnary> Changes => new()
-    {
-        ["MemberAdd"] = Method(
-            MemberAddRequest.Parser, static r => new AddMember(UrlIn(r.PeerURLs), r.IsLearner, NameIn(r)), Added),
-        ["MemberRemove"] = Method(
-            MemberRemoveRequest.Parser, static r => new RemoveMember(r.ID),
-            _ => new MemberRemoveResponse { Header = Header, Members = { MembersOf(node) } }),
-        ["MemberUpdate"] = Method(
-            MemberUpdateRequest.Parser, static r => new MoveMember(r.ID, UrlIn(r.PeerURLs)),
-            _ => new MemberUpdateResponse { Header = Header, Members = { MembersOf(node) } }),
-        ["MemberPromote"] = Method(
-            MemberPromoteRequest.Parser, static r => new PromoteMember(r.ID),
-            _ => new MemberPromoteResponse { Header = Header, Members = { MembersOf(node) } }),
-    };
+    public GrpcMethod[] Methods =>
+    [
+        service.Unary("MemberList", MemberListRequest.Parser, (request, answer) => new MessageReadCall(
+            request.Linearizable, answer, _ => new MemberListResponse { Header = Header, Members = { Members } })),
+        Change(
+            "MemberAdd", MemberAddRequest.Parser, static r => new AddMember(UrlIn(r.PeerURLs), r.IsLearner, NameIn(r)),
+            Added),
+        Change(
+            "MemberRemove", MemberRemoveRequest.Parser, static r => new RemoveMember(r.ID),
+            _ => new MemberRemoveResponse { Header = Header, Members = { Members } }),
+        Change(
+            "MemberUpdate", MemberUpdateRequest.Parser, static r => new MoveMember(r.ID, UrlIn(r.PeerURLs)),
+            _ => new MemberUpdateResponse { Header = Header, Members = { Members } }),
+        Change(
+            "MemberPromote", MemberPromoteRequest.Parser, static r => new PromoteMember(r.ID),
+            _ => new MemberPromoteResponse { Header = Header, Members = { Members } }),
+    ];
 
     /// <summary>Its revision is 0, because the members are not part of the store.</summary>
     private ResponseHeader Header => identity.Now.Header(0);
 
-    public IUnaryCall? List(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal) =>
-        RequestParser.Parse(MemberListRequest.Parser, message, out refusal) is { } request
-            ? new MessageReadCall(request.Linearizable, answer, _ => new MemberListResponse
-            {
-                Header = Header,
-                Members = { MembersOf(node) },
-            })
-            : null;
-
-    public static IEnumerable<Member> MembersOf(INode node) => node.Members.Select(static member => new Member
+    private IEnumerable<Member> Members => node.Members.Select(static member => new Member
     {
         ID = member.PublicId,
         Name = member.Name,
@@ -84,20 +76,16 @@ internal sealed class ClusterService(INode node, ApiIdentity identity, Cancellat
     private MemberAddResponse Added(MemberList list) => new()
     {
         Header = Header,
-        Member = MembersOf(node).FirstOrDefault(member => member.ID == list.Members[^1].PublicId),
-        Members = { MembersOf(node) },
+        Member = Members.FirstOrDefault(member => member.ID == list.Members[^1].PublicId),
+        Members = { Members },
     };
 
-    private BeginUnary Method<T>(MessageParser<T> parser, Func<T, MemberChange> change, Func<MemberList, IMessage> done)
-        where T : class, IMessage<T> =>
-        (message, answer, out refusal) => RequestParser.Parse(parser, message, out refusal) is { } request
-            ? new WaitingCall(
-                async (call, ends) => done(await RunAsync(change(request), call, ends).ConfigureAwait(false)), answer,
-                closing)
-            {
-                Describe = () => SubjectOf(change(request)),
-            }
-            : null;
+    private UnaryMethod Change<T>(
+        string name, MessageParser<T> parser, Func<T, MemberChange> change, Func<MemberList, IMessage> done)
+        where T : class, IMessage<T> => service.Waiting(
+        name, parser,
+        async (request, call, ends) => done(await RunAsync(change(request), call, ends).ConfigureAwait(false)),
+        request => SubjectOf(change(request)));
 
     private Task<MemberList> RunAsync(MemberChange change, WaitingCall call, CancellationToken ends) =>
         call.AuditAsync(() => ProposeAsync(change, call, ends));

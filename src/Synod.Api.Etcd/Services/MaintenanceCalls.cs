@@ -1,73 +1,61 @@
 using Google.Protobuf;
-using Synod.Api.Etcd.Hosting;
+using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Protocol;
 using Synod.KeyValue;
 using Synod.KeyValue.Reads;
 using Synod.Paxos;
-using Synod.Paxos.Multi;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Services;
 
-/// <summary>Computes a checksum of the keys, in pieces, so that other requests run in between.</summary>
-internal sealed class HashKvCall(long revision, PooledBuffer answer, ApiIdentity identity) : MultiStepCall(answer)
+/// <summary>The methods of the service <c>Maintenance</c> that need several requests to the node.</summary>
+internal sealed class MaintenanceCalls(INode node, ApiIdentity identity, TimeProvider time)
 {
     /// <summary>The number of key versions in a piece. Their checksum takes well under a millisecond.</summary>
     private const int VersionsPerPiece = 4096;
 
-    /// <inheritdoc/>
-    protected override async Task<(GrpcStatus, IMessage?)> RunAsync(INode node)
+    private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan RepeatInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Computes a checksum of the keys, in pieces, so that other requests run in between.</summary>
+    public async Task<IMessage> HashKvAsync(HashKVRequest request, CancellationToken abandoned)
     {
-        var hash = new HistoryHash(revision);
+        var hash = new HistoryHash(request.Revision);
         // The first piece is a linearizable read, so that this member has every revision that the client has seen.
-        for (var first = true; !hash.IsWhole && hash.Error == StoreError.None && !IsAbandoned; first = false)
+        for (var asksQuorum = request.Revision > 0; !hash.IsWhole && hash.Error == StoreError.None; asksQuorum = false)
         {
-            var status = await ReadAsync(node, first && revision > 0, store => store.Hash(hash, VersionsPerPiece))
-                .ConfigureAwait(false);
-            if (!status.IsOk)
-            {
-                return (status, null);
-            }
+            abandoned.ThrowIfCancellationRequested();
+            CallRefusedException.ThrowUnlessOk(await NodeRead
+                .RunAsync(node, asksQuorum, store => store.Hash(hash, VersionsPerPiece)).ConfigureAwait(false));
         }
-        return (StoreErrors.StatusOf(hash.Error), new HashKVResponse
+        CallRefusedException.ThrowUnlessOk(StoreErrors.StatusOf(hash.Error));
+        return new HashKVResponse
         {
             Header = identity.Now.Header(hash.StoreRevision),
             Hash = hash.Sum,
             CompactRevision = hash.CompactedRevision,
             HashRevision = hash.Revision,
-        });
+        };
     }
-}
 
-/// <summary>A transfer of leadership to another member.</summary>
-internal sealed class MoveLeaderCall(ulong target, PooledBuffer answer, ApiIdentity identity, TimeProvider time)
-    : MultiStepCall(answer)
-{
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
-
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan RepeatInterval = TimeSpan.FromMilliseconds(500);
-
-    /// <inheritdoc/>
-    protected override async Task<(GrpcStatus, IMessage?)> RunAsync(INode node)
+    /// <summary>Transfers leadership to another member.</summary>
+    public async Task<IMessage> MoveLeaderAsync(MoveLeaderRequest request, CancellationToken abandoned)
     {
-        var to = node.Members.FirstOrDefault(m => m.PublicId == target && !m.IsLearner)?.Id ?? NodeId.None;
         if (node.Status.Leader != node.Status.Self)
         {
-            return (EtcdErrors.NotLeader, null);
+            throw new CallRefusedException(EtcdErrors.NotLeader);
         }
-        if (to == NodeId.None)
-        {
-            return (EtcdErrors.BadLeaderTransferee, null);
-        }
+        var to = node.Members.FirstOrDefault(member => member.PublicId == request.TargetID && !member.IsLearner)?.Id
+            ?? throw new CallRefusedException(EtcdErrors.BadLeaderTransferee);
         var since = time.GetTimestamp();
         var repeatAt = TimeSpan.Zero;
         while (node.Status.Leader != to)
         {
             var waited = time.GetElapsedTime(since);
-            if (waited > Timeout || IsAbandoned)
+            if (waited > TransferTimeout)
             {
-                return (EtcdErrors.LeaderTransferTimedOut, null);
+                throw new CallRefusedException(EtcdErrors.LeaderTransferTimedOut);
             }
             if (waited >= repeatAt && node.Status.Leader == node.Status.Self)
             {
@@ -75,10 +63,10 @@ internal sealed class MoveLeaderCall(ulong target, PooledBuffer answer, ApiIdent
                 node.TransferLeadership(to);
                 repeatAt = waited + RepeatInterval;
             }
-            await Task.Delay(PollInterval, time).ConfigureAwait(false);
+            await Task.Delay(PollInterval, time, abandoned).ConfigureAwait(false);
         }
         var revision = 0L;
-        await ReadAsync(node, false, store => revision = store.CurrentRevision).ConfigureAwait(false);
-        return (GrpcStatus.Ok, new MoveLeaderResponse { Header = identity.Now.Header(revision) });
+        await NodeRead.RunAsync(node, false, store => revision = store.CurrentRevision).ConfigureAwait(false);
+        return new MoveLeaderResponse { Header = identity.Now.Header(revision) };
     }
 }

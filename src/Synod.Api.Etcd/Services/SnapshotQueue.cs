@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Requests;
@@ -23,11 +24,8 @@ internal sealed class SnapshotQueue : SnapshotStream
 
     private volatile bool _isAbandoned;
 
-    /// <summary>The slices in order. The reader completes after the last slice or a failure.</summary>
+    /// <summary>The slices in order. After a failure, the reader throws its status.</summary>
     public ChannelReader<SnapshotSlice> Slices => _slices.Reader;
-
-    /// <summary>The failure that ended the snapshot, or OK.</summary>
-    public GrpcStatus Status { get; private set; } = GrpcStatus.Ok;
 
     /// <summary>The revision of the snapshot.</summary>
     public long Revision { get; private set; }
@@ -59,12 +57,9 @@ internal sealed class SnapshotQueue : SnapshotStream
     }
 
     /// <inheritdoc/>
-    public override void Fail(Failure failure)
-    {
-        Status = failure != Failure.NoSpace ? EtcdErrors.Of(failure) : new GrpcStatus(
+    public override void Fail(Failure failure) => _slices.Writer.Complete(new CallRefusedException(
+        failure != Failure.NoSpace ? EtcdErrors.Of(failure) : new GrpcStatus(
             GrpcCode.ResourceExhausted,
             "etcdserver: the snapshot was read too slowly, and writes need the space of its old versions. Save it to "
-            + "a fast disk near the member, or repeat it when there are fewer writes");
-        _slices.Writer.Complete();
-    }
+            + "a fast disk near the member, or repeat it when there are fewer writes")));
 }

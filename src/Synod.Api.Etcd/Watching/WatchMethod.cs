@@ -9,8 +9,8 @@ using WatchRequest = Synod.Protocol.Etcd.WatchRequest;
 namespace Synod.Api.Etcd.Watching;
 
 /// <summary>The method <c>Watch</c>: a bidirectional stream until the client or the server ends it.</summary>
-internal sealed class WatchMethod(LeaderRequirement leader, WatchStreams streams, EtcdApiOptions options)
-    : GrpcMethod("etcdserverpb.Watch", "Watch", BidirectionalStream)
+internal sealed class WatchMethod(GrpcService service, WatchStreams streams)
+    : GrpcMethod(service, "Watch", BidirectionalStream)
 {
     /// <summary>
     /// Tells a client whether it has the same history as before. The cluster id stays the same after a wipe.
@@ -24,21 +24,18 @@ internal sealed class WatchMethod(LeaderRequirement leader, WatchStreams streams
         ((GrpcWatchStream)stream!).End(GrpcTimeout.Exceeded);
 
     /// <inheritdoc/>
-    public override bool WaitsForOthers => true;
-
-    /// <inheritdoc/>
     public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
     {
-        if (!leader.MayStayOpen(http.Request))
+        if (!Service.Leader.MayStayOpen(http.Request))
         {
             return Refuse(http, LeaderRequirement.Refusal);
         }
         var stream = streams.Open(context.Caller, context.Client);
-        await using var lost = leader.LossFor(http.Request).UnsafeRegister(OnLeaderLost, stream);
+        await using var lost = Service.Leader.LossFor(http.Request).UnsafeRegister(OnLeaderLost, stream);
         await using var late = context.Deadline.UnsafeRegister(OnDeadline, stream);
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stream.Ending);
         GrpcResponse.Begin(http.Response);
-        http.Response.Headers[OriginHeader] = options.Origin?.Invoke().ToString("x", CultureInfo.InvariantCulture);
+        http.Response.Headers[OriginHeader] = Service.Options.Origin?.Invoke().ToString("x", CultureInfo.InvariantCulture);
         var writing = Task.CompletedTask;
         var status = GrpcStatus.Ok;
         try
@@ -46,7 +43,7 @@ internal sealed class WatchMethod(LeaderRequirement leader, WatchStreams streams
             var body = DirectBodyWriter.TryTakeOver(http) ?? http.Response.BodyWriter;
             // Some clients wait for the response headers before they send a request.
             await http.Response.BodyWriter.FlushAsync(ends.Token).ConfigureAwait(false);
-            writing = stream.Outbox.WriteAllAsync(body, Sent, options.ClientReadMax, http.Abort, http.RequestAborted);
+            writing = stream.Outbox.WriteAllAsync(body, Sent, Service.Options.ClientReadMax, http.Abort, http.RequestAborted);
             status = await ReadAllAsync(http.Request.BodyReader, stream, context.Incoming, ends.Token)
                 .ConfigureAwait(false);
         }
@@ -76,7 +73,7 @@ internal sealed class WatchMethod(LeaderRequirement leader, WatchStreams streams
             var buffer = read.Buffer;
             GrpcStatus refusal;
             while (TakeRequest(
-                WatchRequest.Parser, ref buffer, options.MessageBytesMax, read.IsCompleted, incoming.IsGzip,
+                WatchRequest.Parser, ref buffer, Service.Options.MessageBytesMax, read.IsCompleted, incoming.IsGzip,
                 out refusal) is { } request)
             {
                 stream.Handle(request);

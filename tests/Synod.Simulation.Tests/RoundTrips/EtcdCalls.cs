@@ -63,7 +63,7 @@ internal sealed class EtcdCalls(NodeMachine member, string? user = null) : INode
     public async Task<ByteString> LockAsync(long lease) =>
         ((LockResponse)await _steps.RunAsync(() => Locks.LockAsync(new() { Name = Name, Lease = lease }, default))).Key;
 
-    public Task UnlockAsync(ByteString key) => _steps.RunAsync(() => Locks.UnlockAsync(new() { Key = key }, default));
+    public Task UnlockAsync(ByteString key) => _steps.RunAsync(() => Locks.UnlockAsync(new() { Key = key }));
 
     public void Submit(WriteRequest request) => _steps.Post(() =>
     {

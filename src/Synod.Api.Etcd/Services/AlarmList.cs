@@ -44,22 +44,3 @@ internal static class AlarmList
         return CommandWriter.AlarmChange(alarm, raises: request.Action == AlarmRequest.Types.AlarmAction.Activate);
     }
 }
-
-/// <summary>A request that raises or clears an alarm.</summary>
-internal sealed class AlarmChangeCall(ReadOnlyMemory<byte> command, PooledBuffer answer, ApiIdentity identity)
-    : WriteCall(command, answer)
-{
-    /// <inheritdoc/>
-    protected override GrpcStatus Answer(Outcome outcome, OrderedStore store, PooledBuffer answer)
-    {
-        if (outcome is not AlarmOutcome changed)
-        {
-            return StoreErrors.StatusOf(((ErrorOutcome)outcome).Error);
-        }
-        var list = new AlarmResponse { Header = identity.Now.Header(changed.Revision) };
-        list.Alarms.AddRange(changed.Alarms.Select(
-            static alarm => new AlarmMember { MemberID = alarm.Member, Alarm = (AlarmType)alarm.Kind }));
-        AnswerWriter.Frame(answer, list);
-        return GrpcStatus.Ok;
-    }
-}
