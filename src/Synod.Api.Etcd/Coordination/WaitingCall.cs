@@ -15,15 +15,8 @@ internal sealed class WaitingCall(
     Func<WaitingCall, CancellationToken, Task<IMessage>> work, PooledBuffer answer, CancellationToken closing)
     : IUnaryCall
 {
-    private const int Open = 0;
-    private const int Done = 1;
-    private const int Abandoned = 2;
-
-    private readonly TaskCompletionSource<GrpcStatus> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    /// <summary>Created by <see cref="Submit"/>, because a call that is denied before never runs.</summary>
-    private CancellationTokenSource? _cancel;
-    private int _end;
+    private readonly TaskCompletionSource<GrpcStatus> _abandoned =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <inheritdoc/>
     public Caller Caller { get; set; } = Caller.Anonymous;
@@ -52,73 +45,43 @@ internal sealed class WaitingCall(
         }
     }
 
-    /// <inheritdoc/>
-    public ValueTask<GrpcStatus> Ended => new(_ended.Task);
-
-    /// <inheritdoc/>
-    public bool IsAbandoned => _end == Abandoned;
+    /// <summary>The work never writes to the buffer, so that can always be used again.</summary>
+    public bool IsAbandoned => false;
 
     /// <inheritdoc/>
     public bool MayWaitLong { get; init; } = true;
 
     /// <inheritdoc/>
-    public void Submit(INode node) => _ = RunAsync();
+    public void Abandon(GrpcStatus status) => _abandoned.TrySetResult(status);
 
     /// <inheritdoc/>
-    public bool TryAbandon(GrpcStatus status)
+    public async Task<GrpcStatus> RunAsync(INode node)
     {
-        if (Interlocked.CompareExchange(ref _end, Abandoned, Open) != Open)
+        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(closing);
+        var working = WorkAsync(cancel.Token);
+        if (await Task.WhenAny(working, _abandoned.Task).ConfigureAwait(false) != working)
         {
-            return false;
+            await cancel.CancelAsync().ConfigureAwait(false);
+            return await _abandoned.Task.ConfigureAwait(false);
         }
-        _cancel?.Cancel();
-        _ended.SetResult(status);
-        return true;
+        var (message, refusal) = await working.ConfigureAwait(false);
+        return message is null ? refusal : Answer(message);
     }
 
-    private async Task RunAsync()
+    private async Task<(IMessage? Message, GrpcStatus Refusal)> WorkAsync(CancellationToken cancelled)
     {
-        using var cancel = _cancel = CancellationTokenSource.CreateLinkedTokenSource(closing);
-        IMessage? message = null;
-        Exception? broken = null;
-        var status = GrpcStatus.Ok;
         try
         {
-            message = await work(this, cancel.Token).ConfigureAwait(false);
+            return (await work(this, cancelled).ConfigureAwait(false), GrpcStatus.Ok);
         }
         catch (CallRefusedException refused)
         {
-            status = refused.Status;
+            return (null, refused.Status);
         }
         catch (OperationCanceledException)
         {
-            status = closing.IsCancellationRequested
-                ? EtcdErrors.ServerStopped
-                : new GrpcStatus(GrpcCode.Cancelled, "context canceled");
+            return (null, closing.IsCancellationRequested ? EtcdErrors.ServerStopped : GrpcStatus.Cancelled);
         }
-#pragma warning disable CA1031 // The caller awaits the call and gets the exception.
-        catch (Exception e)
-#pragma warning restore CA1031
-        {
-            broken = e;
-        }
-        End(message, status, broken);
-        // TryAbandon cancels the source before it completes the task, so the source can be disposed now.
-        await ((Task)_ended.Task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private void End(IMessage? message, GrpcStatus status, Exception? broken)
-    {
-        if (Interlocked.CompareExchange(ref _end, Done, Open) != Open)
-        {
-            return;
-        }
-        if (broken is not null)
-        {
-            _ended.SetException(broken);
-            return;
-        }
-        _ended.SetResult(message is null ? status : Answer(message));
     }
 
     private GrpcStatus Answer(IMessage message)

@@ -97,7 +97,7 @@ internal sealed class DirectCall(DirectService service, AdmittedCall admitted, i
         IsCancelled = true;
         if (IsReceiving)
         {
-            Refuse(new GrpcStatus(GrpcCode.Cancelled, "context canceled"));
+            Refuse(GrpcStatus.Cancelled);
         }
     }
 
@@ -166,7 +166,7 @@ internal sealed class DirectCall(DirectService service, AdmittedCall admitted, i
         {
             Refuse(GrpcTimeout.Exceeded);
         }
-        _call?.TryAbandon(GrpcTimeout.Exceeded);
+        _call?.Abandon(GrpcTimeout.Exceeded);
     });
 
     /// <summary>It uses another thread, because the connection's lock must not follow the stall timer's.</summary>

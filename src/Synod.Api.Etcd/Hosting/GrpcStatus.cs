@@ -83,6 +83,9 @@ public readonly record struct GrpcStatus(GrpcCode Code, string Message)
     /// <summary>The call succeeded.</summary>
     public static GrpcStatus Ok => new(GrpcCode.Ok, "");
 
+    /// <summary>The client has left.</summary>
+    internal static GrpcStatus Cancelled => new(GrpcCode.Cancelled, "context canceled");
+
     /// <summary>True for <see cref="Ok"/>.</summary>
     public bool IsOk => Code == GrpcCode.Ok;
 

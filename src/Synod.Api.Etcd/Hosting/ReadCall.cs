@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Threading.Tasks.Sources;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
@@ -10,15 +9,11 @@ using Synod.KeyValue.Requests;
 namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>A call that reads the store.</summary>
-internal abstract class ReadCall(bool linearizable, PooledBuffer answer)
-    : ReadRequest(linearizable), IStoreCall, IValueTaskSource<GrpcStatus>
+internal abstract class ReadCall(bool linearizable, PooledBuffer answer) : ReadRequest(linearizable), IStoreCall
 {
     private UnaryCore _core = new(answer);
     private INode? _node;
     private long? _waitsSince;
-
-    /// <inheritdoc/>
-    public ValueTask<GrpcStatus> Ended => new(this, _core.Version);
 
     /// <inheritdoc/>
     public bool IsAbandoned => _core.IsAbandoned;
@@ -30,17 +25,14 @@ internal abstract class ReadCall(bool linearizable, PooledBuffer answer)
     protected virtual bool IsPaused => false;
 
     /// <inheritdoc/>
-    public void Submit(INode node) => (_node = node).Submit(this);
-
-    /// <inheritdoc/>
     public void Submit(INode node, ICallReceiver receiver)
     {
-        _core.Receiver = receiver;
-        Submit(node);
+        (_node, _core.Receiver) = (node, receiver);
+        node.Submit(this);
     }
 
     /// <inheritdoc/>
-    public bool TryAbandon(GrpcStatus status) => _core.TryAbandon(status);
+    public void Abandon(GrpcStatus status) => _core.Abandon(status);
 
     /// <inheritdoc/>
     public sealed override void Run(OrderedStore store)
@@ -101,12 +93,4 @@ internal abstract class ReadCall(bool linearizable, PooledBuffer answer)
             _core.End(EtcdErrors.TooManyRequests);
         }
     }
-
-    GrpcStatus IValueTaskSource<GrpcStatus>.GetResult(short token) => _core.GetResult(token);
-
-    ValueTaskSourceStatus IValueTaskSource<GrpcStatus>.GetStatus(short token) => _core.GetStatus(token);
-
-    void IValueTaskSource<GrpcStatus>.OnCompleted(
-        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _core.OnCompleted(continuation, state, token, flags);
 }

@@ -1,4 +1,3 @@
-using System.Threading.Tasks.Sources;
 using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
 using Synod.KeyValue;
@@ -14,15 +13,11 @@ internal interface IUnaryCall
     /// <summary>The caller. It is set before the call is submitted.</summary>
     Caller Caller { get; set; }
 
-    /// <summary>Sends the call to the node.</summary>
-    void Submit(INode node);
+    /// <summary>Sends the call to the node, and returns its result. It is called once.</summary>
+    Task<GrpcStatus> RunAsync(INode node);
 
-    /// <summary>The result of the call. It can be awaited once.</summary>
-    ValueTask<GrpcStatus> Ended { get; }
-
-    /// <summary>Ends the call without an answer. The node may still execute it.</summary>
-    /// <returns>False if the call has already ended.</returns>
-    bool TryAbandon(GrpcStatus status);
+    /// <summary>Ends the call without an answer, unless it has ended. The node may still execute it.</summary>
+    void Abandon(GrpcStatus status);
 
     /// <summary>
     /// Whether the call was abandoned. Then the node may still write to the answer's buffer, so it cannot be reused.
@@ -39,11 +34,22 @@ internal interface IUnaryCall
 /// <summary>A call that is one request to the node.</summary>
 internal interface IStoreCall : IUnaryCall
 {
-    /// <summary>
-    /// Sends the call to the node. The result goes to <paramref name="receiver"/> instead of
-    /// <see cref="IUnaryCall.Ended"/>, which saves a thread switch for each call.
-    /// </summary>
+    /// <summary>Sends the call to the node. Unlike a task, a receiver needs no thread switch.</summary>
     void Submit(INode node, ICallReceiver receiver);
+
+    Task<GrpcStatus> IUnaryCall.RunAsync(INode node)
+    {
+        var awaited = new Awaited();
+        Submit(node, awaited);
+        return awaited.Task;
+    }
+
+    /// <summary>Continuations never run on the apply actor.</summary>
+    private sealed class Awaited()
+        : TaskCompletionSource<GrpcStatus>(TaskCreationOptions.RunContinuationsAsynchronously), ICallReceiver
+    {
+        public void Ended(GrpcStatus status) => SetResult(status);
+    }
 }
 
 /// <summary>Gets the result of an <see cref="IStoreCall"/>.</summary>
@@ -54,33 +60,22 @@ internal interface ICallReceiver
 }
 
 /// <summary>The common state of <see cref="ReadCall"/> and <see cref="WriteCall"/>.</summary>
-internal struct UnaryCore
+internal struct UnaryCore(PooledBuffer answer)
 {
     private const int Open = 0;
     private const int Done = 1;
     private const int Abandoned = 2;
 
-    private ManualResetValueTaskSourceCore<GrpcStatus> _source;
     private int _end;
 
-    /// <summary>Creates an open call. Continuations never run on the apply actor.</summary>
-    public UnaryCore(PooledBuffer answer)
-    {
-        Answer = answer;
-        _source.RunContinuationsAsynchronously = true;
-    }
-
     /// <summary>The buffer for the answer's frame. It is complete only if the call succeeded.</summary>
-    public PooledBuffer Answer { get; }
+    public PooledBuffer Answer { get; } = answer;
 
-    /// <summary>Gets the result instead of the value task. It is set before the call can end.</summary>
-    public ICallReceiver? Receiver { get; set; }
+    /// <summary>Gets the result. It is set before the call can end.</summary>
+    public ICallReceiver Receiver { get; set; } = null!;
 
     /// <summary>See <see cref="IUnaryCall.IsAbandoned"/>.</summary>
     public readonly bool IsAbandoned => _end == Abandoned;
-
-    /// <summary>The token of the value task.</summary>
-    public readonly short Version => _source.Version;
 
     /// <summary>Ends the call with the result from the node.</summary>
     public void End(GrpcStatus status)
@@ -88,7 +83,7 @@ internal struct UnaryCore
         var before = Interlocked.CompareExchange(ref _end, Done, Open);
         if (before == Open)
         {
-            Deliver(status);
+            Receiver.Ended(status);
         }
         else if (before == Abandoned)
         {
@@ -97,33 +92,11 @@ internal struct UnaryCore
     }
 
     /// <summary>Ends the call without an answer.</summary>
-    public bool TryAbandon(GrpcStatus status)
+    public void Abandon(GrpcStatus status)
     {
-        if (Interlocked.CompareExchange(ref _end, Abandoned, Open) != Open)
+        if (Interlocked.CompareExchange(ref _end, Abandoned, Open) == Open)
         {
-            return false;
-        }
-        Deliver(status);
-        return true;
-    }
-
-    public GrpcStatus GetResult(short token) => _source.GetResult(token);
-
-    public ValueTaskSourceStatus GetStatus(short token) => _source.GetStatus(token);
-
-    public void OnCompleted(
-        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _source.OnCompleted(continuation, state, token, flags);
-
-    private void Deliver(GrpcStatus status)
-    {
-        if (Receiver is { } receiver)
-        {
-            receiver.Ended(status);
-        }
-        else
-        {
-            _source.SetResult(status);
+            Receiver.Ended(status);
         }
     }
 }

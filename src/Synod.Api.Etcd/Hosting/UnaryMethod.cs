@@ -21,21 +21,6 @@ internal delegate IUnaryCall? BeginUnary(ReadOnlySpan<byte> message, PooledBuffe
 /// <summary>A method with one request and one answer.</summary>
 internal sealed class UnaryMethod(GrpcService service, string name, BeginUnary begin) : GrpcMethod(service, name, Unary)
 {
-    private static readonly Action<object?> OnDeadline = static call =>
-        ((IUnaryCall)call!).TryAbandon(GrpcTimeout.Exceeded);
-
-    private static readonly Action<object?> OnClientGone = static call =>
-        ((IUnaryCall)call!).TryAbandon(new GrpcStatus(GrpcCode.Cancelled, "context canceled"));
-
-    private static readonly Action<object?> OnLeaderLost = static call =>
-        ((IUnaryCall)call!).TryAbandon(LeaderRequirement.Refusal);
-
-    /// <summary>
-    /// Clients take "no leader" as proof that nothing was changed, but this call may still take effect.
-    /// </summary>
-    private static readonly Action<object?> OnLeaderLostDuringChange = static call =>
-        ((IUnaryCall)call!).TryAbandon(EtcdErrors.TimedOut);
-
     /// <inheritdoc/>
     public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
     {
@@ -78,17 +63,15 @@ internal sealed class UnaryMethod(GrpcService service, string name, BeginUnary b
         {
             waiting.Client = context.Client;
         }
-        call.Submit(Service.Node);
+        var running = call.RunAsync(Service.Node);
         // A call that waits for other clients must end when its own client disconnects. Other calls end soon anyway.
-        await using var gone = call.MayWaitLong
-            ? http.RequestAborted.UnsafeRegister(OnClientGone, call)
-            : default;
-        await using var lost = call.MayWaitLong
-            ? leader.LossFor(http.Request)
-                .UnsafeRegister(WaitsForOthers ? OnLeaderLost : OnLeaderLostDuringChange, call)
-            : default;
-        await using var late = context.Deadline.UnsafeRegister(OnDeadline, call);
-        status = await call.Ended.ConfigureAwait(false);
+        await using var gone = AbandonAt(call, GrpcStatus.Cancelled, call.MayWaitLong ? http.RequestAborted : default);
+        // Clients take "no leader" as proof that nothing was changed, but a change may still take effect.
+        await using var lost = AbandonAt(
+            call, WaitsForOthers ? LeaderRequirement.Refusal : EtcdErrors.TimedOut,
+            call.MayWaitLong ? leader.LossFor(http.Request) : default);
+        await using var late = AbandonAt(call, GrpcTimeout.Exceeded, context.Deadline);
+        status = await running.ConfigureAwait(false);
         context.Subject = CallAudit.IsDenied(status) ? call.Subject : default;
         if (status.IsOk)
         {
@@ -115,6 +98,9 @@ internal sealed class UnaryMethod(GrpcService service, string name, BeginUnary b
         GrpcResponse.End(http.Response, status, bodyBegun: status.IsOk);
         return status;
     }
+
+    private static CancellationTokenRegistration AbandonAt(IUnaryCall call, GrpcStatus status, CancellationToken end) =>
+        end.UnsafeRegister(_ => call.Abandon(status), null);
 
     private static void CountUnread(HttpContext http, int bytes)
     {

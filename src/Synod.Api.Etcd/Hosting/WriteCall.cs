@@ -1,4 +1,3 @@
-using System.Threading.Tasks.Sources;
 using Synod.Api.Etcd.Protocol;
 using Synod.Contracts;
 using Synod.Engine.Requests;
@@ -10,13 +9,9 @@ using Synod.KeyValue.Requests;
 namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>A call that changes the store.</summary>
-internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer answer)
-    : WriteRequest(command), IStoreCall, IValueTaskSource<GrpcStatus>
+internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer answer) : WriteRequest(command), IStoreCall
 {
     private UnaryCore _core = new(answer);
-
-    /// <inheritdoc/>
-    public ValueTask<GrpcStatus> Ended => new(this, _core.Version);
 
     /// <inheritdoc/>
     public bool IsAbandoned => _core.IsAbandoned;
@@ -28,9 +23,6 @@ internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer ans
     protected bool IsPaused { get; set; }
 
     /// <inheritdoc/>
-    public void Submit(INode node) => node.Submit(this);
-
-    /// <inheritdoc/>
     public void Submit(INode node, ICallReceiver receiver)
     {
         _core.Receiver = receiver;
@@ -38,7 +30,7 @@ internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer ans
     }
 
     /// <inheritdoc/>
-    public bool TryAbandon(GrpcStatus status) => _core.TryAbandon(status);
+    public void Abandon(GrpcStatus status) => _core.Abandon(status);
 
     /// <inheritdoc/>
     public sealed override void Applied(Outcome outcome, OrderedStore store)
@@ -65,12 +57,4 @@ internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer ans
 
     /// <summary>Writes the frame of the answer, or returns an error. The apply actor calls it.</summary>
     protected abstract GrpcStatus Answer(Outcome outcome, OrderedStore store, PooledBuffer answer);
-
-    GrpcStatus IValueTaskSource<GrpcStatus>.GetResult(short token) => _core.GetResult(token);
-
-    ValueTaskSourceStatus IValueTaskSource<GrpcStatus>.GetStatus(short token) => _core.GetStatus(token);
-
-    void IValueTaskSource<GrpcStatus>.OnCompleted(
-        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _core.OnCompleted(continuation, state, token, flags);
 }

@@ -90,11 +90,7 @@ internal sealed class EtcdCalls(NodeMachine member, string? user = null) : INode
 
     public void TransferLeadership(NodeId to) => throw new NotSupportedException();
 
-    private async Task RunAsync(IStoreCall call)
-    {
-        call.Submit(_node);
-        Assert.True((await call.Ended).IsOk);
-    }
+    private async Task RunAsync(IStoreCall call) => Assert.True((await call.RunAsync(_node)).IsOk);
 
     private sealed class Write(WriteRequest request) : WriteRequest(request.Command)
     {
