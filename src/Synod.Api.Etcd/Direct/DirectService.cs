@@ -7,13 +7,10 @@ using Synod.Paxos;
 
 namespace Synod.Api.Etcd.Direct;
 
-/// <summary>See <see cref="BeginUnary"/>.</summary>
-internal delegate IStoreCall? BeginStoreCall(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal);
-
 /// <summary>A method that can be served without Kestrel. Every user must be allowed to call it.</summary>
 /// <param name="Method">The same method for Kestrel. It counts the calls of both ways.</param>
 /// <param name="Begin">Parses a request.</param>
-internal sealed record DirectMethod(GrpcMethod Method, BeginStoreCall Begin)
+internal sealed record DirectMethod(GrpcMethod Method, ParseRequest<IStoreCall> Begin)
 {
     public byte[] Path { get; } = Encoding.ASCII.GetBytes(Method.Path);
 }

@@ -9,6 +9,12 @@ using Synod.Hosting.Serving;
 
 namespace Synod.Api.Etcd.Hosting;
 
+/// <summary>Parses a request. It returns null if the request is refused.</summary>
+/// <param name="message">The request; valid only until this method returns.</param>
+/// <param name="answer">The buffer for the frame of the answer.</param>
+/// <param name="refusal">The status if the request is refused.</param>
+internal delegate T? ParseRequest<out T>(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal);
+
 /// <summary>A method of a gRPC service.</summary>
 internal abstract class GrpcMethod(GrpcService service, string name, string type) : IRequestCounts
 {
@@ -112,22 +118,45 @@ internal abstract class GrpcMethod(GrpcService service, string name, string type
         return status;
     }
 
-    /// <summary>Takes the next request of a stream from the received bytes.</summary>
-    /// <returns>Null if there is none yet, or if it is refused.</returns>
-    protected T? TakeRequest<T>(
-        MessageParser<T> parser, ref ReadOnlySequence<byte> buffer, int bytesMax, bool isCompleted, bool isGzip,
-        out GrpcStatus refusal)
-        where T : class, IMessage<T>
+    /// <summary>Reads the only request of a call.</summary>
+    /// <returns>The request, or null and the reason for its refusal.</returns>
+    protected async ValueTask<(T? Request, GrpcStatus Refusal)> ReadRequestAsync<T>(
+        HttpContext http, ApiContext context, ParseRequest<T> parse, CancellationToken ends)
+        where T : class
     {
-        var verdict = GrpcFrame.TryTake(ref buffer, bytesMax, out var message, out var length, isGzip);
-        if (verdict != FrameVerdict.Message)
+        var (reader, incoming, bytesMax) = (http.Request.BodyReader, context.Incoming, Service.Options.MessageBytesMax);
+        while (true)
         {
-            var isBroken = verdict != FrameVerdict.Incomplete || (isCompleted && !buffer.IsEmpty);
-            refusal = isBroken ? GrpcFrame.Refusal(verdict, length, bytesMax) : GrpcStatus.Ok;
-            return null;
+            var read = await reader.ReadAsync(ends).ConfigureAwait(false);
+            var buffer = read.Buffer;
+            var verdict = GrpcFrame.TryTake(ref buffer, bytesMax, out var message, out var length, incoming.IsGzip);
+            var needsMore = verdict == FrameVerdict.Incomplete && !read.IsCompleted;
+            if (needsMore && incoming.TryHold(buffer.Length))
+            {
+                reader.AdvanceTo(buffer.Start, buffer.End);
+                continue;
+            }
+            var result = verdict == FrameVerdict.Message ? Parse(message, context, parse)
+                : (null, needsMore ? EtcdErrors.TooManyRequests : GrpcFrame.Refusal(verdict, length, bytesMax));
+            reader.AdvanceTo(buffer.End);
+            incoming.Release();
+            return result;
         }
-        Received.Count(length);
-        return RequestParser.Parse(parser, message, out refusal);
+    }
+
+    /// <summary>Counts and parses a complete request.</summary>
+    protected (T? Request, GrpcStatus Refusal) Parse<T>(
+        in ReadOnlySequence<byte> message, ApiContext context, ParseRequest<T> parse)
+    {
+        Received.Count(message.Length);
+        var flat = message.IsSingleSegment ? null : new PooledBuffer();
+        if (flat is not null)
+        {
+            message.CopyTo(flat.Append((int)message.Length));
+        }
+        var request = parse(flat is null ? message.FirstSpan : flat.Written, context.Answer, out var refusal);
+        flat?.Return();
+        return (request, refusal);
     }
 
     private static RequestResult ResultOf(GrpcCode code) => code switch

@@ -11,15 +11,9 @@ using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Hosting;
 
-/// <summary>Creates a call from the bytes of a request.</summary>
-/// <param name="message">The request; valid only until this method returns.</param>
-/// <param name="answer">The buffer for the frame of the answer.</param>
-/// <param name="refusal">The status if the request is refused.</param>
-/// <returns>The call, or null if the request is refused.</returns>
-internal delegate IUnaryCall? BeginUnary(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal);
-
 /// <summary>A method with one request and one answer.</summary>
-internal sealed class UnaryMethod(GrpcService service, string name, BeginUnary begin) : GrpcMethod(service, name, Unary)
+internal sealed class UnaryMethod(GrpcService service, string name, ParseRequest<IUnaryCall> begin)
+    : GrpcMethod(service, name, Unary)
 {
     /// <inheritdoc/>
     public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
@@ -29,26 +23,7 @@ internal sealed class UnaryMethod(GrpcService service, string name, BeginUnary b
         {
             return Refuse(http, LeaderRequirement.Refusal);
         }
-
-        var reader = http.Request.BodyReader;
-        IUnaryCall? call;
-        GrpcStatus status;
-        while (true)
-        {
-            var read = await reader.ReadAsync(context.Deadline).ConfigureAwait(false);
-            if (TryBegin(read, context, out var consumed, out call, out status))
-            {
-                reader.AdvanceTo(consumed);
-                context.Incoming.Release();
-                break;
-            }
-            if (!context.Incoming.TryHold(read.Buffer.Length))
-            {
-                reader.AdvanceTo(read.Buffer.End);
-                return Refuse(http, EtcdErrors.TooManyRequests);
-            }
-            reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-        }
+        var (call, status) = await ReadRequestAsync(http, context, begin, context.Deadline).ConfigureAwait(false);
         if (context.IsDenied)
         {
             context.Subject = call?.Subject ?? default;
@@ -121,38 +96,5 @@ internal sealed class UnaryMethod(GrpcService service, string name, BeginUnary b
         {
             answer.Return();
         }
-    }
-
-    /// <summary>Creates a call if the request has arrived completely.</summary>
-    private bool TryBegin(
-        in ReadResult read, ApiContext context,
-        out SequencePosition consumed, out IUnaryCall? call, out GrpcStatus status)
-    {
-        call = null;
-        var (buffer, answer) = (read.Buffer, context.Answer);
-        var verdict = GrpcFrame.TryTake(
-            ref buffer, Service.Options.MessageBytesMax, out var message, out var length, context.Incoming.IsGzip);
-        consumed = buffer.End;
-        if (verdict == FrameVerdict.Incomplete && !read.IsCompleted)
-        {
-            status = default;
-            return false;
-        }
-        if (verdict != FrameVerdict.Message)
-        {
-            status = GrpcFrame.Refusal(verdict, length, Service.Options.MessageBytesMax);
-            return true;
-        }
-        Received.Count(length);
-        if (message.IsSingleSegment)
-        {
-            call = begin(message.FirstSpan, answer, out status);
-            return true;
-        }
-        var flat = new PooledBuffer();
-        message.CopyTo(flat.Append((int)message.Length));
-        call = begin(flat.Written, answer, out status);
-        flat.Return();
-        return true;
     }
 }

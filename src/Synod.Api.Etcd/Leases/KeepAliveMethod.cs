@@ -13,71 +13,33 @@ namespace Synod.Api.Etcd.Leases;
 /// renewals run at the same time; then reading pauses until responses are sent.
 /// </summary>
 internal sealed class KeepAliveMethod(GrpcService service, LeaseRenewals renewals, ApiIdentity identity)
-    : GrpcMethod(service, "LeaseKeepAlive", BidirectionalStream)
+    : StreamMethod(service, "LeaseKeepAlive", BidirectionalStream)
 {
     /// <summary>The maximum number of unanswered renewals in one stream.</summary>
     public const int PendingMax = 4096;
 
     /// <inheritdoc/>
-    public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
+    protected override async Task<GrpcStatus> RunAsync(HttpContext http, ApiContext context, StreamEnd ends)
     {
-        if (!Service.Leader.MayStayOpen(http.Request))
-        {
-            return Refuse(http, LeaderRequirement.Refusal);
-        }
-        using var ends = new StreamEnd(http, context, Service.Leader, Service.Closing);
-        GrpcResponse.Begin(http.Response);
         // Some clients wait for the response headers before they send a request.
         await http.Response.BodyWriter.FlushAsync(http.RequestAborted).ConfigureAwait(false);
         var pending = Channel.CreateBounded<PendingRenewal>(
             new BoundedChannelOptions(PendingMax) { SingleReader = true, SingleWriter = true });
         var writing = WriteAllAsync(pending.Reader, http.Response.BodyWriter, context.Answer, ends);
-        var status = GrpcStatus.Ok;
+        GrpcStatus status;
         try
         {
-            status = await ReadAllAsync(http.Request.BodyReader, pending.Writer, context, ends.Token)
+            status = await ReadAllAsync(http, context, ends, RequestParser.Of(LeaseKeepAliveRequest.Parser), Renew)
                 .ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
-        {
-            status = ends.Status; // If the writer has cancelled the call, it returns its reason below.
         }
         finally
         {
             pending.Writer.TryComplete();
         }
-        var written = await writing.ConfigureAwait(false);
-        status = written.IsOk ? status : written;
-        context.ResetAnswer(lost: false);
-        GrpcResponse.End(http.Response, status, bodyBegun: true);
-        return status;
-    }
+        return await writing.ConfigureAwait(false) is { IsOk: false } failure ? failure : status;
 
-    private async Task<GrpcStatus> ReadAllAsync(
-        PipeReader reader, ChannelWriter<PendingRenewal> pending, ApiContext context, CancellationToken ends)
-    {
-        while (true)
-        {
-            var read = await reader.ReadAsync(ends).ConfigureAwait(false);
-            var buffer = read.Buffer;
-            GrpcStatus refusal;
-            while (TakeRequest(
-                LeaseKeepAliveRequest.Parser, ref buffer, Service.Options.MessageBytesMax, read.IsCompleted,
-                context.Incoming.IsGzip, out refusal) is { ID: var id })
-            {
-                var renewal = renewals.RenewAsync(id, context.Caller);
-                await pending.WriteAsync(new PendingRenewal(id, renewal), ends).ConfigureAwait(false);
-            }
-            if (refusal.IsOk && !context.Incoming.TryHold(buffer.Length))
-            {
-                refusal = EtcdErrors.TooManyRequests;
-            }
-            reader.AdvanceTo(buffer.Start, buffer.End);
-            if (!refusal.IsOk || read.IsCompleted)
-            {
-                return refusal;
-            }
-        }
+        ValueTask Renew(LeaseKeepAliveRequest request) =>
+            pending.Writer.WriteAsync(new(request.ID, renewals.RenewAsync(request.ID, context.Caller)), ends.Token);
     }
 
     private async Task<GrpcStatus> WriteAllAsync(
@@ -112,7 +74,7 @@ internal sealed class KeepAliveMethod(GrpcService service, LeaseRenewals renewal
                 pending.TryRead(out _);
                 if (!renewal.Status.IsOk)
                 {
-                    await ends.CancelAsync().ConfigureAwait(false);
+                    ends.End(renewal.Status);
                     return renewal.Status;
                 }
                 var before = frames.Length;
@@ -128,7 +90,7 @@ internal sealed class KeepAliveMethod(GrpcService service, LeaseRenewals renewal
             var flush = await output.FlushAsync(CancellationToken.None).ConfigureAwait(false);
             if (flush.IsCompleted)
             {
-                await ends.CancelAsync().ConfigureAwait(false);
+                ends.End(GrpcStatus.Cancelled);
                 break;
             }
         }

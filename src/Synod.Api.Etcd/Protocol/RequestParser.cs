@@ -22,7 +22,6 @@ internal static class RequestParser
         }
     }
 
-    public static T? Parse<T>(MessageParser<T> parser, in ReadOnlySequence<byte> message, out GrpcStatus refusal)
-        where T : class, IMessage<T> =>
-        Parse(parser, message.IsSingleSegment ? message.FirstSpan : message.ToArray().AsSpan(), out refusal);
+    public static ParseRequest<T> Of<T>(MessageParser<T> parser)
+        where T : class, IMessage<T> => (message, _, out refusal) => Parse(parser, message, out refusal);
 }

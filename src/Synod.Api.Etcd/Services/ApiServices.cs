@@ -21,7 +21,6 @@ namespace Synod.Api.Etcd.Services;
 internal sealed class ApiServices : IDisposable
 {
     private readonly LeaderRequirement _leader;
-    private readonly WatchStreams _streams;
     private readonly CancellationTokenSource _closing = new();
     private readonly ApiMeter _meter;
     private readonly OpenCalls _calls;
@@ -45,7 +44,7 @@ internal sealed class ApiServices : IDisposable
         var kv = new KvService(node, identity, options);
         var renewals = new LeaseRenewals(node, time);
         _leader = new LeaderRequirement(node, options, time);
-        _streams = new WatchStreams(node, identity, options, time, logger);
+        var streams = new WatchStreams(node, identity, options, time, logger);
         DirectMethod[] direct =
         [
             Store("Range", kv.Range), Store("Put", kv.Put), Store("DeleteRange", kv.DeleteRange), Store("Txn", kv.Txn),
@@ -57,7 +56,7 @@ internal sealed class ApiServices : IDisposable
             .. ElectionService.MethodsOf(Service("v3electionpb.Election"), caller => new(Queue(caller), identity)),
             .. direct.Select(static method => method.Method),
             new UnaryMethod(Service(KvService.Name), "Compact", kv.Compact),
-            new WatchMethod(Service("etcdserverpb.Watch"), _streams) { WaitsForOthers = true },
+            new WatchMethod(Service("etcdserverpb.Watch"), streams) { WaitsForOthers = true },
             .. new MaintenanceService(node, identity, time, options.QuotaOf ?? (_ => options.StoreQuotaBytes))
                 .MethodsOf(Service("etcdserverpb.Maintenance")),
             .. new HealthService(node, time).MethodsOf(Service("grpc.health.v1.Health")),
@@ -73,7 +72,7 @@ internal sealed class ApiServices : IDisposable
         };
         Methods = methods;
         Array.ForEach(methods, method => host.Measure("etcd", method));
-        _meter = new ApiMeter(host.MeterScope, methods, _streams, health, identity, node);
+        _meter = new ApiMeter(host.MeterScope, methods, streams, health, identity, node);
         _calls = new OpenCalls(options.OpenCallsMax);
         var gateway = new JsonGateway(methods, options, answers, requests, _closing.Token);
         var limits = new RequestLimits(_calls, answers, requests);
@@ -83,8 +82,8 @@ internal sealed class ApiServices : IDisposable
 
         GrpcService Service(string name) => new(name, node, _leader, options, _closing.Token);
 
-        DirectMethod Store(string name, BeginStoreCall begin) =>
-            new(new UnaryMethod(Service(KvService.Name), name, begin.Invoke), begin);
+        DirectMethod Store(string name, ParseRequest<IStoreCall> begin) =>
+            new(new UnaryMethod(Service(KvService.Name), name, begin), begin);
 
         OwnershipQueue Queue(Caller caller) => new(new StoreAccess(node, caller), renewals, time);
     }
@@ -113,7 +112,6 @@ internal sealed class ApiServices : IDisposable
         }
         _closing.Cancel();
         _closing.Dispose();
-        _streams.Dispose();
         _leader.Dispose();
         _meter.Dispose();
     }

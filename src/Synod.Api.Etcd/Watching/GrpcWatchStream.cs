@@ -15,54 +15,31 @@ namespace Synod.Api.Etcd.Watching;
 /// A watch stream of a client. Its own task handles the requests, the apply actor delivers the events, and both write
 /// to one outbox.
 /// </summary>
-#pragma warning disable CA1001 // The token source has no timer, and the apply actor may use it after the stream ended.
-internal sealed class GrpcWatchStream : WatchStream
-#pragma warning restore CA1001
+internal sealed class GrpcWatchStream(
+    long number, INode node, ApiIdentity identity, EtcdApiOptions limits, AnswerBudget budget, StreamEnd ends,
+    ILogger logger) : WatchStream
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<long, GrpcWatcher> _watchers = [];
-    private readonly CancellationTokenSource _end = new();
-    private readonly INode _node;
-    private readonly ILogger _logger;
+    private readonly INode _node = node;
     private long _nextId;
-    private bool _isEnding;
     private long _lastRevision;
 
-    public GrpcWatchStream(
-        long number, INode node, ApiIdentity identity, EtcdApiOptions limits, AnswerBudget budget, ILogger logger)
-    {
-        Number = number;
-        _node = node;
-        _logger = logger;
-        Identity = identity;
-        Limits = limits;
-        Budget = budget;
-        Outbox = new WatchOutbox(limits.WatchBacklogBytesMax, budget, () => HubCall.Wake(node))
-        {
-            Node = node,
-        };
-    }
-
     /// <summary>The number of the stream in the log.</summary>
-    public long Number { get; }
+    public long Number => number;
 
     /// <summary>The responses that wait to be written.</summary>
-    public WatchOutbox Outbox { get; }
+    public WatchOutbox Outbox { get; } =
+        new(limits.WatchBacklogBytesMax, budget, () => HubCall.Wake(node)) { Node = node };
 
     public AuditClient Client { get; init; }
 
-    public ApiIdentity Identity { get; }
+    public ApiIdentity Identity => identity;
 
-    public EtcdApiOptions Limits { get; }
+    public EtcdApiOptions Limits { get; } = limits;
 
     /// <summary>The memory budget for the events of all streams.</summary>
-    public AnswerBudget Budget { get; }
-
-    /// <summary>Cancelled when the server ends the stream. <see cref="EndStatus"/> has the reason.</summary>
-    public CancellationToken Ending => _end.Token;
-
-    /// <summary>The reason why the server ended the stream.</summary>
-    public GrpcStatus EndStatus { get; private set; }
+    public AnswerBudget Budget { get; } = budget;
 
     public int WatcherCount
     {
@@ -76,19 +53,7 @@ internal sealed class GrpcWatchStream : WatchStream
     }
 
     /// <summary>Ends the stream from the server's side.</summary>
-    public void End(GrpcStatus status)
-    {
-        lock (_lock)
-        {
-            if (_isEnding)
-            {
-                return;
-            }
-            _isEnding = true;
-            EndStatus = status;
-        }
-        _ = _end.CancelAsync(); // The callbacks must not run here, because this can be the apply actor.
-    }
+    public void End(GrpcStatus status) => ends.End(status);
 
     /// <summary>Handles a request of the client.</summary>
     public void Handle(WatchRequest request)
@@ -128,7 +93,7 @@ internal sealed class GrpcWatchStream : WatchStream
         Forget(watcher);
         if (last.CancelReason.Length > 0)
         {
-            ApiLog.WatcherCancelled(_logger, Number, last.CancelReason);
+            ApiLog.WatcherCancelled(logger, Number, last.CancelReason);
         }
         Answer(last);
     }

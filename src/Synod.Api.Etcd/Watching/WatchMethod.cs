@@ -10,85 +10,45 @@ namespace Synod.Api.Etcd.Watching;
 
 /// <summary>The method <c>Watch</c>: a bidirectional stream until the client or the server ends it.</summary>
 internal sealed class WatchMethod(GrpcService service, WatchStreams streams)
-    : GrpcMethod(service, "Watch", BidirectionalStream)
+    : StreamMethod(service, "Watch", BidirectionalStream)
 {
     /// <summary>
     /// Tells a client whether it has the same history as before. The cluster id stays the same after a wipe.
     /// </summary>
     private const string OriginHeader = "synod-origin";
 
-    private static readonly Action<object?> OnLeaderLost = static stream =>
-        ((GrpcWatchStream)stream!).End(LeaderRequirement.Refusal);
-
-    private static readonly Action<object?> OnDeadline = static stream =>
-        ((GrpcWatchStream)stream!).End(GrpcTimeout.Exceeded);
-
     /// <inheritdoc/>
-    public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
+    protected override async Task<GrpcStatus> RunAsync(HttpContext http, ApiContext context, StreamEnd ends)
     {
-        if (!Service.Leader.MayStayOpen(http.Request))
-        {
-            return Refuse(http, LeaderRequirement.Refusal);
-        }
-        var stream = streams.Open(context.Caller, context.Client);
-        await using var lost = Service.Leader.LossFor(http.Request).UnsafeRegister(OnLeaderLost, stream);
-        await using var late = context.Deadline.UnsafeRegister(OnDeadline, stream);
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stream.Ending);
-        GrpcResponse.Begin(http.Response);
-        http.Response.Headers[OriginHeader] = Service.Options.Origin?.Invoke().ToString("x", CultureInfo.InvariantCulture);
-        var writing = Task.CompletedTask;
-        var status = GrpcStatus.Ok;
+        var options = Service.Options;
+        http.Response.Headers[OriginHeader] = options.Origin?.Invoke().ToString("x", CultureInfo.InvariantCulture);
+        var stream = streams.Open(context, ends);
+        Task writing;
+        GrpcStatus status;
         try
         {
             var body = DirectBodyWriter.TryTakeOver(http) ?? http.Response.BodyWriter;
             // Some clients wait for the response headers before they send a request.
             await http.Response.BodyWriter.FlushAsync(ends.Token).ConfigureAwait(false);
-            writing = stream.Outbox.WriteAllAsync(body, Sent, Service.Options.ClientReadMax, http.Abort, http.RequestAborted);
-            status = await ReadAllAsync(http.Request.BodyReader, stream, context.Incoming, ends.Token)
+            writing = stream.Outbox.WriteAllAsync(body, Sent, options.ClientReadMax, http.Abort, http.RequestAborted);
+            status = await ReadAllAsync(http, context, ends, RequestParser.Of(WatchRequest.Parser), Handle, Pause)
                 .ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (stream.Ending.IsCancellationRequested)
-        {
-            status = stream.EndStatus;
         }
         finally
         {
             streams.Close(stream);
         }
         await writing.ConfigureAwait(false);
-        GrpcResponse.End(http.Response, status, bodyBegun: true);
         return status;
-    }
 
-    /// <summary>
-    /// Handles requests until the client disconnects or sends an invalid one. Events continue after the client's last
-    /// request.
-    /// </summary>
-    private async Task<GrpcStatus> ReadAllAsync(
-        PipeReader reader, GrpcWatchStream stream, IncomingBytes incoming, CancellationToken ends)
-    {
-        while (true)
+        ValueTask Handle(WatchRequest request)
         {
-            var read = await reader.ReadAsync(ends).ConfigureAwait(false);
-            var buffer = read.Buffer;
-            GrpcStatus refusal;
-            while (TakeRequest(
-                WatchRequest.Parser, ref buffer, Service.Options.MessageBytesMax, read.IsCompleted, incoming.IsGzip,
-                out refusal) is { } request)
-            {
-                stream.Handle(request);
-            }
-            refusal = refusal.IsOk && !incoming.TryHold(buffer.Length) ? EtcdErrors.TooManyRequests : refusal;
-            reader.AdvanceTo(buffer.Start, buffer.End);
-            if (!refusal.IsOk)
-            {
-                return refusal;
-            }
-            if (read.IsCompleted)
-            {
-                await Task.Delay(Timeout.InfiniteTimeSpan, ends).ConfigureAwait(false);
-            }
-            await stream.Outbox.RoomAsync(ends).ConfigureAwait(false);
+            stream.Handle(request);
+            return default;
         }
+
+        // Events continue after the client's last request.
+        ValueTask Pause(bool isAfterLast) =>
+            isAfterLast ? new(Task.Delay(Timeout.InfiniteTimeSpan, ends.Token)) : stream.Outbox.RoomAsync(ends.Token);
     }
 }

@@ -11,34 +11,12 @@ using Synod.KeyValue;
 namespace Synod.Api.Etcd.Watching;
 
 /// <summary>All open watch streams of the API.</summary>
-internal sealed class WatchStreams : IDisposable
+internal sealed class WatchStreams(
+    INode node, ApiIdentity identity, EtcdApiOptions options, TimeProvider time, ILogger logger)
 {
     private readonly ConcurrentDictionary<long, GrpcWatchStream> _open = new();
-    private readonly INode _node;
-    private readonly ApiIdentity _identity;
-    private readonly EtcdApiOptions _options;
-    private readonly AnswerBudget _budget;
-    private readonly ILogger _logger;
-    private readonly TimeProvider _time;
+    private readonly AnswerBudget _budget = BudgetOf(node, options);
     private long _lastNumber;
-    private volatile bool _isDisposed;
-
-    public WatchStreams(INode node, ApiIdentity identity, EtcdApiOptions options, TimeProvider time, ILogger logger)
-    {
-        _node = node;
-        _identity = identity;
-        _options = options;
-        // An event can have two values: the new one and the previous one.
-        var share = options.Claim("events", options.WatchBacklogsBytesMax, 4);
-        _budget = new AnswerBudget(share, () => share.BytesMax / 4 * 3)
-        {
-            LengthMax = options.AnswerBytesMax,
-            BlockingMax = options.ClientReadMax,
-            RoomAgain = () => HubCall.Wake(node),
-        };
-        _logger = logger;
-        _time = time;
-    }
 
     /// <summary>The number of open streams.</summary>
     public int Count => _open.Count;
@@ -49,19 +27,14 @@ internal sealed class WatchStreams : IDisposable
     /// <summary>The bytes of events that wait for clients.</summary>
     public long WaitingBytes => _open.Values.Sum(stream => stream.Outbox.WaitingBytes);
 
-    public GrpcWatchStream Open(Caller caller, AuditClient client)
+    public GrpcWatchStream Open(ApiContext context, StreamEnd ends)
     {
         var number = Interlocked.Increment(ref _lastNumber);
-        var stream = _open[number] = new GrpcWatchStream(number, _node, _identity, _options, _budget, _logger)
+        return _open[number] = new GrpcWatchStream(number, node, identity, options, _budget, ends, logger)
         {
-            Caller = caller,
-            Client = client,
+            Caller = context.Caller,
+            Client = context.Client,
         };
-        if (_isDisposed)
-        {
-            stream.End(EtcdErrors.ServerStopped);
-        }
-        return stream;
     }
 
     /// <summary>Removes an ended stream and its watchers.</summary>
@@ -69,16 +42,18 @@ internal sealed class WatchStreams : IDisposable
     {
         _open.TryRemove(stream.Number, out _);
         stream.Outbox.Complete();
-        HubCall.Remove(_node, stream, _time);
+        HubCall.Remove(node, stream, time);
     }
 
-    /// <summary>Ends all streams.</summary>
-    public void Dispose()
+    private static AnswerBudget BudgetOf(INode node, EtcdApiOptions options)
     {
-        _isDisposed = true;
-        foreach (var stream in _open.Values)
+        // An event can have two values: the new one and the previous one.
+        var share = options.Claim("events", options.WatchBacklogsBytesMax, 4);
+        return new AnswerBudget(share, () => share.BytesMax / 4 * 3)
         {
-            stream.End(EtcdErrors.ServerStopped);
-        }
+            LengthMax = options.AnswerBytesMax,
+            BlockingMax = options.ClientReadMax,
+            RoomAgain = () => HubCall.Wake(node),
+        };
     }
 }
