@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
+using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
@@ -67,7 +68,7 @@ internal sealed class GrpcWatchStream(
                 Cancel(request.CancelRequest.WatchId);
                 break;
             case WatchRequest.RequestUnionOneofCase.ProgressRequest:
-                _node.Submit(new RequestWatchProgress(this));
+                Submit((hub, store) => hub.AskProgress(this, store), Fail);
                 break;
         }
     }
@@ -77,11 +78,13 @@ internal sealed class GrpcWatchStream(
     {
         Interlocked.Exchange(ref _lastRevision, revision);
         response.Header = Identity.Now.Header(revision);
-        Outbox.Post(WatchAnswers.Frame(response));
+        var frame = new PooledBuffer();
+        AnswerWriter.Frame(frame, response);
+        Outbox.Post(frame);
     }
 
     /// <summary>Sends a response whose header has the last known revision.</summary>
-    public void Answer(WatchResponse response) => Answer(response, Interlocked.Read(ref _lastRevision));
+    private void Answer(WatchResponse response) => Answer(response, Interlocked.Read(ref _lastRevision));
 
     /// <inheritdoc/>
     public override void Progress(long revision) =>
@@ -99,7 +102,7 @@ internal sealed class GrpcWatchStream(
     }
 
     /// <summary>Frees the id of a watcher.</summary>
-    public void Forget(GrpcWatcher watcher)
+    private void Forget(GrpcWatcher watcher)
     {
         lock (_lock)
         {
@@ -136,7 +139,18 @@ internal sealed class GrpcWatchStream(
                 this, id, range, request.StartRevision, request.ProgressNotify, WatchRequests.OptionsOf(request));
             _watchers[id] = watcher;
         }
-        _node.Submit(new CreateWatcher(this, watcher));
+        Submit((hub, store) => hub.Add(watcher, store), failure => NotCreated(watcher, failure));
+    }
+
+    private void NotCreated(GrpcWatcher watcher, Failure failure)
+    {
+        if (failure is Failure.NotMember or Failure.ValueDamaged)
+        {
+            Fail(failure); // The client resumes its watchers on another member. It would not after a cancellation.
+            return;
+        }
+        Forget(watcher);
+        Answer(RefusalOf(watcher.Id, EtcdErrors.Of(failure).Message));
     }
 
     private void Cancel(long id)
@@ -149,9 +163,29 @@ internal sealed class GrpcWatchStream(
                 return; // The watcher may just have ended by itself. etcd sends no response either.
             }
         }
-        _node.Submit(new CancelWatcher(this, watcher));
+        Submit(Remove, Fail);
+
+        void Remove(WatchHub hub, OrderedStore store)
+        {
+            // If the watcher ended by itself in the meantime, its last response was already sent.
+            if (hub.Remove(watcher))
+            {
+                Answer(new WatchResponse { WatchId = id, Canceled = true }, store.CurrentRevision);
+            }
+        }
     }
 
     // Clients match answers to requests by their order, so a refusal waits for the watchers before it.
-    private void Refuse(string reason) => _node.Submit(new RefuseWatcher(this, reason));
+    private void Refuse(string reason) => Submit(
+        (_, store) => Answer(RefusalOf(WatchAnswers.NoWatcher, reason), store.CurrentRevision),
+        _ => Answer(RefusalOf(WatchAnswers.NoWatcher, reason)));
+
+    /// <summary>Ends the stream. Otherwise the client would wait for a response that never comes.</summary>
+    private void Fail(Failure failure) => End(EtcdErrors.Of(failure));
+
+    private void Submit(Action<WatchHub, OrderedStore> run, Action<Failure> fail) =>
+        _node.Submit(new HubCall(run) { OnFailure = fail });
+
+    private static WatchResponse RefusalOf(long id, string reason) =>
+        new() { WatchId = id, Created = true, Canceled = true, CancelReason = reason };
 }

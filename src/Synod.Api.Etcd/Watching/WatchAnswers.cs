@@ -19,14 +19,6 @@ internal static class WatchAnswers
     private const int EventPreviousField = 3;
     private const long DeleteType = 1;
 
-    /// <summary>Creates a complete frame for a response without events.</summary>
-    public static PooledBuffer Frame(WatchResponse response)
-    {
-        var frame = new PooledBuffer();
-        AnswerWriter.Frame(frame, response);
-        return frame;
-    }
-
     /// <summary>
     /// Starts a frame of events. The other fields follow the events, because protobuf permits any order.
     /// </summary>

@@ -13,18 +13,12 @@ internal static class WatchRequests
     {
         // As in etcd, an empty key means the lowest one, so that an open end selects all keys.
         var key = request.Key.IsEmpty ? LowestKey : request.Key.Memory;
-        if (request.RangeEnd.IsEmpty)
+        range = request.RangeEnd.Span switch
         {
-            range = WatchRange.Single(key);
-        }
-        else if (request.RangeEnd.Length == 1 && request.RangeEnd[0] == 0)
-        {
-            range = WatchRange.From(key);
-        }
-        else
-        {
-            range = WatchRange.Below(key, request.RangeEnd.Memory);
-        }
+            [] => WatchRange.Single(key),
+            [0] => WatchRange.From(key),
+            _ => WatchRange.Below(key, request.RangeEnd.Memory),
+        };
         return !range.IsEmpty;
     }
 
