@@ -33,17 +33,4 @@ internal static class KeyValueCodec
         into.Value(ValueField, view);
         into.Field(LeaseField, view.Lease);
     }
-
-    /// <summary>
-    /// Writes the key of a delete event: only the name and the revision of the deletion.
-    /// </summary>
-    public static void WriteTombstone(ref ProtobufWindow into, int field, in KeyValueView view)
-    {
-        into.Header(field, TombstoneLength(view));
-        into.Field(KeyField, view.Key);
-        into.Field(ModRevisionField, view.ModRevision);
-    }
-
-    public static int TombstoneLength(in KeyValueView view) =>
-        ProtobufWriter.SizeOfField(KeyField, view.Key) + ProtobufWriter.SizeOfField(ModRevisionField, view.ModRevision);
 }

@@ -50,15 +50,8 @@ internal static class WatchAnswers
         KeyValueView previous = default;
         var hasPrevious = withPrevious && e.TryGetPrevious(out previous);
         into.Header(EventField, LengthOf(e, hasPrevious, previous));
-        if (e.IsDelete)
-        {
-            into.Field(EventTypeField, DeleteType);
-            KeyValueCodec.WriteTombstone(ref into, EventKeyField, e.KeyValue);
-        }
-        else
-        {
-            KeyValueCodec.Write(ref into, EventKeyField, e.KeyValue);
-        }
+        into.Field(EventTypeField, e.IsDelete ? DeleteType : 0);
+        KeyValueCodec.Write(ref into, EventKeyField, e.KeyValue);
         if (hasPrevious)
         {
             KeyValueCodec.Write(ref into, EventPreviousField, previous);
@@ -67,8 +60,6 @@ internal static class WatchAnswers
 
     private static int LengthOf(in EventView e, bool hasPrevious, in KeyValueView previous) =>
         (hasPrevious ? ProtobufWriter.SizeOfMessage(EventPreviousField, KeyValueCodec.Length(previous)) : 0)
-        + (e.IsDelete
-            ? ProtobufWriter.SizeOfField(EventTypeField, DeleteType)
-                + ProtobufWriter.SizeOfMessage(EventKeyField, KeyValueCodec.TombstoneLength(e.KeyValue))
-            : ProtobufWriter.SizeOfMessage(EventKeyField, KeyValueCodec.Length(e.KeyValue)));
+        + ProtobufWriter.SizeOfField(EventTypeField, e.IsDelete ? DeleteType : 0)
+        + ProtobufWriter.SizeOfMessage(EventKeyField, KeyValueCodec.Length(e.KeyValue));
 }
