@@ -92,13 +92,7 @@ internal static class TxnCommands
             Key = compare.Key.Span,
             RangeEnd = compare.RangeEnd.Span,
             Target = (ComparisonTarget)compare.Target,
-            Result = compare.Result switch
-            {
-                Compare.Types.CompareResult.Greater => ComparisonResult.Greater,
-                Compare.Types.CompareResult.Less => ComparisonResult.Less,
-                Compare.Types.CompareResult.NotEqual => ComparisonResult.NotEqual,
-                _ => ComparisonResult.Equal,
-            },
+            Result = (ComparisonResult)compare.Result,
             // As in etcd, an operand of another kind than the target counts as zero or as no bytes.
             Value = compare.Value.Span,
             Number = compare.Target switch

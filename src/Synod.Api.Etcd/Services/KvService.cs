@@ -50,10 +50,7 @@ internal sealed class KvService(INode node, ApiIdentity identity, EtcdApiOptions
             refusal = MarkedValues.Refusal;
             return null;
         }
-        var scratch = Scratch();
-        var writer = new CommandWriter(scratch);
-        writer.Begin();
-        writer.Put(put);
+        BeginCommand(out var scratch).Put(put);
         return Command(message, scratch, answer, out refusal);
     }
 
@@ -64,10 +61,7 @@ internal sealed class KvService(INode node, ApiIdentity identity, EtcdApiOptions
             refusal = EtcdErrors.Unparsable;
             return null;
         }
-        var scratch = Scratch();
-        var writer = new CommandWriter(scratch);
-        writer.Begin();
-        writer.DeleteRange(delete);
+        BeginCommand(out var scratch).DeleteRange(delete);
         return Command(message, scratch, answer, out refusal);
     }
 
@@ -111,10 +105,7 @@ internal sealed class KvService(INode node, ApiIdentity identity, EtcdApiOptions
         {
             return null;
         }
-        var scratch = Scratch();
-        var writer = new CommandWriter(scratch);
-        writer.Begin();
-        writer.Compact(request.Revision);
+        BeginCommand(out var scratch).Compact(request.Revision);
         return Command(message, scratch, answer, out refusal);
     }
 
@@ -133,6 +124,13 @@ internal sealed class KvService(INode node, ApiIdentity identity, EtcdApiOptions
         return bytes is null ? null
             : isGuarded ? new GuardedTxnCall(bytes, answer, identity)
             : new CommandCall(bytes, answer, identity);
+    }
+
+    private static CommandWriter BeginCommand(out PooledBuffer scratch)
+    {
+        var writer = new CommandWriter(scratch = Scratch());
+        writer.Begin();
+        return writer;
     }
 
     private static PooledBuffer Scratch()
