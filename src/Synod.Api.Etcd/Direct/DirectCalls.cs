@@ -150,5 +150,5 @@ internal sealed class DirectCalls(
     /// <summary>A client that never reads a large answer would keep memory that other clients need.</summary>
     private void LimitReadingTime(DirectCall call, DirectResponse response) =>
         _ = service.Limits.Answers.WaitForClientAsync(
-            response.Done, service.Options.ClientReadMax, () => owner.Run(() => Reset(call, Http2Error.Cancel)));
+            response.Done, () => owner.Run(() => Reset(call, Http2Error.Cancel)));
 }

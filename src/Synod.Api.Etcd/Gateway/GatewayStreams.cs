@@ -7,7 +7,7 @@ namespace Synod.Api.Etcd.Gateway;
 /// <summary>
 /// Serves streams of JSON. Requests and responses flow concurrently until the method ends or the client disconnects.
 /// </summary>
-internal sealed class GatewayStreams(GatewayRequests requests, AnswerBudget budget, TimeSpan readMax)
+internal sealed class GatewayStreams(GatewayRequests requests, AnswerBudget budget)
 {
     /// <summary>Serves a call whose first request was already forwarded.</summary>
     public async ValueTask<GrpcStatus> ServeAsync(
@@ -106,7 +106,7 @@ internal sealed class GatewayStreams(GatewayRequests requests, AnswerBudget budg
                     try
                     {
                         var sending = SendAsync(connection, json.WrittenMemory);
-                        await budget.WaitForClientAsync(sending, readMax, connection.Abort).ConfigureAwait(false);
+                        await budget.WaitForClientAsync(sending, connection.Abort).ConfigureAwait(false);
                     }
                     finally
                     {

@@ -23,7 +23,6 @@ internal sealed class JsonGateway
     private const int JsonBytesPerMessageByte = 2;
 
     private readonly AnswerBudget _answers;
-    private readonly TimeSpan _readMax;
     private readonly Lazy<FrozenDictionary<string, GatewayRoute>> _routes;
     private readonly GatewayRequests _requests;
     private readonly GatewayStreams _streams;
@@ -35,11 +34,10 @@ internal sealed class JsonGateway
         CancellationToken closing)
     {
         _answers = answers;
-        _readMax = options.ClientReadMax;
         // The routes need the descriptors of all messages. Building them at once would slow the start of the node.
         _routes = new(() => GatewayRoutes.For(methods), LazyThreadSafetyMode.PublicationOnly);
         _requests = new GatewayRequests(options.MessageBytesMax * JsonBytesPerMessageByte, requests);
-        _streams = new GatewayStreams(_requests, answers, options.ClientReadMax);
+        _streams = new GatewayStreams(_requests, answers);
         _sockets = new WebSocketGateway(this, _requests, _streams, closing);
         _origins = new GatewayOrigins(options.OriginsAllowed);
     }
@@ -150,7 +148,7 @@ internal sealed class JsonGateway
         try
         {
             await _answers.WaitForClientAsync(
-                AnswerPieces.WriteAsync(http, body.WrittenMemory), _readMax, http.Abort).ConfigureAwait(false);
+                AnswerPieces.WriteAsync(http, body.WrittenMemory), http.Abort).ConfigureAwait(false);
         }
         finally
         {

@@ -31,7 +31,7 @@ internal sealed class AnswerBudget(MemoryShare share, Func<long> answerBytesMax)
     /// <summary>The maximum length of one answer, including the parts that stay in the store.</summary>
     public long LengthMax { get; init => field = Math.Min(value, field); } = GrpcFrame.AnswerBytesMax;
 
-    /// <summary>The <see cref="StallRule.BlockingMax"/> of incomplete requests and of streamed answers.</summary>
+    /// <summary>While memory is short, a client must send or read within this time.</summary>
     public TimeSpan BlockingMax { get; init; } = StallRule.BlockingMaxDefault;
 
     public long Shortages => Interlocked.Read(ref _shortages);
@@ -65,11 +65,9 @@ internal sealed class AnswerBudget(MemoryShare share, Func<long> answerBytesMax)
     /// other clients need.
     /// </summary>
     /// <param name="sending">Ends when the client has read the answer, or when the call has ended.</param>
-    /// <param name="slowAfter">When memory is short, the client must read the answer within this time.</param>
     /// <param name="abort">Aborts the call if the client is too slow.</param>
     /// <param name="stalledMax">The time limit even with enough memory; null for none.</param>
-    public async Task<T> WaitForClientAsync<T>(
-        Task<T> sending, TimeSpan slowAfter, Action abort, TimeSpan? stalledMax = null)
+    public async Task<T> WaitForClientAsync<T>(Task<T> sending, Action abort, TimeSpan? stalledMax = null)
     {
         if (!sending.IsCompleted
             && !await RuleFor(Shortages).TryWaitAsync(sending, TimeProvider.System).ConfigureAwait(false))
@@ -80,7 +78,7 @@ internal sealed class AnswerBudget(MemoryShare share, Func<long> answerBytesMax)
 
         StallRule RuleFor(long shortages) => new(() => WasShortSince(shortages))
         {
-            BlockingMax = slowAfter,
+            BlockingMax = BlockingMax,
             StalledMax = stalledMax ?? TimeSpan.MaxValue,
         };
     }

@@ -64,8 +64,8 @@ internal sealed class UnaryMethod(GrpcService service, string name, ParseRequest
             }
             else
             {
-                await context.Answers.WaitForClientAsync(
-                    AnswerPieces.WriteAsync(http, context.Answer.WrittenMemory), Service.Options.ClientReadMax, http.Abort)
+                await context.Answers
+                    .WaitForClientAsync(AnswerPieces.WriteAsync(http, context.Answer.WrittenMemory), http.Abort)
                     .ConfigureAwait(false);
             }
         }

@@ -94,8 +94,7 @@ internal sealed class AnswerStream(INode node, Func<ReadOnlyMemory<byte>, Task<b
         {
             var piece = bytes[..Math.Min(bytes.Length, PieceBytes)];
             bytes = bytes[piece.Length..];
-            if (!await budget.WaitForClientAsync(write(piece), budget.BlockingMax, abort, StalledMax)
-                .ConfigureAwait(false))
+            if (!await budget.WaitForClientAsync(write(piece), abort, StalledMax).ConfigureAwait(false))
             {
                 return false;
             }

@@ -20,8 +20,8 @@ internal sealed class WatchMethod(GrpcService service, WatchStreams streams)
     /// <inheritdoc/>
     protected override async Task<GrpcStatus> RunAsync(HttpContext http, ApiContext context, StreamEnd ends)
     {
-        var options = Service.Options;
-        http.Response.Headers[OriginHeader] = options.Origin?.Invoke().ToString("x", CultureInfo.InvariantCulture);
+        http.Response.Headers[OriginHeader] =
+            Service.Options.Origin?.Invoke().ToString("x", CultureInfo.InvariantCulture);
         var stream = streams.Open(context, ends);
         Task writing;
         GrpcStatus status;
@@ -30,7 +30,7 @@ internal sealed class WatchMethod(GrpcService service, WatchStreams streams)
             var body = DirectBodyWriter.TryTakeOver(http) ?? http.Response.BodyWriter;
             // Some clients wait for the response headers before they send a request.
             await http.Response.BodyWriter.FlushAsync(ends.Token).ConfigureAwait(false);
-            writing = stream.Outbox.WriteAllAsync(body, Sent, options.ClientReadMax, http.Abort, http.RequestAborted);
+            writing = stream.Outbox.WriteAllAsync(body, Sent, http.Abort, http.RequestAborted);
             status = await ReadAllAsync(http, context, ends, RequestParser.Of(WatchRequest.Parser), Handle, Pause)
                 .ConfigureAwait(false);
         }

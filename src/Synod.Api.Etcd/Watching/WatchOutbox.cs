@@ -126,11 +126,9 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
     /// <summary>Writes frames until the outbox is completed and empty, or until the client disconnects.</summary>
     /// <param name="output">The response body.</param>
     /// <param name="sent">Counts the messages.</param>
-    /// <param name="slowAfter">When memory is short, the client must read within this time.</param>
-    /// <param name="abort">Aborts the call of a client that exceeds that time.</param>
+    /// <param name="abort">Aborts the call of a client that reads too slowly.</param>
     /// <param name="aborted">Cancelled when the client disconnects.</param>
-    public async Task WriteAllAsync(
-        PipeWriter output, MessageMeter sent, TimeSpan slowAfter, Action abort, CancellationToken aborted)
+    public async Task WriteAllAsync(PipeWriter output, MessageMeter sent, Action abort, CancellationToken aborted)
     {
         lock (_posting)
         {
@@ -149,7 +147,7 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
                     var flushing = FlushAsync(output, whole, aborted);
                     isCompleted = flushing.IsCompletedSuccessfully
                         ? flushing.Result
-                        : await budget.WaitForClientAsync(flushing.AsTask(), slowAfter, abort).ConfigureAwait(false);
+                        : await budget.WaitForClientAsync(flushing.AsTask(), abort).ConfigureAwait(false);
                     isCompleted = isCompleted || (large is { Streamed: not null }
                         && !await StreamAsync(output, large, abort, aborted).ConfigureAwait(false));
                 }

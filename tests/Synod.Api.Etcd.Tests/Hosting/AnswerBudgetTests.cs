@@ -117,10 +117,10 @@ public sealed class AnswerBudgetTests : IAsyncLifetime
     [Fact]
     public async Task A_client_that_does_not_read_is_aborted_although_a_refused_request_returned_its_part()
     {
-        var budget = new AnswerBudget(1_000_000, 1_000_000);
+        var budget = new AnswerBudget(1_000_000, 1_000_000) { BlockingMax = ShortReadMax };
         Assert.True(budget.TryTake(600_000));
         var sending = new TaskCompletionSource<bool>();
-        var reading = budget.WaitForClientAsync(sending.Task, ShortReadMax, () => sending.TrySetResult(false));
+        var reading = budget.WaitForClientAsync(sending.Task, () => sending.TrySetResult(false));
         Assert.True(budget.TryTake(300_000));
         Assert.False(budget.TryTake(300_000));
         budget.Return(300_000);

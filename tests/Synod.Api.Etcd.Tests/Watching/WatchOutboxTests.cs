@@ -19,7 +19,7 @@ public sealed class WatchOutboxTests
         frame.Append(new byte[bytes]);
         outbox.Post(frame);
         await Assert.ThrowsAsync<ConnectionAbortedException>(() => outbox.WriteAllAsync(
-            new ResponseBodyTests.CancelledBody(), new MessageMeter(), Deadlines.Call, static () => { }, default));
+            new ResponseBodyTests.CancelledBody(), new MessageMeter(), static () => { }, default));
         Assert.Equal(1_000_000, budget.FreeBytes);
     }
 
@@ -35,8 +35,7 @@ public sealed class WatchOutboxTests
         var frame = new PooledBuffer(budget);
         frame.Append(new byte[1000]);
         outbox.Post(frame);
-        var writing = outbox.WriteAllAsync(
-            pipe.Writer, new MessageMeter(), TimeSpan.FromSeconds(30), static () => { }, gone.Token);
+        var writing = outbox.WriteAllAsync(pipe.Writer, new MessageMeter(), static () => { }, gone.Token);
         await pipe.Reader.ReadAsync(); // The write has started, and the client reads no further.
         await gone.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing);
