@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using Microsoft.AspNetCore.WebUtilities;
 using Synod.Api.Etcd.Hosting;
 
 namespace Synod.Api.Etcd.Gateway;
@@ -136,6 +137,6 @@ internal static class GatewayJson
     {
         var message = JsonEncodedText.Encode(status.Message, JavaScriptEncoder.UnsafeRelaxedJsonEscaping);
         var http = GatewayStatus.HttpOf(status.Code);
-        return $$$"""{"error":{"grpc_code":{{{status.CodeText}}},"http_code":{{{http}}},"message":"{{{message}}}","http_status":"{{{GatewayStatus.ReasonPhraseOf(http)}}}"}}""";
+        return $$$"""{"error":{"grpc_code":{{{status.CodeText}}},"http_code":{{{http}}},"message":"{{{message}}}","http_status":"{{{ReasonPhrases.GetReasonPhrase(http)}}}"}}""";
     }
 }

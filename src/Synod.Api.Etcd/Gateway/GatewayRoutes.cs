@@ -17,14 +17,6 @@ internal sealed record GatewayRoute(string Path, MethodDescriptor Descriptor, Gr
 /// </summary>
 internal static class GatewayRoutes
 {
-    private const string Kv = "etcdserverpb.KV/";
-    private const string Lease = "etcdserverpb.Lease/";
-    private const string Cluster = "etcdserverpb.Cluster/";
-    private const string Maintenance = "etcdserverpb.Maintenance/";
-    private const string Auth = "etcdserverpb.Auth/";
-    private const string Lock = "v3lockpb.Lock/";
-    private const string Election = "v3electionpb.Election/";
-
     /// <summary>
     /// The path prefixes: the current one, then those of etcd 3.3 and etcd 3.2. Some clients still use an old prefix by
     /// default; <c>python3-etcd3gw</c> uses the oldest. The messages are the same under every prefix.
@@ -38,59 +30,60 @@ internal static class GatewayRoutes
         ElectionReflection.Descriptor,
     ];
 
+    /// <summary>The names of methods need no service, because they differ in all these files.</summary>
     private static readonly (string Path, string Method)[] s_paths =
     [
-        ("kv/range", Kv + "Range"),
-        ("kv/put", Kv + "Put"),
-        ("kv/deleterange", Kv + "DeleteRange"),
-        ("kv/txn", Kv + "Txn"),
-        ("kv/compaction", Kv + "Compact"),
-        ("watch", "etcdserverpb.Watch/Watch"),
-        ("lease/grant", Lease + "LeaseGrant"),
-        ("lease/revoke", Lease + "LeaseRevoke"),
-        ("kv/lease/revoke", Lease + "LeaseRevoke"),
-        ("lease/keepalive", Lease + "LeaseKeepAlive"),
-        ("lease/timetolive", Lease + "LeaseTimeToLive"),
-        ("kv/lease/timetolive", Lease + "LeaseTimeToLive"),
-        ("lease/leases", Lease + "LeaseLeases"),
-        ("kv/lease/leases", Lease + "LeaseLeases"),
-        ("cluster/member/add", Cluster + "MemberAdd"),
-        ("cluster/member/remove", Cluster + "MemberRemove"),
-        ("cluster/member/update", Cluster + "MemberUpdate"),
-        ("cluster/member/list", Cluster + "MemberList"),
-        ("cluster/member/promote", Cluster + "MemberPromote"),
-        ("maintenance/alarm", Maintenance + "Alarm"),
-        ("maintenance/status", Maintenance + "Status"),
-        ("maintenance/defragment", Maintenance + "Defragment"),
-        ("maintenance/hash", Maintenance + "Hash"),
-        ("maintenance/hashkv", Maintenance + "HashKV"),
-        ("maintenance/snapshot", Maintenance + "Snapshot"),
-        ("maintenance/transfer-leadership", Maintenance + "MoveLeader"),
-        ("maintenance/downgrade", Maintenance + "Downgrade"),
-        ("auth/enable", Auth + "AuthEnable"),
-        ("auth/disable", Auth + "AuthDisable"),
-        ("auth/status", Auth + "AuthStatus"),
-        ("auth/authenticate", Auth + "Authenticate"),
-        ("auth/user/add", Auth + "UserAdd"),
-        ("auth/user/get", Auth + "UserGet"),
-        ("auth/user/list", Auth + "UserList"),
-        ("auth/user/delete", Auth + "UserDelete"),
-        ("auth/user/changepw", Auth + "UserChangePassword"),
-        ("auth/user/grant", Auth + "UserGrantRole"),
-        ("auth/user/revoke", Auth + "UserRevokeRole"),
-        ("auth/role/add", Auth + "RoleAdd"),
-        ("auth/role/get", Auth + "RoleGet"),
-        ("auth/role/list", Auth + "RoleList"),
-        ("auth/role/delete", Auth + "RoleDelete"),
-        ("auth/role/grant", Auth + "RoleGrantPermission"),
-        ("auth/role/revoke", Auth + "RoleRevokePermission"),
-        ("lock/lock", Lock + "Lock"),
-        ("lock/unlock", Lock + "Unlock"),
-        ("election/campaign", Election + "Campaign"),
-        ("election/proclaim", Election + "Proclaim"),
-        ("election/leader", Election + "Leader"),
-        ("election/observe", Election + "Observe"),
-        ("election/resign", Election + "Resign"),
+        ("kv/range", "Range"),
+        ("kv/put", "Put"),
+        ("kv/deleterange", "DeleteRange"),
+        ("kv/txn", "Txn"),
+        ("kv/compaction", "Compact"),
+        ("watch", "Watch"),
+        ("lease/grant", "LeaseGrant"),
+        ("lease/revoke", "LeaseRevoke"),
+        ("kv/lease/revoke", "LeaseRevoke"),
+        ("lease/keepalive", "LeaseKeepAlive"),
+        ("lease/timetolive", "LeaseTimeToLive"),
+        ("kv/lease/timetolive", "LeaseTimeToLive"),
+        ("lease/leases", "LeaseLeases"),
+        ("kv/lease/leases", "LeaseLeases"),
+        ("cluster/member/add", "MemberAdd"),
+        ("cluster/member/remove", "MemberRemove"),
+        ("cluster/member/update", "MemberUpdate"),
+        ("cluster/member/list", "MemberList"),
+        ("cluster/member/promote", "MemberPromote"),
+        ("maintenance/alarm", "Alarm"),
+        ("maintenance/status", "Status"),
+        ("maintenance/defragment", "Defragment"),
+        ("maintenance/hash", "Hash"),
+        ("maintenance/hashkv", "HashKV"),
+        ("maintenance/snapshot", "Snapshot"),
+        ("maintenance/transfer-leadership", "MoveLeader"),
+        ("maintenance/downgrade", "Downgrade"),
+        ("auth/enable", "AuthEnable"),
+        ("auth/disable", "AuthDisable"),
+        ("auth/status", "AuthStatus"),
+        ("auth/authenticate", "Authenticate"),
+        ("auth/user/add", "UserAdd"),
+        ("auth/user/get", "UserGet"),
+        ("auth/user/list", "UserList"),
+        ("auth/user/delete", "UserDelete"),
+        ("auth/user/changepw", "UserChangePassword"),
+        ("auth/user/grant", "UserGrantRole"),
+        ("auth/user/revoke", "UserRevokeRole"),
+        ("auth/role/add", "RoleAdd"),
+        ("auth/role/get", "RoleGet"),
+        ("auth/role/list", "RoleList"),
+        ("auth/role/delete", "RoleDelete"),
+        ("auth/role/grant", "RoleGrantPermission"),
+        ("auth/role/revoke", "RoleRevokePermission"),
+        ("lock/lock", "Lock"),
+        ("lock/unlock", "Unlock"),
+        ("election/campaign", "Campaign"),
+        ("election/proclaim", "Proclaim"),
+        ("election/leader", "Leader"),
+        ("election/observe", "Observe"),
+        ("election/resign", "Resign"),
     ];
 
     /// <summary>Whether a path begins like those of the gateway.</summary>
@@ -101,22 +94,12 @@ internal static class GatewayRoutes
     public static FrozenDictionary<string, GatewayRoute> For(IEnumerable<GrpcMethod> methods)
     {
         var implemented = methods.ToDictionary(method => method.Path, StringComparer.Ordinal);
-        var descriptors = MethodDescriptors();
-        List<GatewayRoute> routes = [];
-        foreach (var (path, name) in s_paths)
-        {
-            if (descriptors.TryGetValue(name, out var descriptor))
-            {
-                var method = implemented.GetValueOrDefault("/" + name);
-                routes.AddRange(s_prefixes.Select(prefix => new GatewayRoute(prefix + path, descriptor, method)));
-            }
-        }
+        var routes =
+            from descriptor in s_files.SelectMany(file => file.Services).SelectMany(service => service.Methods)
+            join entry in s_paths on descriptor.Name equals entry.Method
+            let method = implemented.GetValueOrDefault($"/{descriptor.Service.FullName}/{descriptor.Name}")
+            from prefix in s_prefixes
+            select new GatewayRoute(prefix + entry.Path, descriptor, method);
         return routes.ToFrozenDictionary(route => route.Path, StringComparer.Ordinal);
     }
-
-    /// <summary>All methods in the .proto files, by service and name.</summary>
-    private static Dictionary<string, MethodDescriptor> MethodDescriptors() => s_files
-        .SelectMany(file => file.Services)
-        .SelectMany(service => service.Methods)
-        .ToDictionary(method => $"{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);
 }

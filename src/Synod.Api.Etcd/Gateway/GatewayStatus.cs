@@ -23,6 +23,4 @@ internal static class GatewayStatus
         GrpcCode.Unavailable => StatusCodes.Status503ServiceUnavailable,
         _ => StatusCodes.Status500InternalServerError,
     };
-
-    public static string ReasonPhraseOf(int http) => ReasonPhrases.GetReasonPhrase(http);
 }

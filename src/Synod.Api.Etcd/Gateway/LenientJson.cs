@@ -32,7 +32,15 @@ internal ref struct LenientJson
     {
         var lenient = new LenientJson(json, depthMax);
         lenient._reader.Read();
-        lenient.Visit(descriptor, null);
+        try
+        {
+            lenient.Visit(descriptor, null);
+        }
+        catch (InvalidOperationException e)
+        {
+            // The reader notices half of a surrogate pair, such as \ud800, only when it decodes the text.
+            throw new JsonException(e.Message, e);
+        }
         var rest = Encoding.UTF8.GetString(json.Slice(lenient._copied));
         return lenient._text is { } text ? text.Append(rest).ToString() : rest;
     }
@@ -63,8 +71,6 @@ internal ref struct LenientJson
                 break;
             case JsonTokenType.String when field?.FieldType == FieldType.Bytes && OtherBase64() is { } standard:
                 Replace(start, standard);
-                break;
-            default:
                 break;
         }
     }
@@ -107,21 +113,9 @@ internal ref struct LenientJson
         {
             return null;
         }
-        var text = ReadString().Replace('-', '+').Replace('_', '/');
+        var text = _reader.GetString()!.Replace('-', '+').Replace('_', '/');
         text = text.EndsWith('=') ? text : text.PadRight((text.Length + 3) / 4 * 4, '=');
         return text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '+' or '/' or '=') ? text : null;
-    }
-
-    private readonly string ReadString()
-    {
-        try
-        {
-            return _reader.GetString()!;
-        }
-        catch (InvalidOperationException e)
-        {
-            throw new JsonException(e.Message, e);
-        }
     }
 
     /// <summary>
@@ -131,25 +125,12 @@ internal ref struct LenientJson
     {
         foreach (var field in message?.Fields.InDeclarationOrder() ?? [])
         {
-            if (NameIs(field.JsonName) || NameIs(field.Name))
+            if (_reader.ValueTextEquals(field.JsonName) || _reader.ValueTextEquals(field.Name))
             {
                 return field;
             }
         }
         return null;
-    }
-
-    private readonly bool NameIs(string name)
-    {
-        try
-        {
-            return _reader.ValueTextEquals(name);
-        }
-        catch (InvalidOperationException e)
-        {
-            // The reader notices half of a surrogate pair, such as \ud800, only when it decodes the name.
-            throw new JsonException(e.Message, e);
-        }
     }
 
     private static bool IsLong(FieldDescriptor? field) => field?.FieldType is

@@ -51,26 +51,13 @@ internal abstract class GrpcMethod(GrpcService service, string name, string type
     public long Started => Interlocked.Read(ref _started);
 
     /// <summary>The number of open calls.</summary>
-    public long Running => Started - EndingsTotal;
+    public long Running => Started - Enum.GetValues<GrpcCode>().Sum(Endings);
 
     long IRequestCounts.ReceivedBytes => Received.Bytes;
 
     long IRequestCounts.SentBytes => Sent.Bytes;
 
     DurationHistogram? IRequestCounts.Durations => type == Unary && !WaitsForOthers ? Latency : null;
-
-    private long EndingsTotal
-    {
-        get
-        {
-            var total = 0L;
-            for (var i = 0; i < _endings.Length; i++)
-            {
-                total += Interlocked.Read(ref _endings[i]);
-            }
-            return total;
-        }
-    }
 
     /// <summary>Serves a call and sends its status to the client. The returned status is only for metrics.</summary>
     public abstract ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context);

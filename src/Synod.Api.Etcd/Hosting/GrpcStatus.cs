@@ -95,24 +95,9 @@ public readonly record struct GrpcStatus(GrpcCode Code, string Message)
     /// <summary>
     /// The value of the header <c>grpc-message</c>: UTF-8, with everything except printable ASCII percent-encoded.
     /// </summary>
-    internal string EncodedMessage()
-    {
-        if (!Message.AsSpan().ContainsAnyExceptInRange(' ', '~') && !Message.Contains('%', StringComparison.Ordinal))
-        {
-            return Message;
-        }
-        var text = new StringBuilder();
-        foreach (var b in Encoding.UTF8.GetBytes(Message))
-        {
-            if (b is >= 0x20 and <= 0x7e and not (byte)'%')
-            {
-                text.Append((char)b);
-            }
-            else
-            {
-                text.Append('%').Append(b.ToString("X2", CultureInfo.InvariantCulture));
-            }
-        }
-        return text.ToString();
-    }
+    internal string EncodedMessage() =>
+        !Message.AsSpan().ContainsAnyExceptInRange(' ', '~') && !Message.Contains('%', StringComparison.Ordinal)
+            ? Message
+            : string.Concat(Encoding.UTF8.GetBytes(Message).Select(
+                static b => (char)b is >= ' ' and <= '~' and not '%' ? $"{(char)b}" : $"%{b:X2}"));
 }

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>The <c>grpc-timeout</c> header: at most eight digits and a unit.</summary>
@@ -23,37 +25,22 @@ internal static class GrpcTimeout
     public static bool TryParse(ReadOnlySpan<char> text, out TimeSpan timeout)
     {
         timeout = default;
-        if (text.Length is < 2 or > LengthMax)
+        if (text.Length is < 2 or > LengthMax
+            || !long.TryParse(text[..^1], NumberStyles.None, CultureInfo.InvariantCulture, out var count))
         {
             return false;
         }
-        long count = 0;
-        foreach (var c in text[..^1])
+        var ticks = text[^1] switch
         {
-            if (!char.IsAsciiDigit(c))
-            {
-                return false;
-            }
-            count = count * 10 + (c - '0');
-        }
-        long? ticksPerUnit = text[^1] switch
-        {
-            'H' => TimeSpan.TicksPerHour,
-            'M' => TimeSpan.TicksPerMinute,
-            'S' => TimeSpan.TicksPerSecond,
-            'm' => TimeSpan.TicksPerMillisecond,
-            'u' => TimeSpan.TicksPerMicrosecond,
-            'n' => 0,
-            _ => null,
+            'H' => count * TimeSpan.TicksPerHour,
+            'M' => count * TimeSpan.TicksPerMinute,
+            'S' => count * TimeSpan.TicksPerSecond,
+            'm' => count * TimeSpan.TicksPerMillisecond,
+            'u' => count * TimeSpan.TicksPerMicrosecond,
+            'n' => (count + TimeSpan.NanosecondsPerTick - 1) / TimeSpan.NanosecondsPerTick,
+            _ => -1,
         };
-        if (ticksPerUnit is null)
-        {
-            return false;
-        }
-        var span = ticksPerUnit == 0
-            ? TimeSpan.FromTicks((count + 99) / 100)
-            : TimeSpan.FromTicks(count * ticksPerUnit.Value);
-        timeout = span > Longest ? Longest : span;
-        return true;
+        timeout = TimeSpan.FromTicks(Math.Clamp(ticks, 0, Longest.Ticks));
+        return ticks >= 0;
     }
 }

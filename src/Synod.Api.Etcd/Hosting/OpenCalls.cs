@@ -17,9 +17,6 @@ internal sealed class OpenCalls(int callsMax)
     private int _waiting;
     private int _direct;
 
-    /// <summary>The status of a call above the limit.</summary>
-    public static GrpcStatus Refusal => EtcdErrors.TooManyOpenCalls;
-
     /// <summary>The open direct calls. They show the load, unlike streams, which can be idle for days.</summary>
     public int Direct => Volatile.Read(ref _direct);
 

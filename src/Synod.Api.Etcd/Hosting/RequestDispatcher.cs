@@ -10,30 +10,12 @@ using Synod.Hosting.Http;
 namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>Selects the method for a request: gRPC by path, then the JSON gateway.</summary>
-internal sealed class RequestDispatcher
+internal sealed class RequestDispatcher(
+    IReadOnlyList<GrpcMethod> methods, JsonGateway gateway, RequestLimits limits, CallAdmission admission,
+    EtcdApiOptions options, TimeProvider time, ILogger logger)
 {
-    private readonly FrozenDictionary<string, GrpcMethod> _methods;
-    private readonly FrozenSet<string> _services;
-    private readonly JsonGateway _gateway;
-    private readonly RequestLimits _limits;
-    private readonly CallAdmission _admission;
-    private readonly EtcdApiOptions _options;
-    private readonly TimeProvider _time;
-    private readonly ILogger _logger;
-
-    public RequestDispatcher(
-        IReadOnlyList<GrpcMethod> methods, JsonGateway gateway, RequestLimits limits, CallAdmission admission,
-        EtcdApiOptions options, TimeProvider time, ILogger logger)
-    {
-        _methods = methods.ToFrozenDictionary(method => method.Path, StringComparer.Ordinal);
-        _services = methods.Select(method => method.Service.Name).ToFrozenSet(StringComparer.Ordinal);
-        _gateway = gateway;
-        _limits = limits;
-        _admission = admission;
-        _options = options;
-        _time = time;
-        _logger = logger;
-    }
+    private readonly FrozenDictionary<string, GrpcMethod> _methods =
+        methods.ToFrozenDictionary(method => method.Path, StringComparer.Ordinal);
 
     /// <summary>See <see cref="IHttpApi.TryServe"/>.</summary>
     public Task? TryServe(HttpExchange exchange)
@@ -54,60 +36,47 @@ internal sealed class RequestDispatcher
             GrpcResponse.End(http.Response, Unimplemented(path), bodyBegun: false);
             return Task.CompletedTask;
         }
-        if (!_options.ServesJson || !_gateway.TryFind(path, out var route))
+        if (!options.ServesJson || !gateway.TryFind(path, out var route))
         {
             return null;
         }
-        return _gateway.Refusal(route, http) ?? ServeAsync(route.Method!, route, http, ContextOf(exchange));
+        return gateway.Refusal(route, http) ?? ServeAsync(route.Method!, route, http, ContextOf(exchange));
     }
 
-    private ApiContext ContextOf(HttpExchange exchange)
-    {
-        if (exchange.State is ApiContext context)
-        {
-            return context;
-        }
-        context = new ApiContext(_limits.Answers, _limits.Requests, exchange.Http.Abort);
-        exchange.State = context;
-        return context;
-    }
+    private ApiContext ContextOf(HttpExchange exchange) => exchange.State as ApiContext
+        ?? (ApiContext)(exchange.State = new ApiContext(limits.Answers, limits.Requests, exchange.Http.Abort));
 
     private async Task ServeAsync(GrpcMethod method, GatewayRoute? route, HttpContext http, ApiContext context)
     {
         method.CountStart();
         var started = Stopwatch.GetTimestamp();
         var code = GrpcCode.Internal;
-        var isEntered = _limits.Calls.TryEnter(method.WaitsForOthers);
+        var isEntered = limits.Calls.TryEnter(method.WaitsForOthers);
         var isTimeoutValid = TryBeginDeadline(http, out var deadline);
         context.Deadline = deadline?.Token ?? CancellationToken.None;
         try
         {
-            if (!isEntered || !isTimeoutValid)
+            var encoding = route is null ? http.Request.Headers[GzipMessage.Header].ToString() : "";
+            context.Incoming.IsGzip = encoding == GzipMessage.Gzip;
+            var refusal = !isEntered ? EtcdErrors.TooManyOpenCalls
+                : !isTimeoutValid ? GrpcTimeout.Malformed
+                : encoding is "" or GzipMessage.Identity or GzipMessage.Gzip ? GrpcStatus.Ok
+                : RefuseEncoding(http.Response);
+            if (!refusal.IsOk)
             {
-                var refusal = isEntered ? GrpcTimeout.Malformed : OpenCalls.Refusal;
                 code = refusal.Code;
                 await RefuseAsync(http, route, refusal).ConfigureAwait(false);
                 return;
             }
-            var encoding = route is null ? http.Request.Headers[GzipMessage.Header].ToString() : "";
-            context.Incoming.IsGzip = encoding == GzipMessage.Gzip;
-            if (encoding is not ("" or GzipMessage.Identity or GzipMessage.Gzip))
-            {
-                code = GrpcCode.Unimplemented;
-                http.Response.Headers[GzipMessage.AcceptHeader] = $"{GzipMessage.Identity},{GzipMessage.Gzip}";
-                await RefuseAsync(http, route, new(code, "grpc: this encoding is not supported, send gzip or identity"))
-                    .ConfigureAwait(false);
-                return;
-            }
-            var login = await _admission.AdmitAsync(method.Audience, http, route is not null).ConfigureAwait(false);
+            var login = await admission.AdmitAsync(method.Audience, http, route is not null).ConfigureAwait(false);
             (context.Caller, context.Subject) = (login.Caller, default);
-            context.Client = _admission.AuditOf(login.Caller, http.Connection.RemoteIpAddress);
+            context.Client = admission.AuditOf(login.Caller, http.Connection.RemoteIpAddress);
             context.IsDenied = login.Failure == Failure.NotAllowed && method is UnaryMethod { Audience: Audience.Root }
                 && !WebSocketGateway.IsWebSocketRequest(http);
             var early = context.IsDenied ? null : login.Failure;
             var status = early is { } failure ? EtcdErrors.Of(failure)
                 : route is null ? await method.ServeAsync(http, context).ConfigureAwait(false)
-                : await _gateway.ServeAsync(route, http, context).ConfigureAwait(false);
+                : await gateway.ServeAsync(route, http, context).ConfigureAwait(false);
             code = status.Code;
             _ = CallAudit.IsDenied(status) && context.Client.Denied(method.Name, context.Subject);
             if (early is not null)
@@ -131,14 +100,14 @@ internal sealed class RequestDispatcher
                 code = GrpcCode.Cancelled;
                 return;
             }
-            await RefuseAsync(http, route, method.StatusAfter(e, _logger)).ConfigureAwait(false);
+            await RefuseAsync(http, route, method.StatusAfter(e, logger)).ConfigureAwait(false);
         }
         finally
         {
             context.Incoming.Release();
             if (isEntered)
             {
-                _limits.Calls.Leave(method.WaitsForOthers);
+                limits.Calls.Leave(method.WaitsForOthers);
             }
             method.CountEnd(code, Stopwatch.GetElapsedTime(started));
             if (deadline is not null)
@@ -148,11 +117,17 @@ internal sealed class RequestDispatcher
         }
     }
 
+    private static GrpcStatus RefuseEncoding(HttpResponse response)
+    {
+        response.Headers[GzipMessage.AcceptHeader] = $"{GzipMessage.Identity},{GzipMessage.Gzip}";
+        return new(GrpcCode.Unimplemented, "grpc: this encoding is not supported, send gzip or identity");
+    }
+
     private bool TryBeginDeadline(HttpContext http, out CallDeadline? deadline)
     {
         var isGiven = http.Request.Headers.TryGetValue(GrpcTimeout.Header, out var text);
         deadline = isGiven && GrpcTimeout.TryParse(text.ToString(), out var timeout)
-            ? new CallDeadline(http, timeout, _options.ClientReadMax, _time)
+            ? new CallDeadline(http, timeout, options.ClientReadMax, time)
             : null;
         return !isGiven || deadline is not null;
     }
@@ -175,7 +150,7 @@ internal sealed class RequestDispatcher
             return new(GrpcCode.Unimplemented, $"malformed method name: {path}");
         }
         var service = path[1..slash];
-        return new(GrpcCode.Unimplemented, _services.Contains(service)
+        return new(GrpcCode.Unimplemented, _methods.Values.Any(method => method.Service.Name == service)
             ? $"unknown method {path[(slash + 1)..]} for service {service}"
             : $"unknown service {service}");
     }

@@ -66,21 +66,12 @@ internal sealed class ApiMeter : IDisposable
     private static IEnumerable<Measurement<long>> Running(IReadOnlyList<GrpcMethod> methods) =>
         methods.Select(method => new Measurement<long>(method.Running, Tag("method", method.Path)));
 
-    private static IEnumerable<Measurement<long>> Endings(IReadOnlyList<GrpcMethod> methods)
-    {
-        foreach (var method in methods)
-        {
-            foreach (var code in Enum.GetValues<GrpcCode>())
-            {
-                var count = method.Endings(code);
-                if (count > 0)
-                {
-                    yield return new Measurement<long>(
-                        count, Tag("method", method.Path), Tag("code", code.StandardName()));
-                }
-            }
-        }
-    }
+    private static IEnumerable<Measurement<long>> Endings(IReadOnlyList<GrpcMethod> methods) =>
+        from method in methods
+        from code in Enum.GetValues<GrpcCode>()
+        let count = method.Endings(code)
+        where count > 0
+        select new Measurement<long>(count, Tag("method", method.Path), Tag("code", code.StandardName()));
 
     private static KeyValuePair<string, object?> Tag(string name, string value) => new(name, value);
 }
