@@ -63,9 +63,10 @@ internal sealed class ApiServices : IDisposable
             .. new AuthService(Service("etcdserverpb.Auth"), node, authenticator, identity).Methods,
             .. new ClusterService(Service("etcdserverpb.Cluster"), node, identity).Methods,
         ];
-        var health = new HealthPage(node, time, options.FaultElsewhere);
+        var checks = new HealthChecks(node, time);
+        var health = new HealthPage(node, checks, options.FaultElsewhere);
         Pages = new Dictionary<string, PlainPage>(
-            ProbePage.All(node, time, options.CheckStoresAsync), StringComparer.Ordinal)
+            ProbePage.All(node, checks, options.CheckStoresAsync), StringComparer.Ordinal)
         {
             ["/health"] = health,
             ["/debug/vars"] = new VariablesPage(node, identity),

@@ -11,7 +11,7 @@ using Synod.Protocol.Etcd;
 namespace Synod.Api.Etcd.Services;
 
 /// <summary>The checks behind the health pages.</summary>
-internal static class HealthChecks
+internal sealed class HealthChecks(INode node, TimeProvider time)
 {
     /// <summary>The text for a node that does not serve clients.</summary>
     public const string NotServing =
@@ -25,8 +25,7 @@ internal static class HealthChecks
         request.Query["exclude"].Any(value => string.Equals(value, check, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Runs a read and returns the reason of its failure, or null.</summary>
-    public static async Task<string?> CheckReadAsync(
-        INode node, TimeProvider time, bool linearizable, Action<OrderedStore>? look = null)
+    public async Task<string?> ReadAsync(bool linearizable, Action<OrderedStore>? look = null)
     {
         if (node.Status is { Serving: false, Fault: null })
         {
@@ -43,6 +42,14 @@ internal static class HealthChecks
             return EtcdErrors.TimedOut.Message;
         }
     }
+
+    /// <summary>The names of the alarms that this member knows, or the reason why it cannot read them.</summary>
+    public async Task<(IEnumerable<string> Names, string? Problem)> ReadAlarmsAsync()
+    {
+        IReadOnlyList<Alarm> alarms = [];
+        var problem = await ReadAsync(linearizable: false, store => alarms = store.Alarms).ConfigureAwait(false);
+        return (alarms.Select(static alarm => AlarmList.NameOf((AlarmType)alarm.Kind)), problem);
+    }
 }
 
 /// <summary>
@@ -52,7 +59,7 @@ internal static class HealthChecks
 /// store has stopped. The full disk of another member does not make this
 /// one unhealthy.
 /// </summary>
-internal sealed class HealthPage(INode node, TimeProvider time, Func<string?> faultElsewhere) : PlainPage
+internal sealed class HealthPage(INode node, HealthChecks checks, Func<string?> faultElsewhere) : PlainPage
 {
     private long _successes;
     private long _failures;
@@ -71,39 +78,24 @@ internal sealed class HealthPage(INode node, TimeProvider time, Func<string?> fa
     {
         var serializable = string.Equals(http.Request.Query["serializable"], "true", StringComparison.Ordinal);
         var problem = CheckStatus(http.Request, serializable)
-            ?? await AlarmAsync(http.Request).ConfigureAwait(false);
-        if (problem is null
-            && await HealthChecks.CheckReadAsync(node, time, !serializable).ConfigureAwait(false) is { } readProblem)
-        {
-            problem = "RANGE ERROR:" + readProblem;
-        }
+            ?? await CheckStoreAsync(http.Request, serializable).ConfigureAwait(false);
         Interlocked.Increment(ref problem is null ? ref _successes : ref _failures);
-        if (problem is null)
-        {
-            await Write(http, StatusCodes.Status200OK, Json, """{"health":"true","reason":""}""")
-                .ConfigureAwait(false);
-            return;
-        }
-        var reason = JsonEncodedText.Encode(problem);
-        await Write(
-            http, StatusCodes.Status503ServiceUnavailable, Json,
-            $$"""{"health":"false","reason":"{{reason}}"}""").ConfigureAwait(false);
+        var (status, health) =
+            problem is null ? (StatusCodes.Status200OK, "true") : (StatusCodes.Status503ServiceUnavailable, "false");
+        var reason = JsonEncodedText.Encode(problem ?? "");
+        await Write(http, status, Json, $$"""{"health":"{{health}}","reason":"{{reason}}"}""").ConfigureAwait(false);
     }
 
-    /// <summary>Returns the first alarm of the cluster that the query does not exclude.</summary>
-    private async Task<string?> AlarmAsync(HttpRequest request)
+    /// <summary>Returns the first alarm of the cluster that the query does not exclude, or why a read fails.</summary>
+    private async Task<string?> CheckStoreAsync(HttpRequest request, bool serializable)
     {
-        IReadOnlyList<Alarm> alarms = [];
-        var problem = await HealthChecks.CheckReadAsync(node, time, false, store => alarms = store.Alarms)
-            .ConfigureAwait(false);
-        if (problem is not null)
+        var (alarms, problem) = await checks.ReadAlarmsAsync().ConfigureAwait(false);
+        if (problem is null && alarms.FirstOrDefault(name => !HealthChecks.IsExcluded(request, name)) is { } alarm)
         {
-            return "RANGE ERROR:" + problem;
+            return "ALARM " + alarm;
         }
-        return alarms.Select(static alarm => AlarmList.NameOf((AlarmType)alarm.Kind))
-            .Where(name => !HealthChecks.IsExcluded(request, name))
-            .Select(static name => "ALARM " + name)
-            .FirstOrDefault();
+        problem ??= await checks.ReadAsync(linearizable: !serializable).ConfigureAwait(false);
+        return problem is null ? null : "RANGE ERROR:" + problem;
     }
 
     private string? CheckStatus(HttpRequest request, bool serializable) => node.Status switch
