@@ -41,6 +41,27 @@ internal sealed class GatewayStreams(GatewayRequests requests, AnswerBudget budg
         return status;
     }
 
+    /// <summary>Counts a long text in the budget until it is sent, and aborts a client that is too slow.</summary>
+    public async Task SendAsync(ArrayBufferWriter<byte> json, Func<ReadOnlyMemory<byte>, ValueTask> send, Action abort)
+    {
+        var memory = json.Capacity <= AnswerBudget.SmallBytes ? 0 : json.Capacity;
+        budget.Take(memory);
+        try
+        {
+            await budget.WaitForClientAsync(RunAsync(), abort).ConfigureAwait(false);
+        }
+        finally
+        {
+            budget.Return(memory);
+        }
+
+        async Task<bool> RunAsync()
+        {
+            await send(json.WrittenMemory).ConfigureAwait(false);
+            return true;
+        }
+    }
+
     /// <summary>Forwards the remaining requests. An invalid one ends the stream.</summary>
     private async Task<GrpcStatus> ForwardRequestsAsync(
         GatewayRoute route, GatewayConnection connection, InProcessCall call, CancellationToken ended)
@@ -71,12 +92,6 @@ internal sealed class GatewayStreams(GatewayRequests requests, AnswerBudget budg
         return status;
     }
 
-    private static async Task<bool> SendAsync(GatewayConnection connection, ReadOnlyMemory<byte> json)
-    {
-        await connection.SendAsync(json).ConfigureAwait(false);
-        return true;
-    }
-
     private async Task ForwardResponsesAsync(GatewayRoute route, GatewayConnection connection, InProcessCall call)
     {
         var json = new ArrayBufferWriter<byte>();
@@ -101,19 +116,9 @@ internal sealed class GatewayStreams(GatewayRequests requests, AnswerBudget budg
                         return;
                     }
                     json.Write(connection.AddsNewlines ? "}\n"u8 : "}"u8);
-                    var memory = json.Capacity <= AnswerBudget.SmallBytes ? 0 : json.Capacity;
-                    budget.Take(memory);
-                    try
-                    {
-                        var sending = SendAsync(connection, json.WrittenMemory);
-                        await budget.WaitForClientAsync(sending, connection.Abort).ConfigureAwait(false);
-                    }
-                    finally
-                    {
-                        budget.Return(memory);
-                    }
+                    await SendAsync(json, connection.SendAsync, connection.Abort).ConfigureAwait(false);
                     // Otherwise each stream would keep a buffer as large as its largest response.
-                    json = memory == 0 ? json : new ArrayBufferWriter<byte>();
+                    json = json.Capacity <= AnswerBudget.SmallBytes ? json : new ArrayBufferWriter<byte>();
                 }
                 call.Answers.AdvanceTo(buffer.Start, buffer.End);
                 if (read.IsCompleted)

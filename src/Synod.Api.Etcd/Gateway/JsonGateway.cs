@@ -87,19 +87,27 @@ internal sealed class JsonGateway
             .ForwardNextAsync(connection, route, call.Requests, ends?.Token ?? connection.Aborted)
             .ConfigureAwait(false)
             ?? GatewayRequests.ForwardEmpty(call.Requests);
-        if (!first.IsOk)
+        if (first.IsOk && route.Descriptor.IsServerStreaming)
         {
-            await Refuse(http, first).ConfigureAwait(false);
-            return first;
+            return await _streams.ServeAsync(route, connection, context, call).ConfigureAwait(false);
         }
-        return route.Descriptor.IsServerStreaming
-            ? await _streams.ServeAsync(route, connection, context, call).ConfigureAwait(false)
-            : await ServeOneAsync(route, http, context, call).ConfigureAwait(false);
+        var status = first.IsOk
+            ? await CallAsync(route, context, call, SendAsync, http.Abort).ConfigureAwait(false)
+            : first;
+        await (status.IsOk ? Task.CompletedTask : Refuse(http, status)).ConfigureAwait(false);
+        return status;
+
+        ValueTask SendAsync(ReadOnlyMemory<byte> json)
+        {
+            (http.Response.ContentType, http.Response.ContentLength) = (Json, json.Length);
+            return new(AnswerPieces.WriteAsync(http, json));
+        }
     }
 
-    /// <summary>Runs a call with one response and writes the response as JSON into <paramref name="body"/>.</summary>
+    /// <summary>Runs a call with one response, and sends that as JSON. The caller must send an error.</summary>
     public async ValueTask<GrpcStatus> CallAsync(
-        GatewayRoute route, ApiContext context, InProcessCall call, ArrayBufferWriter<byte> body)
+        GatewayRoute route, ApiContext context, InProcessCall call, Func<ReadOnlyMemory<byte>, ValueTask> send,
+        Action abort)
     {
         await call.Requests.CompleteAsync().ConfigureAwait(false);
         context.Answer.BytesMax = _answers.AnswerBytesMax / GatewayJson.MemoryPerMessageByte;
@@ -116,44 +124,20 @@ internal sealed class JsonGateway
         {
             throw new InvalidOperationException($"{route.Method.Path} returned OK without a response message.");
         }
-        status = GatewayJson.TryWrite(message, route.Descriptor.OutputType, body, _answers)
-            ? status
-            : EtcdErrors.AnswerTooLarge;
+        var json = new ArrayBufferWriter<byte>();
+        var hasRoom = GatewayJson.TryWrite(message, route.Descriptor.OutputType, json, _answers);
         await call.Answers.CompleteAsync().ConfigureAwait(false);
+        if (!hasRoom)
+        {
+            return EtcdErrors.AnswerTooLarge;
+        }
+        await (json.WrittenCount <= AnswerBudget.SmallBytes
+            ? send(json.WrittenMemory).AsTask()
+            : _streams.SendAsync(json, send, abort)).ConfigureAwait(false);
         return status;
     }
 
     /// <summary>Writes an error response.</summary>
     public static Task Refuse(HttpContext http, GrpcStatus status) =>
         PlainPage.Write(http, GatewayStatus.HttpOf(status.Code), Json, GatewayJson.Error(status));
-
-    private async ValueTask<GrpcStatus> ServeOneAsync(
-        GatewayRoute route, HttpContext http, ApiContext context, InProcessCall call)
-    {
-        var body = new ArrayBufferWriter<byte>();
-        var status = await CallAsync(route, context, call, body).ConfigureAwait(false);
-        if (!status.IsOk)
-        {
-            await Refuse(http, status).ConfigureAwait(false);
-            return status;
-        }
-        http.Response.ContentType = Json;
-        http.Response.ContentLength = body.WrittenCount;
-        if (body.WrittenCount <= AnswerBudget.SmallBytes)
-        {
-            await http.Response.Body.WriteAsync(body.WrittenMemory).ConfigureAwait(false);
-            return status;
-        }
-        _answers.Take(body.Capacity);
-        try
-        {
-            await _answers.WaitForClientAsync(
-                AnswerPieces.WriteAsync(http, body.WrittenMemory), http.Abort).ConfigureAwait(false);
-        }
-        finally
-        {
-            _answers.Return(body.Capacity);
-        }
-        return status;
-    }
 }

@@ -17,7 +17,8 @@ namespace Synod.Api.Etcd.Gateway;
 /// Serves the gateway's paths over WebSockets, for browsers and other clients that cannot send more requests while they
 /// receive a response. The messages are the same as in the bodies of a POST.
 /// </summary>
-internal sealed class WebSocketGateway
+internal sealed class WebSocketGateway(
+    JsonGateway gateway, GatewayRequests requests, GatewayStreams streams, CancellationToken closing)
 {
     /// <summary>
     /// Browsers cannot set headers for a WebSocket. They request this subprotocol instead, followed by the token.
@@ -32,24 +33,10 @@ internal sealed class WebSocketGateway
 
     private static readonly TimeSpan FirstRequestTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly JsonGateway _gateway;
-    private readonly GatewayRequests _requests;
-    private readonly GatewayStreams _streams;
-    private readonly CancellationToken _closing;
-
     // The middleware implements the opening handshake for HTTP/1.1 and HTTP/2. The next delegate of its pipeline does
     // nothing.
     private readonly WebSocketMiddleware _handshake = new(
         static _ => Task.CompletedTask, Options.Create(new WebSocketOptions()), NullLoggerFactory.Instance);
-
-    public WebSocketGateway(
-        JsonGateway gateway, GatewayRequests requests, GatewayStreams streams, CancellationToken closing)
-    {
-        _gateway = gateway;
-        _requests = requests;
-        _streams = streams;
-        _closing = closing;
-    }
 
     /// <summary>Whether the request opens a WebSocket.</summary>
     public static bool IsWebSocketRequest(HttpContext http) =>
@@ -78,7 +65,7 @@ internal sealed class WebSocketGateway
         }
         using (socket)
         {
-            using var connection = new WebSocketConnection(socket, _requests.ValueBytesMax, _closing);
+            using var connection = new WebSocketConnection(socket, requests.ValueBytesMax, closing);
             try
             {
                 return await ServeConnectionAsync(route, http, context, connection).ConfigureAwait(false);
@@ -105,14 +92,14 @@ internal sealed class WebSocketGateway
         GatewayRoute route, HttpContext http, ApiContext context, WebSocketConnection connection)
     {
         using var call = new InProcessCall(
-            http, route.Method!.Path, _requests.ValueBytesMax, route.Descriptor.IsServerStreaming, connection.Aborted);
+            http, route.Method!.Path, requests.ValueBytesMax, route.Descriptor.IsServerStreaming, connection.Aborted);
         GrpcStatus? first;
         using (var deadline = CancellationTokenSource.CreateLinkedTokenSource(connection.Aborted, context.Deadline))
         {
             deadline.CancelAfter(FirstRequestTimeout);
             try
             {
-                first = await _requests.ForwardNextAsync(connection, route, call.Requests, deadline.Token)
+                first = await requests.ForwardNextAsync(connection, route, call.Requests, deadline.Token)
                     .ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (!context.Deadline.IsCancellationRequested)
@@ -126,14 +113,16 @@ internal sealed class WebSocketGateway
         }
         if (first.Value.IsOk && route.Descriptor.IsServerStreaming)
         {
-            return await _streams.ServeAsync(route, connection, context, call).ConfigureAwait(false);
+            return await streams.ServeAsync(route, connection, context, call).ConfigureAwait(false);
         }
-        var body = new ArrayBufferWriter<byte>();
         var status = first.Value.IsOk
-            ? await _gateway.CallAsync(route, context, call, body).ConfigureAwait(false)
+            ? await gateway.CallAsync(route, context, call, connection.SendAsync, connection.Abort)
+                .ConfigureAwait(false)
             : first.Value;
-        var response = status.IsOk ? body.WrittenMemory : Encoding.UTF8.GetBytes(GatewayJson.Error(status));
-        await connection.SendAsync(response).ConfigureAwait(false);
+        if (!status.IsOk)
+        {
+            await connection.SendAsync(Encoding.UTF8.GetBytes(GatewayJson.Error(status))).ConfigureAwait(false);
+        }
         return status;
     }
 

@@ -211,6 +211,35 @@ public sealed class SocketTests : IAsyncLifetime
         Assert.Contains("revision", await ReceiveAsync(socket), StringComparison.Ordinal);
     }
 
+    /// <summary>Otherwise each socket that does not read would keep an answer, and no limit would count them.</summary>
+    [Fact]
+    public async Task A_large_answer_counts_in_the_budget_until_it_is_read()
+    {
+        await _api.DisposeAsync();
+        // The conversion of the value needs all but one megabyte, and its JSON is longer than that.
+        _api = await RunningApi.OpenAsync(() => new() { AnswersBytesMax = 17_000_000, MessageBytesMax = 1_050_000 });
+        await _api.Client.PutAsync("w", new string('v', 1_000_000));
+        using var unread = await AskAsync();
+        await unread.ReceiveAsync(new byte[1], Deadline());
+        Assert.False(await IsAnsweredAsync());
+        await ReceiveAsync(unread);
+        await Eventually.HoldsAsync(IsAnsweredAsync);
+
+        async Task<ClientWebSocket> AskAsync()
+        {
+            // The window of HTTP/2 holds the answer back. The buffers of a socket could take all of it.
+            var socket = await OpenAsync("/v3/kv/range", http => http.HttpVersion = HttpVersion.Version20);
+            await SendAsync(socket, """{"key":"dw=="}""");
+            return socket;
+        }
+
+        async Task<bool> IsAnsweredAsync()
+        {
+            using var socket = await AskAsync();
+            return !(await ReceiveAsync(socket))!.Contains("the answer is too large", StringComparison.Ordinal);
+        }
+    }
+
     private async Task<ClientWebSocket> OpenAsync(string path, Action<ClientWebSocketOptions>? configure = null)
     {
         var socket = new ClientWebSocket();
