@@ -70,21 +70,17 @@ internal sealed class LeaderRequirement : IDisposable
 
     private void Check()
     {
-        CancellationTokenSource? lost = null;
         lock (_gate)
         {
             if (_node.Status.Leader != NodeId.None)
             {
                 Renew();
-                return;
             }
-            _leaderLostAt ??= _time.GetTimestamp();
-            if (_time.GetElapsedTime(_leaderLostAt.Value) >= _grace && !_loss.IsCancellationRequested)
+            else if (_time.GetElapsedTime(_leaderLostAt ??= _time.GetTimestamp()) >= _grace)
             {
-                lost = _loss;
+                _ = _loss.CancelAsync(); // The calls end on other threads.
             }
         }
-        _ = lost?.CancelAsync(); // The calls end on other threads.
     }
 
     /// <summary>Replaces a cancelled token if there is a leader again.</summary>
