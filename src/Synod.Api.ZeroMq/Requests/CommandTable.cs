@@ -10,7 +10,7 @@ namespace Synod.Api.ZeroMq.Requests;
 /// <param name="Arguments">Its arguments, for people. The optional ones are in brackets.</param>
 /// <param name="ArgumentsMin">The least number of arguments.</param>
 /// <param name="ArgumentsMax">The greatest number of arguments.</param>
-/// <param name="Run">Starts it. It must answer the request once, now or later.</param>
+/// <param name="Run">Starts it. It answers once, now or later, or throws <see cref="BadRequestException"/>.</param>
 internal sealed record Command(
     string Name, string Arguments, int ArgumentsMin, int ArgumentsMax, Action<Request> Run);
 
@@ -74,7 +74,14 @@ internal sealed class CommandTable
         }
         else
         {
-            command.Run(request);
+            try
+            {
+                command.Run(request);
+            }
+            catch (BadRequestException e)
+            {
+                request.NotDone(Reasons.BadRequest, e.Message);
+            }
         }
     }
 }

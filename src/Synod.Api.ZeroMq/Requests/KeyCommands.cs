@@ -57,12 +57,9 @@ internal sealed class KeyCommands(StoreCalls calls, ZeroMqApiOptions options)
 
     private void List(Request request)
     {
-        if (!request.TryNumber(2, options.PageKeysMax, out var limit) || !request.TryNumber(3, 0, out var revision))
-        {
-            request.NotDone(Reasons.BadRequest, "limit and revision must be numbers");
-            return;
-        }
-        limit = Math.Clamp(limit, 1, options.PageKeysMax);
+        const string Problem = "limit and revision must be numbers";
+        var limit = Math.Clamp(request.Number(2, Problem, absent: options.PageKeysMax), 1, options.PageKeysMax);
+        var revision = request.Number(3, Problem, absent: 0);
         calls.Read(request, RangeOf(request[0]), store => List(request, store, (int)limit, revision));
     }
 
@@ -104,20 +101,14 @@ internal sealed class KeyCommands(StoreCalls calls, ZeroMqApiOptions options)
 
     private void Put(Request request)
     {
-        if (!TryLease(request, 2, out var lease))
-        {
-            return;
-        }
+        var lease = LeaseIn(request, 2);
         calls.Change(request, writer => writer.Put(
             new PutOperation { Key = request[0].Span, Value = request[1].Span, Lease = lease }));
     }
 
     private void CompareAndSet(Request request)
     {
-        if (!TryVersion(request, 1, out var version) || !TryLease(request, 3, out var lease))
-        {
-            return;
-        }
+        var (version, lease) = (VersionIn(request), LeaseIn(request, 3));
         calls.Change(request, writer =>
         {
             writer.Txn(new TxnShape(1, 1, 0));
@@ -131,16 +122,15 @@ internal sealed class KeyCommands(StoreCalls calls, ZeroMqApiOptions options)
         if (request.Count == 1)
         {
             calls.Change(request, writer => writer.DeleteRange(new DeleteOperation { Key = request[0].Span }));
+            return;
         }
-        else if (TryVersion(request, 1, out var version))
+        var version = VersionIn(request);
+        calls.Change(request, writer =>
         {
-            calls.Change(request, writer =>
-            {
-                writer.Txn(new TxnShape(1, 1, 0));
-                writer.Compare(HasVersion(request[0].Span, version));
-                writer.DeleteRange(new DeleteOperation { Key = request[0].Span });
-            });
-        }
+            writer.Txn(new TxnShape(1, 1, 0));
+            writer.Compare(HasVersion(request[0].Span, version));
+            writer.DeleteRange(new DeleteOperation { Key = request[0].Span });
+        });
     }
 
     /// <summary>Holds if the last change of the key has this revision; 0 for a key that does not exist.</summary>
@@ -152,25 +142,11 @@ internal sealed class KeyCommands(StoreCalls calls, ZeroMqApiOptions options)
         Number = version,
     };
 
-    private static bool TryVersion(Request request, int index, out long version)
-    {
-        if (request.TryNumber(index, 0, out version) && !request[index].IsEmpty)
-        {
-            return true;
-        }
-        request.NotDone(Reasons.BadRequest, "the version must be a number; 0 stands for a key that does not exist");
-        return false;
-    }
+    private static long VersionIn(Request request) =>
+        request.Number(1, "the version must be a number; 0 stands for a key that does not exist");
 
-    private static bool TryLease(Request request, int index, out long lease)
-    {
-        if (request.TryNumber(index, 0, out lease))
-        {
-            return true;
-        }
-        request.NotDone(Reasons.BadRequest, "the lease must be a number, or empty");
-        return false;
-    }
+    private static long LeaseIn(Request request, int index) =>
+        request.Number(index, "the lease must be a number, or empty", absent: 0);
 
     /// <summary>Writes three frames for each key: key, value, and version.</summary>
     private ref struct Page(Request request, MessageWriter keys, int keysMax, int bytesMax) : IKeyValueSink

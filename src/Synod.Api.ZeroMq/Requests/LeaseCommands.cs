@@ -15,30 +15,16 @@ internal sealed class LeaseCommands(StoreCalls calls, TimeProvider time)
     public IEnumerable<Command> All =>
     [
         new("grant", ", seconds to live", 1, 1, Grant),
-        new("keep", ", lease", 1, 1, Keep),
+        new("keep", ", lease", 1, 1, request => _ = KeepAsync(request, LeaseIn(request))),
         new("revoke", ", lease", 1, 1, Revoke),
     ];
 
     private void Grant(Request request)
     {
-        if (request.TryNumber(0, 0, out var seconds) && seconds > 0)
-        {
-            // A random id, as in etcd's API. After a collision the grant fails because the lease exists.
-            var id = Random.Shared.NextInt64(QueueKeys.ChosenLeaseMin, long.MaxValue);
-            calls.Change(request, writer => writer.LeaseGrant(new LeaseGrant(id, seconds)));
-        }
-        else
-        {
-            request.NotDone(Reasons.BadRequest, "the time to live must be a number of seconds");
-        }
-    }
-
-    private void Keep(Request request)
-    {
-        if (TryLease(request, out var lease))
-        {
-            _ = KeepAsync(request, lease);
-        }
+        var seconds = request.Number(0, "the time to live must be a number of seconds", least: 1);
+        // A random id, as in etcd's API. After a collision the grant fails because the lease exists.
+        var id = Random.Shared.NextInt64(QueueKeys.ChosenLeaseMin, long.MaxValue);
+        calls.Change(request, writer => writer.LeaseGrant(new LeaseGrant(id, seconds)));
     }
 
     private async Task KeepAsync(Request request, long lease)
@@ -54,21 +40,11 @@ internal sealed class LeaseCommands(StoreCalls calls, TimeProvider time)
 
     private void Revoke(Request request)
     {
-        if (TryLease(request, out var lease))
-        {
-            calls.Change(request, writer => writer.LeaseRevoke(lease));
-        }
+        var lease = LeaseIn(request);
+        calls.Change(request, writer => writer.LeaseRevoke(lease));
     }
 
-    private static bool TryLease(Request request, out long lease)
-    {
-        if (request.TryNumber(0, 0, out lease) && lease > 0)
-        {
-            return true;
-        }
-        request.NotDone(Reasons.BadRequest, "the lease must be a number");
-        return false;
-    }
+    private static long LeaseIn(Request request) => request.Number(0, "the lease must be a number", least: 1);
 
     private sealed class Renewal(LeaseCommands commands, Request request, long lease, int retries)
         : LeaseRequest([lease], renews: true)

@@ -22,64 +22,32 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
 
     private void Lock(Request request)
     {
-        var mode = LockMode.Exclusive;
-        var isShared = request.Count > 2 && request[2].Span.SequenceEqual("shared"u8);
-        if (isShared)
-        {
-            mode = LockMode.Shared;
-        }
-        else if (request.TryNumber(2, 1, out var holders) && holders is > 0 and <= int.MaxValue)
-        {
-            mode = new LockMode((int)holders);
-        }
-        else
-        {
-            request.NotDone(Reasons.BadRequest, "the third argument must be 'shared' or the most holders");
-            return;
-        }
-        Start(request, lease => AcquireAsync(request, lease, mode, mode.Value, changesValue: false));
+        const string Problem = "the third argument must be 'shared' or the most holders";
+        var mode = request[2].Span.SequenceEqual("shared"u8)
+            ? LockMode.Shared
+            : new LockMode((int)request.Number(2, Problem, absent: 1, least: 1, most: int.MaxValue));
+        _ = RunAsync(request, AcquireAsync(request, LeaseIn(request), mode, mode.Value, changesValue: false));
     }
 
     private void Campaign(Request request)
     {
-        if (QueueKeys.IsMark(request[2].Span))
-        {
-            request.NotDone(Reasons.BadRequest, QueueKeys.MarkRefusal);
-            return;
-        }
-        Start(request, lease => AcquireAsync(request, lease, LockMode.Exclusive, request[2], changesValue: true));
+        var value = QueueKeys.IsMark(request[2].Span)
+            ? throw new BadRequestException(QueueKeys.MarkRefusal)
+            : request[2];
+        _ = RunAsync(request, AcquireAsync(request, LeaseIn(request), LockMode.Exclusive, value, changesValue: true));
     }
 
-    private void Unlock(Request request) => Start(request, lease =>
+    private void Unlock(Request request)
     {
-        calls.Change(request, writer => writer.DeleteRange(
-            new DeleteOperation { Key = QueueKeys.KeyOf(request[0].Span, lease) }));
-        return Task.CompletedTask;
-    });
-
-    private void Leader(Request request)
-    {
-        if (request.TryNumber(1, -1, out var known))
-        {
-            _ = RunAsync(request, ObserveAsync(request, known));
-        }
-        else
-        {
-            request.NotDone(Reasons.BadRequest, "the version must be a number");
-        }
+        var key = QueueKeys.KeyOf(request[0].Span, LeaseIn(request));
+        calls.Change(request, writer => writer.DeleteRange(new DeleteOperation { Key = key }));
     }
 
-    private static void Start(Request request, Func<long, Task> work)
-    {
-        if (request.TryNumber(1, 0, out var lease) && lease > 0)
-        {
-            _ = RunAsync(request, work(lease));
-        }
-        else
-        {
-            request.NotDone(Reasons.BadRequest, "the lease must be a number; the command grant creates one");
-        }
-    }
+    private void Leader(Request request) =>
+        _ = RunAsync(request, ObserveAsync(request, request.Number(1, "the version must be a number", absent: -1)));
+
+    private static long LeaseIn(Request request) =>
+        request.Number(1, "the lease must be a number; the command grant creates one", least: 1);
 
     private static async Task RunAsync(Request request, Task work)
     {

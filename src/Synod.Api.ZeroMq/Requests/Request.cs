@@ -58,14 +58,12 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
         return true;
     }
 
-    /// <summary>
-    /// Reads an optional number that is not negative. Returns false if the argument is not such a number.
-    /// </summary>
-    public bool TryNumber(int index, long absent, out long number)
-    {
-        number = absent;
-        return index >= Count || this[index].IsEmpty || (TryParse(this[index].Span, out number) && number >= 0);
-    }
+    /// <summary>Reads an argument that is a number. It may be missing or empty if <c>absent</c> has a value.</summary>
+    /// <exception cref="BadRequestException">It is no such number. The client gets the <c>problem</c>.</exception>
+    public long Number(int index, string problem, long? absent = null, long least = 0, long most = long.MaxValue) =>
+        this[index].IsEmpty && absent is { } usual ? usual
+        : TryParse(this[index].Span, out long number) && number >= least && number <= most ? number
+        : throw new BadRequestException(problem);
 
     /// <summary>Begins an answer with the status <c>done</c>. <see cref="End"/> sends it.</summary>
     public MessageWriter BeginDone() => Begin("done"u8);
@@ -208,3 +206,6 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
     private static bool TryParse(ReadOnlySpan<byte> digits, out long number) =>
         Utf8Parser.TryParse(digits, out number, out var read) && read == digits.Length;
 }
+
+/// <summary>A command refuses its arguments before it has begun anything.</summary>
+internal sealed class BadRequestException(string problem) : Exception(problem);

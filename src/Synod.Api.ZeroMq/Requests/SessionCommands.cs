@@ -73,14 +73,8 @@ internal sealed class SessionCommands(StoreCalls calls)
 
     private void Close(Request request)
     {
-        if (request.Client is { } client)
-        {
-            calls.Node.Node.Submit(new CloseSession(client.Session, () => request.Done(), request.Fail));
-        }
-        else
-        {
-            request.NotDone(Reasons.BadRequest, "close needs the session in the second frame");
-        }
+        var client = request.Client ?? throw new BadRequestException("close needs the session in the second frame");
+        calls.Node.Node.Submit(new CloseSession(client.Session, () => request.Done(), request.Fail));
     }
 
     private Task<Failure?> CloseAsync(ulong session)

@@ -21,15 +21,13 @@ internal sealed class TransactionCommand(StoreCalls calls, ZeroMqApiOptions opti
         for (var at = 0; at < request.Count;)
         {
             var word = request[at].Span;
-            var number = 0L;
             var isCheck = word.SequenceEqual("check"u8);
             var frames = isCheck ? 3 : word.SequenceEqual("put"u8) ? 4 : word.SequenceEqual("delete"u8) ? 2 : 0;
-            if (frames == 0 || at + frames > request.Count
-                || (frames > 2 && !TryParse(request[at + frames - 1].Span, isRequired: isCheck, out number)))
+            if (frames == 0 || at + frames > request.Count)
             {
-                request.NotDone(Reasons.BadRequest, Usage);
-                return;
+                throw new BadRequestException(Usage);
             }
+            var number = frames > 2 ? request.Number(at + frames - 1, Usage, absent: isCheck ? null : 0) : 0;
             (isCheck ? checks : changes).Add((at, number));
             at += frames;
         }
@@ -53,13 +51,5 @@ internal sealed class TransactionCommand(StoreCalls calls, ZeroMqApiOptions opti
                 }
             }
         });
-    }
-
-    private static bool TryParse(ReadOnlySpan<byte> digits, bool isRequired, out long number)
-    {
-        number = 0;
-        return digits.IsEmpty
-            ? !isRequired
-            : Utf8Parser.TryParse(digits, out number, out var read) && read == digits.Length && number >= 0;
     }
 }
