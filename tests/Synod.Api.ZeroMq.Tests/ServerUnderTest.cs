@@ -7,6 +7,7 @@ using Synod.Hosting;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
+using Synod.KeyValue.Commands;
 
 namespace Synod.Api.ZeroMq.Tests;
 
@@ -25,7 +26,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
 
     internal KeyValueNode Node { get; private set; } = null!;
 
-    internal Task ChangeAsync(WriteOperation operation) =>
+    internal Task ChangeAsync(Action<CommandWriter> operation) =>
         new StoreCalls(Node, RequestBytesMax).ChangeAsync(operation, Caller.Anonymous, null);
 
     public async Task InitializeAsync()

@@ -1,6 +1,7 @@
 using Synod.Coordination;
 using Synod.Engine.Requests;
 using Synod.Hosting.Serving;
+using Synod.KeyValue;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Requests;
@@ -35,7 +36,7 @@ internal sealed class LeaseCommands(StoreCalls calls, TimeProvider time)
             request.Fail(refusal);
             return;
         }
-        Submit(new Renewal(this, request, lease, 0));
+        calls.Node.Submit(new Renewal(calls.Node, time, request, lease, 0));
     }
 
     private void Revoke(Request request)
@@ -46,7 +47,7 @@ internal sealed class LeaseCommands(StoreCalls calls, TimeProvider time)
 
     private static long LeaseIn(Request request) => request.Number(0, "the lease must be a number", least: 1);
 
-    private sealed class Renewal(LeaseCommands commands, Request request, long lease, int retries)
+    private sealed class Renewal(INode node, TimeProvider time, Request request, long lease, int retries)
         : LeaseRequest([lease], renews: true)
     {
         public override void Answered(long revision, IReadOnlyList<LeaseAnswer> leases, TimeSpan age)
@@ -74,12 +75,8 @@ internal sealed class LeaseCommands(StoreCalls calls, TimeProvider time)
 
         private async Task RetryAsync()
         {
-            await Task.Delay(RetryDelay(retries), commands.Time).ConfigureAwait(false);
-            commands.Submit(new Renewal(commands, request, lease, retries + 1));
+            await Task.Delay(RetryDelay(retries), time).ConfigureAwait(false);
+            node.Submit(new Renewal(node, time, request, lease, retries + 1));
         }
     }
-
-    private TimeProvider Time => time;
-
-    private void Submit(LeaseRequest request) => calls.Node.Submit(request);
 }

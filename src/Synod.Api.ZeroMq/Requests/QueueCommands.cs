@@ -144,7 +144,7 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
                 writer.Put(new PutOperation { Key = place.Key.Span, Value = value.Span, Lease = lease });
             }
         },
-        request);
+        request.Caller, request.Client);
 
     private async Task ObserveAsync(Request request, long known)
     {

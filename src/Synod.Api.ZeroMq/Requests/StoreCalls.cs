@@ -11,45 +11,31 @@ using Synod.KeyValue.Watches;
 
 namespace Synod.Api.ZeroMq.Requests;
 
-/// <summary>Writes the operation of a command.</summary>
-internal delegate void WriteOperation(CommandWriter writer);
-
 /// <summary>Sends requests to the node.</summary>
 internal sealed class StoreCalls(KeyValueNode node, int requestBytesMax)
 {
-    private const int KeptScratchBytesMax = 64 * 1024;
-
-    [ThreadStatic]
-    private static ArrayBufferWriter<byte>? _scratch;
-
     private readonly CommandLimits _limits = CommandLimits.Default with { RequestBytesMax = requestBytesMax };
 
     public KeyValueNode Node => node;
 
     /// <summary>Proposes a change and answers the request with its outcome.</summary>
-    public void Change(Request request, WriteOperation operation)
+    public void Change(Request request, Action<CommandWriter> operation)
     {
-        if (TryWrite(operation, out var command) is var error && error != StoreError.None)
+        var command = CommandWriter.Create(operation);
+        if (CommandValidation.Validate(command, _limits) is not StoreError.None and var error)
         {
             request.Refuse(error);
             return;
         }
-        node.Submit(new ChangeCall(command, request.Answer, request.Fail)
-        {
-            Client = request.Client,
-            Caller = request.Caller,
-        });
+        node.Submit(new ChangeCall(command, request) { Client = request.Client, Caller = request.Caller });
     }
 
     /// <summary>Proposes a change of a request with several steps.</summary>
     /// <exception cref="RequestFailedException">The node could not end it.</exception>
-    public Task<StoreOutcome> ChangeAsync(WriteOperation operation, Request request) =>
-        ChangeAsync(operation, request.Caller, request.Client);
-
-    /// <inheritdoc cref="ChangeAsync(WriteOperation, Request)"/>
-    public async Task<StoreOutcome> ChangeAsync(WriteOperation operation, Caller caller, ClientCommandId? client)
+    public async Task<StoreOutcome> ChangeAsync(Action<CommandWriter> operation, Caller caller, ClientCommandId? client)
     {
-        if (TryWrite(operation, out var command) is var error && error != StoreError.None)
+        var command = CommandWriter.Create(operation);
+        if (CommandValidation.Validate(command, _limits) is not StoreError.None and var error)
         {
             return new ErrorOutcome(0, error);
         }
@@ -59,7 +45,7 @@ internal sealed class StoreCalls(KeyValueNode node, int requestBytesMax)
 
     /// <summary>Runs a linearizable read, which answers the request itself.</summary>
     public void Read(Request request, WatchRange keys, Action<OrderedStore> read) =>
-        node.Submit(new ReadCall(keys, read, request.Fail) { Caller = request.Caller });
+        node.Submit(new ReadCall(keys, read, request) { Caller = request.Caller });
 
     /// <summary>Runs a linearizable read of a request with several steps.</summary>
     /// <exception cref="RequestFailedException">The node could not end it.</exception>
@@ -90,47 +76,31 @@ internal sealed class StoreCalls(KeyValueNode node, int requestBytesMax)
     private static StoreOutcome? OutcomeOf(Outcome outcome) =>
         outcome as StoreOutcome ?? StoreOutcome.FromBytes(outcome.ToBytes());
 
-    private StoreError TryWrite(WriteOperation operation, out byte[] command)
-    {
-        var output = _scratch ??= new ArrayBufferWriter<byte>();
-        output.ResetWrittenCount();
-        var writer = new CommandWriter(output);
-        writer.Begin();
-        operation(writer);
-        command = output.WrittenSpan.ToArray();
-        if (output.Capacity > KeptScratchBytesMax)
-        {
-            _scratch = null;
-        }
-        return CommandValidation.Validate(command, _limits);
-    }
-
-    private sealed class ChangeCall(byte[] command, Action<StoreOutcome> answer, Action<Failure> fail)
-        : WriteRequest(command)
+    private sealed class ChangeCall(byte[] command, Request request) : WriteRequest(command)
     {
         public override void Applied(Outcome outcome, OrderedStore store)
         {
             if (OutcomeOf(outcome) is { } result)
             {
-                answer(result);
+                request.Answer(result);
             }
             else
             {
-                fail(Failure.OutcomeForgotten);
+                request.Fail(Failure.OutcomeForgotten);
             }
         }
 
-        public override void Fail(Failure failure) => fail(failure);
+        public override void Fail(Failure failure) => request.Fail(failure);
     }
 
-    private sealed class ReadCall(WatchRange keys, Action<OrderedStore> read, Action<Failure> fail)
+    private sealed class ReadCall(WatchRange keys, Action<OrderedStore> read, Request request)
         : ReadRequest(linearizable: true)
     {
         protected override bool IsAllowed(Rights rights, OrderedStore store) => rights.MayWatch(keys);
 
         public override void Run(OrderedStore store) => read(store);
 
-        public override void Fail(Failure failure) => fail(failure);
+        public override void Fail(Failure failure) => request.Fail(failure);
     }
 }
 
