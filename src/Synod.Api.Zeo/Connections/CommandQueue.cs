@@ -1,4 +1,3 @@
-using System.Threading.RateLimiting;
 using Synod.Api.Zeo.Databases;
 using Synod.Contracts;
 using Synod.Engine.Requests;
@@ -11,90 +10,49 @@ namespace Synod.Api.Zeo.Connections;
 /// </summary>
 internal sealed class CommandQueue(CommandWindow window, Action<CommandRequest> submit, CancellationToken closed)
 {
-    private readonly Lock _lock = new();
+    /// <summary>Ends when the last command is submitted. Each command waits for the one before it.</summary>
+    private Task _last = Task.CompletedTask;
+    private int _count;
 
-    /// <summary>Stays short, because the connection stops reading while it has several commands.</summary>
-    private readonly Queue<Entry> _waiting = new();
-
-    private TaskCompletionSource? _emptied;
-
-    public int Count
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _waiting.Count;
-            }
-        }
-    }
+    /// <summary>Stays small, because the connection stops reading while it has several commands.</summary>
+    public int Count => Volatile.Read(ref _count);
 
     /// <summary>Adds a command. Any thread may call it.</summary>
-    public void Add(byte[] command, Action<Outcome> applied, Action<Failure> fail)
+    public void Add(byte[] command, Action<Outcome> applied, Action<Failure> fail) =>
+        _ = SubmitAsync(command, applied, fail);
+
+    /// <summary>Waits until all commands that were added so far are submitted.</summary>
+    public Task WaitUntilEmptyAsync() => Volatile.Read(ref _last).WaitAsync(closed);
+
+    private async Task SubmitAsync(byte[] command, Action<Outcome> applied, Action<Failure> fail)
     {
-        var entry = new Entry(command, applied, fail);
-        lock (_lock)
+        var submitted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Interlocked.Increment(ref _count);
+        try
         {
-            _waiting.Enqueue(entry);
-            if (_waiting.Count > 1)
-            {
-                return;
-            }
+            await Interlocked.Exchange(ref _last, submitted.Task).ConfigureAwait(false);
+            var room = await window.ReserveAsync(command.Length, closed).ConfigureAwait(false);
+            submit(new ObjectCommand(
+                command,
+                outcome =>
+                {
+                    room.Dispose();
+                    applied(outcome);
+                },
+                failure =>
+                {
+                    room.Dispose();
+                    fail(failure);
+                }));
         }
-        _ = SubmitAllAsync(entry);
-    }
-
-    public Task WaitUntilEmptyAsync()
-    {
-        lock (_lock)
+        catch (OperationCanceledException)
         {
-            return _waiting.Count == 0 ? Task.CompletedTask
-                : (_emptied ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task.WaitAsync(closed);
+            // The client is gone. Its transaction cannot commit, because a vote waits for all pieces.
         }
-    }
-
-    private async Task SubmitAllAsync(Entry? entry)
-    {
-        for (; entry is not null; entry = Next())
+        finally
         {
-            try
-            {
-                Submit(entry, await window.ReserveAsync(entry.Command.Length, closed).ConfigureAwait(false));
-            }
-            catch (OperationCanceledException)
-            {
-                // The client is gone. Its transaction cannot commit, because a vote waits for all pieces.
-            }
-        }
-    }
-
-    private void Submit(Entry entry, RateLimitLease room) => submit(new ObjectCommand(
-        entry.Command,
-        outcome =>
-        {
-            room.Dispose();
-            entry.Applied(outcome);
-        },
-        failure =>
-        {
-            room.Dispose();
-            entry.Fail(failure);
-        }));
-
-    /// <summary>Removes the first entry. Returns the next one, or null.</summary>
-    private Entry? Next()
-    {
-        lock (_lock)
-        {
-            _waiting.Dequeue();
-            if (!_waiting.TryPeek(out var next))
-            {
-                _emptied?.SetResult();
-                _emptied = null;
-            }
-            return next;
+            Interlocked.Decrement(ref _count);
+            submitted.SetResult();
         }
     }
-
-    private sealed record Entry(byte[] Command, Action<Outcome> Applied, Action<Failure> Fail);
 }
