@@ -68,9 +68,8 @@ internal sealed class ReadCalls(ZeoConnection connection)
             }
         }));
 
-    private void LastTransaction(ZeoRequest request) => connection.ShortQuery(request, linearizable: true, database =>
-        ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
-            ZeoMessage.WriteId(ref writer, database.Progress.LastTid)));
+    private void LastTransaction(ZeoRequest request) => connection.ShortQuery(
+        request, linearizable: true, database => ZeoMessage.Tid(request.Id, database.Progress.LastTid));
 
     private void LoadBefore(ZeoRequest request)
     {
@@ -126,7 +125,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
         var oid = reader.ReadId();
         connection.ShortQuery(request, linearizable: true, database =>
             database.Tables.NewestOf(oid, out var hasData) is var tid && hasData
-                ? ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) => ZeoMessage.WriteId(ref writer, tid))
+                ? ZeoMessage.Tid(request.Id, tid)
                 : ZeoErrors.Missing(request.Id, oid));
     }
 
@@ -136,22 +135,9 @@ internal sealed class ReadCalls(ZeoConnection connection)
         var reader = request.Read();
         var tid = reader.ReadId();
         connection.Query(request, linearizable: false, isScan: true, answer: database =>
-        {
-            if (database.Tables.WrittenSince(tid, InvalidationsMax) is not { } oids)
-            {
-                return ZeoMessage.Nil(request.Id);
-            }
-            return ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
-            {
-                writer.WriteArrayHeader(2);
-                ZeoMessage.WriteId(ref writer, database.Progress.LastTid);
-                writer.WriteArrayHeader(oids.Count);
-                foreach (var oid in oids)
-                {
-                    ZeoMessage.WriteId(ref writer, oid);
-                }
-            });
-        });
+            database.Tables.WrittenSince(tid, InvalidationsMax) is { } oids
+                ? ZeoMessage.Answer(request.Id, ZeoMessage.Invalidations(database.Progress.LastTid, oids))
+                : ZeoMessage.Nil(request.Id));
     }
 
     private void NextRecord(ZeoRequest request)
@@ -192,14 +178,8 @@ internal sealed class ReadCalls(ZeoConnection connection)
         }
         connection.Submit(ObjectCommands.ReserveOids(count), outcome =>
         {
-            connection.Answer(ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
-            {
-                writer.WriteArrayHeader((int)count);
-                for (var i = 0u; i < count; i++)
-                {
-                    ZeoMessage.WriteId(ref writer, ((NewOids)outcome).First + i);
-                }
-            }));
+            ulong[] oids = [.. Enumerable.Range(0, (int)count).Select(i => ((NewOids)outcome).First + (ulong)i)];
+            connection.Answer(ZeoMessage.Answer(request.Id, (ref writer) => ZeoMessage.WriteIds(ref writer, oids)));
         });
     }
 

@@ -118,8 +118,7 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
         }
         connection.Database!.Hub.Counters.Committed();
         connection.Send(ZeoMessage.Info(progress));
-        connection.Answer(ZeoMessage.Answer(
-            request, (ref MessagePackWriter writer) => ZeoMessage.WriteId(ref writer, tid)));
+        connection.Answer(ZeoMessage.Tid(request, tid));
     }
 
     /// <summary>The cluster has ended the transaction without a commit.</summary>

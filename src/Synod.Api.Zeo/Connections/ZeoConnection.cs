@@ -360,8 +360,7 @@ internal sealed class ZeoConnection
             {
                 Interlocked.Exchange(ref _reader, null)?.Dispose();
             }
-            return ZeoMessage.Answer(
-                id, (ref MessagePackWriter writer) => ZeoMessage.WriteId(ref writer, state.Progress.LastTid));
+            return ZeoMessage.Tid(id, state.Progress.LastTid);
         });
     }
 }

@@ -185,14 +185,5 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
     }
 
     private static byte[] InvalidationOf(CommittedTransaction transaction) =>
-        ZeoMessage.Push("invalidateTransaction", (ref MessagePackWriter writer) =>
-        {
-            writer.WriteArrayHeader(2);
-            ZeoMessage.WriteId(ref writer, transaction.Tid);
-            writer.WriteArrayHeader(transaction.Oids.Count);
-            foreach (var oid in transaction.Oids)
-            {
-                ZeoMessage.WriteId(ref writer, oid);
-            }
-        });
+        ZeoMessage.Push("invalidateTransaction", ZeoMessage.Invalidations(transaction.Tid, transaction.Oids));
 }

@@ -9,14 +9,8 @@ internal static class VoteAnswer
 {
     public static byte[] Of(ReadOnlyMemory<byte> request, VoteResult result) => result switch
     {
-        VoteGranted granted => ZeoMessage.Answer(request, (ref MessagePackWriter writer) =>
-        {
-            writer.WriteArrayHeader(granted.Changed.Count);
-            foreach (var oid in granted.Changed)
-            {
-                ZeoMessage.WriteId(ref writer, oid);
-            }
-        }),
+        VoteGranted granted =>
+            ZeoMessage.Answer(request, (ref writer) => ZeoMessage.WriteIds(ref writer, granted.Changed)),
         VoteConflicts conflicts => ZeoMessage.Answer(
             request, (ref MessagePackWriter writer) => WriteConflicts(ref writer, conflicts.Conflicts)),
         _ => ZeoErrors.Refused(request, (VoteRefused)result),

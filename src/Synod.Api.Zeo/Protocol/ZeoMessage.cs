@@ -32,6 +32,10 @@ internal static class ZeoMessage
     public static byte[] Nil(ReadOnlyMemory<byte> id) =>
         Answer(id, static (ref MessagePackWriter writer) => writer.WriteNil());
 
+    /// <summary>An answer with the number of a transaction.</summary>
+    public static byte[] Tid(ReadOnlyMemory<byte> id, ulong tid) =>
+        Answer(id, (ref writer) => WriteId(ref writer, tid));
+
     /// <summary>An answer that lets the client raise an exception.</summary>
     /// <param name="id">The id of the request.</param>
     /// <param name="name">The name of the exception's class.</param>
@@ -88,6 +92,23 @@ internal static class ZeoMessage
             WriteId(ref writer, id);
         }
     }
+
+    public static void WriteIds(ref MessagePackWriter writer, IReadOnlyCollection<ulong> ids)
+    {
+        writer.WriteArrayHeader(ids.Count);
+        foreach (var id in ids)
+        {
+            WriteId(ref writer, id);
+        }
+    }
+
+    /// <summary>Tells a client which objects were written up to a transaction.</summary>
+    public static ValueWriter Invalidations(ulong tid, IReadOnlyCollection<ulong> oids) => (ref writer) =>
+    {
+        writer.WriteArrayHeader(2);
+        WriteId(ref writer, tid);
+        WriteIds(ref writer, oids);
+    };
 
     /// <summary>Writes the two map entries that describe a conflict.</summary>
     public static void WriteConflictEntries(ref MessagePackWriter writer, ulong oid, ulong newest, ulong seen)
