@@ -1,4 +1,5 @@
 using MessagePack;
+using Synod.Api.Zeo.Databases;
 using Synod.Api.Zeo.Protocol;
 using Synod.Engine.Requests;
 using Synod.Objects;
@@ -75,7 +76,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
     {
         var reader = request.Read();
         var (oid, before) = (reader.ReadId(), reader.ReadId());
-        connection.Database!.Hub.Counters.Loaded();
+        connection.Database!.Hub.Counters.Add(Counted.Loads);
         if (before == NewestTid || !connection.TryAnswerNow(tables => LoadNewest(request, tables, oid, before)))
         {
             connection.Query(request, linearizable: before == NewestTid, database =>

@@ -1,5 +1,6 @@
 using System.Text;
 using MessagePack;
+using Synod.Api.Zeo.Databases;
 using Synod.Api.Zeo.Protocol;
 using Synod.Objects;
 using Synod.Objects.Storage;
@@ -116,7 +117,7 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
             request = open.Request;
             Discard(open);
         }
-        connection.Database!.Hub.Counters.Committed();
+        connection.Database!.Hub.Counters.Add(Counted.Commits);
         connection.Send(ZeoMessage.Info(progress));
         connection.Answer(ZeoMessage.Tid(request, tid));
     }
@@ -233,7 +234,7 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
 
     private void Store(ref MessagePackReader reader, ClientTransaction open)
     {
-        connection.Database!.Hub.Counters.Stored();
+        connection.Database!.Hub.Counters.Add(Counted.Stores);
         open.Operations.Store(reader.ReadId(), reader.ReadId(), reader.ReadData());
     }
 
@@ -331,7 +332,7 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
         _ = CommitAsync(open, connection.Database!.Hub.Clock);
     }
 
-    private async Task CommitAsync(ClientTransaction open, Databases.ClusterClock clock)
+    private async Task CommitAsync(ClientTransaction open, ClusterClock clock)
     {
         await clock.Known.ConfigureAwait(false);
         connection.Submit(ObjectCommands.Commit(open.Key, TransactionTime.Of(clock.Now)), outcome =>
@@ -384,7 +385,7 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
                 return null;
             }
             Discard(open);
-            connection.Database!.Hub.Counters.Aborted();
+            connection.Database!.Hub.Counters.Add(Counted.Aborts);
             return open;
         }
     }
@@ -403,14 +404,14 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
         switch (result)
         {
             case VoteGranted:
-                counters.Merged(open.Conflicts);
+                counters.Add(Counted.Resolved, open.Conflicts);
                 break;
             case VoteConflicts { Conflicts.Count: var conflicts }:
                 open.Conflicts += conflicts;
-                counters.Conflicted(conflicts);
+                counters.Add(Counted.Conflicts, conflicts);
                 break;
             default:
-                counters.Aborted();
+                counters.Add(Counted.Aborts);
                 break;
         }
     }

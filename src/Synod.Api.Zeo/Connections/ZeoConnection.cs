@@ -47,7 +47,6 @@ internal sealed class ZeoConnection
     private readonly ClientChannel _channel;
     private readonly SemaphoreSlim _room = new(RequestsMax);
     private readonly CallDispatcher _calls;
-    private readonly TransactionCalls _transactions;
     private CommandQueue? _commands;
     private IMapReader? _reader;
 
@@ -68,8 +67,8 @@ internal sealed class ZeoConnection
         };
         Queries = new QueryQueue(this, _channel.Outbox);
         Searches = new SearchQueue(this, _channel.Outbox, api.Searches, _channel.Ending);
-        _transactions = new TransactionCalls(this, api.Memory.Transactions);
-        _calls = new CallDispatcher(this, _transactions, Register);
+        Transactions = new TransactionCalls(this, api.Memory.Transactions);
+        _calls = new CallDispatcher(this, Transactions, Register);
     }
 
     public DatabaseAccess Access { get; }
@@ -79,6 +78,8 @@ internal sealed class ZeoConnection
     public QueryQueue Queries { get; }
 
     public SearchQueue Searches { get; }
+
+    public TransactionCalls Transactions { get; }
 
     /// <summary>Whether the connection has ended.</summary>
     public bool IsClosed => _channel.IsClosed;
@@ -203,18 +204,6 @@ internal sealed class ZeoConnection
     /// <summary>Counts the end of a request whose answer did not come at once.</summary>
     public void RequestEnded() => _room.Release();
 
-    /// <summary>Whether this is the client's open transaction.</summary>
-    public bool Owns(TransactionKey key) => _transactions.Owns(key);
-
-    /// <summary>A vote of this connection has ended.</summary>
-    public void VoteEnded(TransactionKey key, VoteResult result) => _transactions.VoteEnded(key, result);
-
-    /// <summary>A transaction of this connection was committed.</summary>
-    public void Committed(TransactionKey key, ulong tid, Progress progress) => _transactions.Committed(key, tid, progress);
-
-    /// <summary>A transaction of this connection has ended without a commit.</summary>
-    public void TransactionEnded(TransactionKey key) => _transactions.Ended(key);
-
     private long MessageBytesMaxNow => Math.Min(MessageBytesMax, _api.Memory.MessageBytesMax);
 
     private bool IsStillOpen()
@@ -256,7 +245,7 @@ internal sealed class ZeoConnection
             // ZEO has no error for a failure of the node, so the node closes the connection instead.
             Requests.EndAll(IsClosed ? RequestResult.ServerError : RequestResult.ClientError);
             _channel.Close(null);
-            _transactions.AbortAll();
+            Transactions.AbortAll();
             _hasEnded = true;
             Interlocked.Exchange(ref _reader, null)?.Dispose();
         }
@@ -283,7 +272,7 @@ internal sealed class ZeoConnection
     {
         var problem =
             $"a record of {length} bytes exceeds the limit of {MessageBytesMaxNow}; store large data as blobs";
-        if (!_transactions.TryRefuse(problem))
+        if (!Transactions.TryRefuse(problem))
         {
             Close(problem);
         }

@@ -83,7 +83,7 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
     public void Register(ZeoConnection connection) => _connections.Add(connection);
 
     /// <inheritdoc/>
-    public void VoteEnded(TransactionKey key, VoteResult result) => OwnerOf(key)?.VoteEnded(key, result);
+    public void VoteEnded(TransactionKey key, VoteResult result) => OwnerOf(key)?.Transactions.VoteEnded(key, result);
 
     /// <inheritdoc/>
     public void Committed(TransactionKey key, CommittedTransaction transaction)
@@ -94,7 +94,7 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
         {
             if (connection == owner)
             {
-                owner.Committed(key, transaction.Tid, _database.Progress);
+                owner.Transactions.Committed(key, transaction.Tid, _database.Progress);
             }
             else if (!connection.IsClosed)
             {
@@ -105,7 +105,7 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
     }
 
     /// <inheritdoc/>
-    public void Ended(TransactionKey key) => OwnerOf(key)?.TransactionEnded(key);
+    public void Ended(TransactionKey key) => OwnerOf(key)?.Transactions.Ended(key);
 
     public void Packed()
     {
@@ -159,12 +159,12 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
             new("connections", (long)_connections.Count(static connection => !connection.IsClosed)),
             new("active_txns", (long)open.Count),
             new("waiting", (long)open.Count(static each => each.State == OpenState.Waiting)),
-            new("loads", Counters.Loads),
-            new("stores", Counters.Stores),
-            new("commits", Counters.Commits),
-            new("aborts", Counters.Aborts),
-            new("conflicts", Counters.Conflicts),
-            new("conflicts_resolved", Counters.Resolved),
+            new("loads", Counters[Counted.Loads]),
+            new("stores", Counters[Counted.Stores]),
+            new("commits", Counters[Counted.Commits]),
+            new("aborts", Counters[Counted.Aborts]),
+            new("conflicts", Counters[Counted.Conflicts]),
+            new("conflicts_resolved", Counters[Counted.Resolved]),
             new("last-transaction", _database.Progress.LastTid.ToString("x16", CultureInfo.InvariantCulture)),
             new("start", Counters.Start.ToString("ddd MMM d HH:mm:ss yyyy", CultureInfo.InvariantCulture)),
             new("lock_time", null),
@@ -176,7 +176,7 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
     internal override PauseService BeginPauses() => new DatabasePauses();
 
     private ZeoConnection? OwnerOf(TransactionKey key) =>
-        key.Owner == Owner ? _connections.Find(connection => connection.Owns(key)) : null;
+        key.Owner == Owner ? _connections.Find(connection => connection.Transactions.Owns(key)) : null;
 
     private void CloseAll(string reason)
     {
