@@ -34,6 +34,15 @@ internal abstract class ContentSource : IDisposable
         return filled;
     }
 
+    /// <summary>Reads and verifies the whole content. The caller must have limited its length.</summary>
+    public async Task<byte[]> ReadAllAsync()
+    {
+        var bytes = new byte[Length];
+        await FillAsync(bytes);
+        await FinishAsync();
+        return bytes;
+    }
+
     /// <summary>Verifies the content after its last byte. Nothing may be committed before.</summary>
     public virtual Task FinishAsync() => Task.CompletedTask;
 

@@ -53,8 +53,16 @@ internal static class GetOperations
     public static async Task<ObjectVersion> SelectAsync(S3Call call, ObjectKey key) =>
         Select(call, await call.Catalog.ReadAsync(key));
 
+    /// <summary>Changes the version that the request names.</summary>
+    public static Task ChangeAsync(S3Call call, ObjectKey key, Func<ObjectVersion, ObjectVersion> change) =>
+        call.Catalog.UpdateAsync(key, record =>
+        {
+            var id = Select(call, record).Id;
+            return record with { Versions = [.. record.Versions.Select(each => each.Id == id ? change(each) : each)] };
+        });
+
     /// <summary>Finds the version that the request names, and names it in the answer.</summary>
-    public static ObjectVersion Select(S3Call call, ObjectRecord record)
+    private static ObjectVersion Select(S3Call call, ObjectRecord record)
     {
         var id = call.Target["versionId"];
         if (call.Guest?.MayRead(call.Target.Key, id, record) == false)

@@ -138,14 +138,9 @@ internal static class PutOperations
     private static async Task<ObjectVersion> StoreAsync(
         S3Call call, Bucket bucket, BlobUpload upload, ObjectVersion draft, ContentSource content)
     {
-        if (!IsInline(call, bucket, content.Length))
-        {
-            var extent = await UploadAsync(call, upload, content);
-            return draft with { Extents = [extent], ETag = content.ETag };
-        }
-        var bytes = new byte[content.Length];
-        await content.FillAsync(bytes);
-        await content.FinishAsync();
-        return draft with { Inline = bytes, ETag = content.ETag };
+        draft = IsInline(call, bucket, content.Length)
+            ? draft with { Inline = await content.ReadAllAsync() }
+            : draft with { Extents = [await UploadAsync(call, upload, content)] };
+        return draft with { ETag = content.ETag };
     }
 }

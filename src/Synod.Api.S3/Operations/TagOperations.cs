@@ -44,11 +44,7 @@ internal static class TagOperations
             return;
         }
         var tags = await ReadBodyAsync(call, ObjectTagsMax);
-        await call.Catalog.UpdateAsync(key, record =>
-        {
-            var id = GetOperations.Select(call, record).Id;
-            return record with { Versions = [.. record.Versions.Select(v => v.Id == id ? v with { Tags = tags } : v)] };
-        });
+        await GetOperations.ChangeAsync(call, key, version => version with { Tags = tags });
     }
 
     private static Task SendAsync(S3Call call, IReadOnlyList<Field> tags) => call.SendAsync("Tagging", Xml.Of(

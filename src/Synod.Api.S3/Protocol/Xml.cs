@@ -74,10 +74,7 @@ internal static class Xml
     {
         using var body = new RequestBody(call, checksumIsOfBody);
         await call.ReserveAsync(body.Length <= BytesMax ? body.Length : throw S3Exception.MalformedXml());
-        var bytes = new byte[body.Length];
-        await body.FillAsync(bytes);
-        await body.FinishAsync();
-        return Load(bytes);
+        return Load(await body.ReadAllAsync());
     }
 
     public static XElement Parse(string text) => Load(Encoding.UTF8.GetBytes(text));

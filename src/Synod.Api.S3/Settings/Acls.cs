@@ -49,14 +49,7 @@ internal static class Acls
             return;
         }
         var grants = await ReadAsync(call, bucket);
-        await call.Catalog.UpdateAsync(key, record =>
-        {
-            var id = GetOperations.Select(call, record).Id;
-            return record with
-            {
-                Versions = [.. record.Versions.Select(each => each.Id == id ? each with { Grants = grants } : each)],
-            };
-        });
+        await GetOperations.ChangeAsync(call, key, version => version with { Grants = grants });
     }
 
     private static Grants Checked(S3Call call, Bucket? bucket, Grants grants)

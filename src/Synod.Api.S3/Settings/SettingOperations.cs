@@ -62,11 +62,9 @@ internal static class SettingOperations
     {
         call.DemandUpgradedMembers();
         using var body = new RequestBody(call);
-        var bytes = new byte[body.Length <= DocumentBytesMax
-            ? body.Length
-            : throw new S3Exception(400, "EntityTooLarge", $"A setting has at most {DocumentBytesMax} bytes.")];
-        await body.FillAsync(bytes);
-        await body.FinishAsync();
+        var bytes = body.Length <= DocumentBytesMax
+            ? await body.ReadAllAsync()
+            : throw new S3Exception(400, "EntityTooLarge", $"A setting has at most {DocumentBytesMax} bytes.");
         if (setting == BucketPolicy.Setting)
         {
             var text = Utf8.IsValid(bytes)
