@@ -185,7 +185,6 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
     /// </summary>
     private async Task KeepAliveAsync(long lease, CancellationToken done)
     {
-        var pause = TimeSpan.Zero;
         while (true)
         {
             var renewal = await renewals.RenewAsync(lease, access.Caller).ConfigureAwait(false);
@@ -195,7 +194,7 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
             }
             // After a failure, retry at the rate of the shortest lease.
             var ttl = renewal.Status.IsOk ? renewal.TtlSeconds : LeaseLimits.TtlSecondsMin;
-            pause = TimeSpan.FromSeconds((double)Math.Min(ttl, RenewalSecondsMax) / RenewalsPerTtl);
+            var pause = TimeSpan.FromSeconds((double)Math.Min(ttl, RenewalSecondsMax) / RenewalsPerTtl);
             await Task.Delay(pause, time, done).ConfigureAwait(false);
         }
     }

@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.WebUtilities;
 using Synod.Api.Etcd.Hosting;
 
 namespace Synod.Api.Etcd.Gateway;

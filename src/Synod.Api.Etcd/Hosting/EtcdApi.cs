@@ -1,6 +1,5 @@
 using System.Text;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Metrics;
 using Synod.Api.Etcd.Services;

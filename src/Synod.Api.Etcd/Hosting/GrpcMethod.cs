@@ -1,5 +1,4 @@
 using System.Buffers;
-using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Metrics;

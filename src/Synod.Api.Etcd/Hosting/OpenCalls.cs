@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Synod.Api.Etcd.Protocol;
 
 namespace Synod.Api.Etcd.Hosting;
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -7,7 +6,6 @@ using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Streaming;
 using Synod.Engine.Requests;
-using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Hosting;
 

@@ -1,12 +1,8 @@
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
-using Synod.Contracts;
 using Synod.KeyValue;
-using Synod.KeyValue.Leases;
-using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Reads;
-using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Leases;
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Google.Protobuf;
 using Synod.Api.Etcd.Hosting;
 using Synod.Protocol.Etcd;

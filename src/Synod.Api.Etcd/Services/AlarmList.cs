@@ -1,11 +1,7 @@
-using Synod.Api.Etcd.Hosting;
-using Synod.Api.Etcd.Protocol;
-using Synod.Contracts;
 using Synod.Engine;
 using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Commands;
-using Synod.KeyValue.Outcomes;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Services;

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Direct;
@@ -6,14 +5,12 @@ using Synod.Api.Etcd.Gateway;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Leases;
 using Synod.Api.Etcd.Metrics;
-using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Watching;
 using Synod.Engine.Requests;
 using Synod.Hosting.Http;
 using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
-using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Services;
 

@@ -3,7 +3,6 @@ using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Protocol;
 using Synod.KeyValue;
 using Synod.KeyValue.Reads;
-using Synod.Paxos;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Services;

@@ -3,11 +3,8 @@ using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.KeyValue;
-using Synod.KeyValue.Alarms;
-using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
 using Synod.Protocol.Etcd;
-using Synod.Protocol.Grpc;
 
 namespace Synod.Api.Etcd.Services;
 

@@ -1,9 +1,7 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
-using Synod.Engine;
 using Synod.Hosting.Http;
 using Synod.KeyValue;
-using Synod.KeyValue.Alarms;
 
 namespace Synod.Api.Etcd.Services;
 

@@ -1,7 +1,6 @@
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.KeyValue.Reads;
-using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Watching;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Hosting;

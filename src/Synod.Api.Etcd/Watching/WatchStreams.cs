@@ -1,10 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Hosting;
-using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
-using Synod.Engine.Requests;
-using Synod.Hosting.Audit;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
 

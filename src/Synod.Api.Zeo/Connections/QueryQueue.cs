@@ -1,7 +1,6 @@
 using Synod.Api.Zeo.Databases;
 using Synod.Engine.Requests;
 using Synod.Hosting.Channels;
-using Synod.Hosting.Serving;
 using Synod.Objects;
 
 namespace Synod.Api.Zeo.Connections;

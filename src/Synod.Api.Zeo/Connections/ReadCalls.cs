@@ -1,7 +1,6 @@
 using MessagePack;
 using Synod.Api.Zeo.Databases;
 using Synod.Api.Zeo.Protocol;
-using Synod.Engine.Requests;
 using Synod.Objects;
 using Synod.Objects.Storage;
 

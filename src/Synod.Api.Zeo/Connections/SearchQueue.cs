@@ -1,9 +1,6 @@
 using Synod.Api.Zeo.Databases;
 using Synod.Api.Zeo.Protocol;
-using Synod.Contracts;
 using Synod.Hosting.Channels;
-using Synod.Hosting.Serving;
-using Synod.Objects;
 using Synod.Objects.Storage;
 
 namespace Synod.Api.Zeo.Connections;

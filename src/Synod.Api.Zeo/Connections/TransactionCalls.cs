@@ -1,4 +1,3 @@
-using System.Text;
 using MessagePack;
 using Synod.Api.Zeo.Databases;
 using Synod.Api.Zeo.Protocol;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using MessagePack;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Synod.Api.Zeo.Databases;
@@ -10,8 +9,6 @@ using Synod.Hosting.Channels;
 using Synod.Hosting.Serving;
 using Synod.Objects;
 using Synod.Objects.Storage;
-using Synod.Objects.Transactions;
-using Synod.Paxos;
 
 namespace Synod.Api.Zeo.Connections;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Security.Cryptography;
-using MessagePack;
 using Synod.Api.Zeo.Connections;
 using Synod.Api.Zeo.Protocol;
 using Synod.Contracts;

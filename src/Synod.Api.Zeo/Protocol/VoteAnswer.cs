@@ -1,5 +1,4 @@
 using MessagePack;
-using Synod.Objects;
 using Synod.Objects.Transactions;
 
 namespace Synod.Api.Zeo.Protocol;

@@ -1,6 +1,4 @@
-using System.Text;
 using Synod.Coordination;
-using Synod.KeyValue;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
 

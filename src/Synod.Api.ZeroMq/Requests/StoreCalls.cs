@@ -1,4 +1,3 @@
-using System.Buffers;
 using Synod.Contracts;
 using Synod.Engine.Requests;
 using Synod.Hosting.Serving;

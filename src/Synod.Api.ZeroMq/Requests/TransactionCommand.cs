@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using Synod.KeyValue.Commands;
 
 namespace Synod.Api.ZeroMq.Requests;
