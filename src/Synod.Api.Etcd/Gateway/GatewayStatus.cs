@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.WebUtilities;
 using Synod.Api.Etcd.Hosting;
 
 namespace Synod.Api.Etcd.Gateway;
@@ -23,6 +22,4 @@ internal static class GatewayStatus
         GrpcCode.Unavailable => StatusCodes.Status503ServiceUnavailable,
         _ => StatusCodes.Status500InternalServerError,
     };
-
-    public static string ReasonPhraseOf(int http) => ReasonPhrases.GetReasonPhrase(http);
 }

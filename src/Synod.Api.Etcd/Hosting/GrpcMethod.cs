@@ -1,5 +1,4 @@
 using System.Buffers;
-using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Metrics;
@@ -9,8 +8,14 @@ using Synod.Hosting.Serving;
 
 namespace Synod.Api.Etcd.Hosting;
 
+/// <summary>Parses a request. It returns null if the request is refused.</summary>
+/// <param name="message">The request; valid only until this method returns.</param>
+/// <param name="answer">The buffer for the frame of the answer.</param>
+/// <param name="refusal">The status if the request is refused.</param>
+internal delegate T? ParseRequest<out T>(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal);
+
 /// <summary>A method of a gRPC service.</summary>
-internal abstract class GrpcMethod(string service, string name, string type = GrpcMethod.Unary) : IRequestCounts
+internal abstract class GrpcMethod(GrpcService service, string name, string type) : IRequestCounts
 {
     /// <summary>The <see cref="Type"/> of a method with one request and one answer.</summary>
     public const string Unary = "unary";
@@ -24,8 +29,7 @@ internal abstract class GrpcMethod(string service, string name, string type = Gr
     private readonly long[] _endings = new long[(int)GrpcCode.Unauthenticated + 1];
     private long _started;
 
-    /// <summary>The name of the service with its package.</summary>
-    public string Service => service;
+    public GrpcService Service { get; } = service;
 
     /// <summary>The name of the method.</summary>
     public string Name => name;
@@ -34,38 +38,25 @@ internal abstract class GrpcMethod(string service, string name, string type = Gr
     public string Type => type;
 
     /// <summary>The path of requests.</summary>
-    public string Path { get; } = $"/{service}/{name}";
+    public string Path { get; } = $"/{service.Name}/{name}";
 
     /// <summary>Which callers may call the method.</summary>
-    public Audience Audience { get; } = CallAdmission.AudienceOf(service, name);
+    public Audience Audience { get; } = CallAdmission.AudienceOf(service.Name, name);
 
     /// <summary>Whether calls may stay open until other clients do something.</summary>
-    public virtual bool WaitsForOthers => false;
+    public bool WaitsForOthers { get; init; }
 
     /// <summary>The number of calls since the start.</summary>
     public long Started => Interlocked.Read(ref _started);
 
     /// <summary>The number of open calls.</summary>
-    public long Running => Started - EndingsTotal;
+    public long Running => Started - Enum.GetValues<GrpcCode>().Sum(Endings);
 
     long IRequestCounts.ReceivedBytes => Received.Bytes;
 
     long IRequestCounts.SentBytes => Sent.Bytes;
 
     DurationHistogram? IRequestCounts.Durations => type == Unary && !WaitsForOthers ? Latency : null;
-
-    private long EndingsTotal
-    {
-        get
-        {
-            var total = 0L;
-            for (var i = 0; i < _endings.Length; i++)
-            {
-                total += Interlocked.Read(ref _endings[i]);
-            }
-            return total;
-        }
-    }
 
     /// <summary>Serves a call and sends its status to the client. The returned status is only for metrics.</summary>
     public abstract ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context);
@@ -113,22 +104,45 @@ internal abstract class GrpcMethod(string service, string name, string type = Gr
         return status;
     }
 
-    /// <summary>Takes the next request of a stream from the received bytes.</summary>
-    /// <returns>Null if there is none yet, or if it is refused.</returns>
-    protected T? TakeRequest<T>(
-        MessageParser<T> parser, ref ReadOnlySequence<byte> buffer, int bytesMax, bool isCompleted, bool isGzip,
-        out GrpcStatus refusal)
-        where T : class, IMessage<T>
+    /// <summary>Reads the only request of a call.</summary>
+    /// <returns>The request, or null and the reason for its refusal.</returns>
+    protected async ValueTask<(T? Request, GrpcStatus Refusal)> ReadRequestAsync<T>(
+        HttpContext http, ApiContext context, ParseRequest<T> parse, CancellationToken ends)
+        where T : class
     {
-        var verdict = GrpcFrame.TryTake(ref buffer, bytesMax, out var message, out var length, isGzip);
-        if (verdict != FrameVerdict.Message)
+        var (reader, incoming, bytesMax) = (http.Request.BodyReader, context.Incoming, Service.Options.MessageBytesMax);
+        while (true)
         {
-            var isBroken = verdict != FrameVerdict.Incomplete || (isCompleted && !buffer.IsEmpty);
-            refusal = isBroken ? GrpcFrame.Refusal(verdict, length, bytesMax) : GrpcStatus.Ok;
-            return null;
+            var read = await reader.ReadAsync(ends).ConfigureAwait(false);
+            var buffer = read.Buffer;
+            var verdict = GrpcFrame.TryTake(ref buffer, bytesMax, out var message, out var length, incoming.IsGzip);
+            var needsMore = verdict == FrameVerdict.Incomplete && !read.IsCompleted;
+            if (needsMore && incoming.TryHold(buffer.Length))
+            {
+                reader.AdvanceTo(buffer.Start, buffer.End);
+                continue;
+            }
+            var result = verdict == FrameVerdict.Message ? Parse(message, context, parse)
+                : (null, needsMore ? EtcdErrors.TooManyRequests : GrpcFrame.Refusal(verdict, length, bytesMax));
+            reader.AdvanceTo(buffer.End);
+            incoming.Release();
+            return result;
         }
-        Received.Count(length);
-        return RequestParser.Parse(parser, message, out refusal);
+    }
+
+    /// <summary>Counts and parses a complete request.</summary>
+    protected (T? Request, GrpcStatus Refusal) Parse<T>(
+        in ReadOnlySequence<byte> message, ApiContext context, ParseRequest<T> parse)
+    {
+        Received.Count(message.Length);
+        var flat = message.IsSingleSegment ? null : new PooledBuffer();
+        if (flat is not null)
+        {
+            message.CopyTo(flat.Append((int)message.Length));
+        }
+        var request = parse(flat is null ? message.FirstSpan : flat.Written, context.Answer, out var refusal);
+        flat?.Return();
+        return (request, refusal);
     }
 
     private static RequestResult ResultOf(GrpcCode code) => code switch

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -7,68 +6,22 @@ using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Streaming;
 using Synod.Engine.Requests;
-using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Hosting;
 
-/// <summary>Creates a call from the bytes of a request.</summary>
-/// <param name="message">The request; valid only until this method returns.</param>
-/// <param name="answer">The buffer for the frame of the answer.</param>
-/// <param name="refusal">The status if the request is refused.</param>
-/// <returns>The call, or null if the request is refused.</returns>
-internal delegate IUnaryCall? BeginUnary(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal);
-
 /// <summary>A method with one request and one answer.</summary>
-internal sealed class UnaryMethod(
-    string service, string name, INode node, LeaderRequirement leader, EtcdApiOptions options, BeginUnary begin,
-    bool waitsForOthers = false)
-    : GrpcMethod(service, name)
+internal sealed class UnaryMethod(GrpcService service, string name, ParseRequest<IUnaryCall> begin)
+    : GrpcMethod(service, name, Unary)
 {
-    private static readonly Action<object?> OnDeadline = static call =>
-        ((IUnaryCall)call!).TryAbandon(GrpcTimeout.Exceeded);
-
-    private static readonly Action<object?> OnClientGone = static call =>
-        ((IUnaryCall)call!).TryAbandon(new GrpcStatus(GrpcCode.Cancelled, "context canceled"));
-
-    private static readonly Action<object?> OnLeaderLost = static call =>
-        ((IUnaryCall)call!).TryAbandon(LeaderRequirement.Refusal);
-
-    /// <summary>
-    /// Clients take "no leader" as proof that nothing was changed, but this call may still take effect.
-    /// </summary>
-    private static readonly Action<object?> OnLeaderLostDuringChange = static call =>
-        ((IUnaryCall)call!).TryAbandon(EtcdErrors.TimedOut);
-
-    /// <inheritdoc/>
-    public override bool WaitsForOthers => waitsForOthers;
-
     /// <inheritdoc/>
     public override async ValueTask<GrpcStatus> ServeAsync(HttpContext http, ApiContext context)
     {
-        if (!(waitsForOthers ? leader.MayStayOpen(http.Request) : leader.IsMet(http.Request)))
+        var leader = Service.Leader;
+        if (!(WaitsForOthers ? leader.MayStayOpen(http.Request) : leader.IsMet(http.Request)))
         {
             return Refuse(http, LeaderRequirement.Refusal);
         }
-
-        var reader = http.Request.BodyReader;
-        IUnaryCall? call;
-        GrpcStatus status;
-        while (true)
-        {
-            var read = await reader.ReadAsync(context.Deadline).ConfigureAwait(false);
-            if (TryBegin(read, context, out var consumed, out call, out status))
-            {
-                reader.AdvanceTo(consumed);
-                context.Incoming.Release();
-                break;
-            }
-            if (!context.Incoming.TryHold(read.Buffer.Length))
-            {
-                reader.AdvanceTo(read.Buffer.End);
-                return Refuse(http, EtcdErrors.TooManyRequests);
-            }
-            reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-        }
+        var (call, status) = await ReadRequestAsync(http, context, begin, context.Deadline).ConfigureAwait(false);
         if (context.IsDenied)
         {
             context.Subject = call?.Subject ?? default;
@@ -81,19 +34,17 @@ internal sealed class UnaryMethod(
         call.Caller = context.Caller;
         if (call is WaitingCall waiting)
         {
-            (waiting.Client, waiting.Action) = (context.Client, Name);
+            waiting.Client = context.Client;
         }
-        call.Submit(node);
+        var running = call.RunAsync(Service.Node);
         // A call that waits for other clients must end when its own client disconnects. Other calls end soon anyway.
-        await using var gone = call.MayWaitLong
-            ? http.RequestAborted.UnsafeRegister(OnClientGone, call)
-            : default;
-        await using var lost = call.MayWaitLong
-            ? leader.LossFor(http.Request)
-                .UnsafeRegister(waitsForOthers ? OnLeaderLost : OnLeaderLostDuringChange, call)
-            : default;
-        await using var late = context.Deadline.UnsafeRegister(OnDeadline, call);
-        status = await call.Ended.ConfigureAwait(false);
+        await using var gone = AbandonAt(call, GrpcStatus.Cancelled, call.MayWaitLong ? http.RequestAborted : default);
+        // Clients take "no leader" as proof that nothing was changed, but a change may still take effect.
+        await using var lost = AbandonAt(
+            call, WaitsForOthers ? LeaderRequirement.Refusal : EtcdErrors.TimedOut,
+            call.MayWaitLong ? leader.LossFor(http.Request) : default);
+        await using var late = AbandonAt(call, GrpcTimeout.Exceeded, context.Deadline);
+        status = await running.ConfigureAwait(false);
         context.Subject = CallAudit.IsDenied(status) ? call.Subject : default;
         if (status.IsOk)
         {
@@ -111,8 +62,8 @@ internal sealed class UnaryMethod(
             }
             else
             {
-                await context.Answers.WaitForClientAsync(
-                    AnswerPieces.WriteAsync(http, context.Answer.WrittenMemory), options.ClientReadMax, http.Abort)
+                await context.Answers
+                    .WaitForClientAsync(AnswerPieces.WriteAsync(http, context.Answer.WrittenMemory), http.Abort)
                     .ConfigureAwait(false);
             }
         }
@@ -120,6 +71,9 @@ internal sealed class UnaryMethod(
         GrpcResponse.End(http.Response, status, bodyBegun: status.IsOk);
         return status;
     }
+
+    private static CancellationTokenRegistration AbandonAt(IUnaryCall call, GrpcStatus status, CancellationToken end) =>
+        end.UnsafeRegister(_ => call.Abandon(status), null);
 
     private static void CountUnread(HttpContext http, int bytes)
     {
@@ -133,45 +87,12 @@ internal sealed class UnaryMethod(
     {
         try
         {
-            await new AnswerStream(node, piece => AnswerPieces.WriteAsync(http, piece), http.Abort).SendAsync(answer)
-                .ConfigureAwait(false);
+            await new AnswerStream(Service.Node, piece => AnswerPieces.WriteAsync(http, piece), http.Abort)
+                .SendAsync(answer).ConfigureAwait(false);
         }
         finally
         {
             answer.Return();
         }
-    }
-
-    /// <summary>Creates a call if the request has arrived completely.</summary>
-    private bool TryBegin(
-        in ReadResult read, ApiContext context,
-        out SequencePosition consumed, out IUnaryCall? call, out GrpcStatus status)
-    {
-        call = null;
-        var (buffer, answer) = (read.Buffer, context.Answer);
-        var verdict = GrpcFrame.TryTake(
-            ref buffer, options.MessageBytesMax, out var message, out var length, context.Incoming.IsGzip);
-        consumed = buffer.End;
-        if (verdict == FrameVerdict.Incomplete && !read.IsCompleted)
-        {
-            status = default;
-            return false;
-        }
-        if (verdict != FrameVerdict.Message)
-        {
-            status = GrpcFrame.Refusal(verdict, length, options.MessageBytesMax);
-            return true;
-        }
-        Received.Count(length);
-        if (message.IsSingleSegment)
-        {
-            call = begin(message.FirstSpan, answer, out status);
-            return true;
-        }
-        var flat = new PooledBuffer();
-        message.CopyTo(flat.Append((int)message.Length));
-        call = begin(flat.Written, answer, out status);
-        flat.Return();
-        return true;
     }
 }

@@ -1,17 +1,16 @@
-using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Gateway;
 using Synod.Api.Etcd.Hosting;
+using Synod.Api.Etcd.Leases;
 using Synod.Api.Etcd.Metrics;
-using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Watching;
+using Synod.Engine.Requests;
 using Synod.Hosting.Http;
 using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
-using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Services;
 
@@ -19,7 +18,6 @@ namespace Synod.Api.Etcd.Services;
 internal sealed class ApiServices : IDisposable
 {
     private readonly LeaderRequirement _leader;
-    private readonly WatchStreams _streams;
     private readonly CancellationTokenSource _closing = new();
     private readonly ApiMeter _meter;
     private readonly OpenCalls _calls;
@@ -41,47 +39,38 @@ internal sealed class ApiServices : IDisposable
         };
         var identity = new ApiIdentity(node);
         var kv = new KvService(node, identity, options);
-        var maintenance =
-            new MaintenanceService(node, identity, time, options.QuotaOf ?? (_ => options.StoreQuotaBytes));
-        var auth = new AuthService(node, authenticator, identity, _closing.Token);
-        var cluster = new ClusterService(node, identity, _closing.Token);
+        var renewals = new LeaseRenewals(node, time);
         _leader = new LeaderRequirement(node, options, time);
-        _streams = new WatchStreams(node, identity, options, time, logger);
-        var coordination = new CoordinationMethods(node, _leader, identity, options, time, _closing.Token);
+        var streams = new WatchStreams(node, identity, options, time, logger);
         DirectMethod[] direct =
         [
             Store("Range", kv.Range), Store("Put", kv.Put), Store("DeleteRange", kv.DeleteRange), Store("Txn", kv.Txn),
         ];
         GrpcMethod[] methods =
         [
-            .. coordination.All,
+            .. new LeaseService(renewals, identity, time).MethodsOf(Service("etcdserverpb.Lease")),
+            .. LockService.MethodsOf(Service("v3lockpb.Lock"), caller => new(Queue(caller), identity)),
+            .. ElectionService.MethodsOf(Service("v3electionpb.Election"), caller => new(Queue(caller), identity)),
             .. direct.Select(static method => method.Method),
-            Unary(KvService.Name, "Compact", kv.Compact),
-            new WatchMethod(_leader, _streams, options),
-            Unary(ClusterService.Name, "MemberList", cluster.List),
-            Unary(MaintenanceService.Name, "Status", maintenance.Status),
-            Unary(MaintenanceService.Name, "HashKV", maintenance.HashKv),
-            Unary(MaintenanceService.Name, "Hash", maintenance.Hash),
-            Unary(MaintenanceService.Name, "Defragment", maintenance.Defragment),
-            Unary(MaintenanceService.Name, "Alarm", maintenance.Alarm),
-            Unary(MaintenanceService.Name, "Downgrade", MaintenanceService.Downgrade),
-            Unary(MaintenanceService.Name, "MoveLeader", maintenance.MoveLeader),
-            new SnapshotMethod(node, _leader, identity, options, _closing.Token),
-            Unary(MaintenanceService.HealthName, "Check", maintenance.Check),
-            new HealthWatchMethod(node, _leader, options, time, _closing.Token),
-            .. auth.Methods.Select(method => Unary(AuthService.Name, method.Key, method.Value)),
-            .. cluster.Changes.Select(method => Unary(ClusterService.Name, method.Key, method.Value)),
+            new UnaryMethod(Service(KvService.Name), "Compact", kv.Compact),
+            new WatchMethod(Service("etcdserverpb.Watch"), streams) { WaitsForOthers = true },
+            .. new MaintenanceService(node, identity, time, options.QuotaOf ?? (_ => options.StoreQuotaBytes))
+                .MethodsOf(Service("etcdserverpb.Maintenance")),
+            .. new HealthService(node, time).MethodsOf(Service("grpc.health.v1.Health")),
+            .. new AuthService(Service("etcdserverpb.Auth"), node, authenticator, identity).Methods,
+            .. new ClusterService(Service("etcdserverpb.Cluster"), node, identity).Methods,
         ];
-        var health = new HealthPage(node, time, options.FaultElsewhere);
+        var checks = new HealthChecks(node, time);
+        var health = new HealthPage(node, checks, options.FaultElsewhere);
         Pages = new Dictionary<string, PlainPage>(
-            ProbePage.All(node, time, options.CheckStoresAsync), StringComparer.Ordinal)
+            ProbePage.All(node, checks, options.CheckStoresAsync), StringComparer.Ordinal)
         {
             ["/health"] = health,
             ["/debug/vars"] = new VariablesPage(node, identity),
         };
         Methods = methods;
         Array.ForEach(methods, method => host.Measure("etcd", method));
-        _meter = new ApiMeter(host.MeterScope, methods, _streams, health, identity, node);
+        _meter = new ApiMeter(host.MeterScope, methods, streams, health, identity, node);
         _calls = new OpenCalls(options.OpenCallsMax);
         var gateway = new JsonGateway(methods, options, answers, requests, _closing.Token);
         var limits = new RequestLimits(_calls, answers, requests);
@@ -89,10 +78,12 @@ internal sealed class ApiServices : IDisposable
         Requests = new RequestDispatcher(methods, gateway, limits, admission, options, time, logger);
         Direct = new DirectService(direct, node, admission, limits, options, time, logger);
 
-        DirectMethod Store(string name, BeginStoreCall begin) => new(Unary(KvService.Name, name, begin.Invoke), begin);
+        GrpcService Service(string name) => new(name, node, _leader, options, _closing.Token);
 
-        UnaryMethod Unary(string service, string name, BeginUnary begin) =>
-            new(service, name, node, _leader, options, begin);
+        DirectMethod Store(string name, ParseRequest<IStoreCall> begin) =>
+            new(new UnaryMethod(Service(KvService.Name), name, begin), begin);
+
+        OwnershipQueue Queue(Caller caller) => new(new StoreAccess(node, caller), renewals, time);
     }
 
     /// <summary>The methods of all services.</summary>
@@ -119,7 +110,6 @@ internal sealed class ApiServices : IDisposable
         }
         _closing.Cancel();
         _closing.Dispose();
-        _streams.Dispose();
         _leader.Dispose();
         _meter.Dispose();
     }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
+using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
@@ -15,54 +16,31 @@ namespace Synod.Api.Etcd.Watching;
 /// A watch stream of a client. Its own task handles the requests, the apply actor delivers the events, and both write
 /// to one outbox.
 /// </summary>
-#pragma warning disable CA1001 // The token source has no timer, and the apply actor may use it after the stream ended.
-internal sealed class GrpcWatchStream : WatchStream
-#pragma warning restore CA1001
+internal sealed class GrpcWatchStream(
+    long number, INode node, ApiIdentity identity, EtcdApiOptions limits, AnswerBudget budget, StreamEnd ends,
+    ILogger logger) : WatchStream
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<long, GrpcWatcher> _watchers = [];
-    private readonly CancellationTokenSource _end = new();
-    private readonly INode _node;
-    private readonly ILogger _logger;
+    private readonly INode _node = node;
     private long _nextId;
-    private bool _isEnding;
     private long _lastRevision;
 
-    public GrpcWatchStream(
-        long number, INode node, ApiIdentity identity, EtcdApiOptions limits, AnswerBudget budget, ILogger logger)
-    {
-        Number = number;
-        _node = node;
-        _logger = logger;
-        Identity = identity;
-        Limits = limits;
-        Budget = budget;
-        Outbox = new WatchOutbox(limits.WatchBacklogBytesMax, budget, () => HubCall.Wake(node))
-        {
-            Node = node,
-        };
-    }
-
     /// <summary>The number of the stream in the log.</summary>
-    public long Number { get; }
+    public long Number => number;
 
     /// <summary>The responses that wait to be written.</summary>
-    public WatchOutbox Outbox { get; }
+    public WatchOutbox Outbox { get; } =
+        new(limits.WatchBacklogBytesMax, budget, () => HubCall.Wake(node)) { Node = node };
 
     public AuditClient Client { get; init; }
 
-    public ApiIdentity Identity { get; }
+    public ApiIdentity Identity => identity;
 
-    public EtcdApiOptions Limits { get; }
+    public EtcdApiOptions Limits { get; } = limits;
 
     /// <summary>The memory budget for the events of all streams.</summary>
-    public AnswerBudget Budget { get; }
-
-    /// <summary>Cancelled when the server ends the stream. <see cref="EndStatus"/> has the reason.</summary>
-    public CancellationToken Ending => _end.Token;
-
-    /// <summary>The reason why the server ended the stream.</summary>
-    public GrpcStatus EndStatus { get; private set; }
+    public AnswerBudget Budget { get; } = budget;
 
     public int WatcherCount
     {
@@ -76,19 +54,7 @@ internal sealed class GrpcWatchStream : WatchStream
     }
 
     /// <summary>Ends the stream from the server's side.</summary>
-    public void End(GrpcStatus status)
-    {
-        lock (_lock)
-        {
-            if (_isEnding)
-            {
-                return;
-            }
-            _isEnding = true;
-            EndStatus = status;
-        }
-        _ = _end.CancelAsync(); // The callbacks must not run here, because this can be the apply actor.
-    }
+    public void End(GrpcStatus status) => ends.End(status);
 
     /// <summary>Handles a request of the client.</summary>
     public void Handle(WatchRequest request)
@@ -102,7 +68,7 @@ internal sealed class GrpcWatchStream : WatchStream
                 Cancel(request.CancelRequest.WatchId);
                 break;
             case WatchRequest.RequestUnionOneofCase.ProgressRequest:
-                _node.Submit(new RequestWatchProgress(this));
+                Submit((hub, store) => hub.AskProgress(this, store), Fail);
                 break;
         }
     }
@@ -112,11 +78,13 @@ internal sealed class GrpcWatchStream : WatchStream
     {
         Interlocked.Exchange(ref _lastRevision, revision);
         response.Header = Identity.Now.Header(revision);
-        Outbox.Post(WatchAnswers.Frame(response));
+        var frame = new PooledBuffer();
+        AnswerWriter.Frame(frame, response);
+        Outbox.Post(frame);
     }
 
     /// <summary>Sends a response whose header has the last known revision.</summary>
-    public void Answer(WatchResponse response) => Answer(response, Interlocked.Read(ref _lastRevision));
+    private void Answer(WatchResponse response) => Answer(response, Interlocked.Read(ref _lastRevision));
 
     /// <inheritdoc/>
     public override void Progress(long revision) =>
@@ -128,13 +96,13 @@ internal sealed class GrpcWatchStream : WatchStream
         Forget(watcher);
         if (last.CancelReason.Length > 0)
         {
-            ApiLog.WatcherCancelled(_logger, Number, last.CancelReason);
+            ApiLog.WatcherCancelled(logger, Number, last.CancelReason);
         }
         Answer(last);
     }
 
     /// <summary>Frees the id of a watcher.</summary>
-    public void Forget(GrpcWatcher watcher)
+    private void Forget(GrpcWatcher watcher)
     {
         lock (_lock)
         {
@@ -171,7 +139,18 @@ internal sealed class GrpcWatchStream : WatchStream
                 this, id, range, request.StartRevision, request.ProgressNotify, WatchRequests.OptionsOf(request));
             _watchers[id] = watcher;
         }
-        _node.Submit(new CreateWatcher(this, watcher));
+        Submit((hub, store) => hub.Add(watcher, store), failure => NotCreated(watcher, failure));
+    }
+
+    private void NotCreated(GrpcWatcher watcher, Failure failure)
+    {
+        if (failure is Failure.NotMember or Failure.ValueDamaged)
+        {
+            Fail(failure); // The client resumes its watchers on another member. It would not after a cancellation.
+            return;
+        }
+        Forget(watcher);
+        Answer(RefusalOf(watcher.Id, EtcdErrors.Of(failure).Message));
     }
 
     private void Cancel(long id)
@@ -184,9 +163,29 @@ internal sealed class GrpcWatchStream : WatchStream
                 return; // The watcher may just have ended by itself. etcd sends no response either.
             }
         }
-        _node.Submit(new CancelWatcher(this, watcher));
+        Submit(Remove, Fail);
+
+        void Remove(WatchHub hub, OrderedStore store)
+        {
+            // If the watcher ended by itself in the meantime, its last response was already sent.
+            if (hub.Remove(watcher))
+            {
+                Answer(new WatchResponse { WatchId = id, Canceled = true }, store.CurrentRevision);
+            }
+        }
     }
 
     // Clients match answers to requests by their order, so a refusal waits for the watchers before it.
-    private void Refuse(string reason) => _node.Submit(new RefuseWatcher(this, reason));
+    private void Refuse(string reason) => Submit(
+        (_, store) => Answer(RefusalOf(WatchAnswers.NoWatcher, reason), store.CurrentRevision),
+        _ => Answer(RefusalOf(WatchAnswers.NoWatcher, reason)));
+
+    /// <summary>Ends the stream. Otherwise the client would wait for a response that never comes.</summary>
+    private void Fail(Failure failure) => End(EtcdErrors.Of(failure));
+
+    private void Submit(Action<WatchHub, OrderedStore> run, Action<Failure> fail) =>
+        _node.Submit(new HubCall(run) { OnFailure = fail });
+
+    private static WatchResponse RefusalOf(long id, string reason) =>
+        new() { WatchId = id, Created = true, Canceled = true, CancelReason = reason };
 }

@@ -1,7 +1,6 @@
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.KeyValue.Reads;
-using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Watching;
 
@@ -18,14 +17,6 @@ internal static class WatchAnswers
     private const int EventKeyField = 2;
     private const int EventPreviousField = 3;
     private const long DeleteType = 1;
-
-    /// <summary>Creates a complete frame for a response without events.</summary>
-    public static PooledBuffer Frame(WatchResponse response)
-    {
-        var frame = new PooledBuffer();
-        AnswerWriter.Frame(frame, response);
-        return frame;
-    }
 
     /// <summary>
     /// Starts a frame of events. The other fields follow the events, because protobuf permits any order.
@@ -58,15 +49,8 @@ internal static class WatchAnswers
         KeyValueView previous = default;
         var hasPrevious = withPrevious && e.TryGetPrevious(out previous);
         into.Header(EventField, LengthOf(e, hasPrevious, previous));
-        if (e.IsDelete)
-        {
-            into.Field(EventTypeField, DeleteType);
-            KeyValueCodec.WriteTombstone(ref into, EventKeyField, e.KeyValue);
-        }
-        else
-        {
-            KeyValueCodec.Write(ref into, EventKeyField, e.KeyValue);
-        }
+        into.Field(EventTypeField, e.IsDelete ? DeleteType : 0);
+        KeyValueCodec.Write(ref into, EventKeyField, e.KeyValue);
         if (hasPrevious)
         {
             KeyValueCodec.Write(ref into, EventPreviousField, previous);
@@ -75,8 +59,6 @@ internal static class WatchAnswers
 
     private static int LengthOf(in EventView e, bool hasPrevious, in KeyValueView previous) =>
         (hasPrevious ? ProtobufWriter.SizeOfMessage(EventPreviousField, KeyValueCodec.Length(previous)) : 0)
-        + (e.IsDelete
-            ? ProtobufWriter.SizeOfField(EventTypeField, DeleteType)
-                + ProtobufWriter.SizeOfMessage(EventKeyField, KeyValueCodec.TombstoneLength(e.KeyValue))
-            : ProtobufWriter.SizeOfMessage(EventKeyField, KeyValueCodec.Length(e.KeyValue)));
+        + ProtobufWriter.SizeOfField(EventTypeField, e.IsDelete ? DeleteType : 0)
+        + ProtobufWriter.SizeOfMessage(EventKeyField, KeyValueCodec.Length(e.KeyValue));
 }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Security.Cryptography;
-using MessagePack;
 using Synod.Api.Zeo.Connections;
 using Synod.Api.Zeo.Protocol;
 using Synod.Contracts;
@@ -83,7 +82,7 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
     public void Register(ZeoConnection connection) => _connections.Add(connection);
 
     /// <inheritdoc/>
-    public void VoteEnded(TransactionKey key, VoteResult result) => OwnerOf(key)?.VoteEnded(key, result);
+    public void VoteEnded(TransactionKey key, VoteResult result) => OwnerOf(key)?.Transactions.VoteEnded(key, result);
 
     /// <inheritdoc/>
     public void Committed(TransactionKey key, CommittedTransaction transaction)
@@ -94,7 +93,7 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
         {
             if (connection == owner)
             {
-                owner.Committed(key, transaction.Tid, _database.Progress);
+                owner.Transactions.Committed(key, transaction.Tid, _database.Progress);
             }
             else if (!connection.IsClosed)
             {
@@ -105,7 +104,7 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
     }
 
     /// <inheritdoc/>
-    public void Ended(TransactionKey key) => OwnerOf(key)?.TransactionEnded(key);
+    public void Ended(TransactionKey key) => OwnerOf(key)?.Transactions.Ended(key);
 
     public void Packed()
     {
@@ -159,12 +158,12 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
             new("connections", (long)_connections.Count(static connection => !connection.IsClosed)),
             new("active_txns", (long)open.Count),
             new("waiting", (long)open.Count(static each => each.State == OpenState.Waiting)),
-            new("loads", Counters.Loads),
-            new("stores", Counters.Stores),
-            new("commits", Counters.Commits),
-            new("aborts", Counters.Aborts),
-            new("conflicts", Counters.Conflicts),
-            new("conflicts_resolved", Counters.Resolved),
+            new("loads", Counters[Counted.Loads]),
+            new("stores", Counters[Counted.Stores]),
+            new("commits", Counters[Counted.Commits]),
+            new("aborts", Counters[Counted.Aborts]),
+            new("conflicts", Counters[Counted.Conflicts]),
+            new("conflicts_resolved", Counters[Counted.Resolved]),
             new("last-transaction", _database.Progress.LastTid.ToString("x16", CultureInfo.InvariantCulture)),
             new("start", Counters.Start.ToString("ddd MMM d HH:mm:ss yyyy", CultureInfo.InvariantCulture)),
             new("lock_time", null),
@@ -176,7 +175,7 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
     internal override PauseService BeginPauses() => new DatabasePauses();
 
     private ZeoConnection? OwnerOf(TransactionKey key) =>
-        key.Owner == Owner ? _connections.Find(connection => connection.Owns(key)) : null;
+        key.Owner == Owner ? _connections.Find(connection => connection.Transactions.Owns(key)) : null;
 
     private void CloseAll(string reason)
     {
@@ -185,14 +184,5 @@ internal sealed class DatabaseHub(TimeProvider time) : StateMachineService, IObj
     }
 
     private static byte[] InvalidationOf(CommittedTransaction transaction) =>
-        ZeoMessage.Push("invalidateTransaction", (ref MessagePackWriter writer) =>
-        {
-            writer.WriteArrayHeader(2);
-            ZeoMessage.WriteId(ref writer, transaction.Tid);
-            writer.WriteArrayHeader(transaction.Oids.Count);
-            foreach (var oid in transaction.Oids)
-            {
-                ZeoMessage.WriteId(ref writer, oid);
-            }
-        });
+        ZeoMessage.Push("invalidateTransaction", ZeoMessage.Invalidations(transaction.Tid, transaction.Oids));
 }

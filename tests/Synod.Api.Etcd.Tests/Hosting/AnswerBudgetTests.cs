@@ -117,10 +117,10 @@ public sealed class AnswerBudgetTests : IAsyncLifetime
     [Fact]
     public async Task A_client_that_does_not_read_is_aborted_although_a_refused_request_returned_its_part()
     {
-        var budget = new AnswerBudget(1_000_000, 1_000_000);
+        var budget = new AnswerBudget(1_000_000, 1_000_000) { BlockingMax = ShortReadMax };
         Assert.True(budget.TryTake(600_000));
         var sending = new TaskCompletionSource<bool>();
-        var reading = budget.WaitForClientAsync(sending.Task, ShortReadMax, () => sending.TrySetResult(false));
+        var reading = budget.WaitForClientAsync(sending.Task, () => sending.TrySetResult(false));
         Assert.True(budget.TryTake(300_000));
         Assert.False(budget.TryTake(300_000));
         budget.Return(300_000);
@@ -144,6 +144,18 @@ public sealed class AnswerBudgetTests : IAsyncLifetime
         var last = await ending;
         Assert.True(last.Canceled);
         Assert.Contains("one revision has more bytes of events", last.CancelReason, StringComparison.Ordinal);
+    }
+
+    /// <summary>Otherwise the call would stay open for ever, even after its deadline or a disconnect.</summary>
+    [Fact]
+    public async Task A_call_with_several_steps_ends_if_its_answer_is_over_the_limit()
+    {
+        _opened = await RunningApi.OpenAsync(() => new EtcdApiOptions { AnswerBytesMax = ValueBytes / 2 });
+        await Api.Client.PutAsync("election/1", new string('v', ValueBytes));
+        var ending = await Api.Client.FailAsync(
+            "/v3electionpb.Election/Leader", new LeaderRequest { Name = ByteString.CopyFromUtf8("election") });
+        Assert.Equal(8, ending.Code);
+        Assert.Contains("answer is too large", ending.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,11 +1,7 @@
-using Synod.Api.Etcd.Hosting;
-using Synod.Api.Etcd.Protocol;
-using Synod.Contracts;
 using Synod.Engine;
 using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Commands;
-using Synod.KeyValue.Outcomes;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Services;
@@ -42,24 +38,5 @@ internal static class AlarmList
     {
         var alarm = new Alarm(request.MemberID, (AlarmKind)Math.Clamp((int)request.Alarm, 0, byte.MaxValue));
         return CommandWriter.AlarmChange(alarm, raises: request.Action == AlarmRequest.Types.AlarmAction.Activate);
-    }
-}
-
-/// <summary>A request that raises or clears an alarm.</summary>
-internal sealed class AlarmChangeCall(ReadOnlyMemory<byte> command, PooledBuffer answer, ApiIdentity identity)
-    : WriteCall(command, answer)
-{
-    /// <inheritdoc/>
-    protected override GrpcStatus Answer(Outcome outcome, OrderedStore store, PooledBuffer answer)
-    {
-        if (outcome is not AlarmOutcome changed)
-        {
-            return StoreErrors.StatusOf(((ErrorOutcome)outcome).Error);
-        }
-        var list = new AlarmResponse { Header = identity.Now.Header(changed.Revision) };
-        list.Alarms.AddRange(changed.Alarms.Select(
-            static alarm => new AlarmMember { MemberID = alarm.Member, Alarm = (AlarmType)alarm.Kind }));
-        AnswerWriter.Frame(answer, list);
-        return GrpcStatus.Ok;
     }
 }
