@@ -74,7 +74,7 @@ internal sealed class SlicedCall : ICallReceiver, IDisposable
     public void Cancel()
     {
         _cancellation.Cancel();
-        (Work as IStoreCall)?.TryAbandon(s_cancelled);
+        (Work as IStoreCall)?.Abandon(s_cancelled);
         _status ??= s_cancelled;
     }
 
