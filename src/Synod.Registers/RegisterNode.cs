@@ -320,6 +320,11 @@ public sealed class RegisterNode : IRegisterNode
             {
                 _inbox.Fail(request, RegisterFailure.NoSpace);
             }
+            else if (request is ChangeRequest { Window: { } window } change && !window.TryEnter(
+                change, _membership.Transactions.LengthOf(change.Key.Span), _options.StepBytesMax))
+            {
+                _inbox.Return(change);
+            }
             else
             {
                 _membership.Actor!.Take(request);

@@ -31,8 +31,8 @@ public sealed record RegisterOptions
     /// </summary>
     public int TransactionBytesMax { get; init; } = 33 << 20;
 
-    /// <summary>The most bytes of values that one transaction writes or reads at a time.</summary>
-    internal int StepBytesMax { get; init; } = 8 << 20;
+    /// <summary>The most bytes of values that one transaction or pipeline writes at a time.</summary>
+    internal int StepBytesMax { get; init; } = 2 << 20;
 
     /// <summary>The most requests of this node's clients in progress.</summary>
     public int RequestsMax { get; init; } = 65536;

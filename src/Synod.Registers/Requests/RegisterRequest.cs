@@ -52,6 +52,12 @@ public abstract class ChangeRequest(ReadOnlyMemory<byte> key, ReadOnlyMemory<byt
     /// </summary>
     public bool IgnoresMemoryLimit { get; init; }
 
+    /// <summary>See <see cref="ChangesRequest.LengthCreatedBy"/>.</summary>
+    internal int CreatedBytes { get; init; }
+
+    /// <summary>The window of the changes that its client has started together, or null.</summary>
+    internal ChangeWindow? Window { get; set; }
+
     /// <summary>Called when the change was applied, or when it had nothing to change.</summary>
     /// <param name="outcome">The outcome that the change function gave.</param>
     public abstract void Done(ReadOnlyMemory<byte> outcome);

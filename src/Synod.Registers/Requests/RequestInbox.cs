@@ -58,6 +58,13 @@ internal sealed class RequestInbox(RegisterOptions options, Action wake)
         request.Fail(failure);
     }
 
+    /// <summary>Hands a change back to its client, because its window is full.</summary>
+    public void Return(ChangeRequest request)
+    {
+        Leave(request);
+        request.Window!.Return(request);
+    }
+
     /// <summary>Ends a change.</summary>
     public void End(ChangeRequest request, ReadOnlyMemory<byte> outcome)
     {

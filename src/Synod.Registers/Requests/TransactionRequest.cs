@@ -92,4 +92,10 @@ public abstract class ComputeRequest(IReadOnlyList<ReadOnlyMemory<byte>> keys) :
 
     /// <summary>Called when the last computation has taken effect.</summary>
     public abstract void Done();
+
+    /// <summary>
+    /// Whether another thread works on these states. The node keeps the registers and asks again, and calls
+    /// <see cref="Compute"/> afterwards. Each attempt passes one list. It must not throw.
+    /// </summary>
+    internal virtual bool IsComputing(IReadOnlyList<RegisterView> states) => false;
 }

@@ -56,10 +56,26 @@ internal sealed class ClientTransaction(
         (_heldBytes, _pinned) = (0, []);
     }
 
+    /// <summary>Whether the request still computes on another thread. Then the owner continues later.</summary>
+    public bool WaitsForResults(StepOwner owner, RegisterView[] states)
+    {
+        var waits = Place is not null && ((ComputeRequest)request).IsComputing(states);
+        if (waits)
+        {
+            exchange.ContinueLater(owner);
+        }
+        return waits;
+    }
+
     /// <summary>Returns null, or why the results cannot be written.</summary>
     public RegisterFailure? Compute(RegisterView[] states, out IReadOnlyList<ChangeResult>? results)
     {
         var compute = (ComputeRequest)request;
+        if (Place is null)
+        {
+            results = null; // The client has a failure, so the transaction must not commit.
+            return RegisterFailure.NotServing;
+        }
         try
         {
             results = compute.Compute(states);

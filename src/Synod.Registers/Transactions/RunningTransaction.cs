@@ -144,7 +144,11 @@ internal sealed class RunningTransaction : StepOwner
         {
             states[i] = states[i] with { NextVersion = _versions[i] };
         }
-        _failure ??= _reads.Failure ?? _client.Compute(states, out _results);
+        if ((_failure ??= _reads.Failure) is null && _client.WaitsForResults(this, states))
+        {
+            return false;
+        }
+        _failure ??= _client.Compute(states, out _results);
         for (var register = 0; _failure is null && register < _results?.Count; register++)
         {
             if (_results[Request.Order[register]].Writes)

@@ -59,6 +59,9 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
     private StateReads? _reads;
     private int _passes;
 
+    /// <summary>Whether the states of the last pass are known to be of one moment.</summary>
+    private bool _isSnapshot;
+
     public override void Take(RegisterRequest ended) => _reads!.Take((StepRead)ended);
 
     public override void Continue()
@@ -69,12 +72,17 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
             return;
         }
         var states = _reads.States;
-        if (_reads.Failure is null && MayBeRemoved(states))
+        if (_reads.Failure is null && !_isSnapshot && MayBeRemoved(states))
         {
             Exchange.Begin(client);
         }
         else if (_reads.Failure is not null || states.Length == 1 || IsUnchanged(states))
         {
+            _isSnapshot = _reads.Failure is null;
+            if (_isSnapshot && client.WaitsForResults(this, states))
+            {
+                return;
+            }
             if ((_reads.Failure ?? client.Compute(states, out _)) is { } failure)
             {
                 client.Fail(failure == RegisterFailure.Unknown ? RegisterFailure.NoQuorum : failure);

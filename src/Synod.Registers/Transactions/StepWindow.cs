@@ -9,6 +9,9 @@ namespace Synod.Registers.Transactions;
 /// </summary>
 internal sealed class StepWindow(TransactionExchange exchange)
 {
+    /// <summary>A read needs no journal, so a window has room for so many times as many bytes of them.</summary>
+    private const int ReadFactor = 4;
+
     private long _bytes;
 
     /// <summary>By how much the last changes have exceeded their estimate, on average. Null before the first.</summary>
@@ -27,7 +30,7 @@ internal sealed class StepWindow(TransactionExchange exchange)
     /// <summary>Counts a read before it is sent.</summary>
     public StepRead Add(StepRead read)
     {
-        _bytes += read.CountedBytes = exchange.LengthOf(read.Key.Span);
+        _bytes += read.CountedBytes = exchange.LengthOf(read.Key.Span) / ReadFactor;
         return read;
     }
 

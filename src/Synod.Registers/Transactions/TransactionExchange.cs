@@ -33,6 +33,8 @@ internal sealed class TransactionExchange
     public static readonly Comparer<ReadOnlyMemory<byte>> KeyOrder =
         Comparer<ReadOnlyMemory<byte>>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
 
+    private static readonly TimeSpan ResultsCheckEvery = TimeSpan.FromMilliseconds(5);
+
     private readonly RegisterAcceptor _acceptor;
     private readonly BlockedRequests _blocked;
     private readonly UnfinishedRegisters _unfinished;
@@ -41,6 +43,10 @@ internal sealed class TransactionExchange
     private readonly SortedDictionary<Ballot, RunningRecovery> _recoveries = [];
     private readonly Queue<(StepOwner Owner, RegisterRequest? Request)> _ended = new();
     private readonly Queue<ClientTransaction> _delayed = new();
+
+    /// <summary>The transactions that wait for a computation on another thread.</summary>
+    private readonly List<StepOwner> _computing = [];
+    private Instant _checkAt = Instant.Never;
     private int[]? _pins;
 
     public TransactionExchange(
@@ -78,7 +84,7 @@ internal sealed class TransactionExchange
     /// <summary>When the next turn is due.</summary>
     public Instant Next => Serving is null ? Instant.Never
         : _ended.Count > 0 || _blocked.HasWoken ? Now : Instant.Min(
-            Instant.Min(_blocked.Next, _unfinished.Next),
+            Instant.Min(Instant.Min(_blocked.Next, _unfinished.Next), _checkAt),
             Instant.Min(Traces.Next, _delayed.Count > 0 ? Traces.PausedUntil : Instant.Never));
 
     private Instant Now => _acceptor.Now;
@@ -144,6 +150,12 @@ internal sealed class TransactionExchange
 
     /// <summary>Queues a result. Its owner continues in the next turn, because the caller is inside a round.</summary>
     public void Ended(StepOwner owner, RegisterRequest request) => _ended.Enqueue((owner, request));
+
+    public void ContinueLater(StepOwner owner)
+    {
+        _computing.Add(owner);
+        _checkAt = Instant.Min(_checkAt, Now + ResultsCheckEvery);
+    }
 
     public void Remove(RunningTransaction transaction)
     {
@@ -260,6 +272,10 @@ internal sealed class TransactionExchange
         }
         _unfinished.Turn(Now);
         _blocked.Turn(Now);
+        if (Now >= _checkAt)
+        {
+            WakeComputing();
+        }
         TakeEnded();
     }
 
@@ -278,6 +294,15 @@ internal sealed class TransactionExchange
         {
             first.Value.Fail(failure);
         }
+        WakeComputing();
+        TakeEnded();
+    }
+
+    private void WakeComputing()
+    {
+        _computing.ForEach(owner => _ended.Enqueue((owner, null)));
+        _computing.Clear();
+        _checkAt = Instant.Never;
     }
 
     private void TakeEnded()

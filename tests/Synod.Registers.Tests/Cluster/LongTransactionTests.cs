@@ -61,6 +61,23 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
+    public void Changes_with_one_window_run_in_their_order_and_a_few_at_a_time()
+    {
+        Prepare(exist: true);
+        var returned = 0;
+        var window = new ChangeWindow(() => returned++);
+        var changes = Array.ConvertAll(Keys, key => new TestChange(key, "big 9000") { Window = window });
+        for (ChangeRequest[] next = changes; next.Length > 0; (next, returned) = (window.Restart(), 0))
+        {
+            Assert.Equal(changes[^next.Length..], next);
+            Array.ForEach(next, _cluster[1].Submit);
+            _cluster.Run(() => changes.Count(static change => change.HasEnded) + returned == changes.Length);
+        }
+        Assert.All(Keys, key => Assert.Equal(9000, _cluster.Read(2, key)?.Length));
+        Assert.InRange(_sent.Values.Max(), WindowBytes / 2, 3 * WindowBytes);
+    }
+
+    [Fact]
     public void A_recovery_has_the_same_window()
     {
         Prepare(exist: true);
