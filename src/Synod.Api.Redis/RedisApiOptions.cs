@@ -8,6 +8,12 @@ namespace Synod.Api.Redis;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RedisApiOptions
 {
+    /// <summary>The default of <see cref="ScriptStepsMax"/>, and its lowest value.</summary>
+    public const int ScriptStepsLowest = Changes.WorkBudget.StepsMax;
+
+    /// <summary>The highest value of <see cref="ScriptStepsMax"/>.</summary>
+    public const int ScriptStepsHighest = 10 * ScriptStepsLowest;
+
     /// <summary>
     /// Where to listen: <c>redis://host:port</c>, where the host is an IP address or <c>localhost</c>, or
     /// <c>unix://</c> and the path of a socket file. Port 0 selects a free one.
@@ -25,6 +31,12 @@ public sealed record RedisApiOptions
     /// then only messages, scripts, transactions and commands that can free a lock wait for earlier commands.
     /// </summary>
     public bool OrdersPipelines { get; init; } = true;
+
+    /// <summary>
+    /// The steps of work after which a script of this node's clients is stopped. The node that runs a script serves no
+    /// other Redis client meanwhile.
+    /// </summary>
+    public int ScriptStepsMax { get; init; } = ScriptStepsLowest;
 
     /// <summary>
     /// The connection limit that INFO shows. The HTTP host enforces the actual limit, for all APIs together.

@@ -125,6 +125,9 @@ internal sealed record CommandSpec(string Name, int Arity)
     /// </summary>
     public bool IsLight { get; init; }
 
+    /// <summary>Whether the command can use the whole budget of a <see cref="Transactions.LongCall"/>.</summary>
+    public bool MayRunLong { get; init; }
+
     /// <summary>For a command that fills a gap with zeros: the offset in bytes at which it writes.</summary>
     public Func<Arguments, long>? WritesAt { get; init; }
 

@@ -11,10 +11,11 @@ internal sealed class KeyEdits
     private readonly int _database;
 
     public KeyEdits(
-        int database, IReadOnlyList<ReadOnlyMemory<byte>> registers, IReadOnlyList<RegisterView> states, long now)
+        int database, IReadOnlyList<ReadOnlyMemory<byte>> registers, IReadOnlyList<RegisterView> states, long now,
+        bool isLong)
     {
         _database = database;
-        Whole = new RegisterEdit(default, now) { Keys = this };
+        Whole = new RegisterEdit(default, now) { Keys = this, IsLong = isLong };
         All = [.. states.Select(state => new RegisterEdit(state, now) { Whole = Whole })];
         for (var i = 0; i < All.Length; i++)
         {

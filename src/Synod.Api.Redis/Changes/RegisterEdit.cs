@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Collections;
+using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Scripts;
 using Synod.Registers;
+using Synod.Registers.Requests;
 
 namespace Synod.Api.Redis.Changes;
 
@@ -32,6 +34,9 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     /// <summary>A shorter value costs no work, so a plain SET needs no <see cref="WorkBudget"/>.</summary>
     private const int FreeCopyBytesMax = 1024;
 
+    /// <summary>The registers refuse half as many bytes of new values, but only after they are computed.</summary>
+    private const int HeldBytesMax = 64 << 20;
+
     /// <summary>Redis's answer to a command that does not fit the content.</summary>
     public const string WrongType = "WRONGTYPE Operation against a key holding the wrong kind of value";
 
@@ -43,6 +48,9 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     /// <summary>Whether <see cref="Decoded"/> has changes that the payload lacks.</summary>
     private bool _isStale;
     private long _publishedBytes;
+
+    /// <summary>The length of the new value; for the edit that stands for several, that of all their values.</summary>
+    private long _heldBytes;
 
     /// <summary>Memory of <see cref="EditString"/> that only this edit uses: the payload, and then zeros.</summary>
     private byte[]? _editable;
@@ -62,8 +70,12 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     /// <summary>See <see cref="Arguments.Halvings"/>.</summary>
     public int Halvings { get; init; }
 
+    /// <summary>Whether the change runs in a <see cref="Transactions.LongCall"/>.</summary>
+    public bool IsLong { get; init; }
+
     /// <summary>The work that the whole change may still do.</summary>
-    public WorkBudget Work => Whole?.Work ?? (_work ??= new WorkBudget(Halvings));
+    public WorkBudget Work =>
+        Whole?.Work ?? (_work ??= new WorkBudget(IsLong ? WorkBudget.LongStepsMax : WorkBudget.StepsMax >> Halvings));
 
     /// <summary>The work so far, if this edit is not one of several.</summary>
     public long Steps => _work?.Spent ?? 0;
@@ -97,7 +109,10 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     public bool Exists => Kind != ValueKind.None;
 
     /// <summary>The content without its type; empty if there is none.</summary>
-    public ReadOnlySpan<byte> Value => Exists ? Encode()!.Value.Span[1..] : default;
+    public ReadOnlySpan<byte> Value => Memory.Span;
+
+    /// <inheritdoc cref="Value"/>
+    public ReadOnlyMemory<byte> Memory => Exists ? Encode()!.Value[1..] : default;
 
     /// <summary>
     /// Whether the content has this type or is absent. Otherwise the method writes an error as the answer.
@@ -153,8 +168,9 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     {
         if (length > FreeCopyBytesMax)
         {
-            Work.SpendCopy(length);
+            Work.Spend(length / WorkBudget.AllocatedBytesPerStep);
         }
+        Hold(length);
         value = NewPayload(kind, length);
         (Decoded, _writes) = (null, true);
     }
@@ -167,10 +183,11 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     {
         var old = Value;
         var length = Math.Max(old.Length, lengthMin);
+        Hold(length);
         if (_editable is null || _editable.Length <= length)
         {
             var capacity = _editable is null ? length : 2 * length;
-            Work.SpendCopy(capacity);
+            Work.Spend(capacity / WorkBudget.AllocatedBytesPerStep);
             _editable = new byte[1 + capacity];
             _editable[0] = (byte)ValueKind.String;
             old.CopyTo(_editable.AsSpan(1));
@@ -200,8 +217,9 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
             throw new LimitException(
                 $"ERR a hash, set, sorted set or list of Synod can have {Collection.BytesMax} bytes");
         }
+        Hold(collection.Bytes);
         Work.Spend(_isStale
-            ? 0 : (Collection.EncodeSteps * collection.Count) + (collection.Bytes / WorkBudget.CopiedBytesPerStep));
+            ? 0 : (Collection.EncodeSteps * collection.Count) + (collection.Bytes / WorkBudget.AllocatedBytesPerStep));
         (Decoded, _isStale, _writes, _editable) = (collection, true, true, null);
     }
 
@@ -209,6 +227,7 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     public void Delete()
     {
         (_payload, Decoded, _isStale, _editable) = (null, null, false, null);
+        Hold(0);
         Persist();
     }
 
@@ -253,6 +272,7 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
         (_payload, _expiry, _writes, TimeToLive, Publications) =
             (copy._payload, copy._expiry, copy._writes, copy.TimeToLive, copy.Publications);
         (Decoded, _isStale, _editable) = (null, false, null);
+        Hold(copy._heldBytes);
     }
 
     /// <summary>Creates the result of the edit: the new state of the register and the outcome.</summary>
@@ -264,6 +284,19 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
         TimeToLive = _expiry == ExpiryChange.Set && _payload is not null ? TimeToLive!.Value : default,
         Outcome = outcome,
     };
+
+    private void Hold(long bytes)
+    {
+        if (Whole is null)
+        {
+            return;
+        }
+        (Whole._heldBytes, _heldBytes) = (Whole._heldBytes + bytes - _heldBytes, bytes);
+        if (Whole._heldBytes > HeldBytesMax)
+        {
+            throw new LimitException(FailureText.OfChange(RegisterFailure.TooLarge));
+        }
+    }
 
     /// <summary>Returns a payload that never changes, and that keeps no spare memory.</summary>
     private ReadOnlyMemory<byte>? Freeze()

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using System.Text;
 
 namespace Synod.Api.Redis.Changes;
 
@@ -14,41 +15,66 @@ internal sealed class LimitException(string error) : Exception(error);
 /// an instruction of Lua, or other work that takes about as long. The count does not depend on the machine, so a change
 /// has the same result on every member.
 /// </summary>
-/// <param name="halvings">Above 0, the budget is a <see cref="WorkShare"/>.</param>
-internal sealed class WorkBudget(int halvings = 0)
+/// <param name="granted">The steps. Fewer than <see cref="StepsMax"/> are a <see cref="WorkShare"/>.</param>
+internal sealed class WorkBudget(long granted = WorkBudget.StepsMax)
 {
     /// <summary>These steps take about a tenth of a second.</summary>
     public const int StepsMax = 10_000_000;
+
+    /// <summary>The budget of a <see cref="Transactions.LongCall"/>, whose thread serves no other client.</summary>
+    public const int LongStepsMax = 30 * StepsMax;
 
     /// <summary>The steps of one lookup or insertion in a hash table, without the bytes of its key.</summary>
     public const int LookupSteps = 6;
 
     /// <summary>The steps to write or read one element of an answer.</summary>
-    public const int ElementSteps = 4;
+    public const int ElementSteps = 6;
 
     /// <summary>A step copies or compares this many bytes.</summary>
     public const int CopiedBytesPerStep = 32;
 
     /// <summary>A step compares this many bytes of a long text, or searches them for one byte.</summary>
-    public const int ScannedBytesPerStep = 128;
+    public const int ScannedBytesPerStep = 200;
+
+    /// <summary>A step fills this many bytes of new memory.</summary>
+    public const int AllocatedBytesPerStep = 20;
 
     /// <summary>A step hashes or converts this many bytes.</summary>
     public const int HashedBytesPerStep = 8;
 
-    public static readonly string Exceeded =
-        $"ERR the command, script or transaction was stopped at {StepsMax} steps of work; nothing was changed";
+    private const string Stopped = "ERR the command, script or transaction was stopped at ";
 
-    private long _granted = StepsMax >> halvings;
+    public static readonly string Exceeded = ErrorAt(StepsMax);
 
-    public long Left { get; private set; } = StepsMax >> halvings;
+    private static readonly byte[] StoppedCommand = Encoding.ASCII.GetBytes($"-{Stopped}");
 
-    public long Spent => _granted - Left;
+    private static readonly byte[] StoppedTransaction =
+        Encoding.ASCII.GetBytes($"-{Transactions.TransactionChange.Aborted}{Stopped}");
+
+    private readonly bool _isShare = granted < StepsMax;
+    private long _granted = granted;
+
+    /// <summary>The steps of the whole change at which the running command begins and must end.</summary>
+    private (long Start, long End) _command = (0, granted);
+
+    public long Left { get; private set; } = granted;
+
+    public long Spent => _command.End - Left;
+
+    /// <summary>Whether the budget has stopped a transaction, or a command that is no script.</summary>
+    public static bool IsExceeded(ReadOnlySpan<byte> outcome) =>
+        outcome.StartsWith(StoppedCommand) || outcome.StartsWith(StoppedTransaction);
 
     /// <summary>Enlarges a share, at most to the whole budget.</summary>
-    public void Grant(long steps)
+    public void Grant(long steps) => Allow(Math.Min(_granted + steps, StepsMax));
+
+    /// <summary>Sets the limit of the next command. It enlarges a budget that was smaller from the start.</summary>
+    public void Allow(long steps)
     {
-        steps = Math.Min(steps, StepsMax - _granted);
-        (_granted, Left) = (_granted + steps, Left + steps);
+        var spent = Spent;
+        _granted = Math.Max(_granted, steps);
+        _command = spent + steps <= _granted ? (spent, spent + steps) : (0, _granted);
+        Left = _command.End - spent;
     }
 
     /// <exception cref="LimitException">The budget is used up.</exception>
@@ -62,12 +88,14 @@ internal sealed class WorkBudget(int halvings = 0)
     }
 
     /// <summary>Ends a share at once if it lacks so many steps, because its work until then would be lost.</summary>
-    public void Expect(long steps) => Spend(halvings > 0 && steps > Left ? Left + 1 : 0);
+    public void Expect(long steps) => Spend(_isShare && steps > Left ? Left + 1 : 0);
 
     public void SpendCopy(long bytes) => Spend(bytes / CopiedBytesPerStep);
 
     public void SpendLookup(int keyBytes) => Spend(LookupSteps + (keyBytes / HashedBytesPerStep));
 
+    private static string ErrorAt(long steps) => $"{Stopped}{steps} steps of work; nothing was changed";
+
     [DoesNotReturn]
-    private static void Stop() => throw new LimitException(Exceeded);
+    private void Stop() => throw new LimitException(ErrorAt(_command.End - _command.Start));
 }

@@ -50,7 +50,7 @@ internal static class CollectionCommands
     public static int[] DrawPlaces(RegisterEdit register, int size, long count)
     {
         var places = new int[size == 0 ? 0 : count < 0 ? -count : Math.Min(count, size)];
-        register.Work.Spend(WorkBudget.LookupSteps * (long)places.Length);
+        register.Work.Spend(3L * WorkBudget.LookupSteps * places.Length);
 
         // These are the first steps of a Fisher-Yates shuffle, which stores only the places that have moved.
         var moved = new Dictionary<int, int>();

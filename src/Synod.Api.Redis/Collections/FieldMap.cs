@@ -3,21 +3,32 @@ using Synod.Api.Redis.Protocol;
 
 namespace Synod.Api.Redis.Collections;
 
-/// <summary>The members of a set, or the names and values of a hash in turn, in the order of their addition.</summary>
-internal sealed class FieldMap(ValueKind kind, List<byte[]> entries, WorkBudget work) : Collection(kind, work)
+/// <summary>The members of a set, or the fields of a hash, in the order of their addition.</summary>
+internal sealed class FieldMap(ValueKind kind, ArraySegment<byte> stored, WorkBudget work)
+    : Collection(kind, stored, work)
 {
-    private readonly int _step = kind == ValueKind.Hash ? 2 : 1;
+    /// <summary>It stands for a removed element, until a command needs the places.</summary>
+    private const int Gap = int.MinValue;
 
-    /// <summary>The index of each name in the entries; null until there have been some searches.</summary>
-    private Dictionary<byte[], int>? _indexes;
+    /// <summary>The places; null until there have been some searches.</summary>
+    private NameIndex? _index;
     private int _searches;
+    private int _gaps;
 
-    /// <summary>The entries of removed elements are null, until a command needs the places.</summary>
-    private int _removed;
+    public override int Count => Elements.Count - _gaps;
 
-    public override int Count => (entries.Count / _step) - _removed;
-
-    public override IEnumerable<byte[]> Entries => Compact();
+    protected override List<int> Ordered
+    {
+        get
+        {
+            if (_gaps > 0)
+            {
+                Elements.RemoveAll(static element => element == Gap);
+                (_index, _searches, _gaps) = (null, 0, 0);
+            }
+            return Elements;
+        }
+    }
 
     /// <inheritdoc cref="Collection.Open"/>
     public static FieldMap? OpenHash(RegisterEdit register, ReplyWriter reply) =>
@@ -27,113 +38,72 @@ internal sealed class FieldMap(ValueKind kind, List<byte[]> entries, WorkBudget 
     public static FieldMap? OpenSet(RegisterEdit register, ReplyWriter reply) =>
         (FieldMap?)Open(register, ValueKind.Set, reply);
 
-    public override byte[] NameAt(int place) => EntryAt(place * _step);
+    public bool Contains(ReadOnlySpan<byte> name) => PlaceOf(name) is not null;
 
-    public override void WriteValue(int place, ReplyWriter reply) => reply.Bulk(EntryAt((2 * place) + 1));
-
-    public bool Contains(ReadOnlySpan<byte> name) => IndexOf(name) >= 0;
-
-    public byte[]? ValueOf(ReadOnlySpan<byte> name) => IndexOf(name) is >= 0 and var index ? entries[index + 1] : null;
+    public bool TryGetValue(ReadOnlySpan<byte> name, out ReadOnlySpan<byte> value)
+    {
+        var place = PlaceOf(name);
+        value = place is null ? default : ValueOf(Elements[place.Value]);
+        return place is not null;
+    }
 
     /// <summary>Adds a member, or sets a field. Returns whether the name is new.</summary>
     public bool Put(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value = default)
     {
-        var index = IndexOf(name);
-        if (index < 0)
+        if (PlaceOf(name) is not { } place)
         {
-            Work.SpendLookup(name.Length);
-            entries.Add(name.ToArray());
-            _indexes?.Add(entries[^1], entries.Count - 1);
-            Bytes += SizeOf(name);
+            Elements.Add(Add(name, value));
+            _index?.Numbers.Add(Elements.Count - 1);
+            return true;
         }
-        if (_step == 2 && index < 0)
+        if (Kind == ValueKind.Hash)
         {
-            entries.Add(value.ToArray());
-            Bytes += SizeOf(value);
+            Free(Elements[place]);
+            Elements[place] = Add(name, value);
         }
-        else if (_step == 2)
-        {
-            Bytes += SizeOf(value) - SizeOf(entries[index + 1]);
-            entries[index + 1] = value.ToArray();
-        }
-        return index < 0;
+        return false;
     }
 
     public override bool Remove(ReadOnlySpan<byte> name)
     {
-        var index = IndexOf(name);
-        if (index < 0)
+        if (PlaceOf(name) is not { } place)
         {
             return false;
         }
-        _indexes?.Remove(entries[index]);
-        for (var i = index; i < index + _step; i++)
-        {
-            Bytes -= SizeOf(entries[i]);
-            entries[i] = null!;
-        }
-        _removed++;
+        RemoveAt(place);
         return true;
     }
 
-    /// <summary>Removes members of a set without a search.</summary>
-    public void RemoveAt(int[] places)
+    /// <summary>Removes an element. The others keep their places until a command reads one by its place.</summary>
+    public void RemoveAt(int place)
     {
-        foreach (var place in places)
+        Work.Spend(_gaps++ == 0 ? Elements.Count / 4 : 1);
+        _index?.Numbers.Remove(place);
+        Free(Elements[place]);
+        Elements[place] = Gap;
+    }
+
+    private int? PlaceOf(ReadOnlySpan<byte> name)
+    {
+        if (_index is not null || ++_searches > SearchesMax)
         {
-            _indexes?.Remove(entries[place]);
-            Bytes -= SizeOf(entries[place]);
-            entries[place] = null!;
+            return (_index ??= Index()).Find(name);
         }
-        _removed += places.Length;
-    }
-
-    private byte[] EntryAt(int index)
-    {
-        Work.Spend(_removed > 0 ? entries.Count / 2 : 0);
-        return Compact()[index];
-    }
-
-    private List<byte[]> Compact()
-    {
-        if (_removed > 0)
+        SpendSearch();
+        for (var place = 0; place < Elements.Count; place++)
         {
-            entries.RemoveAll(static entry => entry is null);
-            (_indexes, _searches, _removed) = (null, 0, 0);
-        }
-        return entries;
-    }
-
-    private int IndexOf(ReadOnlySpan<byte> name)
-    {
-        if (_indexes is null && ++_searches <= SearchesMax)
-        {
-            SpendSearch();
-            for (var i = 0; i < entries.Count; i += _step)
+            if (Elements[place] != Gap && name.SequenceEqual(NameOf(Elements[place])))
             {
-                if (entries[i] is { } entry && name.SequenceEqual(entry))
-                {
-                    return i;
-                }
-            }
-            return -1;
-        }
-        Work.SpendLookup(name.Length);
-        _indexes ??= Index();
-        return _indexes.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var index) ? index : -1;
-    }
-
-    private Dictionary<byte[], int> Index()
-    {
-        var indexes = new Dictionary<byte[], int>(Count, BytesComparer.Instance);
-        for (var i = 0; i < entries.Count; i += _step)
-        {
-            if (entries[i] is { } name)
-            {
-                Work.SpendLookup(name.Length);
-                indexes[name] = i;
+                return place;
             }
         }
-        return indexes;
+        return null;
+    }
+
+    private NameIndex Index()
+    {
+        var index = new NameIndex(place => NameOf(Elements[place]), Count, Work);
+        index.Numbers.UnionWith(Enumerable.Range(0, Elements.Count).Where(place => Elements[place] != Gap));
+        return index;
     }
 }

@@ -34,7 +34,7 @@ internal static class HashCommands
         }),
         Reading("hexists", 3, static (hash, arguments, reply) => reply.Integer(hash.Contains(arguments[2]))),
         Reading("hstrlen", 3, static (hash, arguments, reply) =>
-            reply.Integer(hash.ValueOf(arguments[2])?.Length ?? 0)),
+            reply.Integer(hash.TryGetValue(arguments[2], out var value) ? value.Length : 0)),
     ];
 
     private static CommandSpec Reading(string name, int arity, Action<FieldMap, Arguments, ReplyWriter> write) =>
@@ -50,7 +50,7 @@ internal static class HashCommands
     {
         for (var i = 2; i < arguments.Count; i++)
         {
-            if (hash.ValueOf(arguments[i]) is { } value)
+            if (hash.TryGetValue(arguments[i], out var value))
             {
                 reply.Bulk(value);
             }
@@ -109,7 +109,7 @@ internal static class HashCommands
         {
             return;
         }
-        if (!Numbers.TryRead(hash.ValueOf(arguments[2]) ?? "0"u8, out long value))
+        if (!Numbers.TryRead(hash.TryGetValue(arguments[2], out var text) ? text : "0"u8, out long value))
         {
             reply.Error("ERR hash value is not an integer");
             return;
@@ -136,7 +136,7 @@ internal static class HashCommands
         {
             return;
         }
-        var value = hash.ValueOf(arguments[2]) ?? "0"u8;
+        var value = hash.TryGetValue(arguments[2], out var text) ? text : "0"u8;
         register.Work.Spend(DecimalSum.Steps + value.Length);
         if (!Numbers.TryRead(value, out double _))
         {

@@ -4,42 +4,45 @@ using Synod.Api.Redis.Protocol;
 namespace Synod.Api.Redis.Collections;
 
 /// <summary>The items of a list.</summary>
-internal sealed class ItemList(List<byte[]> items, WorkBudget work) : Collection(ValueKind.List, work)
+internal sealed class ItemList(ArraySegment<byte> stored, WorkBudget work) : Collection(ValueKind.List, stored, work)
 {
-    public override int Count => items.Count;
-
-    public override IEnumerable<byte[]> Entries => items;
-
     /// <inheritdoc cref="Collection.Open"/>
     public static ItemList? Open(RegisterEdit register, ReplyWriter reply) =>
         (ItemList?)Open(register, ValueKind.List, reply);
 
-    public override byte[] NameAt(int place) => items[place];
-
-    public void Set(int place, byte[] item)
+    public void Set(int place, ReadOnlySpan<byte> item)
     {
-        Bytes += SizeOf(item) - SizeOf(items[place]);
-        items[place] = item;
+        Free(Elements[place]);
+        Elements[place] = Add(item);
     }
 
-    public void Insert(int place, params ReadOnlySpan<byte[]> added)
+    public void Insert(int place, ReadOnlySpan<byte> item)
     {
         SpendShift(Count - place);
-        items.InsertRange(place, added);
-        foreach (var item in added)
+        Elements.Insert(place, Add(item));
+    }
+
+    /// <summary>Adds the arguments behind the key at one end, one after the other.</summary>
+    public void Push(bool isLeft, Arguments arguments)
+    {
+        var items = new int[arguments.Count - 2];
+        for (var i = 0; i < items.Length; i++)
         {
-            Bytes += SizeOf(item);
+            items[isLeft ? ^(i + 1) : i] = Add(arguments[2 + i]);
         }
+        SpendShift(isLeft ? Count : 0);
+        Elements.InsertRange(isLeft ? 0 : Count, items);
     }
 
     public void RemoveRange(int start, int count)
     {
         SpendShift(Count - start);
+        Work.Spend(count);
         for (var i = start; i < start + count; i++)
         {
-            Bytes -= SizeOf(items[i]);
+            Free(Elements[i]);
         }
-        items.RemoveRange(start, count);
+        Elements.RemoveRange(start, count);
     }
 
     /// <summary>Removes items from one end. It writes them as an array or, without a count, one alone.</summary>
@@ -62,8 +65,9 @@ internal sealed class ItemList(List<byte[]> items, WorkBudget work) : Collection
         for (var i = 0; i < Math.Min(comparedMax, Count) && places.Count < foundMax; i++)
         {
             var place = fromLeft ? i : Count - 1 - i;
-            Work.Spend(1 + (Math.Min(item.Length, items[place].Length) / WorkBudget.CopiedBytesPerStep));
-            if (item.SequenceEqual(items[place]))
+            var other = NameOf(Elements[place]);
+            Work.Spend(1 + (Math.Min(item.Length, other.Length) / WorkBudget.CopiedBytesPerStep));
+            if (item.SequenceEqual(other))
             {
                 places.Add(place);
             }
@@ -73,12 +77,13 @@ internal sealed class ItemList(List<byte[]> items, WorkBudget work) : Collection
 
     public void RemoveAt(List<int> places)
     {
-        Work.Spend(Count);
+        const int Removed = int.MinValue;
+        Work.Spend(places.Count + (Count / 4));
         foreach (var place in places)
         {
-            Bytes -= SizeOf(items[place]);
-            items[place] = null!;
+            Free(Elements[place]);
+            Elements[place] = Removed;
         }
-        items.RemoveAll(static item => item is null);
+        Elements.RemoveAll(static item => item == Removed);
     }
 }

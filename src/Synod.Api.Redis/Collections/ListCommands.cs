@@ -37,12 +37,7 @@ internal static class ListCommands
         var needsList = arguments[0].Length > "LPUSH"u8.Length;
         if (!needsList || register.Exists)
         {
-            var items = new byte[arguments.Count - 2][];
-            for (var i = 0; i < items.Length; i++)
-            {
-                items[IsLeft(arguments) ? ^(i + 1) : i] = arguments[2 + i].ToArray();
-            }
-            list.Insert(IsLeft(arguments) ? 0 : list.Count, items);
+            list.Push(IsLeft(arguments), arguments);
             register.Save(list);
         }
         reply.Integer(list.Count);
@@ -127,7 +122,7 @@ internal static class ListCommands
             return;
         }
         var list = (ItemList)Collection.Of(register);
-        list.Set(place, arguments[3].ToArray());
+        list.Set(place, arguments[3]);
         register.Save(list);
         reply.Ok();
     }

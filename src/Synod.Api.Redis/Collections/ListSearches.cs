@@ -77,7 +77,7 @@ internal static class ListSearches
             reply.Integer(register.Exists ? -1 : 0);
             return;
         }
-        list.Insert(place + (isAfter ? 1 : 0), arguments[4].ToArray());
+        list.Insert(place + (isAfter ? 1 : 0), arguments[4]);
         register.Save(list);
         reply.Integer(list.Count);
     }

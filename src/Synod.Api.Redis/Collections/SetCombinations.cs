@@ -16,7 +16,7 @@ internal static class SetCombinations
     public static CommandSpec[] All =>
     [
         new("smove", 4, false, Move, KeyPlaces.Two),
-        new("sintercard", -3, true, CountCommon, KeyPlaces.Counted(1)),
+        new("sintercard", -3, true, CountCommon, KeyPlaces.Counted(1)) { MayRunLong = true },
         .. Rows("sinter", SetOperation.Intersection),
         .. Rows("sunion", SetOperation.Union),
         .. Rows("sdiff", SetOperation.Difference),
@@ -25,14 +25,17 @@ internal static class SetCombinations
     private static CommandSpec[] Rows(string name, SetOperation operation) =>
     [
         new(name, -2, true, (keys, arguments, reply) =>
-            SetCommands.WriteSet(Combine(operation, keys, arguments, 1, arguments.Count, reply), reply), KeyPlaces.All),
+            SetCommands.WriteSet(Combine(operation, keys, arguments, 1, arguments.Count, reply), reply), KeyPlaces.All)
+        {
+            MayRunLong = true,
+        },
         new(name + "store", -3, false, (keys, arguments, reply) =>
         {
             if (Combine(operation, keys, arguments, 2, arguments.Count, reply) is { } members)
             {
                 CollectionCommands.Store(keys.Of(arguments[1]), members, reply);
             }
-        }, KeyPlaces.All),
+        }, KeyPlaces.All) { MayRunLong = true },
     ];
 
     /// <returns>Null if a key has another type. Then the answer is an error.</returns>
@@ -53,15 +56,24 @@ internal static class SetCombinations
                 sets.Add(set);
             }
         }
-        var result = new FieldMap(ValueKind.Set, [], keys.Work);
+        var result = new FieldMap(ValueKind.Set, default, keys.Work);
         var (sources, filters) = operation == SetOperation.Union ? (sets, []) : (sets[..1], sets[1..]);
-        foreach (var member in sources.SelectMany(static set => set.Entries))
+        foreach (var source in sources)
         {
-            if (filters.TrueForAll(set => set.Contains(member) == (operation == SetOperation.Intersection)))
+            for (var place = 0; place < source.Count; place++)
             {
-                result.Put(member);
+                keys.Work.Spend(1);
+                var member = source.NameAt(place);
+                var isKept = true;
+                for (var i = 0; isKept && i < filters.Count; i++)
+                {
+                    isKept = filters[i].Contains(member) == (operation == SetOperation.Intersection);
+                }
+                if (isKept)
+                {
+                    result.Put(member);
+                }
             }
-            keys.Work.Spend(WorkBudget.ElementSteps);
         }
         return result;
     }

@@ -78,7 +78,7 @@ internal static class SetCommands
             reply.Null();
         }
         set.WriteElements(places, reply);
-        set.RemoveAt(places);
+        Array.ForEach(places, set.RemoveAt);
         register.Save(set, hasChanged: places.Length > 0);
     }
 }

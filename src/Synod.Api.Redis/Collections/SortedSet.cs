@@ -1,146 +1,105 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 
 namespace Synod.Api.Redis.Collections;
 
 /// <summary>The members of a sorted set, ordered by score and then by their bytes.</summary>
-internal sealed class SortedSet : Collection
+internal sealed class SortedSet(ArraySegment<byte> stored, WorkBudget work)
+    : Collection(ValueKind.SortedSet, stored, work), IComparer<int>
 {
     /// <summary>After this many changes without a read of the order, one sort is faster than insertions.</summary>
-    private const int InsertionsMax = 64;
+    private const int InsertionsMax = 1024;
 
     /// <summary>The steps of a sort for each member, and of writing a score as text.</summary>
     private const int SortSteps = 32;
-    private const int ScoreSteps = 16;
+    private const int ScoreSteps = 32;
 
-    private const int ScoreBytes = 1 + sizeof(double);
-
-    private static readonly Comparer<(byte[] Member, double Score)> Order =
-        Comparer<(byte[] Member, double Score)>.Create(static (x, y) =>
-            x.Score != y.Score ? x.Score.CompareTo(y.Score) : x.Member.AsSpan().SequenceCompareTo(y.Member));
-
-    /// <summary>The members in order; null while only <see cref="_scores"/> is up to date.</summary>
-    private List<(byte[] Member, double Score)>? _members;
-
-    /// <summary>The score of each member; null until there have been some searches.</summary>
-    private Dictionary<byte[], double>? _scores;
+    /// <summary>The elements; null until there have been some searches.</summary>
+    private NameIndex? _index;
     private int _searches;
     private int _insertions;
 
-    public SortedSet(List<byte[]> entries, WorkBudget work)
-        : base(ValueKind.SortedSet, work)
-    {
-        _members = new List<(byte[], double)>(entries.Count / 2);
-        for (var i = 0; i < entries.Count; i += 2)
-        {
-            _members.Add((entries[i], BinaryPrimitives.ReadDoubleLittleEndian(entries[i + 1])));
-        }
-    }
+    public override int Count => IsOrdered ? Elements.Count : _index!.Numbers.Count;
 
-    public override int Count => _members?.Count ?? _scores!.Count;
-
-    /// <summary>The members in order.</summary>
-    public List<(byte[] Member, double Score)> Members
+    protected override List<int> Ordered
     {
         get
         {
-            if (_members is null)
+            if (!IsOrdered)
             {
-                _members = [.. _scores!.Select(static pair => (pair.Key, pair.Value))];
-                _members.Sort(Order);
+                Elements.Clear();
+                Elements.AddRange(_index!.Numbers);
+                Sort(CollectionsMarshal.AsSpan(Elements));
             }
             _insertions = 0;
-            return _members;
+            return Elements;
         }
     }
 
-    /// <summary>All scores use the same array.</summary>
-    public override IEnumerable<byte[]> Entries
-    {
-        get
-        {
-            var bytes = new byte[sizeof(double)];
-            foreach (var (member, score) in Members)
-            {
-                yield return member;
-                BinaryPrimitives.WriteDoubleLittleEndian(bytes, score);
-                yield return bytes;
-            }
-        }
-    }
+    /// <summary>Otherwise only the index is up to date.</summary>
+    private bool IsOrdered => _insertions <= InsertionsMax;
 
     /// <inheritdoc cref="Collection.Open"/>
     public static SortedSet? Open(RegisterEdit register, ReplyWriter reply) =>
         (SortedSet?)Open(register, ValueKind.SortedSet, reply);
 
-    public override byte[] NameAt(int place) => Members[place].Member;
+    public int Compare(int x, int y) =>
+        ScoreOf(x).CompareTo(ScoreOf(y)) is not 0 and var order ? order : NameOf(x).SequenceCompareTo(NameOf(y));
+
+    public double ScoreAt(int place) => ScoreOf(Ordered[place]);
 
     public override void WriteValue(int place, ReplyWriter reply)
     {
         Work.Spend(ScoreSteps);
-        reply.Double(Members[place].Score);
+        reply.Double(ScoreAt(place));
     }
 
     /// <summary>Returns the place of a member in the order, or -1.</summary>
     public int PlaceOf(ReadOnlySpan<byte> member) =>
-        ScoreOf(member) is { } score ? Members.BinarySearch((member.ToArray(), score), Order) : -1;
+        Find(member) is { } element ? Ordered.BinarySearch(element, this) : -1;
 
     /// <summary>The number of members at the start that fulfil a condition, which no later one fulfils.</summary>
-    public int CountWhile(Func<byte[], double, bool> condition)
+    public int CountWhile(Func<ReadOnlySpan<byte>, double, bool> condition)
     {
         var (low, high) = (0, Count);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = condition(Members[middle].Member, Members[middle].Score) ? (middle + 1, high) : (low, middle);
+            (low, high) = condition(NameAt(middle), ScoreAt(middle)) ? (middle + 1, high) : (low, middle);
         }
         return low;
     }
 
-    public double? ScoreOf(ReadOnlySpan<byte> member)
-    {
-        if (_scores is null && ++_searches <= SearchesMax)
-        {
-            SpendSearch();
-            foreach (var (other, found) in _members!)
-            {
-                if (member.SequenceEqual(other))
-                {
-                    return found;
-                }
-            }
-            return null;
-        }
-        Work.SpendLookup(member.Length);
-        return Index().GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(member, out var score) ? score : null;
-    }
+    public double? ScoreOf(ReadOnlySpan<byte> member) => Find(member) is { } element ? ScoreOf(element) : null;
 
     /// <summary>Sets the score of a member.</summary>
     public void Put(ReadOnlySpan<byte> member, double score)
     {
         Remove(member);
-        var added = (Member: member.ToArray(), score);
+        Span<byte> value = stackalloc byte[sizeof(double)];
+        BinaryPrimitives.WriteDoubleLittleEndian(value, score);
+        var element = Add(member, value);
         if (KeepsOrder(member))
         {
-            _members!.Insert(~_members.BinarySearch(added, Order), added);
+            Elements.Insert(~Elements.BinarySearch(element, this), element);
         }
-        _scores?.Add(added.Member, score);
-        Bytes += SizeOf(member) + ScoreBytes;
+        _index?.Numbers.Add(element);
     }
 
     public override bool Remove(ReadOnlySpan<byte> member)
     {
-        if (ScoreOf(member) is not { } score)
+        if (Find(member) is not { } element)
         {
             return false;
         }
         if (KeepsOrder(member))
         {
-            _members!.RemoveAt(_members.BinarySearch((member.ToArray(), score), Order));
+            Elements.RemoveAt(Elements.BinarySearch(element, this));
         }
-        _scores?.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(member);
-        Bytes -= SizeOf(member) + ScoreBytes;
+        _index?.Numbers.Remove(element);
+        Free(element);
         return true;
     }
 
@@ -148,13 +107,13 @@ internal sealed class SortedSet : Collection
     public void RemoveRange(int start, int count)
     {
         SpendShift(Count - start);
-        for (var i = start; i < start + count; i++)
+        Work.Spend(count);
+        foreach (var element in CollectionsMarshal.AsSpan(Ordered).Slice(start, count))
         {
-            Work.SpendLookup(NameAt(i).Length);
-            _scores?.Remove(NameAt(i));
-            Bytes -= SizeOf(NameAt(i)) + ScoreBytes;
+            _index?.Numbers.Remove(element);
+            Free(element);
         }
-        Members.RemoveRange(start, count);
+        Elements.RemoveRange(start, count);
     }
 
     /// <summary>Removes the lowest or highest members, and writes them with their scores.</summary>
@@ -166,28 +125,64 @@ internal sealed class SortedSet : Collection
         RemoveRange(start, count);
     }
 
+    private double ScoreOf(int element) => BinaryPrimitives.ReadDoubleLittleEndian(ValueOf(element));
+
+    private int? Find(ReadOnlySpan<byte> member)
+    {
+        if (_index is not null || ++_searches > SearchesMax)
+        {
+            return Index().Find(member);
+        }
+        SpendSearch();
+        foreach (var element in Elements)
+        {
+            if (member.SequenceEqual(NameOf(element)))
+            {
+                return element;
+            }
+        }
+        return null;
+    }
+
     /// <summary>Prepares a change. It counts the work of a later sort now, because that must not fail.</summary>
     private bool KeepsOrder(ReadOnlySpan<byte> member)
     {
-        if (_members is not null && ++_insertions > InsertionsMax)
+        if (_insertions++ == InsertionsMax)
         {
-            Work.Spend((SortSteps * (long)Count) + (Bytes / WorkBudget.HashedBytesPerStep));
-            Index();
-            _members = null;
+            Work.Spend((SortSteps * (long)Index().Numbers.Count) + (Bytes / WorkBudget.HashedBytesPerStep));
         }
         Work.Spend(SortSteps + (member.Length / WorkBudget.HashedBytesPerStep));
-        SpendShift(_members?.Count ?? 0);
-        return _members is not null;
+        SpendShift(IsOrdered ? Count : 0);
+        return IsOrdered;
     }
 
-    private Dictionary<byte[], double> Index()
+    /// <summary>Sorts by the scores first, because comparing plain numbers is several times faster.</summary>
+    private void Sort(Span<int> elements)
     {
-        if (_scores is null)
+        var scores = new double[elements.Length];
+        for (var i = 0; i < scores.Length; i++)
         {
-            Work.Spend((WorkBudget.LookupSteps * (long)Count) + (Bytes / WorkBudget.HashedBytesPerStep));
-            _scores =
-                _members!.ToDictionary(static pair => pair.Member, static pair => pair.Score, BytesComparer.Instance);
+            scores[i] = ScoreOf(elements[i]);
         }
-        return _scores;
+        scores.AsSpan().Sort(elements);
+        Comparison<int> byName = (x, y) => NameOf(x).SequenceCompareTo(NameOf(y));
+        for (var (start, end) = (0, 1); start < scores.Length; end++)
+        {
+            if (end == scores.Length || scores[end] != scores[start])
+            {
+                elements[start..end].Sort(byName);
+                start = end;
+            }
+        }
+    }
+
+    private NameIndex Index()
+    {
+        if (_index is null)
+        {
+            _index = new NameIndex(NameOf, Elements.Count, Work);
+            _index.Numbers.UnionWith(Elements);
+        }
+        return _index;
     }
 }

@@ -28,7 +28,7 @@ internal sealed class SortedSetCombinations(SetOperation operation, bool stores,
             new SortedSetCombinations(operation, stores, counts).Execute(keys, arguments, reply);
     }
 
-    private static double? ScoreOf(Collection set, byte[] member) =>
+    private static double? ScoreOf(Collection set, ReadOnlySpan<byte> member) =>
         set is SortedSet sorted ? sorted.ScoreOf(member) : ((FieldMap)set).Contains(member) ? 1 : null;
 
     private static double NaNToZero(double score) => double.IsNaN(score) ? 0 : score;
@@ -46,7 +46,7 @@ internal sealed class SortedSetCombinations(SetOperation operation, bool stores,
             reply.Integer(_limit == 0 ? scores.Count : Math.Min(_limit, scores.Count));
             return;
         }
-        var result = new SortedSet([], keys.Work);
+        var result = new SortedSet(default, keys.Work);
         foreach (var (member, score) in scores)
         {
             result.Put(member, score);
@@ -75,7 +75,7 @@ internal sealed class SortedSetCombinations(SetOperation operation, bool stores,
             {
                 return RegisterEdit.WrongType;
             }
-            _sources.Add((register.Exists ? Collection.Of(register) : new SortedSet([], keys.Work), 1));
+            _sources.Add((register.Exists ? Collection.Of(register) : new SortedSet(default, keys.Work), 1));
         }
         var hasWeights = operation != SetOperation.Difference && !counts;
         for (; error is null && next < arguments.Count; next++)
@@ -116,9 +116,9 @@ internal sealed class SortedSetCombinations(SetOperation operation, bool stores,
         {
             for (var place = 0; place < set.Count; place++)
             {
-                var member = set.NameAt(place);
+                var member = set.NameAt(place).ToArray();
                 work.SpendLookup(member.Length);
-                double? score = NaNToZero(weight * (set is SortedSet sorted ? sorted.Members[place].Score : 1));
+                double? score = NaNToZero(weight * (set is SortedSet sorted ? sorted.ScoreAt(place) : 1));
                 for (var i = 1; operation != SetOperation.Union && score is not null && i < sources.Count; i++)
                 {
                     var other = ScoreOf(sources[i].Set, member) * sources[i].Weight;

@@ -8,7 +8,7 @@ namespace Synod.Api.Redis.Collections;
 internal static class SortedSetRanges
 {
     /// <summary>Whether a member is below the place that a limit of a range names.</summary>
-    private delegate bool Limit(byte[] member, double score);
+    private delegate bool Limit(ReadOnlySpan<byte> member, double score);
 
     private enum By
     {
@@ -104,8 +104,8 @@ internal static class SortedSetRanges
             set.WriteArray(places, reply, withScores, inPairs: reply.Protocol == 3);
             return;
         }
-        var result = new SortedSet([], target.Work);
-        Array.ForEach(places, place => result.Put(set.Members[place].Member, set.Members[place].Score));
+        var result = new SortedSet(default, target.Work);
+        Array.ForEach(places, place => result.Put(set.NameAt(place), set.ScoreAt(place)));
         CollectionCommands.Store(target, result, reply);
     }
 
@@ -149,7 +149,7 @@ internal static class SortedSetRanges
         if (by == By.Lex && text is [(byte)'(' or (byte)'[', .. var rest])
         {
             var limit = rest.ToArray();
-            return (member, _) => member.AsSpan().SequenceCompareTo(limit) < (isEqualBelow ? 1 : 0);
+            return (member, _) => member.SequenceCompareTo(limit) < (isEqualBelow ? 1 : 0);
         }
         return text is [(byte)'-'] ? static (_, _) => false : text is [(byte)'+'] ? static (_, _) => true : null;
     }

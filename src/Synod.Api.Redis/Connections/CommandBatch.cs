@@ -52,6 +52,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     private readonly Completion _ended = new();
     private readonly PipelineOrder _order = new(isOrdered);
     private BatchTransaction? _transaction;
+    private ChangeWindow? _window;
 
     /// <summary>Whether an older member was confirmed after these commands had arrived.</summary>
     private bool _hasOlderMember;
@@ -85,6 +86,13 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     public bool TryStart()
     {
         _started.Clear();
+        if (_window?.Restart() is { Length: > 0 } returned)
+        {
+            _ended.Reset();
+            _running = 1 + returned.Length;
+            Array.ForEach(returned, node.Submit);
+            return true;
+        }
         TakeBackTooLarge();
         TakeBackSplit();
         if (_waiting.Count == 0)
@@ -133,7 +141,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
         }
         for (var i = 0; i < count; i++)
         {
-            Submit(_waiting[i]);
+            Submit(_waiting[i], isAlone: count == 1);
         }
         _waiting.RemoveRange(0, count);
         return true;
@@ -278,12 +286,11 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
             var share = sequence.IsRead || sequence.IsLight ? default : shared;
             if (sequence.HasOneCall && share.IsWhole)
             {
-                Submit(sequence.Calls[0]);
+                Submit(sequence.Calls[0], isAlone: byKey.Count == 1);
                 continue;
             }
-            Interlocked.Increment(ref _running);
             _sequences.Add(sequence);
-            node.Submit(sequence.CreateRequest(share));
+            Submit(sequence.CreateRequest(share), isAlone: byKey.Count == 1);
         }
     }
 
@@ -328,15 +335,24 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
         _transaction = null;
     }
 
-    private void Submit(IKeyCall call)
+    private void Submit(IKeyCall call, bool isAlone)
     {
         if (call.IsObsolete)
         {
             call.TakeFailure(RegisterFailure.TooLarge);
             return;
         }
+        Submit(call.Request, isAlone);
+    }
+
+    private void Submit(RegisterRequest request, bool isAlone)
+    {
+        if (request is ChangeRequest change)
+        {
+            change.Window = isAlone ? null : _window ??= new ChangeWindow(() => RequestEnded());
+        }
         Interlocked.Increment(ref _running);
-        node.Submit(call.Request);
+        node.Submit(request);
     }
 
     /// <summary>Lets one thread wait for the end of all requests. The object is reused, so waiting allocates nothing.</summary>

@@ -59,7 +59,10 @@ internal sealed class KeySequence(CommandBatch batch)
     /// <summary>Creates the request that runs all commands.</summary>
     public RegisterRequest CreateRequest(WorkShare share) => IsRead
         ? new Read(this, Calls[0].Key)
-        : new Change(this, Calls[0].Key, share.Limit(HasOneCall ? Calls[0].Command.Bytes : EncodePipeline()));
+        : new Change(this, Calls[0].Key, share.Limit(HasOneCall ? Calls[0].Command.Bytes : EncodePipeline()))
+        {
+            CreatedBytes = IsLight ? 0 : Calls.Max(static call => RedisChanges.LengthCreatedBy(call.Command.Bytes)),
+        };
 
     private byte[] EncodePipeline()
     {

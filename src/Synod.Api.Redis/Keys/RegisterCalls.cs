@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Protocol;
@@ -10,11 +11,17 @@ using Synod.Registers.Requests;
 namespace Synod.Api.Redis.Keys;
 
 /// <summary>Single requests to the registers, for commands that run alone.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, so it needs no disposal.")]
 internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
 {
     /// <summary>Redis Cluster uses the same code for keys on different servers.</summary>
     public const string NoTransactions =
         "CROSSSLOT several keys cannot be used together while a member runs Synod 0.1.0; the command was not executed";
+
+    private static readonly TimeSpan LongWaitMax = TimeSpan.FromSeconds(5);
+
+    /// <summary>One <see cref="LongCall"/> runs at a time. The others wait before they lock any key.</summary>
+    private readonly SemaphoreSlim _longCall = new(1);
 
     /// <summary>Whether a change can have several keys.</summary>
     public bool AllowsTransactions => node.AllowsTransactions;
@@ -31,9 +38,27 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
     {
         var list = new RegisterList();
         Array.ForEach(keyIndexes, index => list.Add(Databases.RegisterOf(database, command.Memory(index))));
-        return keyIndexes.Length == 0 ? new RedisChanges().Apply(default, change.Bytes).Outcome
+        var outcome = keyIndexes.Length == 0 ? new RedisChanges().Apply(default, change.Bytes).Outcome
             : !AllowsTransactions ? ComputeCall.ErrorOf(NoTransactions)
             : await RunAsync(new ComputeCall(list, database, change, isReadOnly)).ConfigureAwait(false);
+        return WorkBudget.IsExceeded(outcome.Span) && CommandTable.Find(command.Arguments[0])!.MayRunLong
+            ? await RunLongAsync(new LongCall(list, database, change, isReadOnly)).ConfigureAwait(false) : outcome;
+    }
+
+    public async Task<ReadOnlyMemory<byte>> RunLongAsync(LongCall call)
+    {
+        if (!await _longCall.WaitAsync(LongWaitMax).ConfigureAwait(false))
+        {
+            return ComputeCall.ErrorOf(FailureText.OfChange(RegisterFailure.TooManyRequests));
+        }
+        try
+        {
+            return await RunAsync(call).ConfigureAwait(false);
+        }
+        finally
+        {
+            _longCall.Release();
+        }
     }
 
     public Task<ReadOnlyMemory<byte>> RunAsync(ComputeCall call)

@@ -26,10 +26,12 @@ internal sealed class ScriptCommands
     private readonly MemberMessages _members;
     private readonly Publisher _publisher;
     private readonly SharedCache _scripts;
+    private readonly int _stepsMax;
 
-    public ScriptCommands(RegisterCalls registers, MemberMessages members, Publisher publisher, ClientContext clients)
+    public ScriptCommands(
+        RegisterCalls registers, MemberMessages members, Publisher publisher, ClientContext clients, int stepsMax)
     {
-        (_registers, _members, _publisher) = (registers, members, publisher);
+        (_registers, _members, _publisher, _stepsMax) = (registers, members, publisher, stepsMax);
         _scripts = new(
             members, (MemberMessage.KeepScript, MemberMessage.FindScript), HashOf,
             clients.Claim("scripts", ScriptsBytesMax, ScriptsBytesMin));
@@ -80,7 +82,7 @@ internal sealed class ScriptCommands
         }
         var given = Enumerable.Range(2, command.Arguments.Count - 2).Select(command.Memory).ToList();
         var permissions = ScriptPermissions.Encode(
-            IsReadOnly(command.Arguments), _publisher.HasMajority, session.Login.Rights, given.Skip(1));
+            IsReadOnly(command.Arguments), _publisher.HasMajority, _stepsMax, session.Login.Rights, given.Skip(1));
         return Command.Of(session.Protocol, now, [ScriptChange.Name, script, .. given, permissions]);
     }
 

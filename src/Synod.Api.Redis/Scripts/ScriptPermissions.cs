@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Protocol;
@@ -11,7 +12,8 @@ namespace Synod.Api.Redis.Scripts;
 /// <summary>
 /// What one run of a script may do. It is the last argument of the change, because the node that runs the script may
 /// not be that of the client: one byte of flags, then one byte for each key and argument, which is 1 if the client may
-/// publish on the channel with that name. Eight random bytes for <c>math.random</c> can follow.
+/// publish on the channel with that name. Four bytes with its limit of work can follow, and then eight random bytes for
+/// <c>math.random</c>.
 /// </summary>
 internal sealed class ScriptPermissions
 {
@@ -22,6 +24,7 @@ internal sealed class ScriptPermissions
     private const byte MajorityFlag = 2;
     private const byte AnyChannelFlag = 4;
     private const byte SeedFlag = 8;
+    private const byte StepsFlag = 16;
 
     private readonly HashSet<ReadOnlyMemory<byte>>? _channels;
     private readonly byte _flags;
@@ -36,6 +39,12 @@ internal sealed class ScriptPermissions
             Seed = BinaryPrimitives.ReadUInt64LittleEndian(bytes[^sizeof(ulong)..]);
             bytes = bytes[..^sizeof(ulong)];
         }
+        if ((_flags & StepsFlag) != 0 && bytes.Length > sizeof(int))
+        {
+            StepsMax = Math.Min(
+                BinaryPrimitives.ReadInt32LittleEndian(bytes[^sizeof(int)..]), RedisApiOptions.ScriptStepsHighest);
+            bytes = bytes[..^sizeof(int)];
+        }
         for (var i = 1; i < bytes.Length && ScriptChange.FirstKey + i < change.Count; i++)
         {
             if (bytes[i] == 1)
@@ -49,15 +58,18 @@ internal sealed class ScriptPermissions
 
     public ulong Seed { get; }
 
+    public int StepsMax { get; } = WorkBudget.StepsMax;
+
     public static byte[] Encode(
-        bool isReadOnly, bool hasMajority, Rights rights, IEnumerable<ReadOnlyMemory<byte>> arguments)
+        bool isReadOnly, bool hasMajority, int stepsMax, Rights rights, IEnumerable<ReadOnlyMemory<byte>> arguments)
     {
-        var flags = (byte)(SeedFlag | (isReadOnly ? ReadOnlyFlag : 0) | (hasMajority ? MajorityFlag : 0));
-        Span<byte> seed = stackalloc byte[sizeof(ulong)];
-        Random.Shared.NextBytes(seed);
+        var flags = (byte)(SeedFlag | StepsFlag | (isReadOnly ? ReadOnlyFlag : 0) | (hasMajority ? MajorityFlag : 0));
+        Span<byte> end = stackalloc byte[sizeof(int) + sizeof(ulong)];
+        BinaryPrimitives.WriteInt32LittleEndian(end, stepsMax);
+        Random.Shared.NextBytes(end[sizeof(int)..]);
         return rights.MayWriteAll
-            ? [(byte)(flags | AnyChannelFlag), .. seed]
-            : [flags, .. arguments.Select(argument => rights.MayWrite(argument.Span) ? (byte)1 : (byte)0), .. seed];
+            ? [(byte)(flags | AnyChannelFlag), .. end]
+            : [flags, .. arguments.Select(argument => rights.MayWrite(argument.Span) ? (byte)1 : (byte)0), .. end];
     }
 
     /// <summary>Returns null, or why the script may not publish on a channel.</summary>

@@ -18,7 +18,7 @@ internal sealed class ScriptRun : LibraryState
 {
     /// <summary>The steps of a run and of a command, without their arguments.</summary>
     private const int RunSteps = 100;
-    private const int CommandSteps = 30;
+    private const int CommandSteps = 80;
 
     /// <summary>The memory of an argument beside its bytes.</summary>
     private const int ArgumentBytes = 48;
@@ -63,6 +63,10 @@ internal sealed class ScriptRun : LibraryState
             HasIntegers = _script.Chunk.HasIntegers,
             Host = this,
         };
+        if (_permissions.StepsMax > WorkBudget.StepsMax)
+        {
+            lua.Work.Allow(_permissions.StepsMax);
+        }
         lua.Work.Spend(RunSteps);
         var keys = KeyPlaces.Counted(2).IndexesIn(change);
         foreach (var index in keys)

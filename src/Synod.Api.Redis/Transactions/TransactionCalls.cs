@@ -30,7 +30,7 @@ internal sealed class RegisterList
 }
 
 /// <summary>Runs a command, script or transaction on this node, while the node holds all its registers.</summary>
-internal sealed class ComputeCall(RegisterList list, int database, Command change, bool isReadOnly)
+internal class ComputeCall(RegisterList list, int database, Command change, bool isReadOnly)
     : ComputeRequest(list.Registers)
 {
     private readonly TaskCompletionSource<ReadOnlyMemory<byte>> _ended =
@@ -56,7 +56,7 @@ internal sealed class ComputeCall(RegisterList list, int database, Command chang
             _outcome = output.WrittenMemory;
             return null;
         }
-        var edits = new KeyEdits(database, Keys, states, change.Arguments.Now);
+        var edits = new KeyEdits(database, Keys, states, change.Arguments.Now, isLong: this is LongCall);
         if (isReadOnly)
         {
             Array.ForEach(edits.All, static edit => edit.SetSeed((ulong)Random.Shared.NextInt64()));
@@ -73,6 +73,37 @@ internal sealed class ComputeCall(RegisterList list, int database, Command chang
 }
 
 /// <summary>
+/// Repeats a <see cref="ComputeCall"/> that has exceeded its budget, on a thread of its own. The node serves other keys
+/// meanwhile. A thread of the pool would be missing for other clients.
+/// </summary>
+internal sealed class LongCall(RegisterList list, int database, Command change, bool isReadOnly)
+    : ComputeCall(list, database, change, isReadOnly)
+{
+    private IReadOnlyList<RegisterView>? _states;
+    private Task<IReadOnlyList<ChangeResult>?>? _results;
+
+    public override IReadOnlyList<ChangeResult>? Compute(IReadOnlyList<RegisterView> states) =>
+        ResultsOf(states).GetAwaiter().GetResult();
+
+    internal override bool IsComputing(IReadOnlyList<RegisterView> states) => !ResultsOf(states).IsCompleted;
+
+    private Task<IReadOnlyList<ChangeResult>?> ResultsOf(IReadOnlyList<RegisterView> states)
+    {
+        if (states != _states)
+        {
+            (_states, _results) = (states, ComputeAsync(states));
+        }
+        return _results!;
+    }
+
+    /// <summary>The task also takes the exception if no thread can start.</summary>
+    private async Task<IReadOnlyList<ChangeResult>?> ComputeAsync(IReadOnlyList<RegisterView> states) =>
+        await Task.Factory.StartNew(
+            () => base.Compute(states), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            .ConfigureAwait(false);
+}
+
+/// <summary>
 /// Runs a transaction in which each command has one key. The locks carry the commands, which saves the reads and a
 /// round. It ends with <see cref="WorkShare.Exceeded"/> if the commands of a key need more than their share.
 /// </summary>
@@ -82,13 +113,21 @@ internal sealed class PartsCall : ChangesRequest
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private readonly IReadOnlyList<int> _registerOf;
+    private readonly bool _hasHeavyParts;
 
     /// <param name="list">The registers.</param>
     /// <param name="commands">The commands.</param>
     /// <param name="registerOf">For each command, the index of its register.</param>
     /// <param name="exec">The EXEC.</param>
-    public PartsCall(RegisterList list, IReadOnlyList<Command> commands, IReadOnlyList<int> registerOf, Command exec)
-        : base(list.Registers, PartsOf(list, commands, registerOf, exec)) => _registerOf = registerOf;
+    /// <param name="heavy">The registers that get half of a budget, and are locked one at a time.</param>
+    public PartsCall(
+        RegisterList list, IReadOnlyList<Command> commands, IReadOnlyList<int> registerOf, Command exec,
+        HashSet<int> heavy)
+        : base(list.Registers, PartsOf(list, commands, registerOf, exec, heavy)) =>
+        (_registerOf, _hasHeavyParts) = (registerOf, heavy.Count > 0);
+
+    /// <summary>After the end: the registers whose commands need more than their share.</summary>
+    public HashSet<int> Exceeded { get; } = [];
 
     /// <summary>The outcome, which can be an error.</summary>
     public Task<ReadOnlyMemory<byte>> Ended => _ended.Task;
@@ -99,10 +138,12 @@ internal sealed class PartsCall : ChangesRequest
     {
         if (!hasCommitted)
         {
+            Exceeded.UnionWith(Enumerable.Range(0, outcomes.Count).Where(i => WorkShare.IsExceeded(outcomes[i])));
+
             // A changed watched key comes first, because no command would have run then.
             var reason = outcomes.Where(outcome => !Accepts(outcome.Span)).MinBy(static o => o.Span[0] == (byte)'-');
             _ended.SetResult(reason.Span[0] != (byte)'-' ? reason
-                : outcomes.Any(WorkShare.IsExceeded) ? WorkShare.Exceeded
+                : Exceeded.Count > 0 ? WorkShare.Exceeded
                 : ComputeCall.ErrorOf(TransactionChange.Aborted + Encoding.UTF8.GetString(reason.Span[1..^2])));
             return;
         }
@@ -118,14 +159,18 @@ internal sealed class PartsCall : ChangesRequest
     public override void Fail(RegisterFailure failure) =>
         _ended.SetResult(ComputeCall.ErrorOf(FailureText.OfChange(failure)));
 
-    internal override int LengthCreatedBy(ReadOnlySpan<byte> change) => RedisChanges.LengthCreatedBy(change);
+    /// <summary>A heavy part fills the window, so the next step waits for its end.</summary>
+    internal override int LengthCreatedBy(ReadOnlySpan<byte> change) =>
+        _hasHeavyParts && new Arguments(change).Halvings == 1 ? int.MaxValue / 2 : RedisChanges.LengthCreatedBy(change);
 
     private static ReadOnlyMemory<byte>[] PartsOf(
-        RegisterList list, IReadOnlyList<Command> commands, IReadOnlyList<int> registerOf, Command exec)
+        RegisterList list, IReadOnlyList<Command> commands, IReadOnlyList<int> registerOf, Command exec,
+        HashSet<int> heavy)
     {
         var parts = Enumerable.Range(0, commands.Count).ToLookup(i => registerOf[i], i => commands[i]);
         var sharing = registerOf.Where((_, i) => !CommandTable.Find(commands[i].Arguments[0])!.IsLight).ToHashSet();
-        return [.. list.Watched.Select((watched, i) => new WorkShare(sharing.Contains(i) ? sharing.Count : 0).Limit(
-            PartChange.Encode(exec.Arguments.Protocol, exec.Arguments.Now, watched, parts[i])))];
+        return [.. list.Watched.Select((watched, i) =>
+            new WorkShare(heavy.Contains(i) ? 2 : sharing.Contains(i) ? sharing.Count : 0).Limit(
+                PartChange.Encode(exec.Arguments.Protocol, exec.Arguments.Now, watched, parts[i])))];
     }
 }

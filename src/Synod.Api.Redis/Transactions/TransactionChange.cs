@@ -53,14 +53,18 @@ internal static class TransactionChange
 
     public static void ExecutePart(RegisterEdit register, ReadOnlySpan<byte> command, ReplyWriter reply)
     {
-        if (Arguments.AreValid(command))
-        {
-            RedisChanges.Execute(register, new Arguments(command), reply);
-        }
-        else
+        if (!Arguments.AreValid(command))
         {
             register.Refuse("ERR the command is malformed", reply);
+            return;
         }
+        if (register.IsLong)
+        {
+            // The usual limit also bounds the memory of most commands.
+            var mayRunLong = CommandTable.FindChange(new Arguments(command)[0]) is { MayRunLong: true };
+            register.Work.Allow(mayRunLong ? WorkBudget.LongStepsMax : WorkBudget.StepsMax);
+        }
+        RedisChanges.Execute(register, new Arguments(command), reply);
     }
 
     private static void Publish(RegisterEdit register, Arguments arguments, ReplyWriter reply) => register.Publish(

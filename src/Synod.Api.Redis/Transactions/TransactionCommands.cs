@@ -1,18 +1,20 @@
 using System.Buffers;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Channels;
+using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Keys;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Scripts;
 using Synod.Api.Redis.Sessions;
+using Synod.Registers.Requests;
 
 namespace Synod.Api.Redis.Transactions;
 
 /// <summary>MULTI, EXEC and WATCH. A transaction on one key is one change of its register.</summary>
 internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommands scripts, Publisher publisher)
 {
-    private static readonly ReadOnlyMemory<byte> s_overworked =
-        ComputeCall.ErrorOf(TransactionChange.Aborted + WorkBudget.Exceeded);
+    private static readonly ReadOnlyMemory<byte> TooLarge =
+        ComputeCall.ErrorOf(FailureText.OfChange(RegisterFailure.TooLarge));
 
     public static CommandSpec[] All =>
     [
@@ -196,41 +198,56 @@ internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommand
         {
             return ComputeCall.ErrorOf(TransactionChange.Aborted + RegisterCalls.NoTransactions);
         }
-        var hasParts = needsTransaction && registerOf.Count == queued.Count;
-        if (hasParts && !isReadOnly)
+        if (!needsTransaction || isReadOnly || registerOf.Count < queued.Count)
         {
-            var outcome = await registers.RunAsync(new PartsCall(list, queued, registerOf, exec)).ConfigureAwait(false);
-            if (!WorkShare.IsExceeded(outcome))
-            {
-                return outcome;
-            }
-            // Nothing has changed. Below, the commands can use the one budget in any proportion.
+            return await RunWholeAsync(session, list, now, needsTransaction, isReadOnly).ConfigureAwait(false);
         }
-        var key = needsTransaction || list.Registers.Count == 0 ? default(ReadOnlyMemory<byte>?) : list.Registers[0];
-        List<ReadOnlyMemory<byte>> arguments =
-            [TransactionChange.Name, key ?? default, TransactionChange.Encode(key is null ? null : list.Watched[0])];
-        var bytes = 0;
-        foreach (var command in queued)
+        var parts = new PartsCall(list, queued, registerOf, exec, heavy: []);
+        var outcome = await registers.RunAsync(parts).ConfigureAwait(false);
+        if (!WorkShare.IsExceeded(outcome))
         {
-            arguments.Add((await PartOfAsync(session, command, now).ConfigureAwait(false)).Bytes);
-            if ((bytes += arguments[^1].Length) > RespLimits.CommandBytesMax)
+            return outcome;
+        }
+
+        // Nothing has changed. Together, the commands can use a budget in any proportion, but their values are limited.
+        var whole = await RunWholeAsync(session, list, now, needsTransaction, isReadOnly).ConfigureAwait(false);
+        if (whole.Span[0] != (byte)'-' || !whole.Span.EndsWith(TooLarge.Span[1..]))
+        {
+            return whole;
+        }
+        outcome = await registers.RunAsync(new PartsCall(list, queued, registerOf, exec, parts.Exceeded))
+            .ConfigureAwait(false);
+        return WorkShare.IsExceeded(outcome) ? whole : outcome;
+    }
+
+    /// <summary>Runs the queued commands as one change. Above its budget, they run again as a long one.</summary>
+    private async ValueTask<ReadOnlyMemory<byte>> RunWholeAsync(
+        ClientSession session, RegisterList list, long now, bool needsTransaction, bool isReadOnly)
+    {
+        var (parts, bytes) = (new List<ReadOnlyMemory<byte>>(), 0);
+        foreach (var command in session.Transaction.Queued)
+        {
+            parts.Add((await PartOfAsync(session, command, now).ConfigureAwait(false)).Bytes);
+            if ((bytes += parts[^1].Length) > RespLimits.CommandBytesMax)
             {
                 return ComputeCall.ErrorOf(TransactionChange.Aborted
                     + $"ERR a transaction with the texts of its scripts can have {RespLimits.CommandBytesMax} bytes");
             }
         }
-        var change = Command.Of(session.Protocol, now, arguments);
-        if (!needsTransaction)
-        {
-            return await registers.ChangeAsync(key, change, session.Protocol).ConfigureAwait(false);
-        }
-        var whole = await registers.RunAsync(new ComputeCall(list, session.Database, change, isReadOnly))
-            .ConfigureAwait(false);
+        var key = needsTransaction || list.Registers.Count == 0 ? default(ReadOnlyMemory<byte>?) : list.Registers[0];
+        var outcome = needsTransaction
+            ? await registers.RunAsync(new ComputeCall(list, session.Database, ChangeOf(null), isReadOnly))
+                .ConfigureAwait(false)
+            : await registers.ChangeAsync(key, ChangeOf(key), session.Protocol).ConfigureAwait(false);
+        return WorkBudget.IsExceeded(outcome.Span) && list.Registers.Count > 0 && registers.AllowsTransactions
+            ? await registers.RunLongAsync(new LongCall(list, session.Database, ChangeOf(null), isReadOnly))
+                .ConfigureAwait(false)
+            : outcome;
 
-        // Reads of many large collections exceed one budget. With locks, they run in slices.
-        return hasParts && isReadOnly && whole.Span.SequenceEqual(s_overworked.Span)
-            && await registers.RunAsync(new PartsCall(list, queued, registerOf, exec)).ConfigureAwait(false)
-                is var parts && !WorkShare.IsExceeded(parts) ? parts : whole;
+        Command ChangeOf(ReadOnlyMemory<byte>? only) => Command.Of(
+            session.Protocol, now,
+            [TransactionChange.Name, only ?? default, TransactionChange.Encode(only is null ? null : list.Watched[0]),
+                .. parts]);
     }
 
     /// <summary>Turns a queued command into a part of the change. This node answers those without an effect.</summary>

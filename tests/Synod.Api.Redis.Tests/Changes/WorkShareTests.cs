@@ -43,8 +43,8 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
     public void A_pipeline_on_large_collections_runs_in_pieces(bool isOrdered)
     {
         var (answers, steps) = RunPipeline(
-            isOrdered, ["RPUSH", "#", .. Enumerable.Repeat("", 60_000)], ForKeys("k", 48, "RPUSH # x"));
-        Assert.Equal(string.Concat(Enumerable.Repeat(":60001 ", 48)), answers);
+            isOrdered, ["RPUSH", "#", .. Enumerable.Repeat("", 60_000)], ForKeys("k", 96, "RPUSH # x"));
+        Assert.Equal(string.Concat(Enumerable.Repeat(":60001 ", 96)), answers);
         Assert.InRange(steps.Max(), 300_000, StepsMax);
         Assert.InRange(steps.Count, 2, 6);
     }
@@ -64,9 +64,9 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
         true, ["SADD", "#", LongName], [.. ForKeys("slow", 1, SlowScan), .. ForKeys("k", 20, "SET # v")]).Steps);
 
     [Theory]
-    [InlineData(8, "steps of work; nothing was changed", "0")]
-    [InlineData(2, "1, [\"0\", []]]", "1")]
-    public void A_transaction_has_one_budget_for_all_its_keys(int slowKeys, string ending, string isAdded)
+    [InlineData(8)]
+    [InlineData(2)]
+    public void The_parts_of_a_transaction_have_one_budget_together(int slowKeys)
     {
         using var client = new RespClient(server.Port);
         var (prefix, most) = ($"multi{slowKeys}:", 0L);
@@ -81,9 +81,9 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
             client, [.. ForKeys(prefix + "cheap", 8, "SADD # x"), .. ForKeys(prefix, slowKeys, "SADD # x", SlowScan)]);
         server.Registers.FailureOf = static _ => null;
         Assert.InRange(most, 1, StepsMax);
-        Assert.EndsWith(ending, answer, StringComparison.Ordinal);
-        Assert.Equal(isAdded, client.Ask($"SISMEMBER {prefix}0 x"));
-        Assert.Equal(isAdded, client.Ask($"SCARD {prefix}cheap0"));
+        Assert.EndsWith("1, [\"0\", []]]", answer, StringComparison.Ordinal);
+        Assert.Equal("1", client.Ask($"SISMEMBER {prefix}0 x"));
+        Assert.Equal("1", client.Ask($"SCARD {prefix}cheap0"));
     }
 
     [Fact]
@@ -102,10 +102,10 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
         _twin.Run(["HSET", "k", .. Enumerable.Range(0, 20_000).SelectMany(static i => (string[])[$"f{i}", "v"])]);
         var part = PartChange.Encode(2, 0, null, [Edit.CommandOf("HSET", "k", "new", "1")]);
         Assert.Equal("*1\r\n$4\r\n:1", _twin.Run(new Command(new WorkShare(16_384).Limit(part).ToArray())));
-        Assert.InRange(_twin.Steps, WorkBudget.StepsMax / 60, StepsMax);
+        Assert.InRange(_twin.Steps, WorkBudget.StepsMax / 200, StepsMax);
     }
 
-    /// <summary>One budget could create only 320 of these values.</summary>
+    /// <summary>One budget could create only 200 of these values.</summary>
     [Fact]
     public void A_part_of_a_transaction_can_create_the_longest_value_with_the_smallest_share()
     {
@@ -113,16 +113,48 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
         Assert.EndsWith(":1000001", _twin.Run(new Command(new WorkShare(16_384).Limit(part).ToArray())));
     }
 
+    /// <summary>The registers refuse to hold all values, so such parts run one at a time.</summary>
     [Fact]
-    [Trait("Category", "Long")]
-    public void A_transaction_reads_and_writes_more_collections_than_one_budget_can_decode()
+    public void A_transaction_on_too_many_bytes_can_have_parts_that_exceed_their_share()
     {
         using var client = new RespClient(server.Port);
-        string[] items = [.. Enumerable.Repeat("item", 50_000)];
-        ForKeys("wide", 80, "#").ForEach(key => client.Ask(["RPUSH", key, .. items]));
-        var lengths = $"[{string.Join(", ", Enumerable.Repeat(50_001, 80))}]";
-        Assert.Equal(lengths, Execute(client, ForKeys("wide", 80, "RPUSH # x")));
-        Assert.Equal(lengths, Execute(client, ForKeys("wide", 80, "LLEN #")));
+        ForKeys("heavy", 3, $"SADD # {LongName}").ForEach(line => client.Ask(line));
+        var alone = new List<int>();
+        server.Registers.FailureOf = request =>
+        {
+            alone.AddRange(request is ChangesRequest parts
+                ? [parts.Changes.Count(change => parts.LengthCreatedBy(change.Span) > 1 << 29)] : []);
+            return request is ComputeRequest ? RegisterFailure.TooLarge : null;
+        };
+        var answer = Execute(client, [.. ForKeys("light", 20, "SADD # x"), .. ForKeys("heavy", 3, SlowScan)]);
+        server.Registers.FailureOf = static _ => null;
+        Assert.EndsWith("[\"0\", []]]", answer, StringComparison.Ordinal);
+        Assert.Equal([0, 3], alone);
+    }
+
+    /// <summary>The registers hand back all changes of a start but two.</summary>
+    [Theory]
+    [InlineData("INCR #", ":1 ")]
+    [InlineData("APPEND # x", ":1 ")]
+    [InlineData("INCR #|INCR #", ":1 :2 ")]
+    public void An_unordered_pipeline_submits_again_what_its_window_has_no_room_for(string lines, string answers)
+    {
+        var registers = new MemoryRegisters(new RedisChanges(), TimeProvider.System) { ChangesPerWindow = 2 };
+        var batch = BatchOf(
+            registers, false, ForKeys("k", 9, lines.Split('|')).Select(line => Edit.CommandOf(line.Split(' '))));
+        var (output, starts) = (new ArrayBufferWriter<byte>(), 0);
+        for (; batch.TryStart(); starts++)
+        {
+            Assert.True(batch.WhenEnded().AsTask().IsCompleted);
+            while (batch.TryWriteReply(new ReplyWriter(output)))
+            {
+                // The registers in memory have ended all requests.
+            }
+        }
+        Assert.Equal(5, starts);
+        Assert.Equal(
+            string.Concat(Enumerable.Repeat(answers, 9)),
+            Encoding.ASCII.GetString(output.WrittenSpan).Replace("\r\n", " "));
     }
 
     [Theory]
@@ -203,10 +235,10 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
         Assert.Equal([0, 0, 0, 1, 1], yields);
     }
 
-    private static List<string> ForKeys(string prefix, int count, params string[] lines) =>
+    internal static List<string> ForKeys(string prefix, int count, params string[] lines) =>
         [.. Enumerable.Range(0, count).SelectMany(i => lines.Select(line => line.Replace("#", $"{prefix}{i}")))];
 
-    private static string Execute(RespClient client, List<string> lines)
+    internal static string Execute(RespClient client, List<string> lines)
     {
         client.Ask("MULTI");
         foreach (var chunk in lines.Chunk(1000))

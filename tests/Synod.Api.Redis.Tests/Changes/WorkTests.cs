@@ -25,7 +25,7 @@ public sealed class WorkTests(RedisUnderTest server) : IClassFixture<RedisUnderT
     {
         _edit.Run([creator, "k", .. Enumerable.Range(2, 20_000).Select(static i => $"{i / 2}")]);
         Assert.Equal(":1", _edit.Evaluate($"for i = 1, 100 do redis.call({call}) end return 1"));
-        Assert.InRange(_edit.Steps, 60_000, 1_000_000); // Each decoding takes 60,000 or more.
+        Assert.InRange(_edit.Steps, 10_000, 700_000); // Each decoding takes 10,000 or more.
         Assert.Equal(answer, _edit.Run(read.Split(' ')));
     }
 
@@ -158,15 +158,9 @@ public sealed class WorkTests(RedisUnderTest server) : IClassFixture<RedisUnderT
     }
 
     [Fact]
-    public void The_commands_of_a_transaction_share_one_limit_and_those_of_a_pipeline_do_not()
+    public void Each_command_of_a_pipeline_has_the_whole_limit()
     {
         using var client = new RespClient(server.Port);
-        client.Ask("SETRANGE large 1000000 a");
-        var commands = Enumerable.Repeat("BITCOUNT large", 700).Prepend("APPEND large b").ToList();
-        commands.Prepend("MULTI").ToList().ForEach(line => client.Ask(line));
-        Assert.EndsWith(WorkBudget.Exceeded, client.Ask("EXEC"), StringComparison.Ordinal);
-        Assert.Equal("1000001", client.Ask("STRLEN large"));
-
         client.Ask("SADD", "long", LongName);
         var scan = RespClient.Encode("SSCAN", "long", "0", "MATCH", $"*{new string('?', 200)}b"); // 3,000,000 steps.
         client.Send([.. "wxyz".SelectMany(member => RespClient.Encode("SADD", "long", $"{member}").Concat(scan))]);

@@ -14,6 +14,9 @@ internal sealed class MemoryRegisters(IChangeFunction function, TimeProvider tim
     /// <summary>Decides whether a request fails; by default none does.</summary>
     public Func<RegisterRequest, RegisterFailure?> FailureOf { get; set; } = _ => null;
 
+    /// <summary>Each change takes this part of its window.</summary>
+    public int ChangesPerWindow { get; init; } = 1000;
+
     public string? Fault => null;
 
     public bool AllowsTransactions { get; set; } = true;
@@ -51,6 +54,10 @@ internal sealed class MemoryRegisters(IChangeFunction function, TimeProvider tim
         }
         switch (request)
         {
+            case ChangeRequest { Window: { } window } change
+                when !window.TryEnter(change, (1 << 30) / ChangesPerWindow, 1 << 30):
+                window.Return(change);
+                break;
             case ChangeRequest change:
                 change.Done(Change(change));
                 break;

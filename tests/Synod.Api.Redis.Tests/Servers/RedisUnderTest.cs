@@ -15,13 +15,15 @@ public sealed class RedisUnderTest : IAsyncLifetime
 
     internal MemoryRegisters Registers { get; } = new(new RedisChanges(), TimeProvider.System);
 
+    internal RedisApiOptions Options { get; init; } = new();
+
     /// <summary>The port for Redis clients.</summary>
     public int Port { get; private set; }
 
     public async Task InitializeAsync()
     {
         var api = new RedisApi(
-            Registers, new RedisApiOptions { ListenUrls = ["redis://127.0.0.1:0"] }, NullLoggerFactory.Instance);
+            Registers, Options with { ListenUrls = ["redis://127.0.0.1:0"] }, NullLoggerFactory.Instance);
         _host.Poller = Polling.Poller;
         var endpoint = _host.Add(api);
         await _host.StartAsync();

@@ -75,11 +75,14 @@ internal static class RegisterForm
             ? Encoding.UTF8.GetString(error[..Math.Min(error.Length, ShownErrorMax)]) : null;
     }
 
-    private static IEnumerable<byte[]> WordsOf(RegisterEdit register) => register.Kind switch
+    private static IEnumerable<byte[]> WordsOf(RegisterEdit register) => register.Kind == ValueKind.String
+        ? [register.Value.ToArray()]
+        : Enumerable.Range(0, Collection.Of(register).Count).SelectMany(place => WordsAt(register.Decoded!, place));
+
+    private static byte[][] WordsAt(Collection collection, int place) => collection switch
     {
-        ValueKind.String => [register.Value.ToArray()],
-        ValueKind.SortedSet => ((SortedSet)Collection.Of(register)).Members
-            .SelectMany(static pair => new[] { Encoding.ASCII.GetBytes(Numbers.TextOf(pair.Score)), pair.Member }),
-        _ => Collection.Of(register).Entries,
+        SortedSet set => [Encoding.ASCII.GetBytes(Numbers.TextOf(set.ScoreAt(place))), set.NameAt(place).ToArray()],
+        { Kind: ValueKind.Hash } => [collection.NameAt(place).ToArray(), collection.ValueAt(place).ToArray()],
+        _ => [collection.NameAt(place).ToArray()],
     };
 }

@@ -12,6 +12,7 @@ internal sealed class RedisDescriptor() : ApiDescriptor("redis", "redis", 6379)
 {
     private const string Advertise = "advertise-redis-urls";
     private const string OrderedPipelines = "redis-ordered-pipelines";
+    private const string ScriptSteps = "redis-script-steps";
     private const int AdvertiseCharactersMax = 1024;
 
     public override string Clients => "Redis clients";
@@ -32,6 +33,9 @@ internal sealed class RedisDescriptor() : ApiDescriptor("redis", "redis", 6379)
         new(OrderedPipelines, ServeSetting.Switch,
             "The commands of a Redis pipeline take effect in their order. With false, those on different keys run "
             + "concurrently, which is faster. [default: true]"),
+        new(ScriptSteps, "N",
+            "The steps of work after which a Redis script is stopped, up to ten times the default. Other Redis clients "
+            + "wait while a script runs. [default: 10000000]"),
     ];
 
     public override string DevAdvice(IReadOnlyList<int> ports) => string.Create(
@@ -44,12 +48,25 @@ internal sealed class RedisDescriptor() : ApiDescriptor("redis", "redis", 6379)
             ListenUrls = urls,
             AdvertiseUrls = ReadAdvertised(settings),
             OrdersPipelines = settings.ReadTruth(OrderedPipelines, true),
+            ScriptStepsMax = ReadScriptSteps(settings),
         };
         return new(urls)
         {
             Registers = Store,
             Connections = node => RedisApi.For(node, options, node.Http.Loggers),
         };
+    }
+
+    private static int ReadScriptSteps(ISettingReader settings)
+    {
+        var (steps, min, max) =
+            (RedisApiOptions.ScriptStepsLowest, RedisApiOptions.ScriptStepsLowest, RedisApiOptions.ScriptStepsHighest);
+        if (settings.ReadText(ScriptSteps) is { } text
+            && (!int.TryParse(text, CultureInfo.InvariantCulture, out steps) || steps < min || steps > max))
+        {
+            settings.Refuse(ScriptSteps, $"\"{text}\" is not a number from {min} to {max}");
+        }
+        return steps;
     }
 
     private static string[] ReadAdvertised(ISettingReader settings)
