@@ -20,7 +20,8 @@ internal sealed class LazyString
     /// <summary>The same for a search, which visits all pieces.</summary>
     private const int SearchedPieceLengthMin = 2048;
 
-    private const int VisitSteps = 2;
+    private const int VisitSteps = 3;
+    private const int CutSteps = 48;
 
     private readonly LuaState _lua;
     private int _start;
@@ -93,6 +94,7 @@ internal sealed class LazyString
         {
             return lua.Memory.Count(left.String + right.String);
         }
+        lua.Work.Spend(VisitSteps);
         lua.Memory.Count(2 * OwnBytes);
         var joined = new LazyString(lua, Of(lua, left), Of(lua, right));
         return joined._pieces > joined.Length / PieceLengthMin ? joined.Text : joined;
@@ -106,6 +108,7 @@ internal sealed class LazyString
             return (text.Reference as LazyString)?.Copy(start, length)
                 ?? lua.Memory.Count(text.String!.Substring(start, length));
         }
+        lua.Work.Spend(CutSteps);
         List<LazyString> pieces = [];
         foreach (var (piece, from, count) in Of(lua, text).Cover(start, length, keepsWhole: true))
         {

@@ -39,6 +39,13 @@ internal readonly struct LuaCall(LuaState lua, int first, int count)
         return results.Length;
     }
 
+    /// <summary>Ends the function like a <c>throw</c>, but many times faster. The caller returns the result.</summary>
+    public int Fail(LuaException error)
+    {
+        lua.Failure = error;
+        return 0;
+    }
+
     /// <summary>An error at the line that has called the function.</summary>
     public LuaException Error(string message) => lua.Error(message, level: 1);
 

@@ -11,7 +11,7 @@ internal static class LuaMachine
     public static void Run(LuaState lua)
     {
         var (depth, work) = (lua.Depth, lua.Work);
-        while (lua.Depth >= depth)
+        while (lua.Failure is null && lua.Depth >= depth)
         {
             var frame = lua.Frame;
             var (code, start) = (frame.Closure!.Prototype.Code, frame.Base);
@@ -78,6 +78,10 @@ internal static class LuaMachine
                     case Op.Index:
                         Replace(lua, 2, LuaOperators.Index(lua, lua[lua.Top - 2], lua[lua.Top - 1]));
                         break;
+                    case Op.SetIndex:
+                        LuaOperators.SetIndex(lua, lua[start + next.A], lua[start + next.A + 1], lua[lua.Top - 1]);
+                        lua.Pop();
+                        break;
                     default:
                         Execute(lua, frame, next);
                         break;
@@ -130,18 +134,17 @@ internal static class LuaMachine
             case Op.SetUpvalue:
                 lua[frame.Closure!.Upvalues[next.A].Slot] = lua.Pop();
                 break;
+            case Op.Global when lua.SlotOfGlobal(next.Constant.String) is >= 0 and var own:
+                lua.Push(lua[own]);
+                break;
             case Op.Global:
                 lua.Push(LuaOperators.Index(lua, lua.Globals, next.Constant));
                 break;
-            case Op.SetGlobal when Array.IndexOf(lua.OwnGlobals, next.Constant.String) is >= 0 and var own:
+            case Op.SetGlobal when lua.SlotOfGlobal(next.Constant.String) is >= 0 and var own:
                 lua[own] = lua.Pop();
                 break;
             case Op.SetGlobal:
                 lua.Globals.Set(lua, next.Constant, lua.Pop());
-                break;
-            case Op.SetIndex:
-                LuaOperators.SetIndex(lua, lua[slot], lua[slot + 1], lua[top - 1]);
-                lua.Pop();
                 break;
             case Op.Method:
                 lua.Push(LuaOperators.Index(lua, lua[top - 1], next.Constant));

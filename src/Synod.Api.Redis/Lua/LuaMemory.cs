@@ -9,16 +9,11 @@ namespace Synod.Api.Redis.Lua;
 /// </summary>
 internal sealed class LuaMemory(LuaState lua, long argumentBytes)
 {
-    public const int BytesMax = 16 * 1024 * 1024;
+    /// <summary>Twice the limit of the releases, because a field of a table is twice as large as theirs.</summary>
+    public const int BytesMax = 32 * 1024 * 1024;
     public const int StringBytes = 24;
     public const int ClosureBytes = 48;
     public const int UpvalueBytes = 48;
-
-    /// <summary>
-    /// A step allocates and fills this many bytes. A large object takes longer, as it needs new pages.
-    /// </summary>
-    private const int BytesPerStep = 32;
-    private const int LargeBytesPerStep = 8;
 
     /// <summary>An object of .NET is large from 85,000 bytes on, and each byte of a string takes two.</summary>
     private const int LargeBytesMin = 42_000;
@@ -27,7 +22,7 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
     private const int BorrowedLengthMax = 2 << 20;
 
     /// <summary>A string keeps its hash from this length on.</summary>
-    private const int HashedLengthMin = 256;
+    private const int HashedLengthMin = 32;
 
     /// <summary>A shorter string counts for each of its uses, which is cheaper than to recognize it.</summary>
     private const int SharedLengthMin = 40;
@@ -37,11 +32,15 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
     private char[] _borrowed = [];
     private Dictionary<string, int>? _hashes;
 
+    /// <summary>The last two of these strings, which a loop probably uses again.</summary>
+    private (string? Text, int Hash) _last;
+    private (string? Text, int Hash) _beforeLast;
+
     /// <summary>The reachable memory at the last measurement, and all allocations since.</summary>
     public long Used { get; private set; }
 
     /// <summary>The work of an allocation.</summary>
-    public static long StepsOf(long bytes) => 2 + (bytes / (bytes < LargeBytesMin ? BytesPerStep : LargeBytesPerStep));
+    public static long StepsOf(long bytes) => 2 + (bytes / WorkBudget.AllocatedBytesPerStep);
 
     /// <summary>Counts an allocation before it happens.</summary>
     /// <param name="bytes">Its size.</param>
@@ -81,17 +80,26 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
     /// <summary>Returns the hash of a key, and counts its work. A long string is hashed once, as in Lua.</summary>
     public int HashOf(in LuaValue key)
     {
+        if (key.IsConstant)
+        {
+            return key.Hash;
+        }
         if (key.String is not { Length: >= HashedLengthMin } text)
         {
-            lua.Work.Spend((key.Length ?? 0) / WorkBudget.HashedBytesPerStep);
+            lua.Work.Spend((key.Length ?? 0) / (2 * WorkBudget.HashedBytesPerStep));
             return key.Hash;
+        }
+        if (ReferenceEquals(text, _last.Text) || ReferenceEquals(text, _beforeLast.Text))
+        {
+            return ReferenceEquals(text, _last.Text) ? _last.Hash : _beforeLast.Hash;
         }
         lua.Work.Spend(WorkBudget.LookupSteps);
         if (!(_hashes ??= new(ReferenceEqualityComparer.Instance)).TryGetValue(text, out var hash))
         {
-            lua.Work.Spend(text.Length / WorkBudget.HashedBytesPerStep);
+            lua.Work.Spend(ObjectSteps + (text.Length / WorkBudget.HashedBytesPerStep));
             _hashes.Add(text, hash = key.Hash);
         }
+        (_beforeLast, _last) = (_last, (text, hash));
         return hash;
     }
 
@@ -104,10 +112,11 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
 
     private long Measure()
     {
-        lua.Work.Spend((4 * ObjectSteps) + (lua.Bytes / BytesPerStep));
+        lua.Work.Spend((4 * ObjectSteps) + (lua.Bytes / WorkBudget.CopiedBytesPerStep));
         lua.ClearUnused();
-        _hashes = null; // It would keep strings that the script cannot reach.
+        (_hashes, _last, _beforeLast) = (null, default, default); // They would keep unreachable strings.
         List<LazyString> parts = [];
+        object? previous = null;
         var (seen, waiting, bytes) =
             (new HashSet<object>(ReferenceEqualityComparer.Instance), new Stack<object>(), lua.Bytes);
         for (var slot = 0; slot < lua.Top; slot++)
@@ -124,8 +133,9 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
                     for (var place = 0; place < table.Places; place++)
                     {
                         var (key, value) = table.PairAt(place);
-                        Visit(key.Reference);
-                        Visit(value.Reference);
+                        Visit(key.IsConstant ? null : key.Reference);
+                        Visit(value.IsConstant || value.Reference == previous ? null : value.Reference);
+                        previous = value.Reference;
                     }
                     break;
                 case LuaClosure closure:

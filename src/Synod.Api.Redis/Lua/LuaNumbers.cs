@@ -14,7 +14,7 @@ internal static class LuaNumbers
     private const int DigitsMax = 767;
 
     private const int ConversionSteps = 12;
-    private const int FractionSteps = 60;
+    private const int FractionSteps = 100;
 
     /// <summary>The number that a value is or spells, or null.</summary>
     public static LuaValue? Of(LuaState lua, in LuaValue value)

@@ -143,6 +143,7 @@ internal static class LuaOperators
         if (bytes < LazyString.LengthMin)
         {
             var parts = new string[last - start + 1];
+            lua.Work.Spend(3L * parts.Length);
             for (var i = 0; i < parts.Length; i++)
             {
                 parts[i] = TextAt(lua, start + i).String!;
@@ -225,7 +226,7 @@ internal static class LuaOperators
             {
                 return op == Op.NotEqual;
             }
-            lua.Work.Spend(1);
+            lua.Work.Spend(2);
             return Holds(op, LuaValue.Compare(lua, left.String!, right.String!));
         }
         if (op is Op.Equal or Op.NotEqual)

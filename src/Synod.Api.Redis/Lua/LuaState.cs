@@ -20,7 +20,10 @@ internal sealed class LuaState
     private const int NestingMax = 200;
 
     /// <summary>The steps of an exception, and of each nested call that it ends.</summary>
-    public const int ErrorSteps = 700;
+    public const int ErrorSteps = 300;
+
+    /// <summary>The steps to create an error.</summary>
+    private const int FailureSteps = 100;
     private const int CallSteps = 4;
     private const int SlotBytes = 16;
     private const int FrameBytes = 48;
@@ -55,6 +58,12 @@ internal sealed class LuaState
 
     /// <summary>A name that the script has looked up, and that Redis has but Synod lacks.</summary>
     public string? Missing { get; set; }
+
+    /// <summary>
+    /// The error with which a library function has returned. It ends all calls up to the innermost one from a library.
+    /// That is usually <c>pcall</c>, which then needs no exception.
+    /// </summary>
+    public LuaException? Failure { get; set; }
 
     /// <summary>The first free place of the stack.</summary>
     public int Top { get; private set; }
@@ -95,15 +104,25 @@ internal sealed class LuaState
     public LuaValue Pop() => _stack[--Top];
 
     /// <summary>Adds nils, or removes values and ends the scope of their variables.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void SetTop(int top)
     {
-        Work.Spend(Math.Max(0, top - Top));
-        while (Top < top)
+        if (top > Top || _open.Count > 0)
         {
-            Push(default);
+            Adjust(top);
         }
-        Close(top);
         Top = top;
+    }
+
+    /// <summary>The slot of a global in <see cref="OwnGlobals"/>, or -1.</summary>
+    public int SlotOfGlobal(string? name)
+    {
+        var slot = OwnGlobals.Length - 1;
+        while (slot >= 0 && OwnGlobals[slot] != name)
+        {
+            slot--;
+        }
+        return slot;
     }
 
     /// <summary>Lets the garbage collector free the values that were removed from the stack.</summary>
@@ -133,16 +152,10 @@ internal sealed class LuaState
     /// <summary>Calls the function at a place with the values above it. Its results replace them all.</summary>
     public void Call(int slot, int wanted)
     {
-        if (++_nesting > NestingMax)
+        if (Run(slot, wanted) is { } error)
         {
-            throw Error("C stack overflow");
+            throw error;
         }
-        RequireThreadStack();
-        if (Enter(slot, wanted))
-        {
-            LuaMachine.Run(this);
-        }
-        _nesting--;
     }
 
     /// <summary>Calls a function, and returns its first result.</summary>
@@ -164,18 +177,20 @@ internal sealed class LuaState
     /// </summary>
     public LuaException? TryCall(int slot, int wanted)
     {
-        var (depth, nesting) = (Depth, _nesting);
-        LuaException error;
+        var (depth, nesting, steps) = (Depth, _nesting, FailureSteps);
+        LuaException? error;
         try
         {
-            Call(slot, wanted);
-            return null;
+            if ((error = Run(slot, wanted)) is null)
+            {
+                return null;
+            }
         }
         catch (LuaException thrown)
         {
-            error = thrown;
+            (error, steps) = (thrown, ErrorSteps * (1 + _nesting - nesting));
         }
-        Work.Spend(ErrorSteps * (long)(1 + _nesting - nesting));
+        Work.Spend(steps);
         (Depth, _nesting, Frame) = (depth, nesting, depth == 0 ? null! : _frames[depth - 1]);
         SetTop(slot);
         return error;
@@ -208,19 +223,26 @@ internal sealed class LuaState
             return true;
         }
         var count = ((NativeFunction)function).Body(new LuaCall(this, slot + 1, Top - slot - 1));
-        Leave(Top - count, wanted);
-        return false;
+        if (Failure is null)
+        {
+            Leave(Top - count, wanted);
+        }
+        return Failure is not null;
     }
 
     /// <summary>Ends the running call. Its results are the values from a place on.</summary>
     public void Leave(int first, int wanted)
     {
         var (slot, count) = (Frame.Slot, Top - first);
-        Work.Spend(count);
+        Work.Spend((count + 1) / 2);
         Close(slot);
-        for (var i = 0; i < count; i++)
+        if (count == 1)
         {
-            _stack[slot + i] = _stack[first + i];
+            _stack[slot] = _stack[first];
+        }
+        else
+        {
+            _stack.AsSpan(first, count).CopyTo(_stack.AsSpan(slot));
         }
         (Top, Frame) = (slot + count, --Depth == 0 ? null! : _frames[Depth - 1]);
         if (wanted != AllValues && wanted != count)
@@ -249,6 +271,33 @@ internal sealed class LuaState
 
     private static string? PlaceOf(LuaFrame? frame) => frame?.Running is { } running
         ? FormattableString.Invariant($"{frame.Closure!.Prototype.Source}:{running.Line}") : null;
+
+    /// <summary>Returns the <see cref="Failure"/> that has ended the call, or null.</summary>
+    private LuaException? Run(int slot, int wanted)
+    {
+        if (++_nesting > NestingMax)
+        {
+            throw Error("C stack overflow");
+        }
+        RequireThreadStack();
+        if (Enter(slot, wanted))
+        {
+            LuaMachine.Run(this);
+        }
+        (var failure, Failure) = (Failure, null);
+        _nesting -= failure is null ? 1 : 0;
+        return failure;
+    }
+
+    private void Adjust(int top)
+    {
+        Work.Spend(Math.Max(0, top - Top));
+        while (Top < top)
+        {
+            Push(default);
+        }
+        Close(top);
+    }
 
     private void Grow()
     {

@@ -52,7 +52,7 @@ internal sealed class LuaTable
     /// <summary>Returns the place of a key, or -1.</summary>
     public int PlaceOf(LuaState lua, in LuaValue key)
     {
-        if (key.TryGetWhole(out var index) && (ulong)(index - 1) < (ulong)_items.Length)
+        if (key.IsNumber && key.TryGetWhole(out var index) && (ulong)(index - 1) < (ulong)_items.Length)
         {
             return (int)index - 1;
         }
@@ -60,7 +60,7 @@ internal sealed class LuaTable
         {
             return -1;
         }
-        lua.Work.Spend(4);
+        lua.Work.Spend(2);
         var hash = lua.Memory.HashOf(key);
         for (var place = _buckets[hash & (_buckets.Length - 1)] - 1; place >= 0; place = _fields[place].Previous - 1)
         {
@@ -118,7 +118,8 @@ internal sealed class LuaTable
     public long Length(LuaState lua)
     {
         var (present, absent) = (0L, (long)_items.Length);
-        if (absent == 0 || !_items[^1].IsNil)
+        var isInArray = absent > 0 && _items[^1].IsNil;
+        if (!isInArray)
         {
             for ((present, absent) = (absent, absent + 1); absent < int.MaxValue && !Get(lua, absent).IsNil;
                 absent *= 2)
@@ -126,11 +127,12 @@ internal sealed class LuaTable
                 present = absent;
             }
         }
-        lua.Work.Spend(BitOperations.Log2((ulong)(absent - present)));
+        lua.Work.Spend(BitOperations.Log2((ulong)(absent - present)) / 4);
         while (absent - present > 1)
         {
             var middle = (present + absent) / 2;
-            (present, absent) = Get(lua, middle).IsNil ? (present, middle) : (middle, absent);
+            var item = isInArray ? _items[middle - 1] : Get(lua, middle);
+            (present, absent) = item.IsNil ? (present, middle) : (middle, absent);
         }
         return present;
     }
@@ -183,7 +185,7 @@ internal sealed class LuaTable
     private void Resize(LuaState lua, int items, int fields)
     {
         fields = (int)BitOperations.RoundUpToPowerOf2((uint)fields);
-        lua.Work.Spend(16 + (2L * Places));
+        lua.Work.Spend(16L + Places + _fieldCount);
         lua.Memory.Count((ItemBytes * (long)items) + (FieldBytes * (long)fields), replaced: Bytes - OwnBytes);
         var (oldItems, oldFields, oldCount) = (_items, _fields, _fieldCount);
         Array.Resize(ref _items, items);

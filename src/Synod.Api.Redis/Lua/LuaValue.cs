@@ -24,6 +24,12 @@ internal enum LuaKind
 /// </summary>
 internal readonly struct LuaValue
 {
+    /// <summary>With this bit, a string has its hash in the upper half.</summary>
+    private const long ConstantBit = 0x100;
+
+    /// <summary>Long strings are compared in blocks, because only a test for equality uses wide vectors.</summary>
+    private const int ComparedLength = 2048;
+
     private static readonly object DoubleTag = new();
     private static readonly object IntegerTag = new();
 
@@ -34,7 +40,7 @@ internal readonly struct LuaValue
 
     private LuaValue(object? reference, long bits) => (_reference, _bits) = (reference, bits);
 
-    public LuaKind Kind => IsNumber ? LuaKind.Number : (LuaKind)_bits;
+    public LuaKind Kind => IsNumber ? LuaKind.Number : (LuaKind)(byte)_bits;
 
     public bool IsNil => _reference is null && _bits == 0;
 
@@ -56,6 +62,9 @@ internal readonly struct LuaValue
     /// <summary>The length of a string, without the work of <see cref="LazyString.Text"/>.</summary>
     public int? Length => (_reference as string)?.Length ?? (_reference as LazyString)?.Length;
 
+    /// <summary>Whether this is a string from the text of a script. It knows its hash, and takes no memory.</summary>
+    public bool IsConstant => _reference is string && (_bits & ConstantBit) != 0;
+
     public LuaTable? Table => _reference as LuaTable;
 
     /// <summary>The string, table, function or user data; null for all other values.</summary>
@@ -73,7 +82,8 @@ internal readonly struct LuaValue
     };
 
     /// <summary>It differs between processes, so that a script cannot choose keys that collide.</summary>
-    public int Hash => String is { } text ? text.GetHashCode(StringComparison.Ordinal)
+    public int Hash => IsConstant ? (int)(_bits >> 32)
+        : String is { } text ? text.GetHashCode(StringComparison.Ordinal)
         : !IsNumber ? RuntimeHelpers.GetHashCode(_reference)
         : HashOf(TryGetWhole(out var whole) ? whole : _bits);
 
@@ -98,11 +108,23 @@ internal readonly struct LuaValue
     /// <summary>Orders two strings, and counts the bytes that it has compared.</summary>
     public static int Compare(LuaState lua, string left, string right)
     {
-        var common = ReferenceEquals(left, right) ? -1 : left.AsSpan().CommonPrefixLength(right);
+        if (ReferenceEquals(left, right))
+        {
+            return 0;
+        }
+        var (common, length) = (0, Math.Min(left.Length, right.Length));
+        while (length - common > ComparedLength && left[common] == right[common]
+            && left.AsSpan(common, ComparedLength).SequenceEqual(right.AsSpan(common, ComparedLength)))
+        {
+            common += ComparedLength;
+        }
+        common += left.AsSpan(common).CommonPrefixLength(right.AsSpan(common));
         lua.Work.Spend(common / Changes.WorkBudget.ScannedBytesPerStep);
-        return common < 0 ? 0
-            : common < Math.Min(left.Length, right.Length) ? left[common] - right[common] : left.Length - right.Length;
+        return common < length ? left[common] - right[common] : left.Length - right.Length;
     }
+
+    public LuaValue AsConstant() =>
+        _reference is string ? new(_reference, ((long)Hash << 32) | ConstantBit | (long)LuaKind.String) : this;
 
     /// <summary>Whether this is a number without a fraction that fits an integer.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -115,7 +137,8 @@ internal readonly struct LuaValue
 
     /// <summary>Equality without metamethods.</summary>
     public bool IsSame(LuaState lua, in LuaValue other) =>
-        _reference == other._reference ? _reference == DoubleTag ? Number == other.Number : _bits == other._bits
+        _reference == other._reference
+            ? _reference == DoubleTag ? Number == other.Number : _bits == other._bits || _reference is string
         : Length is { } length ? length == other.Length && Compare(lua, String!, other.String!) == 0
         : TryGetWhole(out var whole) && other.TryGetWhole(out var otherWhole) && whole == otherWhole;
 

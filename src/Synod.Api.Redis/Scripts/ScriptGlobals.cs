@@ -61,7 +61,7 @@ internal static class ScriptGlobals
 
     private static (string, LuaValue)[] Functions => BaseLibrary.Functions(
         ("call", static call => ScriptRun.Of(call.Lua).Execute(call, out var isError) is var answer && isError
-            ? throw call.Lua.Raise(answer) : call.Return(answer)),
+            ? call.Fail(call.Lua.Raise(answer)) : call.Return(answer)),
         ("pcall", static call => call.Return(ScriptRun.Of(call.Lua).Execute(call, out _))),
         ("error_reply", ErrorReply),
         ("status_reply", static call => call.Return(call.Count == 1 && call[1].String is not null
@@ -88,7 +88,7 @@ internal static class ScriptGlobals
     private static int FindGlobal(LuaCall call)
     {
         var (lua, name) = (call.Lua, call.Text(2));
-        if (Array.IndexOf(lua.OwnGlobals, name) is >= 0 and var own)
+        if (lua.SlotOfGlobal(name) is >= 0 and var own)
         {
             return call.Return(lua[own]);
         }
@@ -113,7 +113,7 @@ internal static class ScriptGlobals
         const int HashSteps = 200;
         var text = call.Count != 1 ? throw Error(call, "ERR wrong number of arguments")
             : call[1].Kind is LuaKind.String or LuaKind.Number ? call.Text(1) : "";
-        call.Lua.Work.Spend(HashSteps + (text.Length / 2));
+        call.Lua.Work.Spend(HashSteps + (text.Length / 3));
         return call.Return(call.Lua.Memory.Count(ScriptCommands.HashOf(Encoding.Latin1.GetBytes(text))));
     }
 

@@ -14,9 +14,11 @@ public sealed class ScriptLimitTests
 
     [Theory]
     [InlineData("string.find(string.rep('a', 160), '.-.-.-.-x')")]
-    [InlineData("string.gsub(('a'):rep(1e5), '[' .. ('b'):rep(1e5) .. ']', '')")]
+    [InlineData("string.gsub(('a'):rep(1e5), 'a*b', '')")]
+    [InlineData("local p = '[' .. ('b'):rep(1e5) .. ']' while true do ('a'):find(p) end")]
+    [InlineData("('a'):rep(1e6):find(('.'):rep(1e6))")]
     [InlineData("for _ in ('('):rep(1e6):gmatch('%b()') do end")]
-    [InlineData("('a'):rep(4e6):find(('a'):rep(2e6) .. 'b', 1, true)")]
+    [InlineData("('a'):rep(4e6):find(('a'):rep(2e6) .. 'ba', 1, true)")]
     [InlineData("local t = {} for i = 1, 14 do t = {t, t, t, t, t, t} end cmsgpack.pack(t)")]
     [InlineData("local t = {} for i = 1, 1e4 do t[i] = '' end while true do table.concat(t) end")]
     [InlineData("local t = {} for i = 1, 1e4 do t[i] = -i end while true do table.sort(t) end")]
@@ -43,8 +45,8 @@ public sealed class ScriptLimitTests
     [InlineData("string.pack('c2000000000', '')")]
     [InlineData("string.byte(('x'):rep(4e6), 1, -1)")]
     public void Memory_ends_at_its_limit_wherever_a_script_keeps_it(string script) => Assert.Equal(
-        "-ERR the script was stopped at 16777216 bytes of memory; nothing was changed" + Line,
-        _edit.Evaluate($"pcall(function() {script} end)"));
+        "-ERR the script was stopped at 33554432 bytes of memory; nothing was changed" + Line,
+        _edit.Evaluate($"local half = ('x'):rep(2 ^ 24) pcall(function() {script} end)"));
 
     [Theory]
     [InlineData("struct.unpack, 's', s")]
@@ -90,10 +92,18 @@ public sealed class ScriptLimitTests
     [InlineData(1500, "s = s:sub(1, i * 97) .. 'x' .. s:sub(i * 97 + 2) assert(s:find('x', 1, true) == 98)")]
     [InlineData(2500, "s = s .. 'x' assert(s:match('^%d+') == '123456789')")]
     [InlineData(4000, "assert(#s:sub(1, 1e5) + #(s .. s) == 5e5)")]
-    [InlineData(10_000, "assert(not s:find('none', 1, true))")]
-    [InlineData(5000, "assert(s == copy)")]
+    [InlineData(15_000, "assert(not s:find('none', 1, true))")]
+    [InlineData(9000, "assert(s == copy)")]
     [InlineData(200_000, "assert(s == s and s < larger)")]
-    [InlineData(200_000, "seen[s] = i")]
+    [InlineData(1_000_000, "seen[s] = i")]
+    [InlineData(40, "assert(not s:find('129', 1, true))")]
+    [InlineData(20, "assert(s:match('^[%d,]*$'))")]
+    [InlineData(13, "assert(#s:match('^%s*(.-)%s*$') == #s)")]
+    [InlineData(12, "for word in s:gmatch('[^,]+') do end")]
+    [InlineData(12, "assert(not s:find('[xyz]'))")]
+    [InlineData(500, "string.rep('abcdefghij', 2e4)")]
+    [InlineData(750, "assert(#string.format('%s:%d', s, i) > #s)")]
+    [InlineData(120, "assert(#string.format('%q', s) == #s + 2)")]
     public void A_loop_over_a_long_string_gets_as_far_as_in_the_release(int rounds, string body) => Assert.Equal(
         ":1", _edit.Evaluate($$"""
             local s, seen = ('123456789,'):rep(2e4), {}
@@ -101,6 +111,24 @@ public sealed class ScriptLimitTests
             for i = 1, {{rounds}} do {{body}} end
             return 1
             """));
+
+    /// <summary>The release also ends a script after 2,000,000 instructions, on a machine of any speed.</summary>
+    [Theory]
+    [InlineData(1_000_000, "t[i] = i")]
+    [InlineData(1_000_000, "t[key] = i")]
+    [InlineData(600_000, "t[i] = 'word'")]
+    [InlineData(700_000, "local first = KEYS[1]")]
+    [InlineData(400_000, "t[#t + 1] = i")]
+    [InlineData(25_000, "assert(not pcall(error, 'x'))")]
+    [InlineData(10_000, "assert(not pcall(redis.call, 'incrby', KEYS[1], 'x'))")]
+    public void A_short_loop_gets_as_far_as_in_the_release(int rounds, string body) => Assert.Equal(
+        ":1", _edit.Evaluate($"local t, key = {{}}, 'user:' .. 12345 for i = 1, {rounds} do {body} end return 1"));
+
+    [Fact]
+    public void A_format_with_long_strings_equals_their_concatenation() => Assert.Equal(":1", _edit.Evaluate("""
+        local s = ('ab'):rep(600)
+        return string.format('<%s%9s|%d%.3s%s', s, s, 7, s, s) == table.concat({'<', s, s, '|7aba', s})
+        """));
 
     [Fact]
     public void A_string_of_many_pieces_can_be_read_byte_by_byte() => Assert.Equal(":1", _edit.Evaluate("""
@@ -114,15 +142,14 @@ public sealed class ScriptLimitTests
     public void A_string_that_doubles_ends_at_the_limit_of_memory() => Assert.Contains(
         "bytes of memory", _edit.Evaluate("local s = 'x' for i = 1, 40 do s = s .. s end"), StringComparison.Ordinal);
 
-    /// <summary>The copies of a string from 42,500 bytes on are large objects, which need new pages.</summary>
     [Fact]
-    public void A_copy_of_60_KB_has_the_price_of_a_large_object()
+    public void A_copy_has_the_price_of_its_bytes()
     {
         _edit.Evaluate("for i = 1, 10 do string.rep('x', 6e4) end");
-        Assert.InRange(_edit.Steps, 75_000, 80_000);
+        Assert.InRange(_edit.Steps, 30_000, 32_000);
     }
 
-    /// <summary>Two such strings share one buffer for their searches, and the garbage forces measurements.</summary>
+    /// <summary>Two long strings share one buffer for their searches, and the garbage forces measurements.</summary>
     [Fact]
     public void Searches_in_long_strings_of_pieces_equal_those_in_their_copies() =>
         Assert.Equal(":1", _edit.Evaluate("""

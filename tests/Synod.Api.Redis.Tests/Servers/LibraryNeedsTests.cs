@@ -97,7 +97,7 @@ public sealed class LibraryNeedsTests(RedisUnderTest synod, RealRedis redis)
     public void Decoding_stops_at_the_memory_limit(string call)
     {
         using var client = new RespClient(synod.Port);
-        var script = $"local held = ('x'):rep(1e7) return (pcall({call}))";
+        var script = $"local held = ('x'):rep(1e7 + 2 ^ 24) return (pcall({call}))";
         Assert.Contains("bytes of memory", client.Ask("EVAL", script, "0"), StringComparison.Ordinal);
     }
 

@@ -53,7 +53,7 @@ internal sealed class FunctionBuilder(TokenReader tokens, Chunk chunk, FunctionB
     /// <summary>Adds an instruction, which changes the depth by <paramref name="pushed"/>. Returns its index.</summary>
     public int Emit(Op op, int pushed, int a = 0, int b = 0, LuaValue constant = default, string?[]? names = null)
     {
-        _code.Add(new Instruction(op, a, b, tokens.Line, constant, names));
+        _code.Add(new Instruction(op, a, b, tokens.Line, constant.AsConstant(), names));
         Depth += pushed;
         return _code.Count - 1;
     }

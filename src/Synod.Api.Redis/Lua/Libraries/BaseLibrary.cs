@@ -44,7 +44,7 @@ internal static class BaseLibrary
         ("_VERSION", "Lua 5.1"),
         .. Functions(
             ("assert", static call =>
-                call.Any(1).IsTrue ? call.Count : throw call.Error(call.Text(2, "assertion failed!"))),
+                call.Any(1).IsTrue ? call.Count : call.Fail(call.Error(call.Text(2, "assertion failed!")))),
             ("error", Raise),
             ("pcall", CallProtected),
             ("xpcall", CallWithHandler),
@@ -92,7 +92,7 @@ internal static class BaseLibrary
     private static bool AreSame(LuaCall call) => call.Any(1).IsSame(call.Lua, call.Any(2));
 
     private static int Raise(LuaCall call) =>
-        throw (call[1].Kind is LuaKind.String or LuaKind.Number && call.Integer(2, 1) > 0
+        call.Fail(call[1].Kind is LuaKind.String or LuaKind.Number && call.Integer(2, 1) > 0
             ? call.Lua.Error(call.Text(1), call.Integer(2, 1)) : call.Lua.Raise(call[1]));
 
     /// <summary>As in Redis, the error of a command is caught as its text.</summary>

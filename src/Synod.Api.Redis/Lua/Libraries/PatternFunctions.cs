@@ -22,11 +22,11 @@ internal static class PatternFunctions
             return IndexOf(lua, text, pattern, start) is >= 0 and var index
                 ? call.Return(index + 1, index + pattern.Length) : call.Return(default(LuaValue));
         }
-        var matcher = new PatternMatcher(lua, text, pattern);
         var anchor = pattern.StartsWith('^') ? 1 : 0;
+        var matcher = new PatternMatcher(lua, text, new PatternItem(lua, pattern, anchor));
         for (var last = anchor == 1 ? start : text.Length; start <= last; start++)
         {
-            if (matcher.MatchAt(start = matcher.Skip(start), anchor) is >= 0 and var end)
+            if (matcher.MatchAt(start = anchor == 1 ? start : matcher.Skip(start)) is >= 0 and var end)
             {
                 return returnsPlace
                     ? call.Return(start + 1, end) + Push(lua, matcher, start, end, countMin: 0)
@@ -40,15 +40,17 @@ internal static class PatternFunctions
     public static int Iterate(LuaCall call)
     {
         var (lua, text, pattern) = (call.Lua, call.Text(1), call.Text(2));
-        var (start, lastEnd) = (StartOf(call, text.Length), -1);
+        var (start, lastEnd, first) = (StartOf(call, text.Length), -1, default(PatternItem));
         lua.Memory.Count(4 * LuaMemory.ClosureBytes);
         return call.Return(new NativeFunction(Next, text, pattern));
 
         int Next(LuaCall _)
         {
-            for (var matcher = new PatternMatcher(lua, text, pattern); start <= text.Length; start++)
+            lua.Work.Spend(SearchSteps / 2);
+            first ??= new PatternItem(lua, pattern, 0);
+            for (var matcher = new PatternMatcher(lua, text, first); start <= text.Length; start++)
             {
-                if (matcher.MatchAt(start = matcher.Skip(start), 0) is >= 0 and var end
+                if (matcher.MatchAt(start = matcher.Skip(start)) is >= 0 and var end
                     && !(lua.HasIntegers && end == lastEnd))
                 {
                     var count = Push(lua, matcher, start, end);
@@ -67,18 +69,21 @@ internal static class PatternFunctions
         var template = call[3].Kind is LuaKind.Table or LuaKind.Function ? null
             : call[3].Kind is LuaKind.String or LuaKind.Number
             ? call.Text(3) : throw call.Wrong(3, "string/function/table expected");
-        var matcher = new PatternMatcher(lua, text, pattern);
         var anchor = pattern.StartsWith('^') ? 1 : 0;
+        var matcher = new PatternMatcher(lua, text, new PatternItem(lua, pattern, anchor));
         var (result, count, copied, lastEnd) = (new LuaText(lua), 0, 0, -1);
         lua.Work.Spend(SearchSteps);
         for (var start = 0; count < countMax && start <= (anchor == 1 ? 0 : text.Length); start++)
         {
-            var end = matcher.MatchAt(start = matcher.Skip(start), anchor);
+            var end = matcher.MatchAt(start = anchor == 1 ? start : matcher.Skip(start));
             if (end < 0 || (end == lastEnd && lua.HasIntegers && call[3].Kind != LuaKind.Function))
             {
                 continue;
             }
-            result.Add(text.AsSpan(copied..start));
+            if (start > copied)
+            {
+                result.Add(text.AsSpan(copied..start));
+            }
             if (template is null)
             {
                 result.Add(LookUp(call, matcher, start, end) ?? text.AsSpan(start..end));
@@ -104,8 +109,10 @@ internal static class PatternFunctions
             var skipped = sought == "" ? 0 : text[start..].IndexOf(sought[0]);
             skipped = skipped < 0 ? text.Length - start : skipped;
             start += skipped;
-            var common = text[start..].CommonPrefixLength(sought);
-            lua.Work.Spend(1 + (((skipped / 2) + common) / WorkBudget.ScannedBytesPerStep));
+            var mayMatch = sought != "" && start + sought.Length <= text.Length
+                && text[start + sought.Length - 1] == sought[^1];
+            var common = mayMatch ? text[start..].CommonPrefixLength(sought) : 0;
+            lua.Work.Spend((mayMatch ? 2 : 1) + (((skipped / 2) + (2 * common)) / WorkBudget.ScannedBytesPerStep));
             if (common == sought.Length)
             {
                 return start;

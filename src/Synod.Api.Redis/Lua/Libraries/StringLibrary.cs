@@ -7,7 +7,8 @@ namespace Synod.Api.Redis.Lua.Libraries;
 /// <summary>The library <c>string</c>.</summary>
 internal static class StringLibrary
 {
-    private const int ConversionSteps = 24;
+    private const int ConversionSteps = 48;
+    private const int RangeSteps = 8;
     private const ushort Letters = 26;
     private const ushort CaseBit = 0x20;
 
@@ -37,6 +38,7 @@ internal static class StringLibrary
 
     private static (int Start, int Length) RangeOf(LuaCall call, long first, long last)
     {
+        call.Lua.Work.Spend(RangeSteps);
         var length = call[1].Length ?? call.Text(1).Length;
         (first, last) = (Math.Max(PositionOf(first, length), 1), Math.Min(PositionOf(last, length), length));
         return first > last ? default : ((int)first - 1, (int)(last - first + 1));
@@ -111,11 +113,12 @@ internal static class StringLibrary
 
     private static int Format(LuaCall call)
     {
-        var (rest, result, number) = (call.Text(1).AsMemory(), new LuaText(call.Lua), 1);
-        call.Lua.Work.Spend(rest.Length / 16);
+        var (lua, first) = (call.Lua, call.Lua.Top);
+        var (rest, result, number) = (call.Text(1).AsMemory(), new LuaText(lua), 1);
+        lua.Work.Spend(rest.Length / 16);
         while (rest.Span.IndexOf('%') is >= 0 and var start)
         {
-            call.Lua.Work.Spend(ConversionSteps);
+            lua.Work.Spend(ConversionSteps);
             result.Add(rest.Span[..start]);
             var form = rest.Span[(start + 1)..];
             if (form is ['%', ..])
@@ -137,6 +140,14 @@ internal static class StringLibrary
                 precision = ReadDigits(call, ref form);
             }
             var conversion = form.IsEmpty ? '\0' : form[0];
+            if (conversion == 's' && precision < 0 && call[number].Length >= LazyString.LengthMin)
+            {
+                // The result shares the bytes of a long string. Its pieces wait on the stack.
+                lua[lua.Top - 1] = result.Finish();
+                lua.Push(call[number]);
+                (result, rest) = (new LuaText(lua), rest[^(form.Length - 1)..]);
+                continue;
+            }
             var (prefix, text) = Convert(call, number, conversion, flags, precision, result);
             var padding = conversion == 'q' ? 0 : Math.Max(0, width - prefix.Length - text.Length);
             var hasZeros = flags.Contains('0') && !flags.Contains('-') && conversion is not ('s' or 'c')
@@ -149,7 +160,8 @@ internal static class StringLibrary
             rest = rest[^(form.Length - 1)..];
         }
         result.Add(rest.Span);
-        return call.Return(result.Finish());
+        lua[lua.Top - 1] = result.Finish();
+        return call.Return(LuaOperators.Concat(lua, first));
     }
 
     private static int ReadDigits(LuaCall call, ref ReadOnlySpan<char> form)
@@ -208,14 +220,16 @@ internal static class StringLibrary
     private static string Pad(string digits, int precision) =>
         precision < 0 ? digits : digits.TrimStart('0').PadLeft(precision, '0');
 
-    private static void Quote(string text, LuaText result)
+    private static void Quote(ReadOnlySpan<char> text, LuaText result)
     {
         result.Add('"');
-        foreach (var next in text)
+        for (; text.IndexOfAny("\"\\\n\r\0") is >= 0 and var end; text = text[(end + 1)..])
         {
-            result.Add('\\', next is '"' or '\\' or '\n' or '\r' or '\0' ? 1 : 0);
-            result.Add(next == '\r' ? "r" : next == '\0' ? "000" : new ReadOnlySpan<char>(in next));
+            result.Add(text[..end]);
+            result.Add('\\');
+            result.Add(text[end] == '\r' ? "r" : text[end] == '\0' ? "000" : text.Slice(end, 1));
         }
+        result.Add(text);
         result.Add('"');
     }
 }
