@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Apply;
 using Synod.Engine.Log;
@@ -9,7 +8,6 @@ using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Apply;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Leases;
-using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Requests;
 using Synod.KeyValue.Watches;
 using Synod.Paxos;
@@ -150,41 +148,6 @@ public sealed class KeyValueNode : INode
     private CommandRequest? TryAdmit(WriteRequest write) => _leases is null ? write
         : OrderedStore.IsAlwaysShort(write.Command.Span, out var attached)
             ? _leases.TryAdmit(write, attached, _weightBoundOfLease) : null;
-
-    /// <summary>
-    /// Proposes a write only if the keys of this member let it end in time. Before the node has joined, the check waits
-    /// for a leader, as every other command does. If long writes are refused, it sees all acknowledged keys.
-    /// </summary>
-    private sealed class WorkCheck(StateMachineNode node, WriteRequest write, LeaseAdmission? leases)
-        : QueryRequest(linearizable: leases is not null || !node.Status.Serving)
-    {
-        /// <summary>Such a retry only gets its kept outcome. A refusal would deny a write that was done.</summary>
-        private bool HasRun =>
-            write.Client is { } id && node.State.Sessions.Clients.Find(id.Session)?.OutcomeOf(id.Sequence) is not null;
-
-        public override void Run(IStateMachine state)
-        {
-            var store = (OrderedStore)state;
-            if (HasRun)
-            {
-                node.Submit(write);
-            }
-            else if (store.CheckWork(write.Command.Span, out var attached) is not StoreError.None and var error)
-            {
-                write.Applied(new ErrorOutcome(store.CurrentRevision, error), store);
-            }
-            else if ((leases is null ? write : leases.TryAdmit(write, attached, store.WeightOfLease)) is { } admitted)
-            {
-                node.Submit(admitted);
-            }
-            else
-            {
-                write.Fail(Failure.TooManyRequests); // Open writes have the rest of the lease's room, and can fail.
-            }
-        }
-
-        public override void Fail(Failure failure) => write.Fail(failure);
-    }
 }
 
 /// <summary>Gives access to the store in the state of a node.</summary>
