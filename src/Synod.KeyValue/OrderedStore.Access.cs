@@ -25,14 +25,19 @@ public sealed partial class OrderedStore
         {
             return StoreError.None;
         }
-        var reader = new CommandReader(command);
-        reader.Begin();
-        var rights = Access.RightsOf(reader.Caller);
+        var rights = RightsOfCaller(command);
         return rights.MayRun(command, this) ? StoreError.None : rights.Refusal switch
         {
             Failure.NotAuthenticated => StoreError.NotAuthenticated,
             Failure.BadCredentials => StoreError.BadCredentials,
             _ => StoreError.NotAllowed,
         };
+    }
+
+    private Rights RightsOfCaller(ReadOnlySpan<byte> command)
+    {
+        var reader = new CommandReader(command);
+        reader.Begin();
+        return Access.RightsOf(reader.Caller);
     }
 }

@@ -36,10 +36,11 @@ public sealed partial class OrderedStore
         attached = work.Attached;
 
         // The right to use a lease is the right to all its keys.
-        var rights = Access.IsEnabled ? attached?.Keys.Sum(id => (long)WeightOfLease(id) * RightSteps) ?? 0 : 0;
+        var rights = attached is null || RightsOfCaller(command).MayWriteAll
+            ? 0 : attached.Keys.Sum(id => (long)WeightOfLease(id) * RightSteps);
         if (rights > StoreWork.StepsMax)
         {
-            return StoreError.WriteTooLong;
+            return StoreError.WriteTooLong; // The check of its rights below would take as long.
         }
         var error = work.Steps + rights > StoreWork.StepsMax ? StoreError.WriteTooLong
             : attached?.Any(IsAboveLimit) == true ? StoreError.LeaseFull

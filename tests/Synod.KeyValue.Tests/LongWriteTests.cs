@@ -68,6 +68,40 @@ public sealed class LongWriteTests
     }
 
     [Fact]
+    public void One_expiry_ends_fewer_leases_if_their_keys_are_long()
+    {
+        _store.Run(new Lead(1));
+        for (var id = 1; id <= 5; id++)
+        {
+            _store.Run(new Grant(id, 2));
+            _store.Run(new Put(KeyAt(id).PadRight(LeaseLimits.ExpiredKeysPerCommandMax * 512 / 4), Lease: id));
+        }
+        List<long> ended = [];
+        _store.Store.LeaseSchedule.Advance(10_000_000);
+        _store.Store.LeaseSchedule.TakeDue(ended, []);
+        Assert.Equal(4, ended.Count);
+    }
+
+    [Fact]
+    public void The_weight_of_a_lease_follows_its_keys_through_moves_compaction_a_snapshot_and_a_new_grant()
+    {
+        var (kept, moved) = (new string('k', 1024), new string('m', 512));
+        Operation[] writes =
+        [
+            new Grant(1, 60), new Grant(2, 60), new Put(kept, Lease: 1), new Put(moved, Lease: 1),
+            new Put(kept, "again", Lease: 1), new Put(moved, Lease: 2), new Put("a", Lease: 2), new Put("a"),
+            new CompactAt(7),
+        ];
+        Assert.All(writes, write => Assert.IsNotType<ErrorOutcome>(_store.Run(write)));
+        Assert.All(
+            [_store.Store, SnapshotTests.Install(_store.Store.OpenCursor(), 1 << 20, static () => { })],
+            static store => Assert.Equal((3, 2), (store.WeightOfLease(1), store.WeightOfLease(2))));
+        _store.Run(new Revoke(1));
+        _store.Run(new Grant(1, 60));
+        Assert.Equal(0, _store.Store.WeightOfLease(1));
+    }
+
+    [Fact]
     public void A_deletion_does_not_work_on_the_deleted_keys_between_its_own()
     {
         Fill(10_000, lease: 0);
@@ -89,6 +123,18 @@ public sealed class LongWriteTests
         }
         Assert.Equal(StoreError.None, Check(new Delete("k", "l")));
         Assert.Equal(StoreError.WriteTooLong, Check(new Delete("k", "l", Prev: true)));
+    }
+
+    [Fact]
+    public void A_write_returns_at_most_32_megabytes_of_a_range()
+    {
+        for (var i = 0; i < 33; i++)
+        {
+            _store.Run(new Put(KeyAt(i), new string('v', 1_000_000)));
+        }
+        Assert.Equal(StoreError.None, Check(new Delete("k", KeyAt(31), Prev: true)));
+        Assert.Equal(StoreError.WriteTooLong, Check(new Delete("k", "l", Prev: true)));
+        Assert.Equal(StoreError.WriteTooLong, Check(new Txn(s_put, s_all, new Put("b"))));
     }
 
     [Fact]
@@ -115,7 +161,9 @@ public sealed class LongWriteTests
         first!.Fail(Failure.TimedOut);
         second!.Applied(new PutOutcome(1, null), _store.Store);
         Assert.Equal(2, write.Count);
+        second.Fail(Failure.AnswerFailed); // The node does this if the answer throws.
         Assert.NotNull(Admit(lease: 1, weight: 2));
+        Assert.Null(Admit(lease: 1, weight: 1));
 
         CommandRequest? Admit(long lease, int weight) =>
             leases.TryAdmit(write, new() { [lease] = weight }, static _ => Leased - 2);
@@ -145,6 +193,7 @@ public sealed class LongWriteTests
         Assert.Equal(StoreError.NotAllowed, CheckAs("stranger", new Delete("k", "l")));
         Assert.Equal(StoreError.None, CheckAs("owner", PutsOn(6)));
         Assert.Equal(StoreError.WriteTooLong, CheckAs("owner", PutsOn(7)));
+        Assert.Equal(StoreError.None, CheckAs(AccessState.Root, PutsOn(7)));
 
         var before = _store.Store.Steps;
         Assert.Empty(LeasesOf("stranger")!);

@@ -13,6 +13,9 @@ internal ref struct WriteWork
     /// <summary>A key counts once more for each so many bytes, because they are compared and hashed.</summary>
     private const int KeyBytesPerWeight = 512;
 
+    /// <summary>A value in an answer takes so many times the work of one that is compared.</summary>
+    private const int Returned = 8;
+
     private const int SortedKeySteps = 2 * OperationRunner.CopySteps;
     private const long TooMany = StoreWork.StepsMax + 1;
     private const long BeforeWrites = -1;
@@ -56,7 +59,8 @@ internal ref struct WriteWork
             case CommandKind.DeleteRange:
                 var delete = _reader.DeleteRange();
                 var each = KeySpace.DeletionSteps + (delete.WantPrevious ? OperationRunner.CopySteps : 0);
-                Steps += StepsOf(new(delete.Key, delete.RangeEnd), each, delete.WantPrevious) + Math.Max(0, ranges);
+                Steps += StepsOf(new(delete.Key, delete.RangeEnd), each, delete.WantPrevious ? Returned : 0)
+                    + Math.Max(0, ranges);
                 return 0;
             case CommandKind.Range:
                 var range = _reader.Range();
@@ -99,15 +103,15 @@ internal ref struct WriteWork
         { Result: ComparisonResult.Equal, Number: 0, Target: not (ComparisonTarget.Value or ComparisonTarget.Lease) };
         return StepsOf(
             new(comparison.Key, comparison.RangeEnd), ComparisonEvaluator.KeySteps,
-            comparison.Target == ComparisonTarget.Value, isShort ? 1 : long.MaxValue);
+            comparison.Target == ComparisonTarget.Value ? 1 : 0, isShort ? 1 : long.MaxValue);
     }
 
     private readonly long StepsOf(scoped in RangeQuery range) => range.Revision > 0 || range.CountOnly ? 0 : StepsOf(
         new(range.Key, range.RangeEnd), range.IsSorted ? SortedKeySteps : OperationRunner.CopySteps,
-        !range.KeysOnly || range.SortTarget == SortTarget.Value,
+        !range.KeysOnly || range.SortTarget == SortTarget.Value ? Returned : 0,
         range is { Limit: > 0, IsSorted: false, IsFiltered: false } ? range.Limit : long.MaxValue);
 
-    private readonly long StepsOf(scoped KeyInterval keys, int each, bool hasValues, long keysMax = long.MaxValue)
+    private readonly long StepsOf(scoped KeyInterval keys, int each, int valueWeight, long keysMax = long.MaxValue)
     {
         if (keys.IsPoint || keys.IsEmpty)
         {
@@ -122,7 +126,7 @@ internal ref struct WriteWork
         for (var walk = new IntervalWalk(_space, keys, long.MaxValue); keysMax-- > 0 && walk.Next(out var number);)
         {
             steps += (each * WeightOf(versions[number].Key.Length))
-                + (hasValues ? StoreWork.StepsOfValue(_space, in versions[number]) : 0);
+                + (valueWeight * StoreWork.StepsOfValue(_space, in versions[number]));
         }
         return Math.Max(steps, each);
     }

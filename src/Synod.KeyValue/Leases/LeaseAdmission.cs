@@ -56,18 +56,30 @@ internal sealed class LeaseAdmission
     private sealed class OpenWrite(LeaseAdmission owner, CommandRequest write, SortedDictionary<long, int> attached)
         : CommandRequest(write.Command)
     {
+        private bool _isReleased;
+
         public override void Applied(Outcome outcome, IStateMachine state)
         {
-            owner.Release(attached);
+            Release();
             write.Applied(outcome, state);
         }
 
         public override void Fail(Failure failure)
         {
-            owner.Release(attached);
+            Release();
             write.Fail(failure);
         }
 
         internal override void BeforeApply(IStateMachine state) => write.BeforeApply(state);
+
+        /// <summary>The node also calls <see cref="Fail"/> if <see cref="Applied"/> throws.</summary>
+        private void Release()
+        {
+            if (!_isReleased)
+            {
+                _isReleased = true;
+                owner.Release(attached);
+            }
+        }
     }
 }

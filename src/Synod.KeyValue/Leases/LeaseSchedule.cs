@@ -135,7 +135,7 @@ public sealed class LeaseSchedule
             if (record.Deadline <= Now)
             {
                 ended.Add(record.Id);
-                keys += record.Keys;
+                keys += record.Weight;
                 SetNextDue(number, Now + ExpireAgainAfter);
                 continue;
             }
