@@ -88,6 +88,24 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
             await _http.GetStringAsync(new Uri($"{_url}/metrics"), _deadline.Token));
     }
 
+    /// <summary>A request cannot have two of the long keys as the bounds of its range.</summary>
+    [Fact]
+    public async Task A_deletion_in_parts_needs_a_prefix_and_splits_a_part_that_is_refused()
+    {
+        await StartAsync();
+        for (var i = 0; i < 3; i++)
+        {
+            await PutAsync(Convert.ToBase64String([(byte)'k', (byte)i, .. new byte[800_000]]), "");
+        }
+        await PutAsync("bA==", "");
+        var (_, error) = await RunAsync("del", "k", "--in-parts", "--endpoints", $"{_url}");
+        Assert.Contains("--in-parts needs --prefix", error, StringComparison.Ordinal);
+        Assert.Equal((0, ""), await RunAsync("del", "--prefix", "k", "--in-parts", "--endpoints", $"{_url}"));
+        Assert.Equal(1, _node!.Store.State.Store.KeyCount);
+        Assert.Equal((0, ""), await RunAsync("del", "--prefix", "", "--in-parts", "--endpoints", $"{_url}"));
+        Assert.Equal(0, _node.Store.State.Store.KeyCount);
+    }
+
     [Fact]
     public async Task A_snapshot_count_does_not_rewrite_a_large_store_for_a_few_small_writes()
     {

@@ -50,19 +50,34 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
                 await foreach (var page in pages.ConfigureAwait(false))
                 {
                     last = page.Header;
-                    if (page.Kvs is [var first, ..])
-                    {
-                        var end = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);
-                        var answer = await client
-                            .DeleteRangeAsync(new() { Key = first.Key, RangeEnd = end }, cancellation)
-                            .ConfigureAwait(false);
-                        (deleted, last) = (deleted + answer.Deleted, answer.Header);
-                    }
+                    await DeletePartAsync([.. page.Kvs.Select(static each => each.Key)]).ConfigureAwait(false);
                 }
             }
             finally
             {
                 await (last is null ? Task.CompletedTask : PrintDeletedAsync(deleted, last)).ConfigureAwait(false);
+            }
+
+            async Task DeletePartAsync(ByteString[] keys)
+            {
+                if (keys.Length == 0)
+                {
+                    return;
+                }
+                try
+                {
+                    var end = keys.Length == 1 ? ByteString.Empty : ByteString.CopyFrom([.. keys[^1].Span, 0]);
+                    var answer = await client.DeleteRangeAsync(new() { Key = keys[0], RangeEnd = end }, cancellation)
+                        .ConfigureAwait(false);
+                    (deleted, last) = (deleted + answer.Deleted, answer.Header);
+                }
+                catch (EtcdException refusal) when (
+                    keys.Length > 1 && refusal.Status is StatusCode.InvalidArgument or StatusCode.ResourceExhausted)
+                {
+                    // Long keys can exceed the limit for the work of a write, or for the size of a request.
+                    await DeletePartAsync(keys[..(keys.Length / 2)]).ConfigureAwait(false);
+                    await DeletePartAsync(keys[(keys.Length / 2)..]).ConfigureAwait(false);
+                }
             }
         });
 

@@ -87,7 +87,14 @@ internal static class ClientCommands
         {
             key, prefix, inParts,
         };
-        Bind(command, (parsed, actions, cancellation) => parsed.GetValue(prefix) && parsed.GetValue(inParts)
+        command.Validators.Add(result =>
+        {
+            if (result.GetValue(inParts) && !result.GetValue(prefix))
+            {
+                result.AddError("--in-parts needs --prefix");
+            }
+        });
+        Bind(command, (parsed, actions, cancellation) => parsed.GetValue(inParts)
             ? actions.DeleteInPartsAsync(parsed.GetRequiredValue(key), cancellation)
             : actions.DeleteAsync(parsed.GetRequiredValue(key), parsed.GetValue(prefix), cancellation));
         return command;
