@@ -96,6 +96,17 @@ public sealed class PackTests : IDisposable
     }
 
     [Fact]
+    public void Garbage_with_many_revisions_is_removed_in_smaller_batches()
+    {
+        var time = ((ulong[])[0, 1, 1, 1, 2, 2, 3, 3, 3, 3, 3, 3, 4, 5, 6, 7]).Max(oid => Store(oid));
+        using var frozen = _objects.Database.Freeze();
+        var scan = new GarbageScan(frozen, time);
+        var batches = scan.Find().Chunk(3).SelectMany(objects => scan.Split(objects, revisionsMax: 5));
+        Assert.Equal(
+            ["1 2", "3", "4 5 6", "7"], batches.Select(static all => string.Join(' ', all.Select(each => each.Oid))));
+    }
+
+    [Fact]
     public void The_blob_of_an_object_that_cannot_be_reached_is_removed()
     {
         var key = _objects.Begin();

@@ -20,6 +20,9 @@ internal sealed class PackJob(
     /// <summary>Commits wait for the removal of this many objects at most.</summary>
     private const int ObjectsPerCommand = 500;
 
+    /// <summary>The same in revisions, unless one object has more.</summary>
+    private const int RevisionsPerCommand = 10_000;
+
     private const int ScansMax = 3;
     private const int CheckRounds = 3;
 
@@ -64,7 +67,8 @@ internal sealed class PackJob(
         using var frozen = await QueryAsync(static database => database.Freeze()).ConfigureAwait(false);
         var progress = Progress.Read(frozen);
         // Not the client's time, which can be in the future.
-        var garbage = new GarbageScan(frozen, progress.PackedUpTo, Open).Find().Chunk(ObjectsPerCommand);
+        var scan = new GarbageScan(frozen, progress.PackedUpTo, Open);
+        var garbage = scan.Find().Chunk(ObjectsPerCommand);
         if (!garbage.Any() || (Referrer = await FindReferrerAsync().ConfigureAwait(false)) is not null)
         {
             return true;
@@ -80,7 +84,7 @@ internal sealed class PackJob(
         {
             return false;
         }
-        foreach (var objects in garbage)
+        foreach (var objects in garbage.SelectMany(chunk => scan.Split(chunk, RevisionsPerCommand)))
         {
             await SubmitAsync(ObjectCommands.Collect(objects)).ConfigureAwait(false);
         }

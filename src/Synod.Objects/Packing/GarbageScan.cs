@@ -32,6 +32,24 @@ public sealed class GarbageScan(IMapReader map, ulong upTo, Func<ReadOnlyMemory<
             .Select(static each => (each.Oid, each.Tid));
     }
 
+    /// <summary>Splits objects into batches of limited revisions. An object with more is a batch by itself.</summary>
+    internal IEnumerable<List<(ulong Oid, ulong Tid)>> Split((ulong Oid, ulong Tid)[] objects, int revisionsMax)
+    {
+        var (batch, revisions) = (new List<(ulong, ulong)>(), 0);
+        foreach (var each in objects)
+        {
+            var own = _tables.RevisionKeysOf(each.Oid, each.Tid).Take(revisionsMax).Count();
+            if (revisions + own > revisionsMax)
+            {
+                yield return batch;
+                (batch, revisions) = ([], 0);
+            }
+            batch.Add(each);
+            revisions += own;
+        }
+        yield return batch;
+    }
+
     private IEnumerable<(ulong Oid, ulong Tid, bool HasData)> AllObjects() =>
         map.Scan(Keys.AllCurrent).Select(static entry =>
         {

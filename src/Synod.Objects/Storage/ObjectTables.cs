@@ -193,14 +193,21 @@ public readonly struct ObjectTables(IMapReader map)
         return exists;
     }
 
+    internal IEnumerable<ReadOnlyMemory<byte>> RevisionKeysOf(ulong oid, ulong newest)
+    {
+        for (var tid = 0UL; tid < newest && map.TryFindFirstKey(Keys.Revision(oid, tid + 1), out var revision)
+            && revision.Span.StartsWith(Keys.AllRevisions(oid)); tid = Keys.TidOf(revision.Span))
+        {
+            yield return revision;
+        }
+    }
+
     /// <summary>Removes an object with all its revisions and blobs.</summary>
     internal void Delete(MapChanges changes, ulong oid)
     {
         changes.Delete(Keys.Current(oid));
         // One by one: each deleted range would slow down all later reads.
-        var newest = NewestOf(oid, out _);
-        for (var tid = 0UL; tid < newest && map.TryFindFirstKey(Keys.Revision(oid, tid + 1), out var revision)
-            && revision.Span.StartsWith(Keys.AllRevisions(oid)); tid = Keys.TidOf(revision.Span))
+        foreach (var revision in RevisionKeysOf(oid, NewestOf(oid, out _)))
         {
             changes.Delete(revision.ToArray());
         }
