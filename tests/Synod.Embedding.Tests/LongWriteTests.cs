@@ -1,0 +1,39 @@
+using Synod.Client;
+
+namespace Synod.Embedding.Tests;
+
+/// <summary>Three members that refuse long writes.</summary>
+public sealed class LongWriteTests
+{
+    /// <summary>Each key counts as 2,500 short ones, so 30 fill a lease, and 41 are too many for a deletion.</summary>
+    private static string KeyAt(int number) => $"k{number:d2}".PadRight(2499 * 512);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task Every_member_counts_the_keys_that_came_through_others_or_during_its_absence()
+    {
+        await using var cluster = await SynodTestCluster.StartAsync(3, static each => each.RefuseLongWrites = true);
+        var lease = await cluster.Client.Leases.GrantAsync(TimeSpan.FromMinutes(10));
+        await cluster.StopAsync(2);
+        for (var i = 0; i < 41; i++)
+        {
+            var keys = cluster.Nodes[i % 2].Keys;
+            while (await (i < 30 ? keys.PutAsync(KeyAt(i), "", lease) : keys.PutAsync(KeyAt(i), "")) is var result
+                && result is not Done)
+            {
+                Assert.IsNotType<NotDone>(result); // The leader may have stopped.
+            }
+        }
+        await cluster.RestartAsync(2);
+        foreach (var node in cluster.Nodes.Reverse())
+        {
+            AssertRefused(await node.Keys.DeleteAsync(KeyRange.Prefix("k")));
+            AssertRefused(await node.Keys.PutAsync("more", "", lease));
+        }
+        await lease.DisposeAsync();
+        (await cluster.Nodes[2].Keys.DeleteAsync(KeyRange.Prefix("k"))).EnsureDone();
+
+        static void AssertRefused(ChangeResult result) =>
+            Assert.Contains("--refuse-long-writes", Assert.IsType<NotDone>(result).Reason, StringComparison.Ordinal);
+    }
+}
