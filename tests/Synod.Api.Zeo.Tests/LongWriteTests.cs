@@ -6,7 +6,7 @@ namespace Synod.Api.Zeo.Tests;
 public sealed class LongWriteTests : IAsyncLifetime
 {
     private const int Objects = 12_000;
-    private const int Bytes = 32 << 20;
+    private const int Bytes = 16 << 20;
 
     private readonly ServerUnderTest _server = new() { Databases = 1, RefusesLongWrites = true };
 

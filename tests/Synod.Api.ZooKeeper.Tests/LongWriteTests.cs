@@ -22,8 +22,10 @@ public sealed class LongWriteTests
         var create = Call.Create("/e", CreateMode.EphemeralSequential);
 
         await client.SendAsync(
-            Repeat(create, 15_000), Repeat(create, light - 15_000), heavy, create, Call.Create("/p"));
-        ErrorCode[] expected = [default, default, default, refuses ? ErrorCode.BadArguments : default, default];
+            Repeat(create, 10_000), Repeat(create, 10_000), Repeat(create, light - 20_000), heavy, create,
+            Call.Create("/p"));
+        ErrorCode[] expected =
+            [default, default, default, default, refuses ? ErrorCode.BadArguments : default, default];
         foreach (var error in expected)
         {
             Assert.Equal(error, (await client.ReceiveAsync())!.Error);

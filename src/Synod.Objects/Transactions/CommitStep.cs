@@ -16,7 +16,7 @@ internal sealed class CommitStep(IOrderedMap map, MapChanges changes, Progress p
     /// <summary>The same in records. A command cannot pause within a batch.</summary>
     private const int BatchRecords = 16_384;
 
-    private const int BytesPerStep = 8;
+    private const int BytesPerStep = 4;
 
     /// <summary>The newest revisions of the objects that this step has written.</summary>
     private readonly Dictionary<ulong, (ulong Tid, bool HasData)> _written = [];

@@ -2,13 +2,13 @@ using Synod.Objects.Storage;
 
 namespace Synod.Objects.Transactions;
 
-/// <summary>The limits of a server that refuses long writes. Each equals about 100 ms. See decision 0083.</summary>
+/// <summary>The limits of a server that refuses long writes. Both together take 200 ms. See decision 0083.</summary>
 internal static class LongTransactions
 {
     public const int ObjectsMax = 12_000;
 
     /// <summary>The bytes of the records. Blobs do not count.</summary>
-    public const int BytesMax = 32 << 20;
+    public const int BytesMax = 16 << 20;
 
     /// <summary>Why a transaction is refused, or null.</summary>
     public static string? ProblemOf(long objects, long bytes) =>

@@ -9,7 +9,7 @@ internal static class LongWrites
     /// <summary>The ephemeral nodes of a session, by <see cref="NodeTable.WeightOf"/>.</summary>
     public const int EphemeralsMax = 30_000;
 
-    public const int PartsMax = 20_000;
+    public const int PartsMax = 10_000;
 
     /// <summary>The events of one write for the connections of one member.</summary>
     public const int EventsMax = 100_000;
