@@ -27,14 +27,17 @@ internal sealed class CommandPauses
     /// <summary>The number of commands that have reached <see cref="LongSteps"/>. Any thread may read it.</summary>
     public long LongCommands => Volatile.Read(ref _longCommands);
 
+    /// <summary>Whether the running command has reached <see cref="LongSteps"/>.</summary>
+    public bool IsLong => _spent >= LongSteps;
+
     /// <summary>Whether the caller runs in a pause. The state can then have a part of the command's effects.</summary>
     public bool IsPaused { get; private set; }
 
     /// <summary>The next command may pause, until <see cref="End"/>.</summary>
     public void Begin(Action serve, long stepsBetween) =>
-        (_serve, _stepsBetween, _left, _spent) = (serve, stepsBetween, stepsBetween, 0);
+        (_serve, _stepsBetween, _left) = (serve, stepsBetween, stepsBetween);
 
-    public void End() => _left = long.MaxValue;
+    public void End() => (_left, _spent) = (long.MaxValue, 0);
 
     /// <summary>Counts work, and can pause. The caller must hold nothing that a read overwrites.</summary>
     public void Spend(long steps)
@@ -47,9 +50,9 @@ internal sealed class CommandPauses
 
     private void Pause()
     {
-        var wasLong = _spent >= LongSteps;
+        var wasLong = IsLong;
         _spent += _stepsBetween - _left;
-        Volatile.Write(ref _longCommands, _longCommands + (!wasLong && _spent >= LongSteps ? 1 : 0));
+        Volatile.Write(ref _longCommands, _longCommands + (!wasLong && IsLong ? 1 : 0));
         (IsPaused, _left) = (true, long.MaxValue);
         _serve!();
         (IsPaused, _left) = (false, _stepsBetween);

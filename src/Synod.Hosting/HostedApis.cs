@@ -29,7 +29,7 @@ internal static class HostedApis
         var (groups, registers) = (new GroupNodes(life.Stores), RegistersOf(life));
         var own = metrics.Add(new NodeMetrics(keys.Service, keys.Observer, http.MeterScope));
         own.AddShares(limits.Ledger);
-        own.AddLongWrites(keys.Node, groups);
+        own.AddLongWrites(keys.Node, groups, options.RefusesLongWrites);
         groups.Measure(metrics.Add(life.Measure(http.MeterScope)).Create("Synod.Engine"));
         http.NodePages["/state"] = new StatePage(life.Health);
         var hosted = new HostedNode(keys.Service, http, life, roundTrips)

@@ -8,6 +8,7 @@ using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Apply;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Leases;
+using Synod.KeyValue.Reads;
 using Synod.KeyValue.Requests;
 using Synod.KeyValue.Watches;
 using Synod.Paxos;
@@ -31,6 +32,14 @@ public interface IKeyValueObserver
 
     /// <summary>A file of values cannot be written or deleted, or is damaged. The node continues.</summary>
     void ValueFileFailed(string what)
+    {
+    }
+
+    /// <summary>A command has delayed other clients for more than about 50 ms.</summary>
+    /// <param name="kind">The kind of the command.</param>
+    /// <param name="caller">Its sender.</param>
+    /// <param name="keys">The first keys that it names. A command for leases has none.</param>
+    void LongWriteApplied(CommandKind kind, Caller caller, KeyInterval keys)
     {
     }
 }

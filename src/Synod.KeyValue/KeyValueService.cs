@@ -182,6 +182,11 @@ internal sealed class KeyValueService : StateMachineService
         store.OutcomeBytesMax = _options.OutcomeBytesMax;
         store.RefusesLongWrites = _options.RefusesLongWrites;
         store.Slices = _options.Slices;
+        store.LongCommandApplied = command =>
+        {
+            var reader = new CommandReader(command);
+            _observer?.LongWriteApplied(reader.Begin(), reader.Caller, CommandPeek.KeysOf(command));
+        };
         Figures.Show(store);
     }
 

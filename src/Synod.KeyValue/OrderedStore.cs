@@ -149,12 +149,16 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IP
         StoreOutcome? outcome = null;
         if (error == StoreError.None)
         {
-            _meter.Begin(Steps);
+            _meter.Begin(Steps, readsNames: _operations.DefersRanges);
             _leases.Slot = slot;
             _space.Begin();
             outcome = CarryOut(command, wantOutcome, out error);
             _space.Commit();
             _space.AttachesKeys = false;
+            if (_space.Pauses.IsLong)
+            {
+                LongCommandApplied?.Invoke(command);
+            }
             if (_meter.IsExceeded)
             {
                 return _meter.Damage is null ? TooLarge(StoreError.DoneWithoutAnswer, outcome) : null;
@@ -178,7 +182,7 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IP
     {
         (_operations.DefersRanges, DefersNextRanges) = (DefersNextRanges, false);
         var error = scan is { IsPaused: true } ? StoreError.None : ValidateRead(command);
-        _meter.Begin(Steps);
+        _meter.Begin(Steps, readsNames: _operations.DefersRanges);
         scan?.BeginSlice(stepsMax);
         var outcome = error == StoreError.None ? CarryOut(command, true, out error, scan) : null;
         if (scan is { IsPaused: true })
@@ -293,7 +297,10 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IP
     /// <inheritdoc cref="KeySpace.BytesDeletedAtCompaction"/>
     internal long BytesDeletedAtCompaction() => _space.BytesDeletedAtCompaction();
 
-    /// <summary>Whether the next outcome may contain a <see cref="DeferredRange"/>.</summary>
+    /// <summary>Gets each command that has delayed other clients.</summary>
+    internal Action<ReadOnlySpan<byte>>? LongCommandApplied { get; set; }
+
+    /// <summary>Whether the next outcome may contain a <see cref="DeferredRange"/>, and names for copies.</summary>
     internal bool DefersNextRanges { get; set; }
 
     /// <inheritdoc cref="SliceSizes"/>

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
@@ -23,6 +24,31 @@ public sealed class AuditTests
         Assert.EndsWith(
             $"user=- address=127.0.0.1 api=etcd action=UserDelete object=user:alice result={result}",
             await log.All.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1)));
+    }
+
+    [Fact]
+    public async Task A_denial_names_the_whole_range_and_the_first_keys_of_a_transaction()
+    {
+        using var log = new AuditLines();
+        await using var api = await RunningApi.OpenAsync(loggers: log);
+        api.Node.FailWritesWith = Failure.NotAllowed;
+        var deletion = new DeleteRangeRequest { Key = Text("b/"), RangeEnd = Text("\0") };
+        var nested = new TxnRequest { Failure = { new RequestOp { RequestDeleteRange = deletion } } };
+        (string Method, IMessage Request, string Subject)[] calls =
+        [
+            ("DeleteRange", deletion, "key:b/,end:%00"),
+            ("Txn", new TxnRequest { Success = { new RequestOp { RequestTxn = nested } } }, "key:b/,end:%00"),
+            ("Txn", new TxnRequest(nested) { Compare = { new Compare { Key = Text("a/lock") } } }, "key:a/lock"),
+        ];
+        foreach (var (method, request, subject) in calls)
+        {
+            await api.Client.FailAsync($"/etcdserverpb.KV/{method}", request);
+            Assert.EndsWith(
+                $"action={method} object={subject} result=denied",
+                await log.All.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1)));
+        }
+
+        static ByteString Text(string text) => ByteString.CopyFromUtf8(text);
     }
 
     private sealed class AuditLines : ILoggerFactory, ILogger

@@ -32,6 +32,22 @@ public class OutcomeLimitTests
         Assert.Equal(0, _store.Store.KeyCount);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_transaction_names_long_values_instead_of_copying_all_for_a_caller_that_can_read_them(bool writes)
+    {
+        _store.Run(new Put("a", new string('x', 1 << 20)));
+        var gets = Enumerable.Repeat<Operation>(new Get("a"), 100);
+        var command = new Txn([], [.. writes ? gets.Prepend(new Put("b", "1")) : gets], []).ToCommand();
+        _store.Store.DefersNextRanges = true;
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var outcome = writes ? _store.Store.Apply(new(100), command, true) : _store.Store.ReadTransaction(command);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 8 << 20);
+        var named = Assert.IsType<TxnOutcome>(Assert.IsType<ErrorOutcome>(outcome).Uncopied);
+        Assert.Equal(100, named.Responses.Count(static response => response.Versions is not null));
+    }
+
     [Fact]
     public void The_limit_applies_to_each_outcome_separately()
     {

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Zeo.Tests;
 using Synod.Hosting;
@@ -8,6 +7,7 @@ using Synod.Hosting.Cluster;
 using Synod.KeyValue;
 using Synod.Server.CommandLine;
 using Synod.Server.Serving;
+using Synod.Transport.Tests.World;
 
 namespace Synod.Server.Tests;
 
@@ -18,6 +18,7 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
     private readonly CancellationTokenSource _deadline = new(TimeSpan.FromSeconds(60));
     private readonly NodeUrl _url = ServerUnderTest.FreeUrl();
     private readonly HttpClient _http = new();
+    private readonly CollectedLog _log = new(static () => { });
     private NodeHost? _node;
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -31,6 +32,7 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
     public void Dispose()
     {
         _http.Dispose();
+        _log.Dispose();
         _deadline.Dispose();
     }
 
@@ -53,9 +55,35 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
         Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("txn", TxnOf(101)));
         Assert.Equal(1, _node!.Store.State.Store.KeyCount);
         Assert.Equal(HttpStatusCode.OK, await PostAsync("txn", TxnOf(100)));
+        Assert.Matches(
+            @"\nsynod_long_writes_refused(\{.*\})? 1\n",
+            await _http.GetStringAsync(new Uri($"{_url}/metrics"), _deadline.Token));
 
         static string TxnOf(int deletions) => """{"success":[""" + string.Join(
             ',', Enumerable.Repeat("""{"request_delete_range":{"key":"aw==","range_end":"bA=="}}""", deletions)) + "]}";
+    }
+
+    [Fact]
+    public async Task A_long_deletion_is_logged_with_its_keys_as_text_and_counted()
+    {
+        await StartAsync(("max-txn-ops", "5000"));
+        for (var part = 0; part < 11; part++)
+        {
+            var puts = Enumerable.Range(part * 5000, 5000).Select(static i =>
+                $$$"""{"request_put":{"key":"{{{Convert.ToBase64String([(byte)'k', (byte)(i >> 8), (byte)i])}}}"}}""");
+            Assert.Equal(HttpStatusCode.OK, await PostAsync("txn", $$"""{"success":[{{string.Join(',', puts)}}]}"""));
+        }
+        Assert.Equal(0, _log.CountOf("a long write"));
+        var (first, end) = (Convert.ToBase64String("a b\n"u8), Convert.ToBase64String("l"u8));
+        Assert.Equal(
+            HttpStatusCode.OK, await PostAsync("deleterange", $$"""{"key":"{{first}}","range_end":"{{end}}"}"""));
+        await PutAsync("bA==", "");
+        Assert.EndsWith(
+            "kind=DeleteRange user=- key=a%20b%0A end=l",
+            Assert.Single(_log.Lines, static line => line.StartsWith("a long write", StringComparison.Ordinal)));
+        Assert.Matches(
+            """synod_long_writes_total\{[^}]*store="keys"[^}]*\} 1""",
+            await _http.GetStringAsync(new Uri($"{_url}/metrics"), _deadline.Token));
     }
 
     /// <summary>Each key has 500 KB, so it counts as about 1,000 short ones.</summary>
@@ -189,7 +217,7 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
         var options = ServeOptionsReader.Read(SettingSources.Gather(flags,
             new Dictionary<string, string>(), _ => ""), out _);
         _node = await NodeHost.StartAsync(
-            options!.Node with { HttpApis = [static hosted => EtcdApi.For(hosted, [])] }, NullLoggerFactory.Instance);
+            options!.Node with { HttpApis = [static hosted => EtcdApi.For(hosted, [])] }, _log);
         await UntilAsync(() => _node.HasLeader);
     }
 

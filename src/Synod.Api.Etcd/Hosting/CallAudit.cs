@@ -2,6 +2,7 @@ using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
+using Synod.KeyValue.Reads;
 
 namespace Synod.Api.Etcd.Hosting;
 
@@ -13,6 +14,8 @@ internal static class CallAudit
 
     public static AuditResult ResultOf(GrpcStatus status) =>
         status.IsOk ? AuditResult.Done : s_results.GetValueOrDefault(status, AuditResult.Failed);
+
+    public static AuditObject SubjectOf(KeyInterval keys) => AuditObject.Of("key", keys.Key).And("end", keys.RangeEnd);
 
     public static bool IsDenied(GrpcStatus status) => ResultOf(status) == AuditResult.Denied;
 

@@ -4,9 +4,11 @@ using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Streaming;
 using Synod.Contracts;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.KeyValue;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Apply;
+using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Requests;
 using Synod.KeyValue.Versions;
@@ -91,6 +93,9 @@ internal sealed class ReadTxnCall(
     /// <summary>Keeps the versions from the first pause of the comparisons on.</summary>
     private VersionHold? _hold;
     private SlicedTxnAnswer? _rest;
+
+    /// <inheritdoc/>
+    public override AuditObject Subject => CallAudit.SubjectOf(CommandPeek.KeysOf(command.Span));
 
     /// <inheritdoc/>
     protected override bool IsPaused => _hold is not null || _rest is not null;

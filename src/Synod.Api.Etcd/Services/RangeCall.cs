@@ -26,7 +26,7 @@ internal sealed class RangeCall(byte[] message, bool linearizable, PooledBuffer 
 
     /// <inheritdoc/>
     public override AuditObject Subject => KvRequests.TryReadRange(message, out var query, out _)
-        ? AuditObject.Of("key", query.Key).And("end", query.RangeEnd)
+        ? CallAudit.SubjectOf(new(query.Key, query.RangeEnd))
         : default;
 
     /// <inheritdoc/>

@@ -1,7 +1,6 @@
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Requests;
-using Synod.Hosting.Audit;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Watches;
 using Synod.Protocol.Etcd;
@@ -85,7 +84,7 @@ internal sealed class GrpcWatcher(
             stream.End(status); // The client must log in, and a stream keeps its first token.
             return;
         }
-        stream.Client.Denied("Watch", AuditObject.Of("key", Range.First.Span));
+        stream.Client.Denied("Watch", CallAudit.SubjectOf(new(Range.First.Span, Range.IsOpen ? [0] : Range.End.Span)));
         stream.WatcherEnded(this, new WatchResponse
         {
             WatchId = _isCreated ? id : WatchAnswers.NoWatcher,

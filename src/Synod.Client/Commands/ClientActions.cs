@@ -53,6 +53,11 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
                     await DeletePartAsync([.. page.Kvs.Select(static each => each.Key)]).ConfigureAwait(false);
                 }
             }
+            catch (EtcdException) when (deleted > 0)
+            {
+                await error.WriteLineAsync("synod: keys can remain; repeat the command for them").ConfigureAwait(false);
+                throw;
+            }
             finally
             {
                 await (last is null ? Task.CompletedTask : PrintDeletedAsync(deleted, last)).ConfigureAwait(false);

@@ -1,6 +1,6 @@
 using System.Globalization;
-using System.Text;
 using Microsoft.Extensions.Logging;
+using Synod.Node.Logging;
 
 namespace Synod.Hosting.Audit;
 
@@ -63,9 +63,6 @@ internal sealed class AuditTrail(ILogger log, TimeProvider time) : IDisposable
     /// <summary>Writes the waiting lines and counts.</summary>
     public void Dispose() => Task.WaitAny([EndInterval()], LastLinesWithin);
 
-    private static string TextOf(string name) =>
-        name.Length == 0 ? AuditObject.Nothing : AuditObject.Escape(Encoding.UTF8.GetBytes(name));
-
     private static string TextOf(AuditResult result) => result switch
     {
         AuditResult.Done => "done",
@@ -114,8 +111,9 @@ internal sealed class AuditTrail(ILogger log, TimeProvider time) : IDisposable
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             Interlocked.Decrement(ref _waiting);
             var stamp = at.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
-            var (user, address) = (TextOf(client.User), TextOf(client.Address?.ToString() ?? ""));
-            var (api, name, about, end) = (TextOf(client.Api), TextOf(action), subject.ToString(), TextOf(result));
+            var (user, address) = (LogText.Of(client.User), LogText.Of(client.Address?.ToString() ?? ""));
+            var (api, name) = (LogText.Of(client.Api), LogText.Of(action));
+            var (about, end) = (subject.ToString(), TextOf(result));
 #pragma warning disable CA1727, CA1848, CA1873 // JSON has the names of the text. The generator cannot name one object.
             log.LogInformation(
                 "audit time={time} user={user} address={address} api={api} action={action} object={object} "

@@ -47,7 +47,10 @@ internal sealed class NodeMetrics : IDisposable
     }
 
     /// <summary>Only <see cref="CommandPauses.LongCommands"/> is read from the states, so no turn is needed.</summary>
-    internal void AddLongWrites(StateMachineNode keys, IReadOnlyDictionary<string, StateMachineNode> groups) =>
+    internal void AddLongWrites(
+        StateMachineNode keys, IReadOnlyDictionary<string, StateMachineNode> groups, bool areRefused)
+    {
+        Gauge("synod_long_writes_refused", "1 if this node refuses long writes.", () => areRefused ? 1 : 0);
         _meter.CreateObservableCounter(
             "synod_long_writes_total",
             () => groups.Prepend(new(StoreName.Keys.Text, keys)).SelectMany(static store =>
@@ -55,6 +58,7 @@ internal sealed class NodeMetrics : IDisposable
                     ? [new Measurement<long>(count, new KeyValuePair<string, object?>("store", store.Key))]
                     : Array.Empty<Measurement<long>>()),
             description: "Applied writes with the work of more than about 50 ms, by store.");
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();

@@ -1,3 +1,5 @@
+using Synod.KeyValue.Reads;
+
 namespace Synod.KeyValue.Commands;
 
 /// <summary>Recognizes commands by their first bytes.</summary>
@@ -16,15 +18,29 @@ public static class CommandPeek
         return reader.Compact();
     }
 
-    /// <summary>The key of a put, or the first one of a deletion; empty for other commands.</summary>
-    internal static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> command)
+    /// <summary>The keys of a put or a deletion, or the first that a transaction names; otherwise none.</summary>
+    internal static KeyInterval KeysOf(ReadOnlySpan<byte> command)
     {
         var reader = new CommandReader(command);
-        return reader.Begin() switch
+        for (var kind = reader.Begin(); !reader.IsMalformed; kind = reader.Kind())
         {
-            CommandKind.Put => reader.Put().Key,
-            CommandKind.DeleteRange => reader.DeleteRange().Key,
-            _ => default,
-        };
+            switch (kind)
+            {
+                case CommandKind.Put:
+                    return new(reader.Put().Key, default);
+                case CommandKind.DeleteRange:
+                    var delete = reader.DeleteRange();
+                    return new(delete.Key, delete.RangeEnd);
+                case CommandKind.Range:
+                    var range = reader.Range();
+                    return new(range.Key, range.RangeEnd);
+                case CommandKind.Txn when reader.Txn().Comparisons > 0:
+                    var comparison = reader.Compare();
+                    return new(comparison.Key, comparison.RangeEnd);
+                case not CommandKind.Txn:
+                    return default;
+            }
+        }
+        return default;
     }
 }

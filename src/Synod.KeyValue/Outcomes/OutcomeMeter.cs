@@ -19,8 +19,12 @@ internal sealed class OutcomeMeter
     /// <summary>The most versions that one outcome names. It limits the time of a transaction.</summary>
     private const int NamedMax = 16 * 1024 * 1024;
 
+    /// <summary>The copies for a caller that can read named versions. They take some milliseconds.</summary>
+    private const int CopiesBesideNamesMax = 4 << 20;
+
     private readonly VersionList _ofOperation = new();
     private long _taken;
+    private long _takenMax = long.MaxValue;
     private long _named;
     private long _stepsBefore;
 
@@ -44,10 +48,11 @@ internal sealed class OutcomeMeter
 
     /// <summary>Starts to count for a new outcome.</summary>
     /// <param name="steps">The <see cref="VersionTable.Steps"/> so far.</param>
-    public void Begin(long steps)
+    /// <param name="readsNames">Whether the caller reads the named versions of an outcome that is too large.</param>
+    public void Begin(long steps, bool readsNames)
     {
         (_stepsBefore, IsOverworked) = (steps, false);
-        _taken = 0;
+        (_taken, _takenMax) = (0, readsNames ? Math.Min(BytesMax, CopiesBesideNamesMax) : BytesMax);
         IsExceeded = false;
         Damage = null;
         _named = 0;
@@ -73,7 +78,7 @@ internal sealed class OutcomeMeter
     public bool TryTake(long bytes)
     {
         _taken += bytes;
-        IsExceeded |= _taken > BytesMax;
+        IsExceeded |= _taken > _takenMax;
         return !IsExceeded;
     }
 

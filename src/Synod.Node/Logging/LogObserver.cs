@@ -2,9 +2,12 @@ using Microsoft.Extensions.Logging;
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Membership;
+using Synod.Engine.Requests;
 using Synod.Engine.Snapshots;
 using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
+using Synod.KeyValue.Commands;
+using Synod.KeyValue.Reads;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
 
@@ -108,6 +111,10 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
 
     /// <inheritdoc/>
     public void ValueFileFailed(string what) => log.ValueFileFailed(what);
+
+    /// <inheritdoc/>
+    public void LongWriteApplied(CommandKind kind, Caller caller, KeyInterval keys) =>
+        log.LongWriteApplied(kind, LogText.Of(caller.Name), LogText.Of(keys.Key), LogText.Of(keys.RangeEnd));
 
     /// <inheritdoc/>
     public void RequestFailed(Exception exception)

@@ -38,6 +38,13 @@ internal static partial class NodeLog
     [LoggerMessage(LogLevel.Warning, "a file of values has a problem; check the disk and its free space: {What}")]
     public static partial void ValueFileFailed(this ILogger log, string what);
 
+    [LoggerMessage(
+        LogLevel.Warning,
+        "a long write has delayed other clients; split it, or see --refuse-long-writes kind={Kind} user={User} "
+        + "key={Key} end={End}")]
+    public static partial void LongWriteApplied(
+        this ILogger log, KeyValue.Commands.CommandKind kind, string user, string key, string end);
+
     [LoggerMessage(LogLevel.Error, "a request failed because stored data cannot be read: {Why}")]
     public static partial void RequestFailedOnDisk(this ILogger log, string why);
 
