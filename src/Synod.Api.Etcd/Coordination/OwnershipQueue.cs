@@ -16,7 +16,11 @@ namespace Synod.Api.Etcd.Coordination;
 /// token.</param>
 /// <param name="Lease">The lease of the key.</param>
 /// <param name="Revision">The store's revision when the key was last read.</param>
-internal readonly record struct QueueEntry(ReadOnlyMemory<byte> Key, long CreateRevision, long Lease, long Revision);
+internal readonly record struct QueueEntry(ReadOnlyMemory<byte> Key, long CreateRevision, long Lease, long Revision)
+{
+    /// <summary>The revision at which this call has last written the key, or 0.</summary>
+    public long Claim { get; init; }
+}
 
 /// <summary>
 /// The algorithm behind locks and elections. Each client creates a key with a lease below a common prefix. The oldest
@@ -24,7 +28,13 @@ internal readonly record struct QueueEntry(ReadOnlyMemory<byte> Key, long Create
 /// one client (Hunt et al. 2010, "ZooKeeper", §2.4, locks without herd effect). Keys and order are the same as in
 /// etcd's client libraries, which can use the same queue.
 /// </summary>
-internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals, TimeProvider time)
+/// <remarks>
+/// Calls with the same lease share one key, for example a call that has timed out and its retry. The cleanup of one
+/// must not release the lock that the other has granted. So a call grants and deletes only a key that it has written
+/// last, and it never deletes a key that was the owner when it took the key over.
+/// </remarks>
+internal sealed class OwnershipQueue(
+    StoreAccess access, LeaseRenewals renewals, GrantedClaims granted, TimeProvider time)
 {
     /// <summary>The time to live of a lease that is created because the request has none.</summary>
     public const long OwnLeaseTtlSeconds = 60;
@@ -44,7 +54,7 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
 
     /// <summary>
     /// Joins the queue of a name and waits until its key is the oldest. If the wait fails or is cancelled, the key is
-    /// deleted.
+    /// deleted, unless another call may have granted it.
     /// </summary>
     /// <param name="name">The name of the lock or election.</param>
     /// <param name="lease">The lease, or 0 to create one. It is renewed during the wait.</param>
@@ -59,16 +69,19 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
         if (isOwn)
         {
             lease = LeaseService.NewId();
-            var granted = lease;
+            var own = lease;
             await access.WriteAsync<LeaseGrantOutcome>(
-                writer => writer.LeaseGrant(new LeaseGrant(granted, OwnLeaseTtlSeconds))).ConfigureAwait(false);
+                writer => writer.LeaseGrant(new LeaseGrant(own, OwnLeaseTtlSeconds))).ConfigureAwait(false);
         }
-        var mine = await EnqueueAsync(name, lease, value).ConfigureAwait(false);
+        var mine = await EnqueueAsync(name, lease, value, cancelled).ConfigureAwait(false);
+        var mayRemove = mine.Claim == mine.CreateRevision
+            || await PositionAsync(name, mine, asksQuorum: false, CancellationToken.None).ConfigureAwait(false)
+                is { Before: not null };
         try
         {
             return await WaitAsync(name, mine, lost, cancelled).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is OperationCanceledException or CallRefusedException)
+        catch (Exception e) when (mayRemove && e is (OperationCanceledException or CallRefusedException))
         {
             await TryRemoveAsync(mine, isOwn).ConfigureAwait(false);
             throw;
@@ -93,12 +106,8 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
         });
 
     /// <summary>Deletes a key, unless it was deleted and created again.</summary>
-    public Task<TxnOutcome> RemoveAsync(QueueEntry entry) => access.WriteAsync<TxnOutcome>(writer =>
-    {
-        writer.Txn(new TxnShape(1, 1, 0));
-        writer.Compare(Fence(entry.Key.Span, entry.CreateRevision));
-        writer.DeleteRange(new DeleteOperation { Key = entry.Key.Span });
-    });
+    public Task<TxnOutcome> RemoveAsync(QueueEntry entry) =>
+        RemoveAsync(entry.Key, entry.CreateRevision, ComparisonTarget.CreateRevision);
 
     /// <summary>Reads the oldest key of a queue, which is the owner, and the store's revision.</summary>
     public Task<(StoredKeyValue? Owner, long Revision)> OwnerAsync(
@@ -107,7 +116,8 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
             (rights, _) => rights.MayWatch(RangeOf(name.Span)),
             store => (First(store, name.Span, SortOrder.Ascending, 0), store.CurrentRevision), cancelled);
 
-    private async Task<QueueEntry> EnqueueAsync(ReadOnlyMemory<byte> name, long lease, ReadOnlyMemory<byte> value)
+    private async Task<QueueEntry> EnqueueAsync(
+        ReadOnlyMemory<byte> name, long lease, ReadOnlyMemory<byte> value, CancellationToken cancelled)
     {
         var key = QueueKeys.KeyOf(name.Span, lease);
         var outcome = await access.WriteAsync<TxnOutcome>(writer =>
@@ -119,7 +129,7 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
         }).ConfigureAwait(false);
         if (outcome.Succeeded)
         {
-            return new QueueEntry(key, outcome.Revision, lease, outcome.Revision);
+            return new QueueEntry(key, outcome.Revision, lease, outcome.Revision) { Claim = outcome.Revision };
         }
         var existing = ((RangeOutcome)outcome.Responses[0]).KeyValues[0];
         if (!QueueKeys.IsCandidate(key.AsSpan(name.Length + 1), existing.Lease))
@@ -134,12 +144,33 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
                 new(GrpcCode.FailedPrecondition, "the lease has the lock in another mode; unlock it first"));
         }
         var mine = new QueueEntry(key, existing.CreateRevision, lease, outcome.Revision);
-        if (!existing.Value.Span.SequenceEqual(value.Span))
+        var hasValue = existing.Value.Span.SequenceEqual(value.Span);
+        if (hasValue && granted.Contains(existing.ModRevision))
         {
-            await PutAsync(mine, value).ConfigureAwait(false);
+            return mine;
         }
-        return mine;
+        cancelled.ThrowIfCancellationRequested();
+        outcome = await (hasValue ? ClaimAsync(mine) : PutAsync(mine, value)).ConfigureAwait(false);
+        return outcome.Succeeded
+            ? mine with { Claim = outcome.Revision }
+            : await EnqueueAsync(name, lease, value, cancelled).ConfigureAwait(false); // A cleanup came first.
     }
+
+    /// <summary>Changes only the mod revision of a key, so that the cleanups of other calls have no effect.</summary>
+    private Task<TxnOutcome> ClaimAsync(QueueEntry entry) => access.WriteAsync<TxnOutcome>(writer =>
+    {
+        writer.Txn(new TxnShape(1, 1, 0));
+        writer.Compare(Fence(entry.Key.Span, entry.CreateRevision));
+        writer.Put(new PutOperation { Key = entry.Key.Span, KeepValue = true, KeepLease = true });
+    });
+
+    private Task<TxnOutcome> RemoveAsync(ReadOnlyMemory<byte> key, long revision, ComparisonTarget target) =>
+        access.WriteAsync<TxnOutcome>(writer =>
+        {
+            writer.Txn(new TxnShape(1, 1, 0));
+            writer.Compare(Fence(key.Span, revision, target));
+            writer.DeleteRange(new DeleteOperation { Key = key.Span });
+        });
 
     private async Task<QueueEntry> WaitAsync(
         ReadOnlyMemory<byte> name, QueueEntry mine, GrpcStatus lost, CancellationToken cancelled)
@@ -152,15 +183,21 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
             // wait it can be far behind, and would miss that the caller's lease has expired.
             for (var hasWaited = false; ; hasWaited = true)
             {
-                var (before, found, revision) = await access.ReadAsync(
-                    (rights, _) => rights.MayWatch(RangeOf(name.Span)), store => ReadPosition(store, name.Span, mine),
-                    cancelled, asksQuorum: hasWaited).ConfigureAwait(false);
-                if (!found)
+                var (before, claim, revision) =
+                    await PositionAsync(name, mine, asksQuorum: hasWaited, cancelled).ConfigureAwait(false);
+                cancelled.ThrowIfCancellationRequested(); // The read can have ended before the wait for it began.
+                if (claim == 0)
                 {
                     throw new CallRefusedException(lost);
                 }
                 if (before is null)
                 {
+                    if (claim != mine.Claim && !granted.Contains(claim))
+                    {
+                        var outcome = await ClaimAsync(mine).ConfigureAwait(false);
+                        claim = revision = outcome.Succeeded ? outcome.Revision : throw new CallRefusedException(lost);
+                    }
+                    granted.Add(claim);
                     return mine with { Revision = revision };
                 }
                 renewing ??= KeepAliveAsync(mine.Lease, done.Token);
@@ -203,7 +240,7 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
     {
         try
         {
-            await RemoveAsync(mine).ConfigureAwait(false);
+            await RemoveAsync(mine.Key, mine.Claim, ComparisonTarget.ModRevision).ConfigureAwait(false);
             if (withLease)
             {
                 await access.WriteAsync<LeaseRevokeOutcome>(writer => writer.LeaseRevoke(mine.Lease))
@@ -216,15 +253,20 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
         }
     }
 
-    private static (StoredKeyValue? Before, bool IsThere, long Revision) ReadPosition(
-        OrderedStore store, ReadOnlySpan<byte> name, QueueEntry mine)
+    private Task<Position> PositionAsync(
+        ReadOnlyMemory<byte> name, QueueEntry mine, bool asksQuorum, CancellationToken cancelled) =>
+        access.ReadAsync(
+            (rights, _) => rights.MayWatch(RangeOf(name.Span)), store => ReadPosition(store, name.Span, mine),
+            cancelled, asksQuorum);
+
+    private static Position ReadPosition(OrderedStore store, ReadOnlySpan<byte> name, QueueEntry mine)
     {
         var own = new Found([]);
         var query = new RangeQuery { Key = mine.Key.Span };
         store.Range(in query, ref own);
         var found = own.All.Count == 1 && own.All[0].CreateRevision == mine.CreateRevision;
         var before = First(store, name, SortOrder.Descending, mine.CreateRevision - 1);
-        return (before, found, store.CurrentRevision);
+        return new(before, found ? own.All[0].ModRevision : 0, store.CurrentRevision);
     }
 
     private static StoredKeyValue? First(
@@ -246,13 +288,12 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
 
     private static byte[] EndOf(ReadOnlySpan<byte> name) => [.. name, (byte)'/' + 1];
 
-    private static Comparison Fence(ReadOnlySpan<byte> key, long createRevision) => new()
-    {
-        Key = key,
-        Target = ComparisonTarget.CreateRevision,
-        Result = ComparisonResult.Equal,
-        Number = createRevision,
-    };
+    private static Comparison Fence(
+        ReadOnlySpan<byte> key, long revision, ComparisonTarget target = ComparisonTarget.CreateRevision) =>
+        new() { Key = key, Target = target, Result = ComparisonResult.Equal, Number = revision };
+
+    /// <summary><c>Claim</c> is the mod revision of the caller's key, or 0 if the key is gone.</summary>
+    private readonly record struct Position(StoredKeyValue? Before, long Claim, long Revision);
 
     private readonly record struct Found(List<StoredKeyValue> All) : IKeyValueSink
     {

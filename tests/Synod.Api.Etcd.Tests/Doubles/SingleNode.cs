@@ -30,6 +30,7 @@ public sealed class SingleNode : INode, IDisposable
     private ulong _slot;
     private long _skipped;
     private byte[]? _missed;
+    private TaskCompletionSource<Action>? _delay;
 
     public SingleNode(WatchLimits? limits = null, string clientUrl = "http://127.0.0.1:0")
     {
@@ -117,9 +118,18 @@ public sealed class SingleNode : INode, IDisposable
     /// <summary>Whether a thread of the pool has submitted the last write.</summary>
     public bool WasLastWriteFromPool { get; private set; }
 
+    /// <summary>Lets later requests overtake the next write. The result of the task passes that write on.</summary>
+    public Task<Action> DelayNextWriteAsync() =>
+        (_delay = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task.WaitAsync(Deadlines.Call);
+
     public void Submit(WriteRequest request)
     {
         WasLastWriteFromPool = Thread.CurrentThread.IsThreadPoolThread;
+        if (Interlocked.Exchange(ref _delay, null) is { } delay)
+        {
+            delay.SetResult(() => Post(request));
+            return;
+        }
         Post(request);
     }
 
