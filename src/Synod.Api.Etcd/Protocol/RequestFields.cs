@@ -66,6 +66,7 @@ internal ref struct RequestFields
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryVarint(scoped ref ReadOnlySpan<byte> rest, out ulong value)
     {
         value = 0;
