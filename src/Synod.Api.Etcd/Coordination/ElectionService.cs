@@ -92,7 +92,9 @@ internal sealed class ElectionService(OwnershipQueue queue, ApiIdentity identity
             if (leader is not null && leader.ModRevision != sentRevision)
             {
                 sentRevision = leader.ModRevision;
-                yield return AnswerOf(leader, revision);
+                var answer = AnswerOf(leader, revision);
+                yield return answer;
+                answer.Kv = null; // The enumerator keeps its last answer during the wait, and no budget counts it.
             }
             await queue.Store
                 .WaitForChangeAsync([OwnershipQueue.RangeOf(name.Span)], revision + 1, deletesOnly: false, ends)

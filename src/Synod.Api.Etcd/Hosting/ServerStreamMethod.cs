@@ -34,7 +34,14 @@ internal sealed class ServerStreamMethod<T>(
             AnswerWriter.Frame(answer, message);
             Sent.Count(answer.Length - GrpcFrame.PrefixBytes);
             body.Append(answer.Written);
-            await body.FlushAsync(ends.Token).ConfigureAwait(false);
+            var flushing = body.FlushAsync(ends.Token).AsTask();
+            if (WaitsForOthers && answer.IsCounted)
+            {
+                // Such a stream can stay open for days, so it must not keep memory that other clients need.
+                await context.Answers.WaitForClientAsync(flushing, http.Abort).ConfigureAwait(false);
+                answer.Return();
+            }
+            await flushing.ConfigureAwait(false);
         }
         return GrpcStatus.Ok;
     }

@@ -17,6 +17,7 @@ public sealed class AnswerBudgetTests : IAsyncLifetime
     /// <summary>For tests with a client that does not read. Other clients may read slowly on a busy machine.</summary>
     private static readonly TimeSpan ShortReadMax = TimeSpan.FromMilliseconds(200);
 
+    private readonly List<IDisposable> _observers = [];
     private RunningApi? _opened;
 
     private RunningApi Api => _opened!;
@@ -25,6 +26,7 @@ public sealed class AnswerBudgetTests : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
+        _observers.ForEach(static observer => observer.Dispose());
         if (_opened is not null)
         {
             await _opened.DisposeAsync();
@@ -158,6 +160,23 @@ public sealed class AnswerBudgetTests : IAsyncLifetime
         Assert.Contains("answer is too large", ending.Message, StringComparison.Ordinal);
     }
 
+    /// <summary>Otherwise a few observers would use up the budget for as long as the leader stays.</summary>
+    [Fact]
+    public async Task Observers_that_have_read_their_answer_keep_no_part_of_the_budget()
+    {
+        await ObserveOverBudgetAsync(async stream =>
+            Assert.Equal(ValueBytes, (await stream.NextAsync(LeaderResponse.Parser))?.Kv.Value.Length));
+    }
+
+    [Fact]
+    public async Task Observers_that_do_not_read_are_aborted_when_memory_is_short()
+    {
+        await ObserveOverBudgetAsync(static _ => Task.CompletedTask, ShortReadMax);
+        await Eventually.HoldsAsync(async () => (await Api.Client.Http.GetStringAsync("/metrics")).Split('\n').Any(
+            static line => line.Contains("\"Canceled\",grpc_method=\"Observe\"", StringComparison.Ordinal)
+                && !line.EndsWith(" 0", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void A_returned_buffer_frees_its_part_of_the_budget()
     {
@@ -172,6 +191,26 @@ public sealed class AnswerBudgetTests : IAsyncLifetime
         Assert.Throws<AnswerTooLargeException>(() => new PooledBuffer(budget).Append(new byte[599_999 + 1]));
         buffer.Return();
         Assert.Equal(1_000_000, budget.FreeBytes);
+    }
+
+    /// <summary>Opens observers of a long value until their answers together exceed the budget.</summary>
+    private async Task ObserveOverBudgetAsync(Func<GrpcDuplex, Task> use, TimeSpan? clientReadMax = null)
+    {
+        const int BudgetBytes = 17_000_000;
+        _opened = await RunningApi.OpenAsync(() => new()
+        {
+            AnswersBytesMax = BudgetBytes,
+            MessageBytesMax = 2 * ValueBytes,
+            ClientReadMax = clientReadMax ?? Deadlines.Call,
+        });
+        await Api.Client.PutAsync("election/1", new string('v', ValueBytes));
+        while (_observers.Count <= BudgetBytes / ValueBytes)
+        {
+            var stream = await Api.Client.OpenAsync("/v3electionpb.Election/Observe");
+            _observers.Add(stream);
+            await stream.SendAsync(new LeaderRequest { Name = ByteString.CopyFromUtf8("election") });
+            await use(stream);
+        }
     }
 
     private async Task OpenAsync(TimeSpan? clientReadMax = null)
