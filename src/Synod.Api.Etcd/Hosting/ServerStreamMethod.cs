@@ -38,7 +38,8 @@ internal sealed class ServerStreamMethod<T>(
             if (WaitsForOthers && answer.IsCounted)
             {
                 // Such a stream can stay open for days, so it must not keep memory that other clients need.
-                await context.Answers.WaitForClientAsync(flushing, http.Abort).ConfigureAwait(false);
+                await ((Task)context.Answers.WaitForClientAsync(flushing, http.Abort))
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The wait below throws the failure.
                 answer.Return();
             }
             await flushing.ConfigureAwait(false);
