@@ -148,7 +148,7 @@ public sealed class AnswerBudgetTests : IAsyncLifetime
         Assert.Contains("one revision has more bytes of events", last.CancelReason, StringComparison.Ordinal);
     }
 
-    /// <summary>Otherwise the call would stay open for ever, even after its deadline or a disconnect.</summary>
+    /// <summary>Otherwise the call would never end, even after its deadline or a disconnect.</summary>
     [Fact]
     public async Task A_call_with_several_steps_ends_if_its_answer_is_over_the_limit()
     {
