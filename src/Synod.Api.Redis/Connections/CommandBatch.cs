@@ -66,6 +66,9 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
 
     public HeldValues Held { get; } = new(answers);
 
+    /// <summary>The window of the started changes; null if they have only one key.</summary>
+    public ChangeWindow? Window { get; private set; }
+
     /// <summary>Whether there are no commands.</summary>
     public bool IsEmpty => _replies.Count == 0;
 
@@ -86,7 +89,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     public bool TryStart()
     {
         _started.Clear();
-        if (_window?.Restart() is { Length: > 0 } returned)
+        if (Window?.Restart() is { Length: > 0 } returned)
         {
             _ended.Reset();
             _running = 1 + returned.Length;
@@ -139,9 +142,10 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
             CombineByKey(count);
             return true;
         }
+        ChooseWindow(count);
         for (var i = 0; i < count; i++)
         {
-            Submit(_waiting[i], isAlone: count == 1);
+            Submit(_waiting[i]);
         }
         _waiting.RemoveRange(0, count);
         return true;
@@ -280,17 +284,19 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
             }
         }
         _waiting.RemoveRange(left, count - left);
+        ChooseWindow(byKey.Count);
         var shared = new WorkShare(byKey.Values.Count(static sequence => !sequence.IsRead && !sequence.IsLight));
         foreach (var sequence in byKey.Values)
         {
             var share = sequence.IsRead || sequence.IsLight ? default : shared;
             if (sequence.HasOneCall && share.IsWhole)
             {
-                Submit(sequence.Calls[0], isAlone: byKey.Count == 1);
+                Submit(sequence.Calls[0]);
                 continue;
             }
+            Interlocked.Increment(ref _running);
             _sequences.Add(sequence);
-            Submit(sequence.CreateRequest(share), isAlone: byKey.Count == 1);
+            node.Submit(sequence.CreateRequest(share));
         }
     }
 
@@ -335,24 +341,17 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
         _transaction = null;
     }
 
-    private void Submit(IKeyCall call, bool isAlone)
+    private void ChooseWindow(int keys) => Window = keys > 1 ? _window ??= new(() => RequestEnded()) : null;
+
+    private void Submit(IKeyCall call)
     {
         if (call.IsObsolete)
         {
             call.TakeFailure(RegisterFailure.TooLarge);
             return;
         }
-        Submit(call.Request, isAlone);
-    }
-
-    private void Submit(RegisterRequest request, bool isAlone)
-    {
-        if (request is ChangeRequest change)
-        {
-            change.Window = isAlone ? null : _window ??= new ChangeWindow(() => RequestEnded());
-        }
         Interlocked.Increment(ref _running);
-        node.Submit(request);
+        node.Submit(call.Request);
     }
 
     /// <summary>Lets one thread wait for the end of all requests. The object is reused, so waiting allocates nothing.</summary>

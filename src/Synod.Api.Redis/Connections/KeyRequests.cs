@@ -80,6 +80,8 @@ internal sealed class KeyChange(CommandBatch batch, ReadOnlyMemory<byte> key, Co
     /// <inheritdoc/>
     public RegisterRequest Request => this;
 
+    internal override ChangeWindow? Window => batch.Window;
+
     /// <inheritdoc/>
     public void TakeAnswer(ReadOnlyMemory<byte> answer) => Answer = answer;
 

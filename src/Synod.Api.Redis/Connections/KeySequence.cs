@@ -59,10 +59,7 @@ internal sealed class KeySequence(CommandBatch batch)
     /// <summary>Creates the request that runs all commands.</summary>
     public RegisterRequest CreateRequest(WorkShare share) => IsRead
         ? new Read(this, Calls[0].Key)
-        : new Change(this, Calls[0].Key, share.Limit(HasOneCall ? Calls[0].Command.Bytes : EncodePipeline()))
-        {
-            CreatedBytes = IsLight ? 0 : Calls.Max(static call => RedisChanges.LengthCreatedBy(call.Command.Bytes)),
-        };
+        : new Change(this, Calls[0].Key, share.Limit(HasOneCall ? Calls[0].Command.Bytes : EncodePipeline()));
 
     private byte[] EncodePipeline()
     {
@@ -112,6 +109,11 @@ internal sealed class KeySequence(CommandBatch batch)
     private sealed class Change(KeySequence sequence, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> change)
         : ChangeRequest(key, change)
     {
+        internal override ChangeWindow? Window => sequence._batch.Window;
+
+        internal override int CreatedBytes => sequence.IsLight
+            ? 0 : sequence.Calls.Max(static call => RedisChanges.LengthCreatedBy(call.Command.Bytes));
+
         public override void Done(ReadOnlyMemory<byte> outcome) => sequence.Done(outcome);
 
         public override void Fail(RegisterFailure failure) => sequence.Fail(failure);

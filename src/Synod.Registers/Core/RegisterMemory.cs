@@ -84,6 +84,12 @@ internal sealed class RegisterMemory(RegisterContext context)
         }
     }
 
+    /// <summary>
+    /// Sends the next reports so soon that no peer takes this node for silent. They are the shortest message that needs
+    /// no answer, and that the releases know.
+    /// </summary>
+    public void ReportSoon() => Next = Instant.Min(Next, context.Now + (context.Options.ResendAfter / 4));
+
     public void SetLink(in PeerEvent link)
     {
         if (context.Configuration.PlaceOf(link.From) is >= 0 and var place)

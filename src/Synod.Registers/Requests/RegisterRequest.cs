@@ -53,10 +53,10 @@ public abstract class ChangeRequest(ReadOnlyMemory<byte> key, ReadOnlyMemory<byt
     public bool IgnoresMemoryLimit { get; init; }
 
     /// <summary>See <see cref="ChangesRequest.LengthCreatedBy"/>.</summary>
-    internal int CreatedBytes { get; init; }
+    internal virtual int CreatedBytes => 0;
 
     /// <summary>The window of the changes that its client has started together, or null.</summary>
-    internal ChangeWindow? Window { get; set; }
+    internal virtual ChangeWindow? Window => null;
 
     /// <summary>Called when the change was applied, or when it had nothing to change.</summary>
     /// <param name="outcome">The outcome that the change function gave.</param>

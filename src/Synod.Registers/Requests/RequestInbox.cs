@@ -55,6 +55,7 @@ internal sealed class RequestInbox(RegisterOptions options, Action wake)
     public void Fail(RegisterRequest request, RegisterFailure failure)
     {
         Leave(request);
+        (request as ChangeRequest)?.Window?.Failed(failure);
         request.Fail(failure);
     }
 

@@ -21,6 +21,11 @@ internal sealed class RunningTransaction : StepOwner
     private bool _isDeclined;
     private bool _hasAnswered;
 
+    /// <summary>
+    /// Whether another thread has got the states. It can outlast the deadline, which then only prevents a next attempt.
+    /// </summary>
+    private bool _isSlow;
+
     public RunningTransaction(TransactionExchange exchange, ClientTransaction client, Ballot id)
         : base(exchange)
     {
@@ -70,7 +75,7 @@ internal sealed class RunningTransaction : StepOwner
                 _client.MayHaveCommitted |= kind == StepKind.Commit;
                 Exchange.Send(
                     Window.Add(register < Request.Keys.Count ? StepOf(kind, register) : ListStepOf(kind, register)),
-                    kind is StepKind.Lock or StepKind.Stage ? _client.Deadline : null);
+                    kind is StepKind.Lock or StepKind.Stage && !_isSlow ? _client.Deadline : null);
                 _client.ProlongIfFull(Window);
             }
         }
@@ -100,12 +105,9 @@ internal sealed class RunningTransaction : StepOwner
             _ => new TransactionStep(kind, Id),
         };
         var waits = Request.Waits && _coordinator.Phase == CoordinatorPhase.Waiting;
-        return new StepRequest(Exchange, this, Request.Keys[index], step, waits)
-        {
-            Register = register,
-            CreatedBytes = kind == StepKind.Lock && Request is ChangesRequest changes
-                ? changes.LengthCreatedBy(changes.Changes[index].Span) : 0,
-        };
+        var createdBytes = kind == StepKind.Lock && Request is ChangesRequest changes
+            ? changes.LengthCreatedBy(changes.Changes[index].Span) : 0;
+        return new StepRequest(Exchange, this, Request.Keys[index], step, waits, createdBytes) { Register = register };
     }
 
     /// <summary>The <see cref="IntentReserve"/> has counted the memory of the lists.</summary>
@@ -140,12 +142,13 @@ internal sealed class RunningTransaction : StepOwner
             return false;
         }
         var states = _reads.States;
-        for (var i = 0; i < states.Length; i++)
+        for (var i = 0; !_isSlow && i < states.Length; i++)
         {
             states[i] = states[i] with { NextVersion = _versions[i] };
         }
         if ((_failure ??= _reads.Failure) is null && _client.WaitsForResults(this, states))
         {
+            _isSlow = true;
             return false;
         }
         _failure ??= _client.Compute(states, out _results);

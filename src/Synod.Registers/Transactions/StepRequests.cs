@@ -22,8 +22,8 @@ internal abstract class StepOwner(TransactionExchange exchange)
 
 /// <summary>One step of a transaction, as a change of one register.</summary>
 internal sealed class StepRequest(
-    TransactionExchange exchange, StepOwner owner, ReadOnlyMemory<byte> key, in TransactionStep step, bool waits =
-        false)
+    TransactionExchange exchange, StepOwner owner, ReadOnlyMemory<byte> key, in TransactionStep step,
+    bool waits = false, int createdBytes = 0)
     : ChangeRequest(key, TransactionCodec.Encode(step, waits))
 {
     /// <summary>The number that the owner has for the register.</summary>
@@ -52,6 +52,8 @@ internal sealed class StepRequest(
     public RegisterFailure? Failure { get; private set; }
 
     internal override bool IsOfTransaction => true;
+
+    internal override int CreatedBytes => createdBytes;
 
     public override void Done(ReadOnlyMemory<byte> outcome) => End(TransactionCodec.ReadReply(outcome));
 

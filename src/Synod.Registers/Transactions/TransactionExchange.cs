@@ -274,6 +274,7 @@ internal sealed class TransactionExchange
         _blocked.Turn(Now);
         if (Now >= _checkAt)
         {
+            context.Memory.ReportSoon(); // Otherwise a waiting peer would abort the transaction of a silent node.
             WakeComputing();
         }
         TakeEnded();

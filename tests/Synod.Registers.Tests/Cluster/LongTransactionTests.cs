@@ -64,17 +64,21 @@ public sealed class LongTransactionTests
     public void Changes_with_one_window_run_in_their_order_and_a_few_at_a_time()
     {
         Prepare(exist: true);
-        var returned = 0;
-        var window = new ChangeWindow(() => returned++);
-        var changes = Array.ConvertAll(Keys, key => new TestChange(key, "big 9000") { Window = window });
-        for (ChangeRequest[] next = changes; next.Length > 0; (next, returned) = (window.Restart(), 0))
-        {
-            Assert.Equal(changes[^next.Length..], next);
-            Array.ForEach(next, _cluster[1].Submit);
-            _cluster.Run(() => changes.Count(static change => change.HasEnded) + returned == changes.Length);
-        }
+        RunWithOneWindow(Keys);
         Assert.All(Keys, key => Assert.Equal(9000, _cluster.Read(2, key)?.Length));
         Assert.InRange(_sent.Values.Max(), WindowBytes / 2, 3 * WindowBytes);
+    }
+
+    [Fact]
+    public void Changes_with_one_window_wait_for_a_missing_quorum_only_once()
+    {
+        Prepare(exist: true);
+        _cluster.Kill(2);
+        _cluster.Kill(3);
+        var began = _cluster.Now;
+        Assert.Equal(RegisterFailure.NoQuorum, RunWithOneWindow(Keys[..30])[^1].Failure);
+        Assert.InRange(_cluster.Now - began, TimeSpan.Zero, new RegisterOptions().RequestTimeout * 1.5);
+        Assert.Equal(0, _cluster[1].RequestsInProgress);
     }
 
     [Fact]
@@ -109,6 +113,20 @@ public sealed class LongTransactionTests
 
     private static ReadOnlyMemory<byte>[] BytesOf(IEnumerable<string> texts) =>
         [.. texts.Select(static text => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(text))];
+
+    private TestChange[] RunWithOneWindow(string[] keys)
+    {
+        var returned = 0;
+        var window = new ChangeWindow(() => returned++);
+        var changes = Array.ConvertAll(keys, key => new TestChange(key, "big 9000", window));
+        for (ChangeRequest[] next = changes; next.Length > 0; (next, returned) = (window.Restart(), 0))
+        {
+            Assert.Equal(changes[^next.Length..], next);
+            Array.ForEach(next, _cluster[1].Submit);
+            _cluster.Run(() => changes.Count(static change => change.HasEnded) + returned == changes.Length);
+        }
+        return changes;
+    }
 
     private void Prepare(bool exist)
     {

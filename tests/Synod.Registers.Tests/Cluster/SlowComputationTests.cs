@@ -8,13 +8,21 @@ public sealed class SlowComputationTests
 {
     private readonly TestCluster _cluster = new(3);
 
-    [Fact]
-    public void It_holds_its_own_registers_and_no_others()
+    /// <summary>A node that forwards its waiting change to a third one gets no answers from the coordinator.</summary>
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(1, 2)]
+    [InlineData(1, 3)]
+    [InlineData(2, 1)]
+    [InlineData(2, 3)]
+    [InlineData(3, 1)]
+    [InlineData(3, 2)]
+    public void It_holds_its_own_registers_and_no_others(int coordinator, int waiting)
     {
-        var request = Begin(isReadOnly: false);
-        var blocked = _cluster.Begin(2, "a", "set later");
-        _cluster.Change(1, "other", "set x");
-        _cluster.Pass(300);
+        var request = Begin(isReadOnly: false, coordinator);
+        _cluster.Change(coordinator, "other", "set x");
+        var blocked = _cluster.Begin(waiting, "a", "set later");
+        _cluster.Pass(2000);
         Assert.False(blocked.HasEnded);
 
         Assert.Equal("Done", End(request));
@@ -38,6 +46,28 @@ public sealed class SlowComputationTests
         Assert.Equal(("Done", "later"), (End(request), _cluster.Read(3, "b")));
     }
 
+    [Fact]
+    public void It_commits_although_it_has_taken_longer_than_a_request_may()
+    {
+        var request = Begin(isReadOnly: false);
+        _cluster.Pass(5000);
+        _cluster.StalledDisks.UnionWith([1, 2, 3]);
+        request.IsReady = true;
+        _cluster.Pass(300);
+        _cluster.StalledDisks.Clear();
+        Assert.Equal(("Done", "old"), (End(request), _cluster.Read(3, "b")));
+    }
+
+    /// <summary>Otherwise each attempt would keep a busy register from its other clients again.</summary>
+    [Fact]
+    public void It_does_not_begin_again_after_the_time_of_a_request()
+    {
+        var request = Begin(isReadOnly: false);
+        _cluster.Change(2, "a", "set later");
+        _cluster.Pass(3000);
+        Assert.Equal(("TooManyRequests", null), (End(request), _cluster.Read(3, "b")));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -52,11 +82,11 @@ public sealed class SlowComputationTests
         Assert.Equal((null, null), (_cluster.Read(3, "b"), request.Seen));
     }
 
-    private Copy Begin(bool isReadOnly)
+    private Copy Begin(bool isReadOnly, int node = 1)
     {
         _cluster.Change(1, "a", "set old");
         var request = new Copy(isReadOnly);
-        _cluster[1].Submit(request);
+        _cluster[node].Submit(request);
         _cluster.Pass(100);
         Assert.Null(request.Result);
         return request;

@@ -4,7 +4,7 @@ using Synod.Registers.Requests;
 namespace Synod.Registers.Tests.Cluster;
 
 /// <summary>A change that remembers how it ended.</summary>
-internal sealed class TestChange(string key, string change)
+internal sealed class TestChange(string key, string change, ChangeWindow? window = null)
     : ChangeRequest(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(change))
 {
     public string? Outcome { get; private set; }
@@ -12,6 +12,8 @@ internal sealed class TestChange(string key, string change)
     public RegisterFailure? Failure { get; private set; }
 
     public bool HasEnded => Outcome is not null || Failure is not null;
+
+    internal override ChangeWindow? Window => window;
 
     public override void Done(ReadOnlyMemory<byte> outcome)
     {

@@ -1,4 +1,5 @@
 using System.Text;
+using Synod.Paxos;
 using Synod.Registers;
 using Synod.Registers.Requests;
 using Synod.Simulation.Clients;
@@ -82,6 +83,12 @@ internal sealed class TransactionClient(TransactionWorld owner, Chance chance)
         : key[0] == Clients.KeyNames.List ? new(key, AccessKind.Append)
         : chance.OneIn(3) ? new(key, AccessKind.Delete)
         : new(key, AccessKind.Put, chance.OneIn(2) ? 0 : chance.Between(5, TransactionWorld.TimeToLiveMost));
+
+    /// <summary>Some computations take time on another thread, and a few outlast the patience of all others.</summary>
+    private Instant DrawEndOfComputation() => World.Scheduler.Now + chance.Between(
+        TimeSpan.Zero,
+        chance.OneIn(200) ? World.Options.Registers.RequestTimeout * 1.5
+            : chance.OneIn(8) ? TimeSpan.FromMilliseconds(TransactionWorld.TimeToLiveMost / 3) : TimeSpan.Zero);
 
     private void End(TransactionOperation operation, RegisterFailure? failure)
     {
@@ -191,6 +198,8 @@ internal sealed class TransactionClient(TransactionWorld owner, Chance chance)
     private sealed class Computation(TransactionClient client, TransactionOperation operation, bool isRead)
         : ComputeRequest([.. operation.Accesses.Select(static access => access.KeyBytes)])
     {
+        private (IReadOnlyList<RegisterView>? States, Instant End) _attempt;
+
         public override bool IsReadOnly => isRead;
 
         public override bool ReadsTimeToLive => operation.Number % 2 == 0;
@@ -207,5 +216,11 @@ internal sealed class TransactionClient(TransactionWorld owner, Chance chance)
         public override void Done() => client.End(operation, null);
 
         public override void Fail(RegisterFailure failure) => client.End(operation, failure);
+
+        internal override bool IsComputing(IReadOnlyList<RegisterView> states)
+        {
+            _attempt = states == _attempt.States ? _attempt : (states, client.DrawEndOfComputation());
+            return client.World.Scheduler.Now < _attempt.End;
+        }
     }
 }
