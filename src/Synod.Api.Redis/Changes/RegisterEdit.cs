@@ -47,10 +47,10 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
 
     /// <summary>Whether <see cref="Decoded"/> has changes that the payload lacks.</summary>
     private bool _isStale;
-    private long _publishedBytes;
+    private int _publishedBytes;
 
     /// <summary>The length of the new value; for the edit that stands for several, that of all their values.</summary>
-    private long _heldBytes;
+    private int _heldBytes;
 
     /// <summary>Memory of <see cref="EditString"/> that only this edit uses: the payload, and then zeros.</summary>
     private byte[]? _editable;
@@ -212,12 +212,8 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
             Delete();
             return;
         }
-        if (collection.Bytes > Collection.BytesMax)
-        {
-            throw new LimitException(
-                $"ERR a hash, set, sorted set or list of Synod can have {Collection.BytesMax} bytes");
-        }
-        Hold(collection.Bytes);
+        collection.RequireStorable();
+        Hold((int)collection.Bytes);
         Work.Spend(_isStale
             ? 0 : (Collection.EncodeSteps * collection.Count) + (collection.Bytes / WorkBudget.AllocatedBytesPerStep));
         (Decoded, _isStale, _writes, _editable) = (collection, true, true, null);
@@ -285,7 +281,7 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
         Outcome = outcome,
     };
 
-    private void Hold(long bytes)
+    private void Hold(int bytes)
     {
         if (Whole is null)
         {

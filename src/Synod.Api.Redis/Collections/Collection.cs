@@ -114,6 +114,15 @@ internal abstract class Collection
         return places;
     }
 
+    /// <exception cref="LimitException">The collection is too large for a register.</exception>
+    public void RequireStorable()
+    {
+        if (Bytes > BytesMax)
+        {
+            throw new LimitException($"ERR a hash, set, sorted set or list of Synod can have {BytesMax} bytes");
+        }
+    }
+
     /// <summary>Fills exactly <see cref="Bytes"/> bytes.</summary>
     public void Encode(Span<byte> buffer)
     {

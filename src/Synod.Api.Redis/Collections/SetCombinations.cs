@@ -13,6 +13,9 @@ internal enum SetOperation
 /// <summary>Commands on several sets.</summary>
 internal static class SetCombinations
 {
+    /// <summary>An answer has at least so many bytes more for a member than a register.</summary>
+    private const long AnswerBytesPerMember = 5;
+
     public static CommandSpec[] All =>
     [
         new("smove", 4, false, Move, KeyPlaces.Two),
@@ -31,7 +34,7 @@ internal static class SetCombinations
         },
         new(name + "store", -3, false, (keys, arguments, reply) =>
         {
-            if (Combine(operation, keys, arguments, 2, arguments.Count, reply) is { } members)
+            if (Combine(operation, keys, arguments, 2, arguments.Count, reply, isStored: true) is { } members)
             {
                 CollectionCommands.Store(keys.Of(arguments[1]), members, reply);
             }
@@ -40,7 +43,8 @@ internal static class SetCombinations
 
     /// <returns>Null if a key has another type. Then the answer is an error.</returns>
     private static FieldMap? Combine(
-        SetOperation operation, RegisterEdit keys, Arguments arguments, int first, int end, ReplyWriter reply)
+        SetOperation operation, RegisterEdit keys, Arguments arguments, int first, int end, ReplyWriter reply,
+        bool isStored = false)
     {
         // A command can name one large set many times. Only the first set of a difference counts twice.
         var (sets, used) = (new List<FieldMap>(), new HashSet<RegisterEdit>());
@@ -73,6 +77,16 @@ internal static class SetCombinations
                 {
                     result.Put(member);
                 }
+            }
+
+            // A union of many sets must not fill the memory before it is refused.
+            if (isStored)
+            {
+                result.RequireStorable();
+            }
+            else if (result.Bytes + (AnswerBytesPerMember * result.Count) > RespLimits.AnswerBytesMax)
+            {
+                throw new AnswerTooLongException();
             }
         }
         return result;

@@ -12,8 +12,8 @@ namespace Synod.Api.Redis.Scripts;
 /// <summary>
 /// What one run of a script may do. It is the last argument of the change, because the node that runs the script may
 /// not be that of the client: one byte of flags, then one byte for each key and argument, which is 1 if the client may
-/// publish on the channel with that name. Four bytes with its limit of work can follow, and then eight random bytes for
-/// <c>math.random</c>.
+/// publish on the channel with that name. Unless it comes from a member of 0.2.0, four bytes with its limit of work and
+/// eight random bytes for <c>math.random</c> follow.
 /// </summary>
 internal sealed class ScriptPermissions
 {
@@ -23,8 +23,8 @@ internal sealed class ScriptPermissions
     private const byte ReadOnlyFlag = 1;
     private const byte MajorityFlag = 2;
     private const byte AnyChannelFlag = 4;
-    private const byte SeedFlag = 8;
-    private const byte StepsFlag = 16;
+    private const byte EndFlag = 8;
+    private const int EndBytes = sizeof(int) + sizeof(ulong);
 
     private readonly HashSet<ReadOnlyMemory<byte>>? _channels;
     private readonly byte _flags;
@@ -34,16 +34,12 @@ internal sealed class ScriptPermissions
     {
         var bytes = ScriptChange.HasPermissions(change) ? change[change.Count - 1] : default;
         _flags = bytes.IsEmpty ? default : bytes[0];
-        if ((_flags & SeedFlag) != 0 && bytes.Length > sizeof(ulong))
-        {
-            Seed = BinaryPrimitives.ReadUInt64LittleEndian(bytes[^sizeof(ulong)..]);
-            bytes = bytes[..^sizeof(ulong)];
-        }
-        if ((_flags & StepsFlag) != 0 && bytes.Length > sizeof(int))
+        if ((_flags & EndFlag) != 0 && bytes.Length > EndBytes)
         {
             StepsMax = Math.Min(
-                BinaryPrimitives.ReadInt32LittleEndian(bytes[^sizeof(int)..]), RedisApiOptions.ScriptStepsHighest);
-            bytes = bytes[..^sizeof(int)];
+                BinaryPrimitives.ReadInt32LittleEndian(bytes[^EndBytes..]), RedisApiOptions.ScriptStepsHighest);
+            Seed = BinaryPrimitives.ReadUInt64LittleEndian(bytes[^sizeof(ulong)..]);
+            bytes = bytes[..^EndBytes];
         }
         for (var i = 1; i < bytes.Length && ScriptChange.FirstKey + i < change.Count; i++)
         {
@@ -63,8 +59,8 @@ internal sealed class ScriptPermissions
     public static byte[] Encode(
         bool isReadOnly, bool hasMajority, int stepsMax, Rights rights, IEnumerable<ReadOnlyMemory<byte>> arguments)
     {
-        var flags = (byte)(SeedFlag | StepsFlag | (isReadOnly ? ReadOnlyFlag : 0) | (hasMajority ? MajorityFlag : 0));
-        Span<byte> end = stackalloc byte[sizeof(int) + sizeof(ulong)];
+        var flags = (byte)(EndFlag | (isReadOnly ? ReadOnlyFlag : 0) | (hasMajority ? MajorityFlag : 0));
+        Span<byte> end = stackalloc byte[EndBytes];
         BinaryPrimitives.WriteInt32LittleEndian(end, stepsMax);
         Random.Shared.NextBytes(end[sizeof(int)..]);
         return rights.MayWriteAll

@@ -36,6 +36,18 @@ public sealed class LongCallTests : IClassFixture<RedisUnderTest>
         Assert.Equal(2, _longCalls);
     }
 
+    /// <summary>A whole union can have eight million members, which would take some hundred megabytes.</summary>
+    [Fact]
+    public void A_union_ends_as_soon_as_it_cannot_be_stored()
+    {
+        using var client = new RespClient(_server.Port);
+        var keys = ForKeys("week", 30, "#");
+        keys[..2].ForEach(key => client.Ask(["SADD", key, .. Enumerable.Range(0, 50_000).Select(i => $"{key}{i:D6}")]));
+        keys[2..].ForEach(key => client.Ask("COPY", keys[0], key));
+        Assert.Contains("list of Synod can have", client.Ask(["SUNIONSTORE", "u", .. keys]), StringComparison.Ordinal);
+        Assert.Equal(0, _longCalls);
+    }
+
     [Theory]
     [InlineData("APPEND large b", "1000002")]
     [InlineData("STRLEN other", "1000001")]

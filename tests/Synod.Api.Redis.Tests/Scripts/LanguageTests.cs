@@ -76,6 +76,8 @@ public sealed class LanguageTests(RedisUnderTest synod, RealRedis redis)
         return table.concat({{}})
         return ('a'):find('[a')
         return ('a'):gsub('.', '%2')
+        return {('a'):gsub('^%', '', 0)}
+        return {pcall(function() for a in error, 'x' do end end), pcall(string.gsub, 'a', '.', error)}
         return unknown.field
         unknown = 1
         redis.call = nil

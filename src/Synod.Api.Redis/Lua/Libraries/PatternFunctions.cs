@@ -70,7 +70,7 @@ internal static class PatternFunctions
             : call[3].Kind is LuaKind.String or LuaKind.Number
             ? call.Text(3) : throw call.Wrong(3, "string/function/table expected");
         var anchor = pattern.StartsWith('^') ? 1 : 0;
-        var matcher = new PatternMatcher(lua, text, new PatternItem(lua, pattern, anchor));
+        var matcher = new PatternMatcher(lua, text, new PatternItem(lua, countMax > 0 ? pattern : "", anchor));
         var (result, count, copied, lastEnd) = (new LuaText(lua), 0, 0, -1);
         lua.Work.Spend(SearchSteps);
         for (var start = 0; count < countMax && start <= (anchor == 1 ? 0 : text.Length); start++)
