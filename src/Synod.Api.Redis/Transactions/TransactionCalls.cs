@@ -38,6 +38,12 @@ internal class ComputeCall(RegisterList list, int database, Command change, bool
 
     private ReadOnlyMemory<byte> _outcome;
 
+    /// <summary>
+    /// Whether an attempt has used up its budget. The next one keeps that outcome. Otherwise a waiting peer could abort
+    /// each attempt, because this node is silent while it computes.
+    /// </summary>
+    private bool _hasExceeded;
+
     /// <summary>The outcome, which can be an error.</summary>
     public Task<ReadOnlyMemory<byte>> Ended => _ended.Task;
 
@@ -49,6 +55,10 @@ internal class ComputeCall(RegisterList list, int database, Command change, bool
 
     public override IReadOnlyList<ChangeResult>? Compute(IReadOnlyList<RegisterView> states)
     {
+        if (_hasExceeded)
+        {
+            return null;
+        }
         if (list.Watched.Where((watched, i) => watched?.IsUnchanged(states[i].Version) == false).Any())
         {
             var output = new ArrayBufferWriter<byte>();
@@ -63,6 +73,7 @@ internal class ComputeCall(RegisterList list, int database, Command change, bool
         }
         var isDone = RedisChanges.TryRun(
             edits.Whole, change.Arguments, new AnswerBuffer(RespLimits.AnswerBytesMax), out _outcome);
+        _hasExceeded = !isDone && edits.Whole.Work.Left < 0;
         return isDone ? Array.ConvertAll(edits.All, static edit => edit.Result(default)) : null;
     }
 

@@ -96,6 +96,19 @@ public sealed class LongCallTests : IClassFixture<RedisUnderTest>
         await server.DisposeAsync();
     }
 
+    [Fact]
+    public async Task An_aborted_attempt_that_has_used_up_its_budget_is_not_computed_again()
+    {
+        var list = new RegisterList();
+        list.Add("k"u8.ToArray());
+        var script = $"while redis.call('exists', KEYS[1]) == 0 do {Comparisons} end";
+        var call = new ComputeCall(list, 0, Edit.CommandOf("eval", script, "1", "k"), isReadOnly: false);
+        Assert.Null(call.Compute([default]));
+        Assert.Null(call.Compute([new(new byte[] { (byte)ValueKind.String }, 1, 2, null)]));
+        call.Done();
+        Assert.True(WorkBudget.IsExceeded((await call.Ended).Span));
+    }
+
     /// <summary>Each of these scripts does not compile, which has a high price.</summary>
     [Fact]
     public void A_long_transaction_has_a_limit_too()
