@@ -36,6 +36,18 @@ public sealed class LongCallTests : IClassFixture<RedisUnderTest>
         Assert.Equal(2, _longCalls);
     }
 
+    /// <summary>A whole union can have eight million members, which would take some hundred megabytes.</summary>
+    [Fact]
+    public void A_union_ends_as_soon_as_it_cannot_be_stored()
+    {
+        using var client = new RespClient(_server.Port);
+        var keys = ForKeys("week", 30, "#");
+        keys[..2].ForEach(key => client.Ask(["SADD", key, .. Enumerable.Range(0, 50_000).Select(i => $"{key}{i:D6}")]));
+        keys[2..].ForEach(key => client.Ask("COPY", keys[0], key));
+        Assert.Contains("list of Synod can have", client.Ask(["SUNIONSTORE", "u", .. keys]), StringComparison.Ordinal);
+        Assert.Equal(0, _longCalls);
+    }
+
     [Theory]
     [InlineData("APPEND large b", "1000002")]
     [InlineData("STRLEN other", "1000001")]
@@ -82,6 +94,19 @@ public sealed class LongCallTests : IClassFixture<RedisUnderTest>
                 StringComparison.Ordinal);
         }
         await server.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task An_aborted_attempt_that_has_used_up_its_budget_is_not_computed_again()
+    {
+        var list = new RegisterList();
+        list.Add("k"u8.ToArray());
+        var script = $"while redis.call('exists', KEYS[1]) == 0 do {Comparisons} end";
+        var call = new ComputeCall(list, 0, Edit.CommandOf("eval", script, "1", "k"), isReadOnly: false);
+        Assert.Null(call.Compute([default]));
+        Assert.Null(call.Compute([new(new byte[] { (byte)ValueKind.String }, 1, 2, null)]));
+        call.Done();
+        Assert.True(WorkBudget.IsExceeded((await call.Ended).Span));
     }
 
     /// <summary>Each of these scripts does not compile, which has a high price.</summary>
