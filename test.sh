@@ -8,6 +8,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 . eng/test-projects.sh
 . eng/lint.sh
 . eng/long-tests.sh
+. eng/soak.sh
 
 usage() {
   cat <<'TEXT'
@@ -25,6 +26,8 @@ TEXT
 
 case "$#:${1:-}" in
   1:--help | 1:-h) usage; exit ;;
+  *:--seed) need_sdk; run_seeds "${@:2}"; exit ;;
+  *:--soak) need_sdk; soak "${@:2}"; exit ;;
   0: | 1:--long) run=(test_everything) ;;
   1:--quick) run=(test_quickly) ;;
   [12]:[!-]*) project=$(find_test_project "$1") || exit 2; run=(test_one_project "$project" "${2:-}") ;;

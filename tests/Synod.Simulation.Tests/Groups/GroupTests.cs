@@ -11,7 +11,7 @@ namespace Synod.Simulation.Tests;
 /// </summary>
 public sealed class GroupTests
 {
-    private static readonly ulong Seeds = (ulong)SeedRange.Number("SYNOD_SEEDS", 6);
+    private static readonly ulong Seeds = (ulong)TestSeeds.Number("SYNOD_SEEDS", 6);
 
     [Fact]
     public void Random_faults_show_nothing_wrong_in_either_of_two_groups()

@@ -25,7 +25,7 @@ public sealed class AgeTests(ITestOutputHelper output)
     [InlineData("wipe", 3, 1.3)]
     [InlineData("restart", 1, 3)]
     public void A_dead_clients_lease_and_session_end_however_often_the_leader_changes(
-        string change, int members, double livesMax) => SeedRange.FromEnvironment(1).ForEach((seed, _) =>
+        string change, int members, double livesMax) => Assert.All(TestSeeds.FromEnvironment(new(1, 1)).All, seed =>
     {
         var world = new NodeWorld(seed, options: new NodeWorldOptions { HasTree = true, Founders = members });
         var tools = new OperatorTools(world, new Chance(seed));

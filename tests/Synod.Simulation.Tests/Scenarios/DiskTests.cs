@@ -10,7 +10,7 @@ namespace Synod.Simulation.Tests;
 /// <summary>Disks that lose, fail, fill up, crawl and stall.</summary>
 public sealed class DiskTests
 {
-    public static TheoryData<ulong> Seeds => SeedRange.OfSlowScenarios;
+    public static TheoryData<ulong> Seeds => TestSeeds.OfSlowScenarios;
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -8,7 +8,7 @@ namespace Synod.Simulation.Tests;
 /// </summary>
 public sealed class LeaderTests
 {
-    public static TheoryData<ulong> Seeds => SeedRange.OfSlowScenarios;
+    public static TheoryData<ulong> Seeds => TestSeeds.OfSlowScenarios;
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -13,7 +13,7 @@ public sealed class PartialConnectivityTests
 {
     private static readonly TimeSpan AFewTimeouts = Scenario.ElectionTimeout * 4;
 
-    public static TheoryData<ulong> Seeds => SeedRange.UpToEight(countByDefault: 4);
+    public static TheoryData<ulong> Seeds => TestSeeds.UpToEight(countByDefault: 4);
 
     [Theory]
     [MemberData(nameof(Seeds))]

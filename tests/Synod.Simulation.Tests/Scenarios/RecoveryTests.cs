@@ -10,7 +10,7 @@ namespace Synod.Simulation.Tests;
 /// <summary>Nodes that come late, or come back.</summary>
 public sealed class RecoveryTests
 {
-    public static TheoryData<ulong> Seeds => SeedRange.OfSlowScenarios;
+    public static TheoryData<ulong> Seeds => TestSeeds.OfSlowScenarios;
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -22,8 +22,7 @@ public sealed class ReplacementTests
     private static readonly byte[] Content = Encoding.ASCII.GetBytes("the second member lacks this chunk");
 
     /// <summary>One seed, or as many as <c>SYNOD_SEEDS</c> says, up to eight.</summary>
-    public static TheoryData<ulong> Seeds => [.. Enumerable
-        .Range(1, (int)Math.Min(SeedRange.Number("SYNOD_SEEDS", 1), 8)).Select(static seed => (ulong)seed)];
+    public static TheoryData<ulong> Seeds => TestSeeds.UpToEight(countByDefault: 1);
 
     [Fact]
     public void A_member_that_lacks_a_chunk_delays_no_vote_of_one_that_loses_its_disk_twice() =>

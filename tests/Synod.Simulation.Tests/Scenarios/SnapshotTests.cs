@@ -19,10 +19,10 @@ namespace Synod.Simulation.Tests;
 /// </summary>
 public sealed class SnapshotTests
 {
-    public static TheoryData<ulong> Seeds => SeedRange.OfSlowScenarios;
+    public static TheoryData<ulong> Seeds => TestSeeds.OfSlowScenarios;
 
     /// <summary>One run has dozens of crashes already.</summary>
-    public static TheoryData<ulong> SeedsOfCrashes => SeedRange.UpToEight(countByDefault: 1);
+    public static TheoryData<ulong> SeedsOfCrashes => TestSeeds.UpToEight(countByDefault: 1);
 
     [Checklist("26")]
     [Theory]

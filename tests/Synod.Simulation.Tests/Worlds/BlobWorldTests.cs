@@ -1,5 +1,5 @@
-using System.Collections.Concurrent;
 using Synod.Simulation.Blobs;
+using Synod.Simulator.Catalog;
 using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests.Worlds;
@@ -7,32 +7,11 @@ namespace Synod.Simulation.Tests.Worlds;
 /// <summary>Chunks, registers and collection under all faults.</summary>
 public sealed class BlobWorldTests(ITestOutputHelper output)
 {
-    private const int SeedsByDefault = 12;
     private const int SeedsPerBugMax = 200;
 
     [Fact]
-    public void Committed_chunks_stay_on_a_quorum_and_all_others_are_collected()
-    {
-        ConcurrentQueue<string> violations = [];
-        var (commits, failures, changes, completions, deletions) = (0, 0, 0, 0, 0);
-        SeedRange.FromEnvironment(SeedsByDefault).ForEach((seed, state) =>
-        {
-            var world = new BlobWorld(seed).Run();
-            Interlocked.Add(ref commits, world.Clients.Sum(client => client.Commits));
-            Interlocked.Add(ref failures, world.Clients.Sum(client => client.Failures));
-            Interlocked.Add(ref completions, world.Clients.Sum(client => client.Completions));
-            Interlocked.Add(ref deletions, world.BucketClients.Sum(client => client.Deletions));
-            Interlocked.Add(ref changes, world.Registers.Members.Changes);
-            if (world.Registers.Violations is [var first, ..])
-            {
-                violations.Enqueue($"SYNOD_SEED={seed}: {first}");
-                state.Stop();
-            }
-        });
-        output.WriteLine($"{commits} commits, {failures} failures, {changes} changes of members");
-        Assert.True(violations.IsEmpty, string.Join('\n', violations));
-        Assert.DoesNotContain(0, new[] { commits, completions, deletions });
-    }
+    public void Committed_chunks_stay_on_a_quorum_and_all_others_are_collected() =>
+        TestSeeds.RunBatch(StoreWorlds.Chunks, output);
 
     [Fact]
     public void A_seed_repeats_its_world() => Assert.Equal(
@@ -46,13 +25,13 @@ public sealed class BlobWorldTests(ITestOutputHelper output)
     public void A_planted_bug_is_found(string name, int likelySeed, string judge = "copies")
     {
         var bug = Enum.Parse<BlobBug>(name);
-        var found = SeedRange.WithFirst(likelySeed, SeedsPerBugMax).Select(seed => new BlobWorld((ulong)seed, bug))
+        var found = TestSeeds.WithFirst(likelySeed, SeedsPerBugMax).Select(seed => new BlobWorld((ulong)seed, bug))
             .Where(world => bug != BlobBug.MembersDoNotWaitForRepair || world.Registers.Options.Spares > 0)
             .Select(world => world.Run().Registers)
             .First(world => world.Violations.Any(line => line.StartsWith(judge, StringComparison.Ordinal)));
         output.WriteLine($"seed {found.Options.Seed}: {found.Violations[0]}");
         // The first test runs the low seeds without the bug.
-        Assert.True(
-            found.Options.Seed <= SeedsByDefault || new BlobWorld(found.Options.Seed).Run().Registers.Violations is []);
+        Assert.True(StoreWorlds.Chunks.Batch.All.Contains(found.Options.Seed)
+            || new BlobWorld(found.Options.Seed).Run().Registers.Violations is []);
     }
 }

@@ -1,42 +1,27 @@
-using System.Collections.Concurrent;
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Paxos;
 using Synod.Simulation.Network;
 using Synod.Simulation.WholeNodes.Life;
+using Synod.Simulator.Catalog;
 using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 
-/// <summary>The life of three whole nodes. The variables of <see cref="SeedTests"/> apply.</summary>
+/// <summary>The life of three whole nodes.</summary>
 public sealed class ClusterLifeTests(ITestOutputHelper output)
 {
-    /// <summary>The hardships that the product bears for minutes, in any combination.</summary>
-    private const string Borne = "Deployments, NewDisks, Absence, Accidents, Rot, FullDisk, LongValues, Expiry, "
-        + "Windows, NoSpace, SlowBackups, Discovery";
+    [Fact]
+    public void A_cluster_stays_quick_small_punctual_and_strong() => TestSeeds.RunBatch(LifeWorlds.Lives, output);
 
-    /// <summary><c>SYNOD_HARDSHIPS</c> replaces the hardships, for example with <c>All</c>.</summary>
-    [Theory]
-    [InlineData(Borne)]
-    [InlineData("SlowLinks, LongValues, NewDisks, Expiry")]
-    public void A_cluster_stays_quick_small_punctual_and_strong(string hardships)
-    {
-        var allowed = Enum.Parse<Hardships>(Environment.GetEnvironmentVariable("SYNOD_HARDSHIPS") ?? hardships);
-        var bad = new ConcurrentBag<string>();
-        SeedRange.FromEnvironment(1).ForEach((seed, _) =>
-        {
-            if (new ClusterLife(seed, allowed).Run() is { World.Violations: [var first, ..] } life)
-            {
-                bad.Add($"SYNOD_SEED={seed} ({life.Plan}): {first}");
-            }
-        });
-        Assert.True(bad.IsEmpty, string.Join(Environment.NewLine, bad));
-    }
+    [Fact]
+    public void A_cluster_stays_quick_small_punctual_and_strong_on_slow_links() =>
+        TestSeeds.RunBatch(LifeWorlds.SlowLives, output);
 
     [Fact]
     [Trait("Category", "Long")]
-    public void A_cluster_stays_quick_small_punctual_and_strong_through_a_long_absence() =>
-        A_cluster_stays_quick_small_punctual_and_strong("Absence, Expiry");
+    public void Things_end_in_time_through_a_long_absence() =>
+        Assert.Empty(LifeWorlds.RunLife(new SeedRun(1), Hardships.Absence | Hardships.Expiry).Violations);
 
     [Fact]
     [Trait("Category", "Long")]
@@ -51,7 +36,7 @@ public sealed class ClusterLifeTests(ITestOutputHelper output)
     [Trait("Category", "Long")]
     public void A_cluster_lives_for_a_year()
     {
-        var life = Live(seed: 2, Enum.Parse<Hardships>(Borne) & ~Hardships.Discovery, days: 365);
+        var life = Live(seed: 2, LifeWorlds.Borne & ~Hardships.Discovery, days: 365);
         Assert.Equal(4, life.Time.Ended.Count);
     }
 

@@ -1,20 +1,19 @@
-using System.Collections.Concurrent;
 using Synod.Simulation.WholeNodes;
+using Synod.Simulator.Catalog;
 using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 
-/// <summary>Whole nodes and a careless operator. The variables of <see cref="SeedTests"/> apply.</summary>
+/// <summary>Whole nodes and a careless operator.</summary>
 public sealed class NodeWorldTests(ITestOutputHelper output)
 {
-    private const int SeedsByDefault = 13; // One for each first mistake.
+    private const int SeedsPerBugMax = 13; // One for each first mistake.
 
     [Fact]
-    public void Whole_nodes_show_nothing_wrong() => ShowNothingWrong(SeedsByDefault, hasPlatform: false);
+    public void Whole_nodes_show_nothing_wrong() => TestSeeds.RunBatch(NodeWorlds.WholeNodes, output);
 
     [Fact]
-    public void Instances_that_come_and_go_show_nothing_wrong() =>
-        ShowNothingWrong(2, hasPlatform: true);
+    public void Instances_that_come_and_go_show_nothing_wrong() => TestSeeds.RunBatch(NodeWorlds.Discovery, output);
 
     [Fact]
     [Trait("Category", "Long")]
@@ -31,24 +30,6 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
         Assert.Contains(world.Machines, static each => each.IsOn && each.Disk.Record is { HasValueFiles: true });
     }
 
-    private static void ShowNothingWrong(int seedsByDefault, bool hasPlatform)
-    {
-        var seeds = SeedRange.FromEnvironment(seedsByDefault);
-        var bad = new ConcurrentBag<string>();
-        seeds.ForEach((seed, state) =>
-        {
-            if (Run(seed, hasPlatform, mayTrace: seeds.Count == 1) is { Violations: [var first, ..] } world)
-            {
-                bad.Add($"SYNOD_SEED={seed} ({world.Plan}): {first}");
-                if (bad.Count >= SeedRange.BadWorldsMax)
-                {
-                    state.Stop();
-                }
-            }
-        });
-        Assert.True(bad.IsEmpty, string.Join(Environment.NewLine, bad));
-    }
-
     [Theory]
     [InlineData(nameof(NodeBug.StrangersVote), "one cluster", 3)]
     [InlineData(nameof(NodeBug.OnlyKeysStop), "stopped", 2)]
@@ -57,25 +38,15 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     [InlineData(nameof(NodeBug.NoProgressReports), "")]
     public void A_planted_bug_between_the_stores_is_found(string name, string rule, int likelySeed = 1)
     {
-        var (seed, world) = SeedRange.WithFirst(likelySeed, SeedsByDefault)
+        var (seed, world) = TestSeeds.WithFirst(likelySeed, SeedsPerBugMax)
             .Select(seed => (seed, world: new NodeWorld((ulong)seed, Enum.Parse<NodeBug>(name)).Run()))
             .FirstOrDefault(run => run.world.Violations.Any(found => found.StartsWith(rule, StringComparison.Ordinal)));
 
-        Assert.True(seed > 0, $"{name} was not found within {SeedsByDefault} seeds");
+        Assert.True(seed > 0, $"{name} was not found within {SeedsPerBugMax} seeds");
         output.WriteLine($"{name}: seed {seed} ({world.Operator.Plan}): {world.Violations[0]}");
     }
 
     [Fact]
     public void A_seed_gives_the_same_run_twice() =>
         Assert.Equal(new NodeWorld(4).Run().Scheduler.TraceHash, new NodeWorld(4).Run().Scheduler.TraceHash);
-
-    private static NodeWorld Run(ulong seed, bool hasPlatform, bool mayTrace)
-    {
-        var world = new NodeWorld(seed, hasPlatform: hasPlatform);
-        var path = mayTrace ? Environment.GetEnvironmentVariable("SYNOD_TRACE") : null;
-        using var file = path is null ? null : new StreamWriter(path);
-        world.Scheduler.Reader =
-            file is null ? null : (now, line) => file.WriteLine($"{now.Nanoseconds / 1000} {line}");
-        return world.Run();
-    }
 }

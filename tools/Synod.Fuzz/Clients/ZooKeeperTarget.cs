@@ -2,10 +2,10 @@ using System.Buffers.Binary;
 using Synod.Contracts.Messages;
 using Synod.Engine;
 using Synod.Fuzz.Nodes;
+using Synod.Simulator.Tree;
 using Synod.ZooKeeper;
 using Synod.ZooKeeper.Clients;
 using Synod.ZooKeeper.Protocol;
-using Synod.ZooKeeper.Tests;
 
 namespace Synod.Fuzz.Clients;
 

@@ -1,7 +1,7 @@
 using Synod.Api.ZooKeeper.Import;
 using Synod.Fuzz.Clients;
+using Synod.Simulator.Tree;
 using Synod.ZooKeeper.Protocol;
-using Synod.ZooKeeper.Tests;
 
 namespace Synod.Fuzz.Files;
 

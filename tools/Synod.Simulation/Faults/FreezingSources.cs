@@ -19,6 +19,10 @@ internal sealed class FreezingSources(World world, Machine lagging, Chance chanc
 
     public bool IsStopped { get; set; }
 
+    public int FreezesOfOne { get; private set; }
+
+    public int FreezesOfAll { get; private set; }
+
     public void Start() => world.Network.OnSent += (from, to, _, frame) =>
     {
         if (from == lagging.Index && !_isFreezing && !IsStopped)
@@ -39,6 +43,8 @@ internal sealed class FreezingSources(World world, Machine lagging, Chance chanc
         List<Machine> frozen = isAlone ? [asked] : [.. world.Machines.Where(machine => machine != lagging)];
         var timeout = world.Options.Replica.ElectionTimeout;
         _isFreezing = true;
+        FreezesOfOne += isAlone ? 1 : 0;
+        FreezesOfAll += isAlone ? 0 : 1;
         frozen.ForEach(static machine => machine.Pause());
         world.Scheduler.After(isAlone ? timeout * 4 : chance.Between(timeout, timeout * 3), () =>
         {

@@ -25,6 +25,8 @@ internal sealed class Ledger(Verdicts verdicts)
 
     public void Intend(IntendedTransaction transaction) => _intended.Add(transaction.Number, transaction);
 
+    public IntendedTransaction IntentOf(TransactionKey key) => _intended[key.Number];
+
     /// <summary>A client was told that its transaction is committed.</summary>
     public void Acknowledge(ulong number) => _acknowledged.Add(number);
 

@@ -100,8 +100,9 @@ internal sealed class ObjectClient(ObjectWorld world, Chance chance, Machine? ho
             sum += amount;
             transaction.Add(oid, read, amount);
         }
-        var check = (ulong)((first + count) % world.Accounts);
-        if (chance.OneIn(3) && !transaction.Writes.ContainsKey(check)
+        // Many clients check the first account, so that transactions with different writes share a read.
+        var check = chance.OneIn(2) ? 0 : (ulong)chance.Below(world.Accounts);
+        if (chance.OneIn(2) && !transaction.Writes.ContainsKey(check)
             && await LoadAsync(connection, check, before).ConfigureAwait(false) is { Data: not null } other)
         {
             transaction.Checks.Add(check, other.Tid);

@@ -52,7 +52,11 @@ internal sealed class ObjectService(ObjectWorld world, Life life) : StateMachine
     /// <summary>From now on the connection hears of every transaction. Call it within a query.</summary>
     public void Register(ObjectConnection connection) => _connections.Add(connection);
 
-    public void VoteEnded(TransactionKey key, VoteResult result) => OwnerOf(key)?.VoteEnded(result);
+    public void VoteEnded(TransactionKey key, VoteResult result)
+    {
+        world.Votes.Ended(key, result);
+        OwnerOf(key)?.VoteEnded(result);
+    }
 
     public void Committed(TransactionKey key, CommittedTransaction transaction)
     {
@@ -79,6 +83,7 @@ internal sealed class ObjectService(ObjectWorld world, Life life) : StateMachine
 
     public override Instant Turn(Instant now, bool isIdle)
     {
+        world.Votes.Look(life.Machine.Name, _database.OpenTransactions);
         var hasMore = _database.RemoveOldRevisions(EntriesPerTurn);
         IsQuiet = !hasMore && !_database.OpenTransactions.Any();
         if (now >= _lookDue)

@@ -52,6 +52,7 @@ internal sealed class ObjectWorld
             ThinkMost = options.ThinkMost > ThinkLeast ? options.ThinkMost : ThinkLeast,
         });
         Ledger = new Ledger(World.Judges.Verdicts);
+        Votes = new VoteJudge(Ledger, World.Judges.Verdicts);
         _clocks = new TimeSpan[World.Options.Nodes];
         for (var i = Math.Clamp(options.Clients, 2, ClientsMost); i > 0; i--)
         {
@@ -73,6 +74,8 @@ internal sealed class ObjectWorld
     public ObjectBugs Bugs { get; }
 
     public Ledger Ledger { get; }
+
+    public VoteJudge Votes { get; }
 
     public Chance Chance { get; }
 

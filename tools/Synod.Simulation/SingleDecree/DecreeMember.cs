@@ -43,6 +43,11 @@ internal sealed class DecreeMember(DecreeWorld world, NodeId id, bool usesJourna
 
     public bool HasLearned => _member?.Chosen is not null;
 
+    /// <summary>How often a failed write has stopped the member.</summary>
+    public int Stops { get; private set; }
+
+    public int RefusedStarts { get; private set; }
+
     public void Campaign()
     {
         _member?.Propose(Value.FromText($"value of {id} in life {_lives}"));
@@ -75,6 +80,7 @@ internal sealed class DecreeMember(DecreeWorld world, NodeId id, bool usesJourna
         }
         catch (Exception e) when (e is DirectoryRefusedException or JournalRefusedException)
         {
+            RefusedStarts++;
             if (!_isDamaged)
             {
                 world.Verdicts.Add("soundness", $"{id} does not start: {e.Message}");
@@ -151,6 +157,7 @@ internal sealed class DecreeMember(DecreeWorld world, NodeId id, bool usesJourna
         if (store.Fault is not null)
         {
             _member = null;
+            Stops++;
             return;
         }
         if (isIdle)

@@ -36,6 +36,9 @@ internal sealed class DecreeWorld
 
     public IReadOnlyList<DecreeMember> Members { get; }
 
+    /// <summary>How many proposals have repeated the value of another ballot.</summary>
+    public int RepeatedProposals => _proposed.Count - _proposed.Values.Distinct().Count();
+
     public DecreeWorld Run()
     {
         Members.ToList().ForEach(static member => member.Restart(losesPower: false));

@@ -118,7 +118,7 @@ internal sealed class NodeProcess : ILoggerFactory
 
     private void Read(string category, string message, Func<string> text)
     {
-        World.ReportLogged(this, text);
+        World.ReportLogged(this, message, text);
         _logged[message] = CountOf(message) + 1;
         if (World.Scheduler.IsRead)
         {

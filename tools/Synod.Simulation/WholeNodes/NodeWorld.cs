@@ -22,6 +22,7 @@ internal sealed class NodeWorld : IActorProcess
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
 
     private readonly Dictionary<string, int> _leaders = [];
+    private readonly Dictionary<string, int> _logged = [];
 
     public NodeWorld(ulong seed, NodeBug bug = NodeBug.None, bool hasPlatform = false, NodeWorldOptions? options = null)
     {
@@ -125,7 +126,14 @@ internal sealed class NodeWorld : IActorProcess
 
     public void ReportOpened(NodeProcess process) => Opened?.Invoke(process);
 
-    public void ReportLogged(NodeProcess process, Func<string> line) => Logged?.Invoke(process, line());
+    public void ReportLogged(NodeProcess process, string message, Func<string> line)
+    {
+        _logged[message] = TimesLogged(message) + 1;
+        Logged?.Invoke(process, line());
+    }
+
+    /// <summary>How often all processes together have logged a message. Its name is that of its method.</summary>
+    public int TimesLogged(string message) => _logged.GetValueOrDefault(message);
 
     public void ReportLoss(Instant keptBefore, bool isRecovery) => ClusterLost?.Invoke(keptBefore, isRecovery);
 

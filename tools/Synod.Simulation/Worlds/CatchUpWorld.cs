@@ -9,13 +9,15 @@ namespace Synod.Simulation.Worlds;
 /// One node misses many decrees, and the peers that it asks for them freeze. There are no other faults, because each of
 /// them would excuse a long wait.
 /// </summary>
-internal static class CatchUpWorld
+internal sealed record CatchUpWorld(World World, FreezingSources? Sources)
 {
     private static readonly TimeSpan Absence = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan Freezing = TimeSpan.FromSeconds(20);
 
+    public IReadOnlyList<string> Violations => World.Violations;
+
     /// <summary>Builds a world and runs it to its end.</summary>
-    public static World Run(ulong seed)
+    public static CatchUpWorld Run(ulong seed, Action<World>? prepare = null)
     {
         var chance = new Chance(seed ^ 0xCA7C);
         var world = new World(new WorldOptions
@@ -29,10 +31,11 @@ internal static class CatchUpWorld
                 LogTailSlotsMax = chance.Between(1, 400),
             },
         });
+        prepare?.Invoke(world);
         if (!world.Form())
         {
             world.Judges.Verdicts.Add("liveness", $"the cluster does not form: {world.Describe()}");
-            return world;
+            return new(world, Sources: null);
         }
         var lagging = chance.Pick(world.Machines);
         lagging.Kill();
@@ -48,6 +51,6 @@ internal static class CatchUpWorld
         world.Heal([.. Enumerable.Range(0, world.Options.Nodes)]);
         world.DemandProgress(RandomWorld.ProgressWithin);
         world.Close();
-        return world;
+        return new(world, sources);
     }
 }

@@ -1,8 +1,9 @@
 using System.Globalization;
 using Synod.Paxos;
+using Synod.ZooKeeper;
 using Synod.ZooKeeper.Protocol;
 
-namespace Synod.ZooKeeper.Tests.Simulation;
+namespace Synod.Simulator.Tree;
 
 /// <summary>
 /// Pipelines reads and writes of its own node and of a shared one, which it watches. It also changes, lists and

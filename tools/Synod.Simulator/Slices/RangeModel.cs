@@ -7,7 +7,7 @@ using static Synod.Protocol.Etcd.Compare.Types;
 using static Synod.Protocol.Etcd.RangeRequest.Types;
 using Stored = Synod.Protocol.Etcd.KeyValue;
 
-namespace Synod.Simulation.Tests.Slices;
+namespace Synod.Simulator.Slices;
 
 /// <summary>A second implementation of ranges and transactions, on the chosen events and without slices.</summary>
 internal sealed class RangeModel

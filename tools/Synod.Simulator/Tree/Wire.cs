@@ -2,7 +2,7 @@ using System.Text;
 using Synod.Contracts.Messages;
 using Synod.ZooKeeper.Protocol;
 
-namespace Synod.ZooKeeper.Tests;
+namespace Synod.Simulator.Tree;
 
 internal sealed record Ace(int Permissions, string Scheme, string Id)
 {

@@ -9,7 +9,7 @@ using Synod.Simulation.Worlds;
 using static Synod.Protocol.Etcd.Compare.Types;
 using static Synod.Protocol.Etcd.RangeRequest.Types;
 
-namespace Synod.Simulation.Tests.Slices;
+namespace Synod.Simulator.Slices;
 
 internal enum CallKind
 {

@@ -8,7 +8,7 @@ using Synod.Simulation.Clients;
 using Synod.Simulation.Load;
 using Synod.Simulation.Worlds;
 
-namespace Synod.Simulation.Tests.Slices;
+namespace Synod.Simulator.Slices;
 
 /// <summary>
 /// One call in a random world. Its answer must be that of the <see cref="RangeModel"/> at the revision in its header.

@@ -1,10 +1,11 @@
 using System.Buffers.Binary;
 using Synod.Paxos;
 using Synod.Simulation.Nodes;
+using Synod.ZooKeeper;
 using Synod.ZooKeeper.Clients;
 using Synod.ZooKeeper.Protocol;
 
-namespace Synod.ZooKeeper.Tests.Simulation;
+namespace Synod.Simulator.Tree;
 
 /// <summary>The socket of a simulated client, which takes its frames when it wants.</summary>
 internal sealed class SimulatedPort : IClientPort

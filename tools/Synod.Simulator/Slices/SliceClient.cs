@@ -4,7 +4,7 @@ using Synod.Simulation.Clients;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 
-namespace Synod.Simulation.Tests.Slices;
+namespace Synod.Simulator.Slices;
 
 /// <summary>Makes one long call after the other, sometimes leaves early, and counts their interruptions.</summary>
 /// <param name="slices">The world.</param>

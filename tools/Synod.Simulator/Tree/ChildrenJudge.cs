@@ -1,12 +1,13 @@
 using Synod.Paxos;
 using Synod.Simulation.Nodes;
+using Synod.ZooKeeper;
 using Synod.ZooKeeper.Clients;
 using Synod.ZooKeeper.Protocol;
 
-namespace Synod.ZooKeeper.Tests.Simulation;
+namespace Synod.Simulator.Tree;
 
 /// <summary>What has happened between two slices of a list.</summary>
-internal enum Interruption
+internal enum ListInterruption
 {
     Write,
     Snapshot,
@@ -36,7 +37,7 @@ internal sealed class ChildrenJudge(TreeWorld world)
     /// <summary>The last change of the children that any client has seen.</summary>
     public long Pzxid { get; private set; }
 
-    public List<Interruption> Interruptions { get; } = [];
+    public List<ListInterruption> Interruptions { get; } = [];
 
     /// <summary>Two ephemeral children, which exist together or not at all.</summary>
     public static Call Twins(long session) => Call.Multi(
@@ -87,9 +88,9 @@ internal sealed class ChildrenJudge(TreeWorld world)
         if (_listing.Remove(life, out var last))
         {
             var continues = service.Lister == last.Lister;
-            Note(Interruption.Snapshot, service.State != last.State);
-            Note(Interruption.Write, continues && service.State.Zxids.Last != last.Zxid);
-            Note(Interruption.LeaderChange, continues && leader != last.Leader);
+            Note(ListInterruption.Snapshot, service.State != last.State);
+            Note(ListInterruption.Write, continues && service.State.Zxids.Last != last.Zxid);
+            Note(ListInterruption.LeaderChange, continues && leader != last.Leader);
         }
         if (service.Lister is { } lister)
         {
@@ -99,7 +100,7 @@ internal sealed class ChildrenJudge(TreeWorld world)
 
     public void Close()
     {
-        Interruptions.AddRange(_listing.Keys.Where(static life => life.IsDead).Select(static _ => Interruption.Crash));
+        Interruptions.AddRange(_listing.Keys.Where(static life => life.IsDead).Select(static _ => ListInterruption.Crash));
         foreach (var (path, created) in _created)
         {
             var deleted = _deleted.GetValueOrDefault(path, long.MaxValue);
@@ -114,7 +115,7 @@ internal sealed class ChildrenJudge(TreeWorld world)
         }
     }
 
-    private void Note(Interruption what, bool hasHappened)
+    private void Note(ListInterruption what, bool hasHappened)
     {
         if (hasHappened)
         {

@@ -11,7 +11,7 @@ using Synod.Simulation.Planted;
 using Synod.Simulation.Time;
 using Synod.Simulation.Worlds;
 
-namespace Synod.Simulation.Tests.Slices;
+namespace Synod.Simulator.Slices;
 
 /// <summary>What has happened between two slices of a call.</summary>
 internal enum Interruption
@@ -26,7 +26,7 @@ internal enum Interruption
     Cancellation,
 }
 
-public enum SliceBug
+internal enum SliceBug
 {
     None,
     HoldsKeepNothing,
@@ -101,7 +101,11 @@ internal sealed class SliceWorld
 
     public IReadOnlyList<string> Run()
     {
-        Assert.True(World.Form(), World.Describe());
+        if (!World.Form())
+        {
+            World.Judges.Verdicts.Add("liveness", $"the cluster does not form: {World.Describe()}");
+            return World.Violations;
+        }
         (World.OnObserved, World.OnRequestFailed) = (Look, RequestFailed);
         RandomWorld.Roughen(World, _chance);
         World.StartClients();

@@ -8,8 +8,9 @@ using Synod.Protocol.Etcd;
 using Synod.Simulation.Load;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Worlds;
+using Synod.Simulator.Slices;
 
-namespace Synod.Simulation.Tests.Slices;
+namespace Synod.Simulation.Tests;
 
 /// <summary>A user loses its rights between two slices. Random worlds have no users.</summary>
 public sealed class SlicedRightsTests

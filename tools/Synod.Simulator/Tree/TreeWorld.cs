@@ -3,11 +3,12 @@ using Synod.Simulation.Faults;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 using Synod.Simulation.Worlds;
+using Synod.ZooKeeper;
 
-namespace Synod.ZooKeeper.Tests.Simulation;
+namespace Synod.Simulator.Tree;
 
 /// <summary>Bugs that show that the judges can fail.</summary>
-public enum TreeBug
+internal enum TreeBug
 {
     None,
 

@@ -8,7 +8,7 @@ using Synod.Protocol.Etcd;
 using Synod.Simulation.Nodes;
 using static Synod.Simulation.Planted.PrivateFields;
 
-namespace Synod.Simulation.Tests.Slices;
+namespace Synod.Simulator.Slices;
 
 /// <summary>One call of etcd's API that can take slices, with the classes of a server, at a simulated node.</summary>
 internal sealed class SlicedCall : ICallReceiver, IDisposable
@@ -40,7 +40,10 @@ internal sealed class SlicedCall : ICallReceiver, IDisposable
             TxnRequest => keys.Txn(request.ToByteArray(), _answer, out refusal),
             _ => new LeasesCall(_answer, identity),
         };
-        Assert.True(refusal.IsOk, $"{refusal}: {request}");
+        if (!refusal.IsOk)
+        {
+            throw new InvalidOperationException($"The simulated client has made a bad request: {refusal}: {request}");
+        }
         (Work, call!.Caller) = (call, caller);
         call.Submit(node, this);
     }

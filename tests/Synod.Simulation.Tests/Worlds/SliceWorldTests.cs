@@ -1,0 +1,27 @@
+using Synod.Simulator.Catalog;
+using Synod.Simulator.Slices;
+using Xunit.Abstractions;
+
+namespace Synod.Simulation.Tests;
+
+public sealed class SliceWorldTests(ITestOutputHelper output)
+{
+    [Fact]
+    public void Reads_in_slices_show_nothing_wrong() => TestSeeds.RunBatch(ApiWorlds.Slices, output);
+
+    [Theory]
+    [InlineData(nameof(SliceBug.HoldsKeepNothing), "instead of")]
+    [InlineData(nameof(SliceBug.ComparisonsSeeLaterWrites), "instead of")]
+    [InlineData(nameof(SliceBug.HoldIsNotReleased), "holds versions")]
+    public void The_judges_find_planted_bugs(string bug, string finding) => Assert.Contains(
+        Enumerable.Range(1, 10).SelectMany(seed => new SliceWorld((ulong)seed, Enum.Parse<SliceBug>(bug)).Run()),
+        violation => violation.Contains(finding, StringComparison.Ordinal));
+
+    [Fact]
+    public void One_seed_gives_one_run()
+    {
+        SliceWorld[] worlds = [new(2), new(2)];
+        Array.ForEach(worlds, static world => world.Run());
+        Assert.Equal(worlds[0].World.Scheduler.TraceHash, worlds[1].World.Scheduler.TraceHash);
+    }
+}

@@ -1,0 +1,114 @@
+using Synod.Node.Logging;
+using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Services;
+
+namespace Synod.Simulator.Catalog;
+
+/// <summary>The worlds in which whole nodes meet an operator's mistakes, a platform, or failing parts.</summary>
+internal static class NodeWorlds
+{
+    public static WorldKind WholeNodes { get; } =
+        new("whole-nodes", "Whole nodes and a careless operator", RunWholeNodes)
+        {
+            Batch = new(1, 13),
+            SoakShare = 16,
+        };
+
+    public static WorldKind Discovery { get; } =
+        new("discovery", "Instances that a platform starts and stops", RunDiscovery)
+        {
+            Batch = new(1, 2),
+            SoakShare = 8,
+        };
+
+    /// <summary>The batch has one seed for each first breakdown.</summary>
+    public static WorldKind Breakdowns { get; } =
+        new("breakdowns", "Whole nodes whose disks and actors fail", RunBreakdowns)
+        {
+            Batch = new(13, 7),
+            SoakShare = 3,
+        };
+
+    /// <summary>The seeds of the batch begin with a restore and with a recovery.</summary>
+    public static WorldKind Services { get; } =
+        new("services", "Transactions and relayed messages beside a careless operator", RunServices)
+        {
+            Batch = new(3, 2),
+            SoakShare = 3,
+        };
+
+    private static SeedResult RunWholeNodes(SeedRun run)
+    {
+        var world = new NodeWorld(run.Seed);
+        run.Follow(world.Scheduler);
+        world.Run();
+        return ResultOf(world, world.Plan,
+        [
+            new("a node finds its directory damaged or old", world.TimesLogged(nameof(NodeLog.DamageFound))),
+            new("a node moves its files aside", world.TimesLogged(nameof(NodeLog.FilesMovedAside))),
+            new("an empty node waits for its cluster", world.TimesLogged(nameof(NodeLog.WaitingForCluster))),
+            new("a running node repairs its journal", world.TimesLogged(nameof(JournalLog.JournalRepaired))),
+            new("a journal has a torn end", world.TimesLogged(nameof(NodeLog.TailCut))),
+            new("a peer's snapshot is installed", world.TimesLogged(nameof(NodeLog.SnapshotInstalled))),
+            new("a store is added to a running cluster", world.TimesLogged(nameof(NodeLog.StoreAdded))),
+            new("a removed node stops", world.TimesLogged(nameof(NodeLog.NodeRemoved))),
+            new("a node keeps values in files", world.Machines.Count(HasValueFiles)),
+        ]);
+    }
+
+    private static SeedResult RunDiscovery(SeedRun run)
+    {
+        var world = new NodeWorld(run.Seed, hasPlatform: true);
+        run.Follow(world.Scheduler);
+        world.Run();
+        return ResultOf(world, world.Plan,
+        [
+            new("the members change", world.TimesLogged(nameof(NodeLog.MembersChanged))),
+            new("an instance learns of its removal", world.TimesLogged(nameof(NodeLog.NodeRemoved))),
+            new("a peer's snapshot is installed", world.TimesLogged(nameof(NodeLog.SnapshotInstalled))),
+        ]);
+    }
+
+    private static SeedResult RunBreakdowns(SeedRun run)
+    {
+        using var services = new ServiceWorld(run.Seed);
+        var world = services.World;
+        run.Follow(world.Scheduler);
+        services.RunBreakdowns();
+        return ResultOf(world, services.Plan,
+        [
+            .. LoadOf(services),
+            new("a failed write stops a node", world.TimesLogged(nameof(NodeLog.NodeFaulted))),
+            new("a failed write stops a group", world.TimesLogged(nameof(NodeLog.GroupStopped))),
+            new("a node finds its directory damaged", world.TimesLogged(nameof(NodeLog.DamageFound))),
+        ]);
+    }
+
+    private static SeedResult RunServices(SeedRun run)
+    {
+        using var services = new ServiceWorld(run.Seed);
+        var world = services.World;
+        var losses = new List<bool>();
+        world.ClusterLost += (_, isRecovery) => losses.Add(isRecovery);
+        run.Follow(world.Scheduler);
+        world.Run();
+        return ResultOf(world, services.Plan,
+        [
+            .. LoadOf(services),
+            new("a backup is restored", losses.Count(static isRecovery => !isRecovery)),
+            new("a survivor is recovered", losses.Count(static isRecovery => isRecovery)),
+        ]);
+    }
+
+    public static SeedResult ResultOf(NodeWorld world, string plan, IReadOnlyList<Situation> situations) =>
+        SeedResult.Of(world.Scheduler, world.Violations, situations) with { Plan = plan };
+
+    private static bool HasValueFiles(NodeMachine machine) =>
+        machine.IsOn && machine.Disk.Record is { HasValueFiles: true };
+
+    private static Situation[] LoadOf(ServiceWorld services) =>
+    [
+        new("a transfer is done", services.Transfers.Done, PerSeedMin: 10),
+        new("a relayed message is acknowledged", services.Publishers.Acknowledged, PerSeedMin: 10),
+    ];
+}

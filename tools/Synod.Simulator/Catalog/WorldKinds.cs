@@ -1,0 +1,28 @@
+namespace Synod.Simulator.Catalog;
+
+/// <summary>Every kind of world. The tests run a batch of each, and the soak runs fresh seeds of each.</summary>
+internal static class WorldKinds
+{
+    public static IReadOnlyList<WorldKind> All { get; } =
+    [
+        LogWorlds.Log,
+        LogWorlds.CatchUp,
+        LogWorlds.Members,
+        LogWorlds.OneDecree,
+        StoreWorlds.Registers,
+        StoreWorlds.Transactions,
+        StoreWorlds.Chunks,
+        StoreWorlds.Zodb,
+        ApiWorlds.Slices,
+        ApiWorlds.Tree,
+        NodeWorlds.WholeNodes,
+        NodeWorlds.Discovery,
+        NodeWorlds.Breakdowns,
+        NodeWorlds.Services,
+        LifeWorlds.Lives,
+        LifeWorlds.SlowLives,
+        LifeWorlds.ThreeCopies,
+    ];
+
+    public static WorldKind Named(string name) => All.Single(kind => kind.Name == name);
+}
