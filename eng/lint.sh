@@ -11,7 +11,7 @@ files_to_lint() {
 
 lint_all() {
   local status=0
-  files_to_lint '*.sh' | xargs -r shellcheck --external-sources || status=1
+  files_to_lint '*.sh' .ci/run | xargs -r shellcheck --external-sources || status=1
   files_to_lint '*.py' | xargs -r flake8 --max-line-length 120 || status=1
   files_to_lint '*.py' ':!tests' | xargs -r mypy --strict --follow-imports silent --cache-dir artifacts/mypy || status=1
   files_to_lint '*.js' '*.mjs' '*.cjs' |

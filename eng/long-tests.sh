@@ -1,41 +1,156 @@
-# Sourced by test.sh for --long: many more random worlds, long ones, and bugs planted in a copy of the source.
-# shellcheck shell=bash
+# Sourced by test.sh for --long: the slow tests, in parts of at most 30 minutes on two cores.
+# The part NAME is the function long_NAME. .github/workflows/nightly.yml runs each part.
+# shellcheck shell=bash disable=SC2154 # The other files of test.sh have the variables.
 
-long_log=artifacts/test-results/long.log
-seeds=${SYNOD_SEEDS:-20000}
-unset SYNOD_SEEDS # Otherwise the nodes of other tests warn of an unknown setting.
+long_parts=(
+  'explorer     The largest worlds of the explorer'
+  'seeds        More seeds of the scenarios, and worlds whose faults last ten times as long'
+  'lives        A simulated year, 32 lives of a cluster, and 48 with three copies'
+  'bugs-log     Bugs planted in a copy of the source: the log and its members'
+  'bugs-stores  The same for registers, transactions and ZODB'
+  'bugs-nodes   The same for whole nodes and their lives'
+  'libraries    The slow tests of the APIs, the embedded node and the samples'
+  'processes    Real processes under overload, with little memory, and with a careless operator'
+  'releases     Rolling upgrades with builds of all releases'
+  'packages     The .NET tool, the examples of the packages, and trimmed and native applications'
+  'deployments  100 deployments of instances with discovery, and restarts'
+  'absence      A quarter of an hour without one node, and rolling restarts'
+  'disks        Power failures on full disks of ext4, XFS and btrfs'
+  'kubernetes   The Helm chart, and the control plane of Kubernetes on three members'
+  'windows      The build for Windows, under Wine'
+  'platforms    The builds for musl and arm64, the Debian package, and the workflows'
+)
 
-# Counts one long run, says how it went, and shows the failures of a bad one.
-run_long() {
-  local what=$1 begun=$SECONDS
-  shift
-  if "$@" >"$long_log" 2>&1; then
-    passed=$((passed + 1))
-    echo "$what: nothing found ($((SECONDS - begun)) s)"
-  else
-    failed=$((failed + 1))
-    echo "$what: FAILED"
-    grep -vE '^(Test run|A total|Starting)' "$long_log" | head -n 100
-  fi
+list_long_parts() {
+  printf '%s\n' "${long_parts[@]}"
 }
 
-# The name of a test, then its variables.
-random_worlds() {
-  local test=$1
-  shift
-  env "$@" dotnet test tests/Synod.Simulation.Tests -c Release --no-build --nologo --filter "$test"
+check_long_parts() {
+  local part
+  for part in "$@"; do
+    if ! list_long_parts | cut -d' ' -f1 | grep -xF -- "$part" >/dev/null; then
+      { echo "There is no part \"$part\". The parts are:"; list_long_parts | sed 's/^/  /'; } >&2
+      return 1
+    fi
+  done
 }
 
-projects_with_long_tests() {
-  grep -rlF --include='*.cs' 'Trait("Category", "Long")' tests | cut -d/ -f2 | sort -u
+# Arguments: the parts, or none for all.
+run_long_parts() {
+  local part
+  # shellcheck disable=SC2046 # The names are single words.
+  [ $# -gt 0 ] || set -- $(list_long_parts | cut -d' ' -f1)
+  # shellcheck disable=SC2034 # run_tests reads it. One long test may take all the time of its part.
+  hang_seconds_max=1800
+  for part in "$@"; do
+    echo "Part $part:"
+    "long_${part//-/_}"
+  done
 }
 
-run_long_category() { # project
-  dotnet test "tests/$1" -c Release --no-build --nologo --filter Category=Long
+# Arguments: the name of the job, the project, a further condition for the tests.
+run_long_tests() {
+  run_test_project "$1" 0 "$2" "Category=Long&Category!=Root${3:+&$3}"
 }
 
-# Debian has neither helm nor kube-apiserver.
-check_kubernetes() { # script
+# Arguments: those of "Synod.Simulator run", which begin with the world.
+run_world() {
+  run_job tests "$1" dotnet "$simulator" run "$@"
+}
+
+need_executable() {
+  need_test_tools
+  publish_executable 0 && use_published_executable
+}
+
+# Arguments: the name of the job, the command.
+run_as_root() {
+  run_job check "$1" launch_command_as_root "${@:2}"
+}
+
+launch_command_as_root() {
+  local launcher
+  launch_as_root && "${launcher[@]}" "$@"
+}
+
+long_explorer() {
+  build_projects Synod.Explorer.Tests && run_long_tests explorer Synod.Explorer.Tests
+}
+
+long_seeds() {
+  local world
+  build_projects "$simulation" || return
+  SYNOD_SEEDS=8 run_test_project scenarios 0 "$simulation" \
+    'DiskTests|RecoveryTests|LeaderTests|SnapshotTests|PartialConnectivityTests|GroupTests|ReplacementTests'
+  for world in log registers transactions zodb; do
+    run_world "$world" 1 --seeds 100 --length 10
+  done
+}
+
+long_lives() {
+  build_projects "$simulation" || return
+  run_long_tests year "$simulation" &
+  run_world lives 1 --seeds 32
+  run_world three-copies 1 --seeds 48
+  wait
+}
+
+# Arguments: the name of the job, the kinds of worlds.
+find_planted_bugs() {
+  run_job check "$1" eng/source-bugs.py --worlds "${@:2}"
+}
+
+long_bugs_log() {
+  find_planted_bugs bugs-log log members catch-up
+}
+
+long_bugs_stores() {
+  find_planted_bugs bugs-stores registers transactions zodb
+}
+
+long_bugs_nodes() {
+  find_planted_bugs bugs-nodes whole-nodes lives three-copies
+}
+
+long_libraries() {
+  local projects
+  read -rd '' -a projects < <(projects_with Long | without "$end_to_end" "${computing_projects[@]}")
+  build_projects "${projects[@]}" && need_executable || return
+  run_two_lanes Category=Long "${projects[@]}"
+}
+
+long_processes() {
+  build_projects "$end_to_end" && need_executable || return
+  test_tools+=('libcurator-recipes-java|test -f /usr/share/java/curator-recipes.jar'
+    'default-jdk-headless|command -v javac')
+  need_test_packages
+  run_long_tests processes "$end_to_end" "$not_packaging&FullyQualifiedName!~.Releases."
+}
+
+long_releases() {
+  build_projects "$end_to_end" && need_executable && run_long_tests releases "$end_to_end" 'FullyQualifiedName~.Releases.'
+}
+
+long_packages() {
+  build_beside "tests/$end_to_end" true && run_long_tests packages "$end_to_end" "$packaging"
+}
+
+long_deployments() {
+  need_executable || return
+  run_job check deployments bench/deployments.py "$TESTED_SYNOD" --instances 0
+  run_job check restarts bench/deployments.py "$TESTED_SYNOD" --restarts 5
+}
+
+long_absence() {
+  need_executable && run_job check absence bench/absence.py --synod "$TESTED_SYNOD" --minutes 15 --deployments 50 --ttl 300
+}
+
+long_disks() {
+  need_executable && run_as_root disks eng/full-disks.py --synod "$TESTED_SYNOD"
+}
+
+# Debian has neither helm nor kube-apiserver. Argument: the script.
+check_kubernetes() {
   local place=$PWD/artifacts/kubernetes
   local PATH=$PATH:$place/bin
   if ! hash helm kubectl kubeadm kube-apiserver kube-controller-manager; then
@@ -43,76 +158,27 @@ check_kubernetes() { # script
     micromamba create -y -q -p "$place" --override-channels -c conda-forge \
       kubernetes-helm kubernetes-client kubernetes-server || return
   fi
-  "$1" "${TESTED_SYNOD:-$(eng/publish.sh | tail -n 1)}"
+  "$1" "$TESTED_SYNOD"
 }
 
-run_long_tests() {
-  local slice=1000 first project check
-  test_tools+=('libcurator-recipes-java|test -f /usr/share/java/curator-recipes.jar'
-    'default-jdk-headless|command -v javac')
-  need_test_packages
-  for ((first = 1; first <= seeds; first += slice)); do
-    run_long "Random worlds $first to $((first + slice - 1)) of $seeds" \
-      random_worlds Nothing_wrong_is_seen SYNOD_FIRST="$first" SYNOD_SEEDS="$slice"
-    run_long "Random worlds of registers $first to $((first + slice - 1)) of $seeds" \
-      random_worlds Registers_show_nothing_wrong SYNOD_FIRST="$first" SYNOD_SEEDS="$slice"
-    run_long "Random worlds of objects $first to $((first + slice - 1)) of $seeds" \
-      random_worlds Objects_show_nothing_wrong SYNOD_FIRST="$first" SYNOD_SEEDS="$slice"
-    run_long "Random worlds of the object store, $((slice / 4)) from $first" \
-      random_worlds Committed_chunks_stay_on_a_quorum SYNOD_FIRST="$first" SYNOD_SEEDS="$((slice / 4))"
-    run_long "Random worlds with changes of members $first to $((first + slice - 1)) of $seeds" \
-      random_worlds Changes_of_members_show_nothing_wrong SYNOD_FIRST="$first" SYNOD_SEEDS="$slice"
-    run_long "Random worlds of whole nodes, $((slice / 10)) from $first" \
-      random_worlds Whole_nodes_show_nothing_wrong SYNOD_FIRST="$first" SYNOD_SEEDS="$((slice / 10))"
-    run_long "Random worlds of instances that come and go, $((slice / 50)) from $first" \
-      random_worlds Instances_that_come_and_go SYNOD_FIRST="$first" SYNOD_SEEDS="$((slice / 50))"
-    run_long "Random worlds of failing disks and actors, $((slice / 20)) from $first" \
-      random_worlds Failing_disks_and_actors SYNOD_FIRST="$first" SYNOD_SEEDS="$((slice / 20))"
-    run_long "Random worlds of whole nodes with transactions and messages, $((slice / 50)) from $first" \
-      random_worlds Transactions_and_messages_survive SYNOD_FIRST="$first" SYNOD_SEEDS="$((slice / 50))"
-    run_long "Random worlds of transactions, $((slice / 4)) from $first" \
-      random_worlds Transactions_are_strictly SYNOD_FIRST="$first" SYNOD_SEEDS="$((slice / 4))"
+long_kubernetes() {
+  need_executable || return
+  run_job check helm-chart check_kubernetes eng/kubernetes.py
+  run_job check control-plane check_kubernetes eng/kubernetes-store.py
+}
+
+check_platforms() {
+  local check
+  for check in "$@"; do
+    run_job check "$check" eng/platforms/check.sh "$check"
   done
-  for ((first = 1; first <= seeds / 20; first += 100)); do
-    run_long "Worlds of ten times the length $first to $((first + 99)) of $((seeds / 20))" \
-      random_worlds Nothing_wrong_is_seen SYNOD_FIRST="$first" SYNOD_SEEDS=100 SYNOD_LENGTH=10
-    run_long "Worlds of registers of ten times the length $first to $((first + 99)) of $((seeds / 20))" \
-      random_worlds Registers_show_nothing_wrong SYNOD_FIRST="$first" SYNOD_SEEDS=100 SYNOD_LENGTH=10
-    run_long "Worlds of objects of ten times the length $first to $((first + 99)) of $((seeds / 20))" \
-      random_worlds Objects_show_nothing_wrong SYNOD_FIRST="$first" SYNOD_SEEDS=100 SYNOD_LENGTH=10
-  done
-  run_long "$((seeds / 20)) worlds with freezing peers" \
-    random_worlds CatchUpWorldTests SYNOD_SEEDS="$((seeds / 20))"
-  run_long "$((seeds / 10)) worlds of reads in slices" random_worlds Reads_in_slices_show SYNOD_SEEDS="$((seeds / 10))"
-  run_long "32 lives of a cluster" random_worlds A_cluster_stays_quick SYNOD_SEEDS=32
-  run_long "48 lives with three copies" random_worlds No_move_of_three SYNOD_SEEDS=48
-  run_long "$((seeds / 20)) worlds of one decree" random_worlds One_value_is_chosen SYNOD_SEEDS="$((seeds / 20))"
-  run_long "The slow scenarios with all their seeds" \
-    random_worlds 'DiskTests|RecoveryTests|LeaderTests|SnapshotTests|PartialConnectivityTests|GroupTests' SYNOD_SEEDS=16
-  run_long "$((seeds / 10)) worlds of ZooKeeper's tree" env SYNOD_SEEDS="$((seeds / 10))" \
-    dotnet test tests/Synod.ZooKeeper.Tests -c Release --no-build --nologo --filter Trees_show_nothing_wrong
-  run_long "40,000 random requests, compared with ZooKeeper" env SYNOD_LENGTH=20 \
-    dotnet test tests/Synod.Api.ZooKeeper.Tests -c Release --no-build --nologo --filter DifferentialTests
-  for project in $(projects_with_long_tests); do
-    run_long "The long tests of $project" run_long_category "$project"
-  done
-  run_long "100 deployments of instances with discovery" \
-    bench/deployments.py "${TESTED_SYNOD:-$(eng/publish.sh | tail -n 1)}" --instances 0
-  run_long "Restarts with discovery and with fixed members" \
-    bench/deployments.py "${TESTED_SYNOD:-$(eng/publish.sh | tail -n 1)}" --restarts 5
-  run_long "An hour without one node, and 100 rolling restarts" \
-    bench/absence.py --synod "${TESTED_SYNOD:-$(eng/publish.sh | tail -n 1)}"
-  run_long "A power failure on full disks of ext4, xfs and btrfs" eng/full-disks.py
-  run_long "A rolling upgrade from data directories of format 3" eng/rolling-upgrade.py
-  run_long "The Helm chart, with a real API server" check_kubernetes eng/kubernetes.py
-  run_long "The control plane of Kubernetes on three members" check_kubernetes eng/kubernetes-store.py
-  for check in wine wine-service wine-tests musl arm64 downloads workflows; do
-    run_long "Other platforms: $check" eng/platforms/check.sh "$check"
-  done
-  echo "Bugs planted in a copy of the source, and the seed that finds each:"
-  if eng/source-bugs.py | tee "$long_log"; then
-    passed=$((passed + 1))
-  else
-    failed=$((failed + 1))
-  fi
+}
+
+long_windows() {
+  build_projects Synod.Storage.Tests Synod.Hosting.Tests Synod.Embedding.Tests &&
+    check_platforms wine wine-service wine-tests
+}
+
+long_platforms() {
+  check_platforms musl arm64 downloads workflows
 }

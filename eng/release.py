@@ -200,7 +200,7 @@ def main() -> None:
         parser.error(f"{arguments.native} has no file synod; eng/publish.sh builds artifacts/synod")
 
     os.umask(0o022)
-    os.environ["RunAnalyzers"] = "false"  # ./test.sh runs them.
+    os.environ["RunAnalyzers"] = "false"  # ./test.sh --system runs them.
     version, own_runtime = server_property("CountedVersion"), server_property("NETCoreSdkPortableRuntimeIdentifier")
     shutil.rmtree(OUTPUT, ignore_errors=True)
     OUTPUT.mkdir(parents=True)

@@ -28,6 +28,13 @@ exec_at_lowest_priority() {
   exec nice -n 19 "$@"
 }
 
+check_minutes() {
+  if ! [[ $1 =~ ^[1-9][0-9]{0,3}$ ]]; then
+    echo "--soak needs a number of minutes from 1 to 9999, for example: ./test.sh --soak 10" >&2
+    return 2
+  fi
+}
+
 # A checkout has one soak, because it has one summary.
 end_running_soak() {
   local running

@@ -2,12 +2,9 @@
 # A job NAME leaves NAME.log, and NAME.counts with its numbers of passed, failed and skipped tests.
 # shellcheck shell=bash
 
-results=artifacts/test-results
-# The results of --long, which are not jobs.
-passed=0
-failed=0
-
+# Argument: the kind of the run. Each kind keeps the logs of its last run.
 begin_jobs() {
+  results=artifacts/test-results/$1
   rm -rf "$results"
   mkdir -p "$results"
   trap 'end_children $$; exit 130' INT TERM
@@ -25,8 +22,10 @@ end_children() {
 }
 
 # The number after a word in the closing line of `dotnet test`, e.g. "Failed:     0, Passed:    64".
+# The simulator closes with "64 passed, 0 failed" instead.
 count_of() {
-  sed -nE "s/^(Passed|Failed|Skipped)! .*$1: *([0-9]+).*/\2/p" "$2" | awk '{ n += $1 } END { print n + 0 }'
+  sed -E 's/^([0-9]+) passed, ([0-9]+) failed$/Passed! Failed: \2, Passed: \1/' "$2" |
+    sed -nE "s/^(Passed|Failed|Skipped)! .*$1: *([0-9]+).*/\2/p" | awk '{ n += $1 } END { print n + 0 }'
 }
 
 # Runs a command, prints one line about it, and returns whether it succeeded.
@@ -42,7 +41,7 @@ run_job() {
   bad=$(count_of Failed "$log")
   # A run that ends badly without a counted failure (a crash, a timeout) is a failure too.
   [ "$code" -eq 0 ] || [ "$bad" -ne 0 ] || bad=1
-  [ "$kind" != check ] || ok=$((1 - bad))
+  [ "$kind" != check ] || ok=$((bad == 0))
   echo "$ok $bad $(count_of Skipped "$log")" >"$results/$name.counts"
   outcome="$ok passed, $bad failed"
   [ "$kind" != stage ] || [ "$bad" -ne 0 ] || outcome="done"
@@ -83,9 +82,10 @@ show_failure() {
 
 # The end of the output names the failed tests again, because a CI service often shows only the end.
 sum_up_tests() {
-  local counts ok bad left_out log skipped=0 broken=()
+  local counts ok bad left_out log passed=0 failed=0 skipped=0 broken=()
   wait
   for counts in "$results"/*.counts; do
+    [ -e "$counts" ] || continue
     read -r ok bad left_out <"$counts"
     passed=$((passed + ok)) failed=$((failed + bad)) skipped=$((skipped + left_out))
     if [ "$bad" -ne 0 ]; then

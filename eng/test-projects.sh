@@ -1,31 +1,36 @@
-# Sourced by test.sh: what each kind of run builds and tests, and in which order.
-# shellcheck shell=bash
+# Sourced by test.sh: builds and runs test projects, and chooses the tests that need only the SDK.
+# shellcheck shell=bash disable=SC2154 # The other files of test.sh have the variables.
 
 project_seconds_max=2700
 # A project hangs if none of its tests begins or ends for this time. The longest tests take about a minute on two cores.
-# On a very slow machine, raise TEST_HANG_SECONDS. The additional runs of --long have neither limit.
+# On a very slow machine, raise TEST_HANG_SECONDS. The tests of --long have only the limit of a project.
 hang_seconds_max=${TEST_HANG_SECONDS:-300}
 # Projects at a low priority get more time, because they can wait long for a processor.
 low_priority_hang_factor=5
 
-# These two projects start the native executable, so they run after its build.
+# These two projects start the executable. They belong to --system, except for the folder Basics of the first one.
 end_to_end=Synod.EndToEnd.Tests
 console=Synod.Api.Console.Tests
-# No test reads synod.dbg, and it takes a sixth of the native build. Tests that call eng/publish.sh inherit this.
-export NativeDebugSymbols=${NativeDebugSymbols:-false}
+basics='FullyQualifiedName~.Basics.'
+
+# A test without a category needs only the SDK. System needs other programs, Root needs root, and Long is slow.
+needs_only_the_sdk='Category!=Long&Category!=System&Category!=Root'
 
 # These projects only compute and have no clock. They get the processor time that the others leave unused.
-computing_projects=(Synod.Simulation.Tests Synod.Explorer.Tests Synod.Paxos.Tests)
-
-# These projects are short and need no quick answers. They run at a low priority, and are part of every --quick.
-short_projects=(Synod.Repository.Tests Synod.Blobs.Tests Synod.Contracts.Tests Synod.Engine.Tests Synod.KeyValue.Tests
-  Synod.Node.Tests Synod.Objects.Tests Synod.Protocol.Etcd.Tests Synod.Protocol.ZeroMq.Tests Synod.ZooKeeper.Tests)
+simulation=Synod.Simulation.Tests
+computing_projects=("$simulation" Synod.Explorer.Tests Synod.Paxos.Tests)
 
 all_projects() {
   local project
   for project in tests/*/*.csproj; do
     basename "$project" .csproj
   done
+}
+
+# Argument: the category.
+projects_with() {
+  grep -rlF --include='*.cs' --exclude-dir=bin --exclude-dir=obj "Trait(\"Category\", \"$1\")" tests |
+    cut -d/ -f2 | sort -u | grep -xFf <(all_projects)
 }
 
 # Copies the names on the standard input, except those in the arguments.
@@ -44,64 +49,31 @@ find_test_project() {
   return 1
 }
 
-# The test projects of the projects that have changed or new files.
-changed_projects() {
-  local base
-  base=$(git merge-base HEAD '@{upstream}' 2>/dev/null) || base=HEAD
-  { git diff --name-only --no-renames "$base" && git ls-files --others --exclude-standard; } |
-    sed -nE 's#^(src|tools|tests)/([^/]*)/.*#\2#p; s#^samples/.*#Synod.Samples#p' |
-    sed -E 's/(\.Tests)?$/.Tests/' | sort -u | grep -xFf <(all_projects)
+# Builds test projects as quickly as possible. --system runs the analyzers, and tests the explorer in a browser.
+build_projects() {
+  local filter=$results/projects.slnf paths
+  paths=$(printf '%s\n' "$@" | sed 's|.*|"tests/&/&.csproj"|' | paste -sd, -)
+  echo "{ \"solution\": { \"path\": \"../../../Synod.slnx\", \"projects\": [$paths] } }" >"$filter"
+  echo "Building (Release) ..."
+  run_job stage build dotnet_tool build "$filter" -c Release -v q -p:RunAnalyzers=false -p:SkipBrowserExplorer=true
 }
 
-# Without the solution this takes seconds; the build checks the other style rules.
-check_format() {
-  local folders=(src/ tools/ tests/ samples/ bench/)
-  dotnet_tool format whitespace . --folder --verify-no-changes --include "${folders[@]}" && return
-  echo "These files are not formatted. To format them:"
-  echo "  dotnet format whitespace . --folder --include ${folders[*]}"
-  return 1
-}
-
-# Installs the tools beside the build. Arguments: what to build, and a command that runs when the tools are there.
-prepare() {
-  echo "Building $1 (Release) ..."
-  { need_test_tools; "$2"; } &
-  run_job stage build dotnet_tool build "$1" -c Release -v q
-  local code=$?
-  wait
-  return "$code"
-}
-
-check_sources() {
-  run_job check lint lint_all
-  run_job check format check_format
-}
-
-# The end-to-end tests start the executable as users do. Argument: the niceness.
-publish_executable() {
-  [ -z "${TESTED_SYNOD:-}" ] || return 0
-  run_job stage executable nice -n "$1" eng/publish.sh || return
-  grep 'is not native' "$results/executable.log" || true
-}
-
-# Chromium aborts its requests when a network interface appears, and tests of partitions add some if they run as root.
-# So the browser gets a network of its own.
-own_network=(unshare --net sh -c 'ip link set lo up && exec "$@"' sh)
+# Runs the command in the arguments before a test project starts. Another command can take its place.
+launcher=(env)
 
 # Arguments: the name of the job, the niceness, the project, a test filter.
 run_tests() {
-  local name=$1 niceness=$2 project=$3 filter=$4 code network=()
-  if [ "$project" = "$console" ] && "${own_network[@]}" true 2>/dev/null; then
-    network=("${own_network[@]}")
-  fi
+  local name=$1 niceness=$2 project=$3 filter=$4 code limit=() settings=()
   local hang_seconds=$((hang_seconds_max * (niceness > 0 ? low_priority_hang_factor : 1)))
   # As in dotnet_tool: a short run does not repay the second compilation of its methods.
-  [ "$niceness" -eq 19 ] || local -x DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400
+  [ "$niceness" -eq 19 ] || settings+=(DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400)
   # A spinning thread takes the processor from the other tests. The executable keeps the setting that it has for users.
-  [ "$project" = "$end_to_end" ] || [ "$project" = "$console" ] || local -x DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+  [ "$project" = "$end_to_end" ] || [ "$project" = "$console" ] ||
+    settings+=(DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0)
+  ! command -v timeout >/dev/null || limit=(timeout --kill-after=20 "$project_seconds_max")
   # For a DLL, --blame-hang-dump-type none still writes a memory dump. So the option is given as vstest spells it.
-  nice -n "$niceness" timeout --kill-after=20 "$project_seconds_max" "${network[@]+"${network[@]}"}" \
-    dotnet test "tests/$project/bin/Release/net10.0/$project.dll" --nologo ${filter:+--filter "$filter"} \
+  nice -n "$niceness" "${limit[@]+"${limit[@]}"}" "${launcher[@]}" "${settings[@]+"${settings[@]}"}" \
+    "$(command -v dotnet)" test "tests/$project/bin/Release/net10.0/$project.dll" --nologo --filter "$filter" \
     "--Blame:CollectHangDump;TestTimeout=${hang_seconds}s;HangDumpType=None" \
     --logger "trx;LogFileName=$name.trx" --results-directory "$results" -- RunConfiguration.TreatNoTestsAsError=true
   code=$?
@@ -109,23 +81,23 @@ run_tests() {
   return "$code"
 }
 
-# Arguments: the name in the report, the niceness, and for a part of a project, the project and a test filter.
+# Arguments: the name in the report, the niceness, the project, a test filter.
 run_test_project() {
-  run_job tests "$1" run_tests "$1" "$2" "${3:-$1}" "${4:-Category!=Long}"
+  run_job tests "$1" run_tests "$@"
 }
 
-# Runs projects one after the other, except those that another lane has taken. Arguments: the niceness, the projects.
+# Runs projects one after the other, except those that another lane has taken.
+# Arguments: the niceness, a test filter, the projects.
 run_lane() {
-  local niceness=$1 name
-  shift
-  for name in "$@"; do
+  local niceness=$1 filter=$2 name
+  for name in "${@:3}"; do
     if mkdir "$results/$name.taken" 2>/dev/null; then
-      run_test_project "$name" "$niceness"
+      run_test_project "$name" "$niceness" "$name" "$filter"
     fi
   done
 }
 
-# Runs projects in two lanes, because each project waits for a part of its time.
+# Runs projects in two lanes, because each project waits for a part of its time. Arguments: a test filter, the projects.
 run_two_lanes() {
   run_lane 0 "$@" &
   local lane=$!
@@ -133,40 +105,35 @@ run_two_lanes() {
   wait "$lane" $!
 }
 
-# Tests with real clocks have the normal priority. All other work runs beside them and keeps the processors busy.
-test_everything() {
-  local name executable timed_projects
-  prepare Synod.slnx check_sources || return
+# Real processes of the build for the runtime, with clients from NuGet.
+run_basics() {
+  local -x TESTED_SYNOD=${TESTED_SYNOD:-$(echo "$PWD"/src/Synod.Server/bin/Release/net10.0/*/synod)}
+  run_test_project "$end_to_end" 0 "$end_to_end" "$basics&$needs_only_the_sdk"
+}
+
+# Runs the tests that need only the SDK. Tests with real clocks have the normal priority, and the others run beside them.
+# Arguments: the projects.
+run_with_the_sdk() {
+  local name timed
+  # The tests find no other program. So one that needs it fails on every machine, and not only on a new one.
+  mkdir "$results/path"
+  ln -s "$(command -v dotnet)" "$results/path/dotnet"
+  local launcher=(env "PATH=$PWD/$results/path" "DOTNET_ROOT=${DOTNET_ROOT:-$(runtime_root)}")
   for name in "${computing_projects[@]}"; do
-    run_test_project "$name" 19 &
+    if [[ " $* " = *" $name "* ]]; then
+      run_test_project "$name" 19 "$name" "$needs_only_the_sdk" &
+    fi
   done
-  publish_executable 5 &
-  executable=$!
-  read -rd '' -a timed_projects < <(all_projects |
-    without "${computing_projects[@]}" "${short_projects[@]}" "$end_to_end" "$console")
-  run_two_lanes "${timed_projects[@]}"
-  run_lane 10 "${short_projects[@]}" &
-  wait "$executable" || return
-  # The package tests use the projects' build directories, so they must not run beside eng/publish.sh.
-  run_test_project Packages 10 "$end_to_end" 'FullyQualifiedName~.Packaging.&Category!=Long' &
-  run_test_project "$console" 0 &
-  run_test_project "$end_to_end" 0 "$end_to_end" 'FullyQualifiedName!~.Packaging.&Category!=Long' &
-  wait
-}
-
-test_quickly() {
-  local changed
-  prepare Synod.slnx check_sources || return
-  read -rd '' -a changed < <(changed_projects | without "$end_to_end" "$console")
-  run_two_lanes "${changed[@]+"${changed[@]}"}" "${short_projects[@]}"
-}
-
-# Arguments: the project, a test filter.
-test_one_project() {
-  prepare "tests/$1" true || return
-  if [ "$1" = "$end_to_end" ] || [ "$1" = "$console" ]; then
-    publish_executable 0 || return
+  read -rd '' -a timed < <(printf '%s\n' "$@" | without "${computing_projects[@]}" "$end_to_end")
+  run_two_lanes "$needs_only_the_sdk" "${timed[@]+"${timed[@]}"}"
+  if [[ " $* " = *" $end_to_end "* ]]; then
+    run_basics &
   fi
-  run_test_project "$1" 0 "$1" "${2:-}" &
   wait
+}
+
+test_with_the_sdk() {
+  local projects
+  read -rd '' -a projects < <(all_projects | without "$console")
+  build_projects "${projects[@]}" && run_with_the_sdk "${projects[@]}"
 }

@@ -3,7 +3,7 @@ $Project, $Filter, $rest = $args | Where-Object { $_ -ne '--quick' } # Every run
 . "$PSScriptRoot/sdk.ps1"
 Assert-Sdk
 
-# The other projects need real clients and the tools of Linux, which ./test.sh installs.
+# These projects have passed under Wine. ./test.sh runs the others.
 $names = if ($Project) { $Project } else { 'Paxos', 'Storage', 'Hosting', 'Embedding' }
 $folders = foreach ($name in $names) {
     Get-ChildItem tests -Directory | Where-Object { $_.Name -in $name, "Synod.$name.Tests" }
@@ -12,7 +12,7 @@ if (-not $folders -or $rest -or "$Filter" -like '-*') {
     [Console]::Error.WriteLine('usage: ./test [PROJECT [FILTER]], with a project such as paxos or storage')
     exit 2
 }
-$conditions = @('Category!=Long')
+$conditions = @('Category!=Long', 'Category!=System', 'Category!=Root')
 if (-not $IsLinux) { $conditions += 'System!=Linux' }
 if ($Filter) { $conditions += "FullyQualifiedName~$Filter" }
 

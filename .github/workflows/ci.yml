@@ -11,12 +11,15 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The rolling upgrade builds the last release.
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      # The runner is an ordinary user. The script uses sudo for packages and for the tests that need root.
       - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -30,7 +33,7 @@ jobs:
       matrix:
         include:
           - { system: windows-2022, runtime: win-x64 }
-          - { system: macos-14, runtime: osx-arm64 }
+          - { system: macos-15, runtime: osx-arm64 }
           - { system: ubuntu-24.04-arm, runtime: linux-arm64 }
     runs-on: ${{ matrix.system }}
     timeout-minutes: 30

@@ -81,6 +81,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "System")]
     public async Task Etcdctl_computes_checksums_and_defragments()
     {
         await Etcdctl.RunAsync("put", "a", "1");
@@ -96,6 +97,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "System")]
     public async Task A_full_disk_shows_in_alarms_status_and_health()
     {
         Assert.Equal("", await Etcdctl.RunAsync("alarm", "list"));
@@ -110,6 +112,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "System")]
     public async Task The_full_disk_of_another_member_shows_in_alarms_and_status_and_leaves_this_one_healthy()
     {
         var self = _api.Node.Members[0];
@@ -126,6 +129,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
     }
 
     [Theory]
+    [Trait("Category", "System")]
     [InlineData(AlarmType.Nospace, 8, "etcdserver: mvcc: database space exceeded")]
     [InlineData(AlarmType.Corrupt, 15, "etcdserver: corrupt cluster")]
     public async Task An_alarm_that_an_operator_raises_blocks_writes_until_it_is_disarmed(
@@ -188,6 +192,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "System")]
     public async Task Fields_of_later_etcd_versions_are_filled_and_a_downgrade_is_refused()
     {
         await Etcdctl.RunAsync("put", "a", "1");
@@ -204,6 +209,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "System")]
     public async Task A_write_to_a_full_disk_is_refused_with_etcds_error()
     {
         _api.Node.FailWith = Failure.NoSpace;
@@ -262,6 +268,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "System")]
     public async Task Debug_variables_show_the_leader_and_the_progress()
     {
         await Etcdctl.RunAsync("put", "a", "1");
@@ -285,6 +292,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "System")]
     public async Task The_gateway_serves_both_checksums()
     {
         await Etcdctl.RunAsync("put", "a", "1");

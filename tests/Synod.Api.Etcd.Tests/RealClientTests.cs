@@ -3,6 +3,7 @@ using Synod.Engine.Requests;
 namespace Synod.Api.Etcd.Tests;
 
 /// <summary>Unmodified etcd clients against the API.</summary>
+[Trait("Category", "System")]
 public sealed class RealClientTests : IAsyncLifetime
 {
     private RunningApi _api = null!;

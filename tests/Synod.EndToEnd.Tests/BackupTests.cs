@@ -52,7 +52,6 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task A_backup_and_an_export_under_load_have_whole_transactions_in_all_databases()
     {
         // Each run moves a key that expires between the first and the last page, and counts in both.
@@ -126,7 +125,6 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task Tokens_grow_over_two_restores_and_a_restore_of_the_keys_alone()
     {
         await using var cluster = await StartAsync(1);
@@ -257,7 +255,6 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task A_store_is_given_up_by_all_members_or_by_none()
     {
         await using var cluster = await StartAsync(2);

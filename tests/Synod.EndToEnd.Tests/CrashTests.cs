@@ -15,7 +15,6 @@ public sealed class CrashTests(ITestOutputHelper output)
     private static readonly TimeSpan DownTime = TimeSpan.FromMilliseconds(500);
 
     [Fact]
-    [Trait("Category", "Long")]
     public Task Twenty_kills_lose_no_write_over_ZeroMQ() =>
         Twenty_kills_of_every_role_lose_no_acknowledged_write("zmq+tcp");
 

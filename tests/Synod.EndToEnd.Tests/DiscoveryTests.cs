@@ -10,9 +10,10 @@ namespace Synod.EndToEnd.Tests;
 public sealed class DiscoveryTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Category", "Root")]
     public async Task A_server_finds_itself_through_the_name_server_of_the_system()
     {
-        Assert.True(Environment.IsPrivilegedProcess, "port 53 and a mount namespace need root: run the tests as root");
+        Assert.True(Environment.IsPrivilegedProcess, "port 53 and a mount namespace need root: run ./test.sh --system");
         await using var cluster = await TestCluster.StartAsync(output, 0);
         var (ports, settings) = (TestCluster.FreePorts(2), Path.Combine(cluster.TemporaryDirectory, "resolv.conf"));
         var address = new IPAddress([127, 53, (byte)(ports[0] >> 8), (byte)ports[0]]);
@@ -27,7 +28,6 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
 
     [Claim("12")]
     [Fact]
-    [Trait("Category", "Long")]
     public async Task A_service_manager_hears_of_a_server_that_waits_for_others()
     {
         await using var cluster = await TestCluster.StartAsync(output, 0);

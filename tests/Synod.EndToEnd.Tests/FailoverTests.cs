@@ -31,7 +31,6 @@ public sealed class FailoverTests(ITestOutputHelper output) : IDisposable
 
     [Claim("18")]
     [Fact]
-    [Trait("Category", "Long")]
     public async Task StackExchange_Redis_fails_over_with_three_addresses()
     {
         await using var cluster = await StartAsync();
@@ -82,7 +81,6 @@ public sealed class FailoverTests(ITestOutputHelper output) : IDisposable
 
     [Claim("34")]
     [Fact]
-    [Trait("Category", "Long")]
     public async Task A_ZEO_client_commits_while_each_of_its_servers_is_dead_in_turn()
     {
         await using var cluster = await StartAsync();

@@ -14,6 +14,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     private const int WritesMax = 200;
 
     [Theory]
+    [Trait("Category", "Root")]
     [InlineData(1)]
     [InlineData(3)]
     public async Task A_full_disk_refuses_writes_goes_on_reading_and_heals_by_itself(int full)

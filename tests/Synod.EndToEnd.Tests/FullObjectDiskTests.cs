@@ -12,6 +12,7 @@ public sealed class FullObjectDiskTests(ITestOutputHelper output)
     private const int Megabytes = 40;
 
     [Fact]
+    [Trait("Category", "Root")]
     public async Task A_database_stops_on_a_full_disk_and_runs_again_when_there_is_space()
     {
         await using var cluster = await TestCluster.StartAsync(output, 3);

@@ -10,6 +10,7 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
     private const string Renewing = """synod_api_calls_running{method="/etcdserverpb.Lease/LeaseKeepAlive"} 1""";
 
     [Fact]
+    [Trait("Category", "Root")]
     public async Task A_lease_of_5_seconds_outlives_the_member_through_which_it_is_renewed()
     {
         await using var network = await TestNetwork.CreateAsync(3);

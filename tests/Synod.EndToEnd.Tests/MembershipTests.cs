@@ -120,7 +120,6 @@ public sealed class MembershipTests(ITestOutputHelper output) : IDisposable
     [Checklist("11", "12")]
     [Claim("10")]
     [Theory]
-    [Trait("Category", "Long")]
     [InlineData("zeroed")]
     [InlineData("cut")]
     [InlineData("garbled")]
@@ -156,7 +155,6 @@ public sealed class MembershipTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task A_lone_survivor_becomes_a_new_cluster_that_can_grow()
     {
         await using var cluster = await TestCluster.StartAsync(output, 3, Apis(TestCluster.NodeName));
@@ -200,7 +198,6 @@ public sealed class MembershipTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task A_sole_founder_that_lost_its_disk_does_not_go_on_as_a_second_cluster()
     {
         await using var cluster = await TestCluster.StartAsync(output, 1);

@@ -20,7 +20,6 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task Members_that_lose_their_disks_and_flags_one_after_the_other_keep_every_store()
     {
         await using var cluster = await StartWithContentAsync(3);
@@ -39,7 +38,6 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task A_member_that_was_down_has_all_writes_when_it_is_ready()
     {
         await using var cluster = await StartWithContentAsync(3);
@@ -93,7 +91,6 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task Founders_that_have_founded_a_second_cluster_stop_and_are_refilled_in_every_store()
     {
         await using var cluster = await StartWithContentAsync(2);
@@ -130,7 +127,6 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public Task An_old_copy_of_a_stopped_member_is_refilled() =>
         A_member_that_returns_from_an_old_copy_is_refilled_before_it_votes(isCopiedWhileRunning: false);
 
@@ -158,7 +154,6 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task An_old_copy_of_one_database_is_refilled()
     {
         await using var cluster = await StartWithContentAsync(3);
@@ -178,7 +173,6 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task An_old_copy_does_not_outvote_the_only_other_member_with_a_write()
     {
         await using var cluster = await StartWithContentAsync(3);
@@ -224,7 +218,6 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task Journals_that_are_damaged_on_running_members_are_repaired_before_all_restart()
     {
         (string Store, string Directory)[] journals =
@@ -258,7 +251,6 @@ public sealed class OneNodeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task Identity_files_that_are_damaged_on_running_members_are_repaired_before_all_restart()
     {
         await using var cluster = await StartWithContentAsync(3);

@@ -12,6 +12,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     private const int ReadsAtTheCutNode = 3;
 
     [Fact]
+    [Trait("Category", "Root")]
     public async Task A_leader_that_is_cut_off_answers_nothing_stale_and_catches_up_when_healed()
     {
         await using var network = await TestNetwork.CreateAsync(3);
@@ -42,7 +43,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [Trait("Category", "Long")]
+    [Trait("Category", "Root")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_leader_that_is_mute_or_deaf_does_not_stop_the_others(bool isMute)
@@ -66,6 +67,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Root")]
     public async Task A_follower_that_is_cut_off_mute_deaf_or_suspended_does_not_stop_the_others_and_catches_up()
     {
         await using var network = await TestNetwork.CreateAsync(3);

@@ -10,6 +10,7 @@ public sealed class RedisFullDiskTests(ITestOutputHelper output)
 
     [Claim("21")]
     [Fact]
+    [Trait("Category", "Root")]
     public async Task A_full_disk_refuses_Redis_writes_and_takes_reads_deletions_and_unlocks()
     {
         var port = TestPorts.Take();

@@ -22,7 +22,6 @@ public sealed class RedisTransactionTests(ITestOutputHelper output)
 
     [Checklist("25", "38")]
     [Fact]
-    [Trait("Category", "Long")]
     public async Task A_bank_keeps_its_total_while_members_change_are_refilled_and_coordinators_die()
     {
         await using var cluster = await TestCluster.StartAsync(output, 3, FlagsOf(TestCluster.NodeNumber));
@@ -96,7 +95,6 @@ public sealed class RedisTransactionTests(ITestOutputHelper output)
     [Theory]
     [InlineData(32_767, 240)]
     [InlineData(510, 16_384)]
-    [Trait("Category", "Long")]
     public async Task The_longest_MSET_and_DEL_are_atomic_also_if_their_node_dies(int count, int length)
     {
         await using var cluster = await TestCluster.StartAsync(output, 3, FlagsOf(TestCluster.NodeNumber));
@@ -163,7 +161,6 @@ public sealed class RedisTransactionTests(ITestOutputHelper output)
 
     [Claim("20")]
     [Fact]
-    [Trait("Category", "Long")]
     public async Task A_Cluster_client_with_TLS_fails_over_when_its_master_is_killed()
     {
         RunningCommand.Need("node", "nodejs");

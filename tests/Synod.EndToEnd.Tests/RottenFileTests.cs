@@ -49,7 +49,6 @@ public sealed class RottenFileTests(ITestOutputHelper output)
 
     [Checklist("11")]
     [Fact]
-    [Trait("Category", "Long")]
     public async Task A_node_whose_synced_files_are_rotten_or_gone_says_so_and_is_refilled()
     {
         await using var cluster = await TestCluster.StartAsync(output, 3);

@@ -76,7 +76,14 @@ internal sealed class TestCluster : IAsyncDisposable
     public static Task<TestCluster> StartAsync(
         ITestOutputHelper output, IReadOnlyList<NodePlace> places, Func<TestCluster, Task> prepare,
         params string[] more) =>
-        StartAsync(output, places, [], prepare, more);
+        StartAsync(output, places, [], prepare, node => [.. more.Select(
+            argument => argument.Replace(NodeName, node.Name, StringComparison.Ordinal)
+                .Replace(NodeNumber, node.Name[1..], StringComparison.Ordinal))]);
+
+    /// <summary>Makes a cluster in which each node has flags of its own, and starts it.</summary>
+    public static Task<TestCluster> StartAsync(
+        ITestOutputHelper output, int count, Func<NodeUnderTest, string[]> flagsOf) =>
+        StartAsync(output, [.. Enumerable.Repeat(NodePlace.Here, count)], [], static _ => Task.CompletedTask, flagsOf);
 
     /// <summary>
     /// Makes a cluster whose members reach each other through the given relays, one for each, and starts it.
@@ -91,11 +98,12 @@ internal sealed class TestCluster : IAsyncDisposable
                     relay.LeadTo(node.PeerPort);
                 }
                 return Task.CompletedTask;
-            });
+            },
+            static _ => []);
 
     private static async Task<TestCluster> StartAsync(
         ITestOutputHelper output, IReadOnlyList<NodePlace> places, IReadOnlyList<PeerRelay> relays,
-        Func<TestCluster, Task> prepare, params string[] more)
+        Func<TestCluster, Task> prepare, Func<NodeUnderTest, string[]> flagsOf)
     {
         var cluster = new TestCluster(output, await SynodExecutable.PathAsync(), places, relays);
         try
@@ -103,9 +111,7 @@ internal sealed class TestCluster : IAsyncDisposable
             await prepare(cluster);
             foreach (var node in cluster.Nodes)
             {
-                node.Start([.. more.Select(
-                    argument => argument.Replace(NodeName, node.Name, StringComparison.Ordinal)
-                        .Replace(NodeNumber, node.Name[1..], StringComparison.Ordinal))]);
+                node.Start(flagsOf(node));
             }
             await cluster.WaitUntilServingAsync([.. cluster.Nodes]);
             return cluster;

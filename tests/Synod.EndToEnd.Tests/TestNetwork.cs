@@ -23,7 +23,7 @@ internal sealed class TestNetwork : IAsyncDisposable
     public static async Task<TestNetwork> CreateAsync(int count)
     {
         RunningCommand.Need("ip", "iproute2");
-        Assert.True(Environment.IsPrivilegedProcess, "network namespaces need root: run the tests as root");
+        Assert.True(Environment.IsPrivilegedProcess, "network namespaces need root: run ./test.sh --system");
         var network = new TestNetwork(count);
         try
         {

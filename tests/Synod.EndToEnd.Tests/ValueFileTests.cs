@@ -9,7 +9,6 @@ namespace Synod.EndToEnd.Tests;
 public sealed class ValueFileTests(ITestOutputHelper output)
 {
     [Fact]
-    [Trait("Category", "Long")]
     public async Task A_member_fetches_its_damaged_values_from_the_files_of_another()
     {
         await using var cluster = await StartAsync(3);

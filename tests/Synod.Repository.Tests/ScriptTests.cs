@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace Synod.Repository.Tests;
 
 /// <summary>What <c>./run.sh</c> is made of works with the tools of Linux and of macOS.</summary>
+[Trait("Category", "System")]
 public sealed class ScriptTests
 {
     private static readonly string[] Scripts = ["run.sh", "eng/publish.sh", "eng/sdk.sh", "eng/lock.sh"];
@@ -69,7 +70,7 @@ public sealed class ScriptTests
         {
             return; // Only there the script builds a native executable.
         }
-        var (exitCode, output) = await RunInCopyAsync("""
+        var (exitCode, output) = await ScriptCopy.RunAsync("""
             show() { echo "$("$@" 2>/dev/null | sed 's|.*/artifacts/||') $(cut -c3- artifacts/synod/synod)"; }
             show eng/publish.sh --quick; show eng/publish.sh --quick
             show eng/publish.sh; cut -c3- artifacts/synod-quick/synod; show eng/publish.sh --quick
@@ -97,42 +98,13 @@ public sealed class ScriptTests
         {
             return; // Only there the script builds a native executable.
         }
-        var (exitCode, output) = await RunInCopyAsync("""
+        var (exitCode, output) = await ScriptCopy.RunAsync("""
             show() { env "$@" >/dev/null 2>&1; wc -l <builds; }
             show NativeDebugSymbols=false eng/publish.sh; show NativeDebugSymbols=false eng/publish.sh
             show eng/publish.sh --quick
             show eng/publish.sh; show eng/publish.sh; show NativeDebugSymbols=false eng/publish.sh
             """);
         Assert.Equal((0, "1 1 1 2 2 2"), (exitCode, output.Replace('\n', ' ')));
-    }
-
-    [Theory]
-    [InlineData("./test.sh", 0, "15 passed, 0 failed")]
-    [InlineData("FAILS=Synod.Fast.Tests ./test.sh", 1, "14 passed, 1 failed")]
-    [InlineData("FAILS=Packages ./test.sh", 1, "14 passed, 1 failed")]
-    [InlineData("FAILS=build ./test.sh", 1, "2 passed, 1 failed")]
-    [InlineData("FAILS=publish ./test.sh", 1, "12 passed, 1 failed")]
-    [InlineData("FAILS=format ./test.sh --quick", 1, "8 passed, 1 failed")]
-    [InlineData("mkdir src/Synod.Fast; touch src/Synod.Fast/New.cs; ./test.sh --quick", 0, "10 passed, 0 failed")]
-    [InlineData("./test.sh fast", 0, "1 passed, 0 failed")]
-    [InlineData("./test.sh src/Synod.Fast/ Some_test", 0, "1 passed, 0 failed")]
-    [InlineData("./test.sh slow", 2, "  endtoend fast")]
-    public async Task The_last_line_of_a_test_run_counts_every_job(string command, int exitCode, string lastLine)
-    {
-        if (!OperatingSystem.IsLinux())
-        {
-            return; // The script needs GNU's tools.
-        }
-        var (code, output) = await RunInCopyAsync($$"""
-            for name in Fast EndToEnd; do
-              mkdir -p tests/Synod.$name.Tests; touch tests/Synod.$name.Tests/Synod.$name.Tests.csproj
-            done
-            echo 'need_test_tools() { :; }' >eng/test-tools.sh; echo 'lint_all() { :; }' >eng/lint.sh
-            echo 'computing_projects=(C1 C2) short_projects=(S1 S2 S3 S4 S5 S6 S7)' >>eng/test-projects.sh
-            git init -q; git add .; git -c user.name=a -c user.email=a@b -c commit.gpgsign=false commit -qm first
-            {{command}}
-            """);
-        Assert.Equal((exitCode, lastLine), (code, output.Split('\n')[^1]));
     }
 
     [Fact]
@@ -155,41 +127,6 @@ public sealed class ScriptTests
                 Assert.Equal(0, process.ExitCode);
                 process.Dispose();
             }
-        }
-        finally
-        {
-            Directory.Delete(directory, recursive: true);
-        }
-    }
-
-    /// <summary>Runs commands beside a copy of the scripts. FAILS names a command or a job that fails.</summary>
-    private static async Task<(int ExitCode, string Output)> RunInCopyAsync(string commands)
-    {
-        var directory = Directory.CreateTempSubdirectory("synod-test-").FullName;
-        try
-        {
-            var script = $$"""
-                exec 2>&1; cd {{directory}}; mkdir bin eng src tools
-                cp '{{Repository.Root}}'/eng/*.* eng; cp '{{Repository.Root}}/test.sh' .
-                touch Directory.Build.props Directory.Packages.props global.json bin/gcc bin/objcopy
-                cat >bin/dotnet <<'END'
-                #!/usr/bin/env bash
-                [[ -z $FAILS || "$1 $*" != @("$FAILS "*|test*"=$FAILS.trx"*) ]] || exit 1
-                case $1 in
-                  test) echo "Passed!  - Failed: 0, Passed: 1, Skipped: 0" ;;
-                  publish) echo >>builds; mkdir "$6"; install /dev/null "$6/synod"
-                    echo ": build $(wc -l <builds), native $NativeExecutable" >"$6/synod" ;;
-                  *) echo 10.0 ;;
-                esac
-                END
-                chmod +x bin/*; export PATH=$PWD/bin:$PATH; unset NativeExecutable NativeDebugSymbols TESTED_SYNOD
-                {{commands}}
-                """;
-            var start = new ProcessStartInfo("bash", ["-c", script]) { RedirectStandardOutput = true };
-            using var process = Process.Start(start)!;
-            var output = await process.StandardOutput.ReadToEndAsync();
-            await process.WaitForExitAsync();
-            return (process.ExitCode, output.TrimEnd());
         }
         finally
         {

@@ -15,6 +15,7 @@ public sealed class GatewayTests : IAsyncLifetime
     public async Task DisposeAsync() => await _api.DisposeAsync();
 
     [Theory]
+    [Trait("Category", "System")]
     [InlineData("--http1.1", "1.1")]
     [InlineData("--http2-prior-knowledge", "2")]
     public async Task Curl_puts_and_ranges_over_either_version(string flag, string version)
@@ -230,6 +231,7 @@ public sealed class GatewayTests : IAsyncLifetime
 
     [Scenario("R5")]
     [Fact]
+    [Trait("Category", "System")]
     public async Task Python_etcd3gw_puts_gets_watches_and_compares()
     {
         const string Script = """

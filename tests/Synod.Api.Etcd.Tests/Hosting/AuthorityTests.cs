@@ -81,6 +81,7 @@ public sealed class AuthorityTests
     }
 
     [Fact]
+    [Trait("Category", "System")]
     public async Task Curl_and_grpcio_are_served_with_an_authority_that_is_no_host()
     {
         await using var api = await RunningApi.OpenAsync();

@@ -48,6 +48,7 @@ public sealed class OpeningTests
     }
 
     [Fact]
+    [Trait("Category", "System")]
     public async Task A_socket_file_is_served_and_one_left_by_a_killed_process_is_replaced()
     {
         var directory = Directory.CreateTempSubdirectory("synod-api-");
@@ -99,6 +100,7 @@ public sealed class OpeningTests
     }
 
     [Theory]
+    [Trait("Category", "System")]
     [InlineData("--http1.0")]
     [InlineData("--http1.1")]
     [InlineData("--http2-prior-knowledge")]

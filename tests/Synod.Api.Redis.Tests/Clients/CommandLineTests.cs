@@ -4,6 +4,7 @@ using Synod.Api.Redis.Tests.Servers;
 namespace Synod.Api.Redis.Tests.Clients;
 
 /// <summary>The programs of Debian's package redis-tools.</summary>
+[Trait("Category", "System")]
 public sealed class CommandLineTests(RedisUnderTest server) : IClassFixture<RedisUnderTest>
 {
     private string Port => server.Port.ToString(CultureInfo.InvariantCulture);

@@ -5,6 +5,7 @@ using Synod.Api.Redis.Tests.Servers;
 namespace Synod.Api.Redis.Tests.Clients;
 
 /// <summary>The npm package <c>ioredis</c>.</summary>
+[Trait("Category", "System")]
 public sealed class NpmTests(RedisUnderTest server) : IClassFixture<RedisUnderTest>
 {
     [Claim("17")]

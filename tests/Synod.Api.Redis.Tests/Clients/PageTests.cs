@@ -6,6 +6,7 @@ using Synod.Api.Redis.Tests.Servers;
 namespace Synod.Api.Redis.Tests.Clients;
 
 /// <summary>The commands on pages of docs/ get the answers that the pages show.</summary>
+[Trait("Category", "System")]
 public sealed partial class PageTests
 {
     [Theory]

@@ -4,6 +4,7 @@ using Synod.Api.Redis.Tests.Servers;
 namespace Synod.Api.Redis.Tests.Clients;
 
 /// <summary>Debian's python3-redis.</summary>
+[Trait("Category", "System")]
 public sealed class PythonTests(RedisUnderTest server) : IClassFixture<RedisUnderTest>
 {
     [Claim("17", "24")]

@@ -103,7 +103,7 @@ internal sealed class EtcdUnderTest : IAsyncDisposable
         {
             return unpacked;
         }
-        RunningCommand.Need("etcd", "etcd-server (or let ./test.sh unpack it without installing its service)");
+        RunningCommand.Need("etcd", "etcd-server (or let ./test.sh --system unpack it without installing its service)");
         return "etcd";
     }
 

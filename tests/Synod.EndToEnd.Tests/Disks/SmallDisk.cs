@@ -25,7 +25,7 @@ internal sealed class SmallDisk : IAsyncDisposable
     {
         var directory = Path.Combine(node.DataDirectory, part);
         RunningCommand.Need("mount", "mount");
-        Assert.True(Environment.IsPrivilegedProcess, "mounting a file system needs root: run the tests as root");
+        Assert.True(Environment.IsPrivilegedProcess, "mounting a file system needs root: run ./test.sh --system");
         Directory.CreateDirectory(directory);
         var size = string.Create(CultureInfo.InvariantCulture, $"size={Megabytes}m,mode=700");
         var result = await RunningCommand.RunAsync("mount", "-t", "tmpfs", "-o", size, "tmpfs", directory);

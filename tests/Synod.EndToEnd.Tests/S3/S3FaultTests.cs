@@ -27,7 +27,6 @@ public sealed class S3FaultTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task Killed_nodes_lose_no_acknowledged_object_and_no_space()
     {
         await using var s3 = new S3Cluster();
@@ -89,6 +88,7 @@ public sealed class S3FaultTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Root")]
     public async Task A_full_disk_refuses_uploads_and_keeps_the_only_other_member_from_leaving()
     {
         await using var s3 = new S3Cluster();

@@ -5,7 +5,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Xunit.Abstractions;
 
-namespace Synod.EndToEnd.Tests;
+namespace Synod.EndToEnd.Tests.Basics;
 
 /// <summary>The NuGet package <c>dotnet-etcd</c>, unchanged, against three real processes.</summary>
 public sealed class DotnetEtcdTests(ITestOutputHelper output)

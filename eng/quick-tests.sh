@@ -1,0 +1,65 @@
+# Sourced by test.sh for --quick: finds the test projects that a change can affect, and runs them.
+# shellcheck shell=bash disable=SC2154 # The other files of test.sh have the variables.
+
+changed_files() {
+  local base
+  base=$(git merge-base HEAD '@{upstream}' 2>/dev/null) || base=HEAD
+  git diff --name-only --no-renames "$base" && git ls-files --others --exclude-standard
+}
+
+# Prints "USER USED" for each project that references another one, or compiles one of its files.
+project_uses() {
+  # shellcheck disable=SC2016 # The dollar is awk's.
+  awk '/<(ProjectReference|Compile) Include="\.\.\// {
+    split(FILENAME, user, "/")
+    sub(/.*Include="(\.\.\/)+((src|tools|tests|samples)\/)?/, "")
+    sub(/\/.*/, "")
+    print user[2], $0
+  }' {src,tools,tests,samples}/*/*.csproj
+}
+
+# Prints the projects on the standard input, and all that use them, directly or through others.
+with_dependants() {
+  local found next uses
+  found=$(sort -u)
+  uses=$(project_uses)
+  while true; do
+    next=$({ echo "$found"; awk 'NR == FNR { found[$0]; next } $2 in found { print $1 }' <(echo "$found") - <<<"$uses"; } |
+      sort -u)
+    [ "$next" != "$found" ] || break
+    found=$next
+  done
+  echo "$found"
+}
+
+# The tests of the repository read all files, so they always run.
+affected_projects() {
+  local files
+  files=$(changed_files) || return
+  if grep -qE '^(Directory\.|global\.json|tests/Shared/)' <<<"$files"; then
+    all_projects
+    echo Synod.Simulator
+  else
+    { sed -nE 's#^(src|tools|tests|samples)/([^/]*)/.*#\2#p' <<<"$files"; echo Synod.Repository.Tests; } | with_dependants
+  fi
+}
+
+simulate_for_a_minute() {
+  dotnet "$simulator" soak 1 --commit "$(git describe --always --dirty)" --summary "$results/simulation.txt"
+}
+
+# A minute of fresh seeds takes the place of the simulator's tests, unless those have changed themselves.
+test_quickly() {
+  local affected projects left_out=("$console" "$simulation")
+  if ! affected=$(affected_projects); then
+    echo "--quick needs a clone of the repository, to find your changes. ./test.sh works without one."
+    return 1
+  fi
+  ! changed_files | grep "^tests/$simulation/" >/dev/null || left_out=("$console")
+  read -rd '' -a projects < <(all_projects | grep -xF "$affected" | without "${left_out[@]}")
+  build_projects "${projects[@]}" || return
+  if grep -qx Synod.Simulator <<<"$affected"; then
+    run_job tests simulation simulate_for_a_minute &
+  fi
+  run_with_the_sdk "${projects[@]}"
+}

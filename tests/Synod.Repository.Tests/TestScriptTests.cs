@@ -1,0 +1,88 @@
+namespace Synod.Repository.Tests;
+
+/// <summary>What <c>./test.sh</c> runs and counts. Each job of the stand-in for the SDK has one test.</summary>
+[Trait("Category", "System")]
+[Trait("System", "Linux")]
+public sealed class TestScriptTests
+{
+    /// <summary>Store uses Engine, and Other uses neither. Only Other has tests that need the system.</summary>
+    private const string Projects = """
+        project() {
+          mkdir -p $1/$2; echo >$1/$2/$2.csproj
+          for used in "${@:3}"; do echo "<ProjectReference Include=\"$used/x.csproj\" />" >>$1/$2/$2.csproj; done
+        }
+        project src Synod.Engine; project src Synod.Store ../Synod.Engine; project src Synod.Other
+        project tools Synod.Simulator ../../src/Synod.Store; project samples Synod.Sample
+        for name in Engine Store Other; do project tests Synod.$name.Tests ../../src/Synod.$name; done
+        project tests Synod.Simulation.Tests ../../tools/Synod.Simulator
+        for name in Repository EndToEnd Api.Console; do project tests Synod.$name.Tests; done
+        echo 'Trait("Category", "Sys''tem")' >tests/Synod.Other.Tests/A.cs
+        echo 'need_test_tools() { echo installs; }' >eng/test-tools.sh; echo 'lint_all() { :; }' >eng/lint.sh
+        echo 'launch_as_root() { launcher=(env); }' >>eng/system-tests.sh; echo artifacts >.gitignore
+        git init -q; git add .; git -c user.name=a -c user.email=a@b -c commit.gpgsign=false commit -qm first
+        """;
+
+    [Theory]
+    [InlineData("./test.sh", 0, "6 passed, 0 failed")]
+    [InlineData("FAILS=Synod.Store.Tests ./test.sh", 1, "5 passed, 1 failed")]
+    [InlineData("FAILS=Synod.Simulation.Tests ./test.sh", 1, "5 passed, 1 failed")]
+    [InlineData("FAILS=build ./test.sh", 1, "0 passed, 1 failed")]
+    [InlineData("./test.sh --system", 0, "7 passed, 0 failed")]
+    [InlineData("FAILS=Packages ./test.sh --system", 1, "6 passed, 1 failed")]
+    [InlineData("FAILS=Root ./test.sh --system", 1, "6 passed, 1 failed")]
+    [InlineData("FAILS=format ./test.sh --system", 1, "6 passed, 1 failed")]
+    [InlineData("FAILS=publish ./test.sh --system", 1, "3 passed, 1 failed")]
+    [InlineData(".ci/run", 0, "13 passed, 0 failed")]
+    [InlineData("FAILS=Synod.Store.Tests .ci/run", 1, "12 passed, 1 failed")]
+    [InlineData("./test.sh store", 0, "1 passed, 0 failed")]
+    [InlineData("./test.sh src/Synod.Store/ Some_test", 0, "1 passed, 0 failed")]
+    [InlineData("./test.sh slow", 2, "  api.console endtoend engine other repository simulation store")]
+    [InlineData("./test.sh --long explorer seeds", 0, "402 passed, 0 failed")]
+    [InlineData("FAILS=explorer ./test.sh --long explorer", 1, "0 passed, 1 failed")]
+    [InlineData("./test.sh --soak soon", 2,
+        "--soak needs a number of minutes from 1 to 9999, for example: ./test.sh --soak 10")]
+    public async Task The_last_line_counts_every_job(string command, int exitCode, string lastLine)
+    {
+        var (code, output) = await ScriptCopy.RunAsync($"{Projects}\n{command}");
+
+        Assert.Equal((exitCode, lastLine), (code, output.Split('\n')[^1]));
+    }
+
+    [Theory]
+    [InlineData("README.md", "Synod.Repository.Tests")]
+    [InlineData("src/Synod.Other/New.cs", "Synod.Other.Tests Synod.Repository.Tests")]
+    [InlineData("src/Synod.Engine/New.cs", "Synod.Engine.Tests Synod.Repository.Tests Synod.Store.Tests simulation")]
+    [InlineData("tests/Synod.Simulation.Tests/New.cs", "Synod.Repository.Tests Synod.Simulation.Tests")]
+    public async Task A_quick_run_follows_the_references(string changed, string jobs)
+    {
+        var (code, output) = await ScriptCopy.RunAsync($$"""
+            {{Projects}}
+            touch {{changed}}; ./test.sh --quick | awk '/ passed, .* s; / { print $2 }' | LC_ALL=C sort | xargs
+            """);
+
+        Assert.Equal((0, jobs), (code, output));
+    }
+
+    [Theory]
+    [InlineData("./test.sh", false)]
+    [InlineData("./test.sh --quick", false)]
+    [InlineData("./test.sh store", false)]
+    [InlineData("./test.sh other", true)]
+    [InlineData("./test.sh --system", true)]
+    public async Task Only_runs_with_tests_of_the_system_install_packages(string command, bool installs)
+    {
+        var (_, output) = await ScriptCopy.RunAsync($"{Projects}\n{command}");
+
+        Assert.Equal(installs, output.Split('\n').Contains("installs"));
+    }
+
+    [Fact]
+    public async Task Each_long_part_has_its_function_and_each_function_is_listed()
+    {
+        var (_, listed) = await ScriptCopy.RunAsync("./test.sh --long --list | cut -d' ' -f1 | tr - _ | sort");
+        var (_, defined) = await ScriptCopy.RunAsync(". eng/long-tests.sh; compgen -A function long_ | cut -c6- | sort");
+
+        Assert.Contains("explorer", listed, StringComparison.Ordinal);
+        Assert.Equal(listed, defined);
+    }
+}
