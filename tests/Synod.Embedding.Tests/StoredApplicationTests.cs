@@ -20,6 +20,7 @@ public sealed class StoredApplicationTests : IDisposable
     [Theory]
     [InlineData(4)]
     [InlineData(5)]
+    [InlineData(6)]
     public async Task Every_member_has_the_state_machine_and_the_keys_and_takes_commands(int format)
     {
         var archive = Release.PathOf($"format-{format}-application.tar.br");
@@ -39,10 +40,18 @@ public sealed class StoredApplicationTests : IDisposable
                     Assert.Equal(s_longValue, $"{(await node.Client.Keys.GetAsync("long/0"))?.Value}");
                     await StoredBills.AssertWholeAsync(node.StateMachine<StoredBills>("bills"));
                 }
+                if (format > 5)
+                {
+                    await StoredSeats.AssertWholeAsync(node.StateMachine<StoredSeats>("seats"));
+                }
             }
             if (format > 4)
             {
                 await StoredBills.AssertContinuesAsync(nodes[1].StateMachine<StoredBills>("bills"));
+            }
+            if (format > 5)
+            {
+                await StoredSeats.AssertContinuesAsync(nodes[2].StateMachine<StoredSeats>("seats"));
             }
             (await nodes[0].StateMachine<Counter>("counter").ExecuteAsync(Counter.Add(1))).EnsureDone();
             Assert.Equal(Total + 1, await nodes[2].StateMachine<Counter>("counter").ReadAsync(counter => counter.Total));
@@ -63,6 +72,10 @@ public sealed class StoredApplicationTests : IDisposable
             if (format > 4)
             {
                 options.AddStateMachine<StoredBills>("bills");
+            }
+            if (format > 5)
+            {
+                options.AddStateMachine<StoredSeats>("seats");
             }
             for (var i = 0; i < options.StateMachines.Count; i++)
             {
@@ -96,6 +109,7 @@ public sealed class StoredApplicationTests : IDisposable
                 (await nodes[i % 3].StateMachine<Counter>("counter").ExecuteAsync(Counter.Add(i))).EnsureDone();
             }
             await StoredBills.WriteAsync(nodes[0].StateMachine<StoredBills>("bills"));
+            await StoredSeats.WriteAsync(nodes[0].StateMachine<StoredSeats>("seats"));
             for (var i = 0; i < LongValues; i++)
             {
                 (await nodes[0].Client.Keys.PutAsync($"long/{i}", s_longValue)).EnsureDone();

@@ -39,7 +39,7 @@ internal sealed class StoredContent(AllStores stores, TestCluster cluster)
         foreach (var words in (string[])[
             "set text one", "hset hash a 1 b 2", "sadd set a b", "rpush list a b a", "zadd sorted 1.5 a -2 b",
             $"set expiring soon ex {Days}", $"lock lock owner {Days}000", "set deleted x",
-            $"-r {LargeChanges} setrange large 1000000 x", "del deleted", "append text two"])
+            $"-r {LargeChanges} setrange large 1000000 x", "del deleted", "append text two", "set removed x"])
         {
             Assert.DoesNotContain("ERR", await stores.RedisAsync(node, words.Split(' ')), StringComparison.Ordinal);
         }
@@ -92,6 +92,23 @@ internal sealed class StoredContent(AllStores stores, TestCluster cluster)
         if (stores.HasTree)
         {
             await KazooAsync(node, "zk.create('/app/late', b'yes')");
+        }
+    }
+
+    /// <summary>Frees a key whose value an absent member still has. The directories then have format 6.</summary>
+    public async Task RemoveRegisterByMajorityAsync(NodeUnderTest node)
+    {
+        Assert.Equal("1", await stores.RedisAsync(node, "del", "removed"));
+        var filled = 0;
+        while (await stores.RedisAsync(node, "setrange", $"filler{filled++}", "1000000", "x") == "1000001")
+        {
+            // A majority removes keys only if it needs the space.
+        }
+        await TestCluster.WaitAsync("the running members have format 6", () => Task.FromResult(
+            cluster.Nodes.Where(static each => each.IsRunning).All(static each => each.Format == 6)));
+        while (filled > 0)
+        {
+            await stores.RedisAsync(node, "del", $"filler{--filled}");
         }
     }
 

@@ -19,6 +19,7 @@ public sealed class StoredServerTests(ITestOutputHelper output)
     [Theory]
     [InlineData(4)]
     [InlineData(5)]
+    [InlineData(6)]
     public async Task Every_store_has_its_content_on_every_member_and_takes_changes(int format)
     {
         using var stores = new AllStores(hasTree: format > 4);
@@ -39,6 +40,7 @@ public sealed class StoredServerTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(5)]
+    [InlineData(6)]
     public async Task The_backup_of_these_servers_is_restored_with_the_same_content(int format)
     {
         using var stores = new AllStores(hasTree: true);
@@ -84,12 +86,16 @@ public sealed class StoredServerTests(ITestOutputHelper output)
 
     private async Task RecordAsync(AllStores stores, int format, string archive)
     {
-        await using var cluster = await StartAsync(stores, s_places, static _ => Task.CompletedTask);
+        // A heap of 256 MiB lets a few large values fill the registers.
+        NodePlace[] places =
+            [.. s_places.Select(static place => place with { Launcher = ["env", "DOTNET_GCHeapHardLimit=10000000"] })];
+        await using var cluster = await StartAsync(stores, places, static _ => Task.CompletedTask);
         var (content, first) = (new StoredContent(stores, cluster), cluster.Nodes[0]);
         await content.WriteAsync(first);
         await cluster.Nodes[2].KillAsync();
         await cluster.PutEventuallyAsync("late", "n3 lacks it", cluster.Nodes[1]);
         await content.WriteMoreAsync(cluster.Nodes[1]);
+        await content.RemoveRegisterByMajorityAsync(first);
         await File.WriteAllTextAsync(PathOf(Answers), await content.ReadAsync(first));
         await File.WriteAllTextAsync(PathOf(BackupAnswers), await content.ReadAsync(first, withHistory: false));
         await RunAsync("backup", PathOf(Backup), "--endpoints", first.ClientUrl);
