@@ -18,55 +18,24 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     /// <summary>The release 0.1.0, which has no tree, no transactions of registers and no files of values.</summary>
     private const string First = "9eebabd3";
 
+    /// <summary>The release 0.3.0. A running cluster is upgraded member by member only from the last release.</summary>
+    private const string Last = "8ba793e7";
+
     private readonly ConcurrentQueue<(string Store, NodeUnderTest Node, string Name)> _acknowledged = new();
     private volatile bool _isOver;
 
-    public static TheoryData<string> Releases => [First, "f150dd30"];
+    public static TheoryData<string> OlderReleases => [First, "f150dd30"];
+
+    public static TheoryData<string> Releases => [First, "f150dd30", Last];
 
     [Claim("13")]
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public async Task Every_store_takes_writes_in_every_mixture_and_loses_none(string commit)
-    {
-        var old = Path.Combine(await BuildAsync(commit, "src/Synod.Server"), "synod");
-        using var clients = new AllStores(hasTree: commit != First);
-        await using var cluster = await TestCluster.StartAsync(
-            output, [.. Enumerable.Repeat(NodePlace.Here, 3)],
-            created => Task.Run(() => created.Nodes.ToList().ForEach(node => node.Executable = old)), clients.Flags);
-        await clients.WaitUntilServingAsync(cluster.Nodes);
-        (await clients.S3Async(cluster.Nodes[0], "PUT", "bucket")).EnsureSuccessStatusCode();
-        var stores = Store.AllOf(clients);
-        var writers = Task.WhenAll(stores.SelectMany(_ => cluster.Nodes, WriteAsync));
-        try
-        {
-            foreach (var node in cluster.Nodes)
-            {
-                await WaitForWritesAsync(stores, cluster.Nodes);
-                Assert.Equal(0, await node.TerminateAsync());
-                await WaitForWritesAsync(stores, cluster.Nodes.Except([node]));
-                node.Executable = await SynodExecutable.PathAsync();
-                node.Start(clients.FlagsOf(node));
-            }
-            await WaitForWritesAsync(stores, cluster.Nodes);
+    [Fact]
+    public Task A_running_cluster_of_the_last_release_is_upgraded_member_by_member() => UpgradeUnderLoadAsync(Last);
 
-            // The others refill a member with what both versions have stored.
-            await cluster.Nodes[0].KillAsync();
-            cluster.Nodes[0].Wipe();
-            cluster.Nodes[0].Start(clients.FlagsOf(cluster.Nodes[0]));
-            await WaitForWritesAsync(stores, cluster.Nodes);
-        }
-        finally
-        {
-            _isOver = true;
-        }
-        await writers;
-        foreach (var (index, (store, _, name)) in _acknowledged.Index())
-        {
-            var node = cluster.Nodes[index % cluster.Nodes.Count];
-            Assert.True(await stores.Single(s => s.Name == store).Has(node, name), $"{node.Name} lacks {name} in {store}");
-        }
-        output.WriteLine(string.Join(", ", _acknowledged.CountBy(write => write.Store)));
-    }
+    [Theory]
+    [MemberData(nameof(OlderReleases))]
+    public Task Every_store_takes_writes_in_every_mixture_and_loses_none(string commit) =>
+        UpgradeUnderLoadAsync(commit);
 
     [Theory]
     [MemberData(nameof(Releases))]
@@ -333,6 +302,49 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         return result;
     }
 
+    private async Task UpgradeUnderLoadAsync(string commit)
+    {
+        var old = Path.Combine(await BuildAsync(commit, "src/Synod.Server"), "synod");
+        using var clients = new AllStores(hasTree: commit != First);
+        await using var cluster = await TestCluster.StartAsync(
+            output, [.. Enumerable.Repeat(NodePlace.Here, 3)],
+            created => Task.Run(() => created.Nodes.ToList().ForEach(node => node.Executable = old)), clients.Flags);
+        await clients.WaitUntilServingAsync(cluster.Nodes);
+        (await clients.S3Async(cluster.Nodes[0], "PUT", "bucket")).EnsureSuccessStatusCode();
+        var stores = Store.AllOf(clients);
+        var writers = Task.WhenAll(stores.SelectMany(_ => cluster.Nodes, WriteAsync));
+        try
+        {
+            foreach (var node in cluster.Nodes)
+            {
+                await WaitForWritesAsync(stores, cluster.Nodes);
+                Assert.Equal(0, await node.TerminateAsync());
+                await WaitForWritesAsync(stores, cluster.Nodes.Except([node]));
+                node.Executable = await SynodExecutable.PathAsync();
+                node.Start(clients.FlagsOf(node));
+            }
+            await WaitForWritesAsync(stores, cluster.Nodes);
+
+            // The others refill a member with what both versions have stored.
+            await cluster.Nodes[0].KillAsync();
+            cluster.Nodes[0].Wipe();
+            cluster.Nodes[0].Start(clients.FlagsOf(cluster.Nodes[0]));
+            await WaitForWritesAsync(stores, cluster.Nodes);
+        }
+        finally
+        {
+            _isOver = true;
+        }
+        await writers;
+        foreach (var (index, (store, _, name)) in _acknowledged.Index())
+        {
+            var node = cluster.Nodes[index % cluster.Nodes.Count];
+            Assert.True(
+                await stores.Single(s => s.Name == store).Has(node, name), $"{node.Name} lacks {name} in {store}");
+        }
+        output.WriteLine(string.Join(", ", _acknowledged.CountBy(write => write.Store)));
+    }
+
     private async Task WriteAsync(Store store, NodeUnderTest node)
     {
         for (var number = 0; !_isOver; number++)
@@ -353,11 +365,17 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         }
     }
 
-    private Task WaitForWritesAsync(Store[] stores, IEnumerable<NodeUnderTest> nodes)
+    private async Task WaitForWritesAsync(Store[] stores, IEnumerable<NodeUnderTest> nodes)
     {
         var before = _acknowledged.Count;
-        return TestCluster.WaitAsync("every store takes writes through every running node", () => Task.FromResult(
-            stores.All(store => nodes.All(node => _acknowledged.Skip(before)
-                .Count(write => write.Store == store.Name && write.Node == node) >= WritesPerStep))));
+        foreach (var store in stores)
+        {
+            foreach (var node in nodes)
+            {
+                await TestCluster.WaitAsync($"the store {store.Name} takes writes through {node.Name}", () =>
+                    Task.FromResult(_acknowledged.Skip(before)
+                        .Count(write => write.Store == store.Name && write.Node == node) >= WritesPerStep));
+            }
+        }
     }
 }
