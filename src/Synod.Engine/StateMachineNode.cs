@@ -136,6 +136,9 @@ public sealed class StateMachineNode : IServiceHost
     /// </summary>
     public (ulong Asked, ulong Durable) Records => (_host?.Output.LastRecord ?? 0, _host?.PersistedUpTo ?? 0);
 
+    /// <summary>See <see cref="LogHost.DurableConfiguration"/>. It is null before the start.</summary>
+    internal Configuration? DurableConfiguration => _host?.DurableConfiguration;
+
     Slot IServiceHost.AppliedUpTo => _node.State.AppliedUpTo;
 
     Ballot IServiceHost.LeaderBallot => _node.Leadership.Leader;

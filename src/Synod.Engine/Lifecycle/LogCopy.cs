@@ -67,11 +67,19 @@ public sealed class LogCopy(StoreName store, StateMachineNode node)
             node.Submit(new Read(this));
         }
         return !hasRead ? Incomplete("catches up with the leader")
-            : board.List!.Find(status.Self) is not { IsVoter: true }
-                && !NodeState.StaysLearner(board.Followed ?? board, status.Self) ? Incomplete("has no vote yet")
+            : !HasDurableVote(status.Self) && !NodeState.StaysLearner(board.Followed ?? board, status.Self)
+                ? Incomplete("has no vote yet")
             : CountsRemovedVoter(board) ? Incomplete("still counts the vote of a removed member that is down")
             : new StoreStatus(store, StoreCondition.Ready);
     }
+
+    /// <summary>
+    /// The list alone is not enough, because the journal may not have the promotion yet. After a power failure, the
+    /// node would then need a majority of the earlier voters, although a ready member lets one of them fail.
+    /// </summary>
+    private bool HasDurableVote(NodeId self) => node.Membership.List!.Find(self) is { IsVoter: true } own
+        && node.DurableConfiguration is { } durable && durable.IsVoter(self)
+        && durable.IncarnationOf(self) == own.Incarnation;
 
     private StoreStatus Incomplete(string problem) => new(store, StoreCondition.Incomplete, problem);
 

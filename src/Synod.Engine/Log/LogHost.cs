@@ -40,6 +40,7 @@ public sealed class LogHost
     private Instant _recordChosenAt = Instant.Never;
     private Instant _measureLinksAt;
     private ulong _configurationRecord;
+    private volatile Configuration _durableConfiguration;
     private Slot _damagedUpTo;
 
     /// <summary>Creates the host of a recovered replica.</summary>
@@ -53,6 +54,7 @@ public sealed class LogHost
         _journal = journal;
         _peers = peers;
         _replica = replica;
+        _durableConfiguration = replica.Configuration;
         Output = output;
         var batch = journal.Rent();
         // Otherwise a long command could stop the journal.
@@ -72,6 +74,11 @@ public sealed class LogHost
 
     /// <summary>The configuration in force.</summary>
     public Configuration Configuration => _replica.Configuration;
+
+    /// <summary>
+    /// The configuration to which the node returns after a power failure, or an earlier one. Any thread may read it.
+    /// </summary>
+    internal Configuration DurableConfiguration => _durableConfiguration;
 
     /// <summary>Whether this node leads.</summary>
     public bool IsLeading => _replica.IsLeading;
@@ -302,6 +309,10 @@ public sealed class LogHost
                     Check.Fail($"journal event {e.Kind}");
                     break;
             }
+        }
+        if (PersistedUpTo >= _configurationRecord)
+        {
+            _durableConfiguration = _replica.Configuration;
         }
     }
 
