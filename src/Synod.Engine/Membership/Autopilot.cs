@@ -24,7 +24,8 @@ internal static class Autopilot
             return null;
         }
         MemberEntry?[] steps = [Promotion(view, seen), Demotion(view, seen), Move(view, seen), Removal(view, seen)];
-        return steps.OfType<MemberEntry>().Select(view.List.With).FirstOrDefault(view.Allows);
+        return steps.OfType<MemberEntry>().Select(view.List.With).FirstOrDefault(view.Allows)
+            ?? (Stranded(view, seen) is { } stranded ? view.List.Without(stranded) : null);
     }
 
     /// <summary>
@@ -50,9 +51,10 @@ internal static class Autopilot
     public static bool HasTransferredVotes(MembershipView view)
     {
         var self = view.Presence!.Self;
-        return !view.List.Voters.IsVoter(self)
-            && !(view.NeedsDiskOf(self)
-                && (view.List.PreviousVoters!.IsVoter(self) || view.List.Find(self)?.Role == MemberRole.Leaving))
+        var mayHaveData = view.List.PreviousVoters?.IsVoter(self) == true
+            || view.List.Find(self)?.Role == MemberRole.Leaving
+            || (view.Presence.Options.HasOldChunks && view.ChunkHolders is not null);
+        return !view.List.Voters.IsVoter(self) && !(mayHaveData && view.NeedsDiskOf(self))
             && InAllGroups(view, group => !group.List.Voters.IsVoter(self));
     }
 
@@ -128,6 +130,22 @@ internal static class Autopilot
         return view.List.Members
             .Where(m => m.Role is MemberRole.Learner or MemberRole.Joining && seen[m].Silent >= patience)
             .Select(static m => m with { Role = MemberRole.Leaving }).FirstOrDefault();
+    }
+
+    /// <summary>
+    /// A leaving member that runs while a vote is free, and stays in the list only for its chunks. The voters may never
+    /// copy those, for example with a full disk. After its removal it joins again with them, and gets that vote.
+    /// </summary>
+    private static MemberEntry? Stranded(MembershipView view, PresenceView seen)
+    {
+        var isVoteFree = view.List.Voters.Voters.Count + Successors(view, seen).Count() < seen.Options.Voters;
+        if (!isVoteFree || view.AreRegistersChanging)
+        {
+            return null;
+        }
+        return view.List.Members.FirstOrDefault(m => m.Role == MemberRole.Leaving
+            && view.KeepingUp.Contains(m.Id) && seen[m].Note is { IsStopping: false }
+            && seen[m].Stranded >= seen.Options.ReplaceAfter && view.HasLeftAllGroups(m) && !view.NeedsShareOf(m));
     }
 
     /// <summary>

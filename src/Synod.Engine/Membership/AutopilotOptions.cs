@@ -16,6 +16,9 @@ public sealed record AutopilotOptions
     /// <summary>Where the others reach this node now; empty to keep the address in the member list.</summary>
     public string PeerUrl { get; init; } = "";
 
+    /// <summary>Whether the node has started with chunks. Even as a learner it may then have their only copy.</summary>
+    internal bool HasOldChunks { get; init; }
+
     /// <summary>A learner that is absent for this time is removed. Until then it can return with its disk.</summary>
     internal TimeSpan ForgetAfter => ReplaceAfter * 6;
 }

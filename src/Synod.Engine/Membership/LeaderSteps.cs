@@ -44,8 +44,7 @@ internal static class LeaderSteps
         {
             MemberRole.Joining when view.IsReady(member) => view.List.With(member with { Role = MemberRole.Voter }),
             MemberRole.Leaving when !view.NeedsDiskOf(member.Id) && !view.NeedsShareOf(member)
-                && view.GroupLists.All(list => list is not null && list.Find(member.Id) is null) =>
-                view.List.Without(member),
+                && view.HasLeftAllGroups(member) => view.List.Without(member),
             _ => null,
         })
         .FirstOrDefault(static next => next is not null);

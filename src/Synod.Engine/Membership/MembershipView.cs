@@ -61,6 +61,10 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
     public bool NeedsDiskOf(NodeId member) => AreRegistersChanging || (ChunkHolders is { } holders
         && 2 * holders.Count(holder => holder != member) < List.Voters.Voters.Count(voter => voter != member));
 
+    /// <summary>In group 0: whether every other group is known to have dropped a member.</summary>
+    public bool HasLeftAllGroups(MemberEntry member) =>
+        GroupLists.All(list => list is not null && list.Find(member.Id) is null);
+
     /// <summary>Whether a removed member may have placed chunks that are still needed.</summary>
     public bool NeedsShareOf(MemberEntry member) =>
         List.ContentCopies != 0 && member.Incarnation != 0 && Content?.Released.Contains(member.Id) != true;

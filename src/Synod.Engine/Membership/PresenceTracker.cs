@@ -23,6 +23,7 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
     private bool _keepsVote;
     private bool _isExcused;
     private NodeId _excused;
+    private ulong _countedUnder;
 
     public PresenceView Presence =>
         new(options.Self, autopilot, options.Replica.ElectionTimeout, new Dictionary<NodeId, MemberPresence>(_members));
@@ -135,11 +136,20 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
         }
         foreach (var member in view.List.Members)
         {
-            var (note, behind, silent) = _members.GetValueOrDefault(member.Id);
+            var seen = _members.GetValueOrDefault(member.Id);
             var keepsUp = view.KeepingUp.Contains(member.Id);
-            _members[member.Id] = new MemberPresence(
-                note, (member.IsVoter ? keepsUp : view.IsReady(member)) ? TimeSpan.Zero : behind + elapsed,
-                keepsUp ? TimeSpan.Zero : silent + elapsed);
+            var stranded = view.List.Number == _countedUnder && !seen.IsStopping ? seen.Stranded : TimeSpan.Zero;
+            if (member.Role == MemberRole.Leaving && keepsUp && seen.Note is { IsStopping: false })
+            {
+                stranded += elapsed;
+            }
+            _members[member.Id] = seen with
+            {
+                Behind = (member.IsVoter ? keepsUp : view.IsReady(member)) ? TimeSpan.Zero : seen.Behind + elapsed,
+                Silent = keepsUp ? TimeSpan.Zero : seen.Silent + elapsed,
+                Stranded = stranded,
+            };
         }
+        _countedUnder = view.List.Number;
     }
 }

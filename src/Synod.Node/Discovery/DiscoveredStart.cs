@@ -53,7 +53,10 @@ internal sealed class DiscoveredStart(NodeSetup setup, DiscoveryOptions discover
             AdvertiseClientUrls =
                 [.. _given.AdvertiseClientUrls.Select(url => url.IsWildcard ? url with { Host = own.Host } : url)],
         };
-        var placed = discovery with { Autopilot = discovery.Autopilot with { PeerUrl = own.ToString() } };
+        var placed = discovery with
+        {
+            Autopilot = discovery.Autopilot with { PeerUrl = own.ToString(), HasOldChunks = directory.HasChunks },
+        };
         if (directory.MemberName is { } name)
         {
             return directory.HasList ? AsMember(name)

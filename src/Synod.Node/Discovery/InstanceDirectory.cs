@@ -9,6 +9,7 @@ using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
 using Synod.Node.Stores;
+using Synod.Node.Stores.Objects;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 
@@ -74,6 +75,9 @@ internal sealed class InstanceDirectory : IDisposable
 
     /// <summary>Whether the directory has belonged to a cluster, which must not be founded again.</summary>
     public bool WasUsed => _isDamaged || _list is not null;
+
+    /// <summary>Whether an object store has run here. Its chunks stay when the instance joins again.</summary>
+    public bool HasChunks => _machine.Files.DirectoryExists(Path.Combine(_files.Path, ObjectKind.ChunksName));
 
     /// <summary>The last known address of this member, or null.</summary>
     public string? FormerUrl => _list?.Find(_record!.Node)?.PeerUrl ?? Founding?.From.PeerUrl;

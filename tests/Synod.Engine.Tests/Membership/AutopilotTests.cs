@@ -82,6 +82,32 @@ public sealed class AutopilotTests
         Assert.True(Autopilot.HasTransferredVotes(view with { ChunkHolders = [new NodeId(3)] }));
     }
 
+    /// <summary>The last voter of the cluster has lost its vote, and no other one has its chunks.</summary>
+    [Theory]
+    [InlineData("V V", 10, false, true)]
+    [InlineData("V V V", 10, false, true)]
+    [InlineData("V V", 9, false, false)] // The voters may still copy the chunks.
+    [InlineData("V V", 10, true, false)] // The registers need its disk, and it would empty them.
+    [InlineData("V V!", 10, false, false)]
+    [InlineData("V Vx", 10, false, false)]
+    [InlineData("V V V V", 10, false, false)] // It would get no vote.
+    public void A_leaving_member_that_runs_is_dropped_to_take_a_free_vote(
+        string cluster, int seconds, bool areRegistersChanging, bool isDropped)
+    {
+        var view = ViewOf(cluster);
+        var leaving = view.List.Members[^1] with { Role = MemberRole.Leaving };
+        var seen = view.Presence!.Members.ToDictionary();
+        seen[leaving.Id] = seen[leaving.Id] with { Stranded = TimeSpan.FromSeconds(seconds) };
+        view = view with
+        {
+            List = view.List.With(leaving),
+            ChunkHolders = [],
+            AreRegistersChanging = areRegistersChanging,
+            Presence = view.Presence with { Members = seen },
+        };
+        Assert.Equal(isDropped, LeaderSteps.Next(view) is { } next && next.Find(leaving.Id) is null);
+    }
+
     [Fact]
     public void A_note_of_the_last_release_excuses_no_voter()
     {
