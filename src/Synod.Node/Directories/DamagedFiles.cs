@@ -12,13 +12,15 @@ namespace Synod.Node.Directories;
 /// <summary>Moves the files of one identity aside. It deletes nothing, and leaves foreign files alone.</summary>
 internal static class DamagedFiles
 {
+    public static IEnumerable<string> IdentityNames => ["identity", "identity-copy"];
+
     /// <summary>
     /// The identity goes first and the journal last. After a crash in between, the next start finds a journal without
     /// an identity and repairs again. It never votes with a part of the files.
     /// </summary>
     private static IEnumerable<string> PatternsInOrder =>
     [
-        "identity", "identity-copy", "snapshot-*", "values-*", "chosen",
+        .. IdentityNames, "snapshot-*", "values-*", "chosen",
         .. StoreKinds.All.SelectMany(static kind => kind.Entries), "journal-*",
     ];
 
@@ -31,25 +33,32 @@ internal static class DamagedFiles
     public static string MoveAside(Machine machine, string directory)
     {
         var time = machine.Time.GetUtcNow().ToString("yyyyMMdd-HHmmss-fff", CultureInfo.InvariantCulture);
-        var (files, aside) = (machine.Files, Path.Combine(directory, $"damaged-{time}"));
+        var aside = Path.Combine(directory, $"damaged-{time}");
         try
         {
-            files.CreateDirectory(aside);
-            var names = files.FilesIn(directory).Concat(files.DirectoriesIn(directory)).ToList();
-            foreach (var pattern in PatternsInOrder)
-            {
-                foreach (var name in names.Where(name => FileSystemName.MatchesSimpleExpression(pattern, name, false)))
-                {
-                    files.Move(Path.Combine(directory, name), Path.Combine(aside, name));
-                }
-                files.SyncDirectory(aside);
-                files.SyncDirectory(directory);
-            }
+            MoveInto(machine.Files, directory, aside);
             return aside;
         }
         catch (Exception e) when (DiskErrors.IsFailure(e))
         {
             throw new NodeStartException($"cannot move the damaged files to {aside}: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Moves the files of the identity into a folder of the directory, which it creates if needed.</summary>
+    public static void MoveInto(IFileSystem files, string directory, string aside)
+    {
+        files.CreateDirectory(aside);
+        files.SyncDirectory(directory); // Otherwise a power failure could keep a move, and lose its target.
+        var names = files.FilesIn(directory).Concat(files.DirectoriesIn(directory)).ToList();
+        foreach (var pattern in PatternsInOrder)
+        {
+            foreach (var name in names.Where(name => FileSystemName.MatchesSimpleExpression(pattern, name, false)))
+            {
+                files.Move(Path.Combine(directory, name), Path.Combine(aside, name));
+            }
+            files.SyncDirectory(aside);
+            files.SyncDirectory(directory);
         }
     }
 }

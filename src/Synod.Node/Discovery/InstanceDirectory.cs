@@ -38,6 +38,7 @@ internal sealed class InstanceDirectory : IDisposable
         try
         {
             NodeDirectory.RefuseEtcdData(_machine, _files);
+            SupersededFiles.FinishDeletion(_machine.Files, _files.Path);
             Founding = _machine.Files.ReadAll(FoundersPath) is { } greeting ? Greeting.Read(greeting) : null;
             _record = isDamaged ? null : new DataDirectory(_files.OpenDisk()).Record;
             _list = MemberListCodec.Read(_record?.MemberList ?? default);
@@ -126,14 +127,13 @@ internal sealed class InstanceDirectory : IDisposable
         }
         foreach (var directory in StoreKinds.OwnDirectories(_machine.Files, _files.Path).Append(_files.Path))
         {
-            var aside = DamagedFiles.MoveAside(_machine, directory);
             if (isSuperseded)
             {
-                _machine.Files.DeleteDirectory(aside);
+                SupersededFiles.Delete(_machine.Files, directory);
             }
             else
             {
-                _log.FilesMovedAside(aside);
+                _log.FilesMovedAside(DamagedFiles.MoveAside(_machine, directory));
             }
         }
     }

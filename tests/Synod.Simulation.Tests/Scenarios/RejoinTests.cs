@@ -4,6 +4,7 @@ using Synod.Engine.Membership;
 using Synod.Node.Discovery;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Clients;
+using Synod.Simulation.WholeNodes.Files;
 using Synod.Simulation.WholeNodes.Life;
 using Synod.Simulation.WholeNodes.Operators;
 using static Synod.Simulation.Tests.WholeNodeTests;
@@ -54,6 +55,45 @@ public sealed class RejoinTests
             Assert.Equal(MemberRole.Learner, tools.List!.Find(process.Record.Node)!.Role);
             Assert.Equal(1, process.CountOf(nameof(DiscoveryLog.VoteNotTransferred)));
         });
+
+    /// <summary>Each world ends the start after one more change of files, until a start is complete first.</summary>
+    [Fact]
+    public void A_removed_instance_that_is_killed_while_it_deletes_its_files_finds_no_damage_and_keeps_none()
+    {
+        var changes = 1;
+        while (JoinsAgainAfterCrashAt(changes))
+        {
+            changes++;
+        }
+        Assert.InRange(changes, 20, 200);
+    }
+
+    /// <returns>False if the instance has served before its crash.</returns>
+    private static bool JoinsAgainAfterCrashAt(int changes)
+    {
+        var wasKilled = false;
+        Run(1, [NodeWorld.Group], discovers: true, script: async (_, tools) =>
+        {
+            var removed = tools.Members[2];
+            await tools.RestClientsAsync();
+            await tools.RemoveAsync(removed);
+            await tools.UntilAsync(static () => "it does not learn of its removal", () => removed.LastStop is not null);
+            await removed.TerminateAsync();
+            removed.Disk.IsSuspect = false;
+            removed.CrashAtFileChange(changes);
+
+            removed.Start();
+
+            var first = removed.Process;
+            await tools.UntilAsync(
+                () => $"no start after {changes} changes", () => removed.Process is { IsServing: true });
+            wasKilled = removed.Process != first;
+            Assert.DoesNotContain(
+                removed.Disk.Find(NodeDisk.DataDirectory)!.Tree.SelectMany(static each => each.DirectoryNames),
+                static name => name == "superseded" || name.StartsWith("damaged-", StringComparison.Ordinal));
+        });
+        return wasKilled;
+    }
 
     /// <summary>Two members stop together. Only they have <see cref="Content"/>.</summary>
     /// <returns>One of them that stays in the list for its chunks.</returns>
