@@ -9,6 +9,7 @@ using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
 using Synod.Node.Stores;
+using Synod.Node.Stores.Objects;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 
@@ -37,6 +38,7 @@ internal sealed class InstanceDirectory : IDisposable
         try
         {
             NodeDirectory.RefuseEtcdData(_machine, _files);
+            SupersededFiles.FinishDeletion(_machine.Files, _files.Path);
             Founding = _machine.Files.ReadAll(FoundersPath) is { } greeting ? Greeting.Read(greeting) : null;
             _record = isDamaged ? null : new DataDirectory(_files.OpenDisk()).Record;
             _list = MemberListCodec.Read(_record?.MemberList ?? default);
@@ -74,6 +76,9 @@ internal sealed class InstanceDirectory : IDisposable
 
     /// <summary>Whether the directory has belonged to a cluster, which must not be founded again.</summary>
     public bool WasUsed => _isDamaged || _list is not null;
+
+    /// <summary>Whether an object store has run here. Its chunks stay when the instance joins again.</summary>
+    public bool HasChunks => _machine.Files.DirectoryExists(Path.Combine(_files.Path, ObjectKind.ChunksName));
 
     /// <summary>The last known address of this member, or null.</summary>
     public string? FormerUrl => _list?.Find(_record!.Node)?.PeerUrl ?? Founding?.From.PeerUrl;
@@ -122,14 +127,13 @@ internal sealed class InstanceDirectory : IDisposable
         }
         foreach (var directory in StoreKinds.OwnDirectories(_machine.Files, _files.Path).Append(_files.Path))
         {
-            var aside = DamagedFiles.MoveAside(_machine, directory);
             if (isSuperseded)
             {
-                _machine.Files.DeleteDirectory(aside);
+                SupersededFiles.Delete(_machine.Files, directory);
             }
             else
             {
-                _log.FilesMovedAside(aside);
+                _log.FilesMovedAside(DamagedFiles.MoveAside(_machine, directory));
             }
         }
     }
