@@ -5,6 +5,7 @@ using Synod.Paxos;
 namespace Synod.Hosting.Tests;
 
 [Trait("System", "Linux")] // The keys come from libzmq.
+[Trait("Category", "System")]
 public sealed class PeerKeyDirectoryTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("synod-test-").FullName;

@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace Synod.Repository.Tests;
 
 /// <summary>The bugs of <c>eng/source-bugs.py</c>. Only the long tests compile them.</summary>
+[Trait("Category", "System")]
 public sealed class SourceBugTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Synod.Contracts;
 
 namespace Synod.Api.Redis.Tests.Changes;
 
+[Trait("Category", "System")]
 public sealed class CommandTableTests(RealRedis redis) : IClassFixture<RealRedis>
 {
     /// <summary>The commands on one key that the release 0.2.0 computes as this version does.</summary>

@@ -5,6 +5,7 @@ using Synod.Api.Redis.Tests.Servers;
 namespace Synod.Api.Redis.Tests.Import;
 
 /// <summary>Compares the import of random files with what a real Redis loads from them.</summary>
+[Trait("Category", "System")]
 public sealed class DifferentialDumpTests(RealRedis target) : IClassFixture<RealRedis>, IDisposable
 {
     private const int CommandsPerPart = 400;

@@ -47,6 +47,7 @@ public sealed class DumpFileTests : IDisposable
     }
 
     [Theory]
+    [Trait("Category", "System")]
     [InlineData(Snapshot + "0123456789abcdef0123456789abcdef01234567", "SET a b", 0)] // redis-cli --rdb -
     [InlineData(Snapshot + "Transfer finished with success.\n", "SET a b", 1)]
     [InlineData(Snapshot + "*2\r\n$3\r\nDEL\r\n$1\r\na\r\n", "", 0)]

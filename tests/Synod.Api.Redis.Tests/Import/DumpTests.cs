@@ -5,6 +5,7 @@ using Synod.Api.Redis.Tests.Servers;
 namespace Synod.Api.Redis.Tests.Import;
 
 /// <summary>A real redis-server writes the files.</summary>
+[Trait("Category", "System")]
 public sealed class DumpTests(RedisUnderTest synod, RealRedis redis)
     : IClassFixture<RedisUnderTest>, IClassFixture<RealRedis>
 {

@@ -6,6 +6,7 @@ namespace Synod.Api.Redis.Tests.Scripts;
 /// Each library function gets all combinations of some arguments, in Synod and in a real redis-server. A call that
 /// succeeds there must have the same results here.
 /// </summary>
+[Trait("Category", "System")]
 public sealed class ConversionTests(RedisUnderTest synod, RealRedis redis)
     : IClassFixture<RedisUnderTest>, IClassFixture<RealRedis>
 {

@@ -4,6 +4,7 @@ using Synod.Api.Redis.Tests.Servers;
 namespace Synod.Api.Redis.Tests.Scripts;
 
 /// <summary>Scripts have the same results as in a real redis-server, and the same errors.</summary>
+[Trait("Category", "System")]
 public sealed class LanguageTests(RedisUnderTest synod, RealRedis redis)
     : IClassFixture<RedisUnderTest>, IClassFixture<RealRedis>
 {

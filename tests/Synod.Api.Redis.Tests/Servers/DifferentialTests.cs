@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Synod.Api.Redis.Tests.Servers;
 
 /// <summary>The same commands get the same answers from Synod and from a real redis-server, byte by byte.</summary>
+[Trait("Category", "System")]
 public sealed class DifferentialTests(RedisUnderTest synod, RealRedis redis)
     : IClassFixture<RedisUnderTest>, IClassFixture<RealRedis>
 {

@@ -1,6 +1,7 @@
 namespace Synod.Api.Redis.Tests.Servers;
 
 /// <summary>Scripts, databases, transactions and channels answer as in a real redis-server.</summary>
+[Trait("Category", "System")]
 public sealed class LibraryNeedsTests(RedisUnderTest synod, RealRedis redis)
     : IClassFixture<RedisUnderTest>, IClassFixture<RealRedis>
 {

@@ -10,6 +10,7 @@ namespace Synod.Api.ZooKeeper.Tests.Differential;
 /// <summary>
 /// Debian's ZooKeeper is the reference. One test has all steps, because each start of it is expensive.
 /// </summary>
+[Trait("Category", "System")]
 public sealed class DifferentialTests(ServerUnderTest server, ITestOutputHelper output) : IClassFixture<ServerUnderTest>
 {
     [Claim("26")]

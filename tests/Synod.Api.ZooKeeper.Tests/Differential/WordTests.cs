@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 namespace Synod.Api.ZooKeeper.Tests.Differential;
 
 /// <summary>ZooKeeper and Synod get the same sessions, nodes and watches, and their words are compared.</summary>
+[Trait("Category", "System")]
 public sealed partial class WordTests(ServerUnderTest server) : IClassFixture<ServerUnderTest>
 {
     private const int Clients = 4;

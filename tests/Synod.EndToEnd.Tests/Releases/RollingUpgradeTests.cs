@@ -8,9 +8,8 @@ namespace Synod.EndToEnd.Tests.Releases;
 
 /// <summary>
 /// Three members of the release are upgraded one by one under load. The release is built from the history, which takes
-/// minutes, so only <c>./test.sh --long</c> runs these tests.
+/// a minute. So CI upgrades only servers of the last release, and <c>./test.sh --long releases</c> does the rest.
 /// </summary>
-[Trait("Category", "Long")]
 public sealed class RollingUpgradeTests(ITestOutputHelper output)
 {
     private const int WritesPerStep = 5;
@@ -33,11 +32,13 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     public Task A_running_cluster_of_the_last_release_is_upgraded_member_by_member() => UpgradeUnderLoadAsync(Last);
 
     [Theory]
+    [Trait("Category", "Long")]
     [MemberData(nameof(OlderReleases))]
     public Task Every_store_takes_writes_in_every_mixture_and_loses_none(string commit) =>
         UpgradeUnderLoadAsync(commit);
 
     [Theory]
+    [Trait("Category", "Long")]
     [MemberData(nameof(Releases))]
     public async Task Members_that_are_upgraded_with_empty_disks_and_without_flags_keep_every_store(string commit)
     {
@@ -64,6 +65,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData(First)]
     public async Task A_request_that_the_release_cannot_store_is_refused_until_all_members_are_upgraded(string commit)
     {
@@ -94,6 +96,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     /// <summary>An MSET that names a lock fails. Key by key, it has changed its other key by then.</summary>
     [Checklist("46")]
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData(First)]
     public async Task MSET_runs_key_by_key_only_until_the_last_member_is_upgraded(string commit)
     {
@@ -185,6 +188,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData(First)]
     public async Task Members_with_and_without_files_of_values_refill_each_other(string commit)
     {
@@ -239,6 +243,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
 
     /// <summary>A member of the sample adds to its counter until it is told to stop, and is ready after its first command.</summary>
     [Theory]
+    [Trait("Category", "Long")]
     [MemberData(nameof(Releases))]
     public async Task A_state_machine_takes_commands_in_every_mixture_and_has_one_state(string commit)
     {
