@@ -50,13 +50,13 @@ simulate_for_a_minute() {
 
 # A minute of fresh seeds takes the place of the simulator's tests, unless those have changed themselves.
 test_quickly() {
-  local affected projects left_out=("$console" "$simulation")
+  local affected projects left_out=$simulation
   if ! affected=$(affected_projects); then
     echo "--quick needs a clone of the repository, to find your changes. ./test.sh works without one."
     return 1
   fi
-  ! changed_files | grep "^tests/$simulation/" >/dev/null || left_out=("$console")
-  read -rd '' -a projects < <(all_projects | grep -xF "$affected" | without "${left_out[@]}")
+  ! changed_files | grep "^tests/$simulation/" >/dev/null || left_out=none
+  read -rd '' -a projects < <(sdk_projects | grep -xF "$affected" | without "$left_out")
   build_projects "${projects[@]}" || return
   if grep -qx Synod.Simulator <<<"$affected"; then
     run_job tests simulation simulate_for_a_minute &

@@ -6,7 +6,11 @@ soak_place=artifacts/soak
 
 # Argument: the root of the sources. It prints only errors.
 build_simulator() {
-  dotnet_tool build "$1/tools/Synod.Simulator" -c Release -v q -p:RunAnalyzers=false -clp:NoSummary >&2
+  local output
+  if ! output=$(dotnet_tool build "$1/tools/Synod.Simulator" -c Release -v q -p:RunAnalyzers=false 2>&1); then
+    echo "$output" >&2
+    return 1
+  fi
 }
 
 # Arguments: those of "Synod.Simulator run". Without any, it names the worlds.

@@ -27,6 +27,14 @@ all_projects() {
   done
 }
 
+# The projects with tests that need only the SDK. The others have one category for their whole assembly.
+sdk_projects() {
+  local project
+  for project in $(all_projects); do
+    grep -qsF 'AssemblyTrait("Category"' "tests/$project/AssemblyInfo.cs" || echo "$project"
+  done
+}
+
 # Argument: the category.
 projects_with() {
   grep -rlF --include='*.cs' --exclude-dir=bin --exclude-dir=obj "Trait(\"Category\", \"$1\")" tests |
@@ -134,6 +142,6 @@ run_with_the_sdk() {
 
 test_with_the_sdk() {
   local projects
-  read -rd '' -a projects < <(all_projects | without "$console")
+  read -rd '' -a projects < <(sdk_projects)
   build_projects "${projects[@]}" && run_with_the_sdk "${projects[@]}"
 }

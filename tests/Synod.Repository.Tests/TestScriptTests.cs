@@ -16,7 +16,8 @@ public sealed class TestScriptTests
         for name in Engine Store Other; do project tests Synod.$name.Tests ../../src/Synod.$name; done
         project tests Synod.Simulation.Tests ../../tools/Synod.Simulator
         for name in Repository EndToEnd Api.Console; do project tests Synod.$name.Tests; done
-        echo 'Trait("Category", "Sys''tem")' >tests/Synod.Other.Tests/A.cs
+        echo 'Trait("Category", "System")' >tests/Synod.Other.Tests/A.cs
+        echo 'AssemblyTrait("Category", "System")' >tests/Synod.Api.Console.Tests/AssemblyInfo.cs
         echo 'need_test_tools() { echo installs; }' >eng/test-tools.sh; echo 'lint_all() { :; }' >eng/lint.sh
         echo 'launch_as_root() { launcher=(env); }' >>eng/system-tests.sh; echo artifacts >.gitignore
         git init -q; git add .; git -c user.name=a -c user.email=a@b -c commit.gpgsign=false commit -qm first

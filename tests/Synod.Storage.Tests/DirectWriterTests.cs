@@ -71,6 +71,7 @@ public sealed class DirectWriterTests
 
     /// <summary>Most file systems refuse the unaligned write, which shows that it has bypassed the cache.</summary>
     [Theory]
+    [Trait("Category", "System")]
     [InlineData(0)]
     [InlineData(1)]
     public void A_direct_write_succeeds_exactly_where_that_of_dd_does(int offset)

@@ -59,6 +59,7 @@ public sealed class ShownAddressTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "System")]
     public async Task The_advice_for_ZeroMQ_needs_no_file_of_the_repository()
     {
         await using var node = await NodeWithApis.StartAsync(
@@ -71,6 +72,7 @@ public sealed class ShownAddressTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "System")]
     public async Task S3_names_the_location_of_an_object_with_https()
     {
         var (certificates, url) = (Path.Combine(_directory, "certs"), $"https://127.0.0.1:{_port}");

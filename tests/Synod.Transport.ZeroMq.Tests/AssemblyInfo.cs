@@ -1,0 +1,2 @@
+// The transport needs libzmq.
+[assembly: AssemblyTrait("Category", "System")]
