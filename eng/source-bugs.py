@@ -243,6 +243,23 @@ REGISTER_BUGS = [
     ("horizon: lost by a restart", "a node forgets its horizon", [
         (REGISTERS + "Storage/RecordOutbox.cs", "private RegisterCarry _carry = carry;",
          "private RegisterCarry _carry = carry.Horizons != default && BUG ? carry with { Horizons = default } : carry;")]),
+    ("horizon: told too early", "a node tells its peers a horizon before it is durable", [
+        (REGISTERS + "Deletion/Horizons.cs", "|| _durableAfter > records.PersistedUpTo)",
+         "|| (_durableAfter > records.PersistedUpTo && !BUG))")]),
+    ("horizon: promised too early", "the answer to a pass leaves before the promise of its horizon is durable", [
+        (REGISTERS + "Messages/PacketReader.cs", "after: round == 0 ? 0 :", "after: round == 0 || BUG ? 0 :")]),
+    ("condition held too early", "a ConditionHolds leaves before its promise is durable", [
+        (REGISTERS + "Messages/PacketReader.cs", "Math.Max(context.Ballots.Record, recordOfFormerValue)",
+         "BUG ? 0 : Math.Max(context.Ballots.Record, recordOfFormerValue)")]),
+    ("register reported too early", "the answer to a read has a value that is not durable", [
+        (REGISTERS + "Messages/PacketReader.cs", "context.Acceptor.RecordOf(KeyHash.Of(key)));",
+         "BUG ? 0 : context.Acceptor.RecordOf(KeyHash.Of(key)));")]),
+    ("register listed too early", "a page of a scan has a value that is not durable", [
+        (REGISTERS + "Messages/PacketReader.cs", "Send(from, context.Acceptor.NewestRecord);",
+         "Send(from, BUG ? 0 : context.Acceptor.NewestRecord);")]),
+    ("configuration used too early", "a node takes part in a configuration before its record is durable", [
+        (REGISTERS + "Membership/RegisterMembership.cs", "_durableAfter = storage.Records.AddMembership(state);",
+         "_durableAfter = storage.Records.AddMembership(state) * (BUG ? 0UL : 1UL);")]),
     ("horizon: change runs twice", "a node that was not asked repeats a change whose record was removed", [
         (REGISTERS + "Changes/ChangeApplication.cs", "change.RisesBefore != horizons.Rises)",
          "change.RisesBefore != horizons.Rises && !BUG)")]),
@@ -521,13 +538,13 @@ public static class SourceBug
     /// <summary>Its number, or 0.</summary>
     public static int Number = int.Parse(Environment.GetEnvironmentVariable("PLANTED_BUG") ?? "0");
 
-    /// <summary>The bugs whose places were reached: bit n for bug n.</summary>
-    public static UInt128 Reached;
+    /// <summary>Whether the place of each bug was reached, by its number.</summary>
+    public static readonly bool[] Reached = new bool[1024];
 
     /// <summary>Whether a bug is switched on. Notes that its place was reached.</summary>
     public static bool Is(int number)
     {
-        Reached |= UInt128.One << number;
+        Reached[number] = true;
         return Number == number;
     }
 }
@@ -548,7 +565,7 @@ while (Console.ReadLine() is { } line)
 {
     var numbers = line.Split(' ').Select(ulong.Parse).ToArray();
     SourceBug.Number = (int)numbers[1];
-    SourceBug.Reached = 0;
+    Array.Clear(SourceBug.Reached);
     var violation = "";
     try
     {
@@ -575,7 +592,8 @@ while (Console.ReadLine() is { } line)
     {
         violation = $"the world ended: {thrown.GetType().Name}: {thrown.Message.ReplaceLineEndings(" ")}";
     }
-    Console.WriteLine($"{SourceBug.Reached}\\t{violation}");
+    var reached = string.Concat(SourceBug.Reached.Select(isReached => isReached ? '1' : '0'));
+    Console.WriteLine($"{reached}\\t{violation}");
 }
 """
 
@@ -673,7 +691,7 @@ class Hunter:
             self.__init__()
             return 0, "the process ended"
         reached, violation = answer.split("\t", 1)
-        return int(reached), violation
+        return int(reached[::-1], 2), violation
 
     def end(self):
         self.process.stdin.close()

@@ -16,13 +16,13 @@ namespace Synod.Registers.Storage;
 /// </summary>
 internal static class StateRecordCodec
 {
-    private const byte State = 1;
+    public const byte State = 1;
     private const byte FormerMark = 2;
-    private const byte Removed = 3;
+    public const byte Removed = 3;
     private const byte Floor = 4;
     private const byte RunningTime = 5;
     private const byte ExpiresSince = 6;
-    private const byte Membership = 7;
+    public const byte Membership = 7;
 
     /// <summary>
     /// The mark that also covers promises. Builds that know only <see cref="FormerMark"/> would break these promises,
@@ -33,10 +33,10 @@ internal static class StateRecordCodec
     /// <summary>
     /// A state whose value has an intent or commit records. Version 0.1.0 must refuse it at its start.
     /// </summary>
-    private const byte StateInTransaction = 9;
+    public const byte StateInTransaction = 9;
 
     /// <summary>Version 0.2.0 must refuse it at its start.</summary>
-    private const byte Horizons = 10;
+    public const byte Horizons = 10;
 
     /// <summary>A node cannot have run for longer: 1,000 years in milliseconds.</summary>
     private const ulong RunningTimeMax = 1000UL * 366 * 24 * 3600 * 1000;

@@ -74,6 +74,9 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
     /// <summary>Gives the error of a read of a file, or null.</summary>
     internal Func<string, IOException?>? ReadErrorOf { get; set; }
 
+    /// <summary>Gets the name, offset and length of each write that a sync has brought to the medium.</summary>
+    internal Action<string, long, long>? Synced { get; set; }
+
     /// <summary>A handle for one actor. Handles opened before a crash are dead after it.</summary>
     public SimulatedDisk Open()
     {
@@ -197,6 +200,7 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
             if (_unsynced[i].Name == name && _files[name] is var image)
             {
                 Copy(image.Cache, image.Medium, _unsynced[i]);
+                Synced?.Invoke(name, _unsynced[i].Offset, _unsynced[i].Bytes.Length);
                 _unsynced.RemoveAt(i);
             }
         }

@@ -18,6 +18,7 @@ internal sealed class JudgeSet
     private readonly AgreementJudge _agreement;
     private readonly EffectSumJudge _effects;
     private readonly PromiseJudge _promises;
+    private readonly DurabilityJudge _durability;
     private readonly BallotJudge _ballots;
     private readonly LocalReadJudge _localReads;
     private readonly SoundnessJudge _soundness;
@@ -29,6 +30,7 @@ internal sealed class JudgeSet
         _agreement = new AgreementJudge(Verdicts, world.Scheduler);
         _effects = new EffectSumJudge(Verdicts);
         _promises = new PromiseJudge(Verdicts, world.Options.Nodes);
+        _durability = new DurabilityJudge(Verdicts, world.Options.Nodes);
         _ballots = new BallotJudge(Verdicts, world.Options.Nodes);
         _localReads = new LocalReadJudge(Verdicts);
         _soundness = new SoundnessJudge(Verdicts, world.Options.NodeTimeout);
@@ -42,6 +44,7 @@ internal sealed class JudgeSet
         Action<MessageKind, ReadOnlyMemory<byte>> take = (kind, body) =>
         {
             _promises.Sent(sender, kind, body);
+            _durability.Sent(sender, kind, body);
             _ballots.Sent(sender, kind, body);
         };
         world.Network.OnSent += (from, _, _, frame) =>
@@ -81,6 +84,7 @@ internal sealed class JudgeSet
     public void Started(Life life)
     {
         _promises.Started(life);
+        _durability.Started(life);
         _ballots.Started(life);
         _effects.Look(life);
         _restarts.Started(life);
@@ -98,7 +102,11 @@ internal sealed class JudgeSet
     /// <summary>A machine's disk is about to lose what was not synced, or to become another one.</summary>
     public void DiskChanges(Machine machine) => _restarts.Forget(machine);
 
-    public void Wiped(Machine machine) => _promises.Forget(machine);
+    public void Wiped(Machine machine)
+    {
+        _promises.Forget(machine);
+        _durability.Forget(machine);
+    }
 
     /// <summary>After how many killed processes the node's state was compared with what it had shown.</summary>
     public int RestartsCompared => _restarts.Compared;

@@ -80,6 +80,8 @@ internal sealed class Life : IActorProcess, IDiskProcess
 
     public DriftingClock Clock { get; }
 
+    public DataIdentity Identity => _directory.Record!.Identity;
+
     public SimulatedPeers? Peers { get; private set; }
 
     /// <summary>Shares the links between two groups; null if there is only one.</summary>

@@ -31,6 +31,7 @@ internal sealed class RegisterWorld
         Soundness = new RegisterSoundnessJudge(Verdicts, this);
         Faults = new RegisterFaults(this, chance.Fork());
         Network = new SimulatedNetwork(Scheduler, chance.Fork(), options.Nodes + options.Spares);
+        Durability = new RegisterDurabilityJudge(Verdicts, Network);
         Members = new RegisterMembers(this, chance.Fork());
         Machines = [.. Enumerable.Range(0, options.Nodes + options.Spares).Select(i => new RegisterMachine(this, i, chance.Fork()))];
         _clients = [.. Enumerable.Range(0, options.Clients).Select(i => new RegisterClient(this, i, chance.Fork()))];
@@ -60,6 +61,8 @@ internal sealed class RegisterWorld
     public Verdicts Verdicts { get; }
 
     public RegisterSoundnessJudge Soundness { get; }
+
+    public RegisterDurabilityJudge Durability { get; }
 
     /// <summary>Clients make no new requests.</summary>
     public bool ClientsRest { get; set; }

@@ -94,6 +94,7 @@ internal sealed class RegisterProcess : IActorProcess, IDiskProcess
         else if (!IsDead && _opening.Step())
         {
             Node.Start(_opening, _journalDisk);
+            Machine.World.Durability.Started(Machine);
             Machine.World.Recovered?.Invoke(this);
             Machine.HasJournal = true;
             IsRunning = true;

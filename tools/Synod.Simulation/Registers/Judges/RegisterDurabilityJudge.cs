@@ -1,0 +1,157 @@
+using Synod.Contracts.Messages;
+using Synod.Engine.Groups;
+using Synod.Paxos;
+using Synod.Registers.Deletion;
+using Synod.Registers.Messages;
+using Synod.Registers.Repair;
+using Synod.Registers.Scans;
+using Synod.Simulation.Disk;
+using Synod.Simulation.Judges;
+using Synod.Simulation.Network;
+using Synod.Simulation.Registers.Nodes;
+
+namespace Synod.Simulation.Registers.Judges;
+
+/// <summary>
+/// Holds every sent message against the sender's disk. What a peer may rely on must be on the medium when the message
+/// leaves. Other judges see an early message only after a rare sequence of crashes.
+/// </summary>
+internal sealed class RegisterDurabilityJudge
+{
+    private readonly Verdicts _verdicts;
+    private readonly DurableRegisters[] _disks;
+
+    /// <summary>The round of each PrepareAll. Its answer does not repeat it.</summary>
+    private readonly Dictionary<(int Asker, ulong Ticket), ulong> _passes = [];
+    private readonly uint[] _incarnations;
+    private int _from;
+    private int _to;
+    private MessageKind _kind;
+
+    public RegisterDurabilityJudge(Verdicts verdicts, SimulatedNetwork network)
+    {
+        _verdicts = verdicts;
+        _disks = [.. Enumerable.Range(0, network.Machines).Select(static _ => new DurableRegisters())];
+        _incarnations = new uint[network.Machines];
+        network.OnSent += (from, to, _, frame) => Sent(from, to, frame);
+    }
+
+    private DurableRegisters Disk => _disks[_from];
+
+    public void Started(RegisterMachine machine) =>
+        DurableRecords.Follow(machine.Medium, machine.Identity, _disks[machine.Index].Take);
+
+    private void Sent(int from, int to, ReadOnlyMemory<byte> frame)
+    {
+        if (!SharedLinks.TryUnwrap(frame, out _, out var packet)
+            || PacketStart.KindOf(packet.Span) != PacketKind.Registers)
+        {
+            return;
+        }
+        var reader = new ByteReader(packet);
+        var header = RegisterPacketHeader.Read(ref reader);
+        _from = from;
+        _to = to;
+        _incarnations[from] = header.Incarnation;
+        while (!reader.IsAtEnd)
+        {
+            _kind = (MessageKind)reader.U8();
+            // The first configuration needs no record.
+            RequireUpTo("configuration", header.Configuration, Math.Max(Disk.Carry.Membership.Adopted, 1));
+            Judge(header, reader.U64(), ref reader);
+        }
+        if (reader.IsBad)
+        {
+            _verdicts.Add("durability", $"n{from + 1} sends a {_kind} that the judge cannot read");
+        }
+    }
+
+    private void Judge(RegisterPacketHeader header, ulong ticket, ref ByteReader reader)
+    {
+        switch (_kind)
+        {
+            case MessageKind.Promise:
+                RequireMark(reader.U64());
+                RequireReported(ref reader);
+                return;
+            case MessageKind.PromiseKnown:
+                RequireMark(reader.U64());
+                RequireAccepted(reader.Ballot());
+                return;
+            case MessageKind.Accepted:
+                RequireAccepted(new Ballot(reader.U64(), new NodeId((uint)_to + 1), _incarnations[_to]));
+                return;
+            case MessageKind.Report:
+                RequireReported(ref reader);
+                return;
+            case MessageKind.Page:
+                foreach (var entry in ScanPage.TryRead(ref reader)!.Entries)
+                {
+                    RequireAccepted(entry.Accepted);
+                }
+                return;
+            case MessageKind.PrepareAll or MessageKind.Compare:
+                _passes[(_from, ticket)] = _kind == MessageKind.PrepareAll ? reader.U64() : 0;
+                RangeAnswer.TryReadQuestion(ref reader);
+                return;
+            case MessageKind.Compared:
+                RequireMark(_passes[(_to, ticket)]);
+                RangeAnswer.TryRead(ref reader);
+                return;
+            case MessageKind.Horizons:
+                // The common horizon is a fact about the cluster, which stays true if this node forgets it.
+                RequireUpTo("horizon", HorizonState.Read(ref reader).Own, Disk.Carry.Horizons.Own);
+                return;
+            case MessageKind.Surveyed:
+                RequireUpTo("refused round", reader.U64(), Disk.Carry.Membership.RefusedUpTo);
+                if (reader.Flag())
+                {
+                    RequireUpTo("rewrite", header.Configuration, Math.Max(Disk.Carry.Membership.Rewritten, 1));
+                }
+                return;
+            case MessageKind.Traced:
+                RequireMark(reader.Ballot().Round);
+                reader.U64();
+                while (reader.Flag())
+                {
+                    reader.Bytes();
+                }
+                return;
+            case MessageKind.Prepare or MessageKind.PrepareKnown or MessageKind.ConditionHolds:
+            case MessageKind.Accept or MessageKind.ConditionalAccept or MessageKind.AcceptKnown:
+            case MessageKind.Forward or MessageKind.ForwardStep:
+                RequireMark(reader.U64());
+                break;
+        }
+        RegisterMessageFields.SkipRest(ref reader, _kind);
+    }
+
+    private void RequireReported(ref ByteReader reader)
+    {
+        var accepted = reader.Ballot();
+        RequireAccepted(accepted);
+        if (!accepted.IsNone && reader.Flag())
+        {
+            reader.Bytes();
+        }
+    }
+
+    private void RequireAccepted(Ballot ballot)
+    {
+        if (!ballot.IsNone && !Disk.HasAccepted(ballot))
+        {
+            _verdicts.Add("durability", $"n{_from + 1} sends a {_kind} with the value of {ballot}; its disk lacks it");
+        }
+    }
+
+    /// <summary>The mark covers the rounds that a node has used or promised.</summary>
+    private void RequireMark(ulong round) => RequireUpTo("round", round, Disk.Carry.Mark);
+
+    private void RequireUpTo(string what, ulong told, ulong durable)
+    {
+        if (told > durable)
+        {
+            _verdicts.Add("durability", $"n{_from + 1} sends a {_kind} with the {what} {told}; its disk has {durable}");
+        }
+    }
+}
