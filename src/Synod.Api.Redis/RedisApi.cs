@@ -69,7 +69,7 @@ public sealed class RedisApi : IConnectionApi
         var members = new MemberMessages(relay, _requests);
         (_subscriptions, _publisher) = (new Subscriptions(members, _answers), new Publisher(members));
         var scans = new ScanCommands(registers, members, _clients);
-        var scripts = new ScriptCommands(registers, members, _publisher, _clients, options.ScriptStepsMax);
+        var scripts = new ScriptCommands(registers, members, _publisher, _clients, options);
         var addresses = new NodeAddresses(members, isAdvertised: options.AdvertiseUrls.Count > 0);
         var names = new MasterNames(members);
         members.HaveChanged += new MasterEvents(addresses, names, _subscriptions, _sessions).Announce;

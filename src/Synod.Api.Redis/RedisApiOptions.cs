@@ -58,6 +58,9 @@ public sealed record RedisApiOptions
     /// <summary>The context of a hosted node; null for one with only <see cref="Authenticator"/>.</summary>
     internal ClientContext? Clients { get; init; }
 
+    /// <summary>Draws the seed of each script's <c>math.random</c>. Several threads use it at once.</summary>
+    internal Random Random { get; init; } = Random.Shared;
+
     /// <summary>Reaches the APIs of the other members; null if there are none.</summary>
     internal IMemberRelay? Relay { get; init; }
 

@@ -37,7 +37,7 @@ internal sealed class ElectionService(OwnershipQueue queue, ApiIdentity identity
     ];
 
     /// <summary>Waits until the caller is the leader.</summary>
-    private async Task<IMessage> CampaignAsync(CampaignRequest request, CancellationToken cancelled)
+    public async Task<IMessage> CampaignAsync(CampaignRequest request, CancellationToken cancelled)
     {
         var leader = await queue.AcquireAsync(
             request.Name.Memory, request.Lease, Checked(request.Value), NotLeader, cancelled).ConfigureAwait(false);
@@ -75,7 +75,7 @@ internal sealed class ElectionService(OwnershipQueue queue, ApiIdentity identity
     }
 
     /// <summary>Ends the given leadership. Succeeds also if it has already ended.</summary>
-    private async Task<IMessage> ResignAsync(ResignRequest request)
+    public async Task<IMessage> ResignAsync(ResignRequest request)
     {
         var outcome = await queue.RemoveAsync(EntryOf(request.Leader)).ConfigureAwait(false);
         return new ResignResponse { Header = identity.Now.Header(outcome.Revision) };
@@ -96,9 +96,7 @@ internal sealed class ElectionService(OwnershipQueue queue, ApiIdentity identity
                 yield return answer;
                 answer.Kv = null; // The enumerator keeps its last answer during the wait, and no budget counts it.
             }
-            await queue.Store
-                .WaitForChangeAsync([OwnershipQueue.RangeOf(name.Span)], revision + 1, deletesOnly: false, ends)
-                .ConfigureAwait(false);
+            await queue.WaitForChangeAsync(name, revision, ends).ConfigureAwait(false);
         }
     }
 

@@ -116,6 +116,10 @@ internal sealed class OwnershipQueue(
             (rights, _) => rights.MayWatch(RangeOf(name.Span)),
             store => (First(store, name.Span, SortOrder.Ascending, 0), store.CurrentRevision), cancelled);
 
+    /// <summary>Waits until a key of a queue changes after a revision.</summary>
+    public Task WaitForChangeAsync(ReadOnlyMemory<byte> name, long revision, CancellationToken cancelled) =>
+        access.WaitForChangeAsync([RangeOf(name.Span)], revision + 1, deletesOnly: false, time, cancelled);
+
     private async Task<QueueEntry> EnqueueAsync(
         ReadOnlyMemory<byte> name, long lease, ReadOnlyMemory<byte> value, CancellationToken cancelled)
     {
@@ -203,7 +207,7 @@ internal sealed class OwnershipQueue(
                 renewing ??= KeepAliveAsync(mine.Lease, done.Token);
                 await access.WaitForChangeAsync(
                     [WatchRange.Single(before.Key), WatchRange.Single(mine.Key)], revision + 1, deletesOnly: true,
-                    cancelled).ConfigureAwait(false);
+                    time, cancelled).ConfigureAwait(false);
             }
         }
         finally

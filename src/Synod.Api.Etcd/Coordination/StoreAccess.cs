@@ -56,11 +56,13 @@ internal sealed class StoreAccess(INode node, Caller caller)
     /// <param name="ranges">The watched keys.</param>
     /// <param name="fromRevision">The first revision to watch.</param>
     /// <param name="deletesOnly">Whether to wait for a deletion only.</param>
+    /// <param name="time">The clock.</param>
     /// <param name="cancelled">Ends the wait.</param>
     public async Task WaitForChangeAsync(
-        IReadOnlyList<WatchRange> ranges, long fromRevision, bool deletesOnly, CancellationToken cancelled)
+        IReadOnlyList<WatchRange> ranges, long fromRevision, bool deletesOnly, TimeProvider time,
+        CancellationToken cancelled)
     {
-        using var wait = new ChangeWait(node, TimeProvider.System) { Caller = caller, IsForDeletesOnly = deletesOnly };
+        using var wait = new ChangeWait(node, time) { Caller = caller, IsForDeletesOnly = deletesOnly };
         if (await wait.RunAsync(ranges, fromRevision).WaitAsync(cancelled).ConfigureAwait(false) is { } failure)
         {
             throw new CallRefusedException(EtcdErrors.Of(failure));

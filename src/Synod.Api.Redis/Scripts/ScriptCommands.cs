@@ -26,12 +26,16 @@ internal sealed class ScriptCommands
     private readonly MemberMessages _members;
     private readonly Publisher _publisher;
     private readonly SharedCache _scripts;
-    private readonly int _stepsMax;
+    private readonly RedisApiOptions _options;
 
     public ScriptCommands(
-        RegisterCalls registers, MemberMessages members, Publisher publisher, ClientContext clients, int stepsMax)
+        RegisterCalls registers, MemberMessages members, Publisher publisher, ClientContext clients,
+        RedisApiOptions options)
     {
-        (_registers, _members, _publisher, _stepsMax) = (registers, members, publisher, stepsMax);
+        _registers = registers;
+        _members = members;
+        _publisher = publisher;
+        _options = options;
         _scripts = new(
             members, (MemberMessage.KeepScript, MemberMessage.FindScript), HashOf,
             clients.Claim("scripts", ScriptsBytesMax, ScriptsBytesMin));
@@ -82,7 +86,7 @@ internal sealed class ScriptCommands
         }
         var given = Enumerable.Range(2, command.Arguments.Count - 2).Select(command.Memory).ToList();
         var permissions = ScriptPermissions.Encode(
-            IsReadOnly(command.Arguments), _publisher.HasMajority, _stepsMax, session.Login.Rights, given.Skip(1));
+            IsReadOnly(command.Arguments), _publisher.HasMajority, _options, session.Login.Rights, given.Skip(1));
         return Command.Of(session.Protocol, now, [ScriptChange.Name, script, .. given, permissions]);
     }
 

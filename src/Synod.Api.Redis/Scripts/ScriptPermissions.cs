@@ -57,12 +57,13 @@ internal sealed class ScriptPermissions
     public int StepsMax { get; } = WorkBudget.StepsMax;
 
     public static byte[] Encode(
-        bool isReadOnly, bool hasMajority, int stepsMax, Rights rights, IEnumerable<ReadOnlyMemory<byte>> arguments)
+        bool isReadOnly, bool hasMajority, RedisApiOptions options, Rights rights,
+        IEnumerable<ReadOnlyMemory<byte>> arguments)
     {
         var flags = (byte)(EndFlag | (isReadOnly ? ReadOnlyFlag : 0) | (hasMajority ? MajorityFlag : 0));
         Span<byte> end = stackalloc byte[EndBytes];
-        BinaryPrimitives.WriteInt32LittleEndian(end, stepsMax);
-        Random.Shared.NextBytes(end[sizeof(int)..]);
+        BinaryPrimitives.WriteInt32LittleEndian(end, options.ScriptStepsMax);
+        options.Random.NextBytes(end[sizeof(int)..]);
         return rights.MayWriteAll
             ? [(byte)(flags | AnyChannelFlag), .. end]
             : [flags, .. arguments.Select(argument => rights.MayWrite(argument.Span) ? (byte)1 : (byte)0), .. end];
