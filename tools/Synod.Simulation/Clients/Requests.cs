@@ -28,7 +28,9 @@ internal sealed class ClientWrite(Operation operation, Action<Operation, StoreOu
         return bytes;
     }
 
-    public static ulong ValueOf(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt64BigEndian(bytes);
+    /// <summary>The key of a lock has an empty value.</summary>
+    public static ulong ValueOf(ReadOnlySpan<byte> bytes) =>
+        bytes.IsEmpty ? 0 : BinaryPrimitives.ReadUInt64BigEndian(bytes);
 
     private static byte[] Encode(Operation operation)
     {

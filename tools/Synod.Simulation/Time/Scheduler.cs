@@ -25,6 +25,9 @@ internal sealed class Scheduler(Chance chance)
     /// <summary>Gets a line for every noted event, for a reader who follows the run.</summary>
     public Action<Instant, string>? Reader { get; set; }
 
+    /// <summary>Runs the work that an event has left for the same instant.</summary>
+    public Action? AfterEvent { get; set; }
+
     /// <summary>Something will happen.</summary>
     /// <returns>The ticket for <see cref="MoveEarlier"/>. It is valid until the event happens.</returns>
     public int At(Instant when, Action happening) => _queue.Add(DueAt(when), happening);
@@ -44,6 +47,7 @@ internal sealed class Scheduler(Chance chance)
             Now = next > Now ? next : Now;
             Events++;
             _queue.TakeFirst()();
+            AfterEvent?.Invoke();
         }
         Now = end > Now ? end : Now;
     }

@@ -73,6 +73,7 @@ internal sealed class CycleJudge(List<TransactionOperation> history)
                 _graph.Order(EventOf(ends.Dequeue()), moment = next);
             }
             _graph.Order(moment, EventOf(operation));
+            _graph.Order(EventOf(operation.Follows ?? operation), EventOf(operation));
         }
     }
 

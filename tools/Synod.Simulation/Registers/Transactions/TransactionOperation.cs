@@ -64,6 +64,9 @@ internal sealed class TransactionOperation(ulong number, Access[] accesses, Regi
 
     public int Endings { get; set; }
 
+    /// <summary>An operation that must take effect earlier, although the two overlap in time.</summary>
+    public TransactionOperation? Follows { get; set; }
+
     /// <summary>Whether it is a key that a scan has not listed. Such a read has no version.</summary>
     public bool IsOfScan { get; init; }
 
