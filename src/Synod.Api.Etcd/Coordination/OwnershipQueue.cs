@@ -31,7 +31,7 @@ internal readonly record struct QueueEntry(ReadOnlyMemory<byte> Key, long Create
 /// <remarks>
 /// Calls with the same lease share one key, for example a call that has timed out and its retry. The cleanup of one
 /// must not release the lock that the other has granted. So a call grants and deletes only a key that it has written
-/// last, and it never deletes a key that was the owner when it took the key over.
+/// last, and it never deletes a key that may have been the owner: see <see cref="QueueCleanup"/>.
 /// </remarks>
 internal sealed class OwnershipQueue(
     StoreAccess access, LeaseRenewals renewals, GrantedClaims granted, TimeProvider time)
@@ -52,9 +52,14 @@ internal sealed class OwnershipQueue(
     /// <summary>The range of all keys in the queue of a name.</summary>
     public static WatchRange RangeOf(ReadOnlySpan<byte> name) => WatchRange.Below(PrefixOf(name), EndOf(name));
 
+    /// <summary>Holds while a key has a revision. A missing key has the revision 0.</summary>
+    public static Comparison Fence(
+        ReadOnlySpan<byte> key, long revision, ComparisonTarget target = ComparisonTarget.CreateRevision) =>
+        new() { Key = key, Target = target, Result = ComparisonResult.Equal, Number = revision };
+
     /// <summary>
     /// Joins the queue of a name and waits until its key is the oldest. If the wait fails or is cancelled, the key is
-    /// deleted, unless another call may have granted it.
+    /// deleted, unless it may have been the owner.
     /// </summary>
     /// <param name="name">The name of the lock or election.</param>
     /// <param name="lease">The lease, or 0 to create one. It is renewed during the wait.</param>
@@ -65,6 +70,7 @@ internal sealed class OwnershipQueue(
     public async Task<QueueEntry> AcquireAsync(
         ReadOnlyMemory<byte> name, long lease, ReadOnlyMemory<byte> value, GrpcStatus lost, CancellationToken cancelled)
     {
+        cancelled.ThrowIfCancellationRequested(); // A key of a free name would be the owner at once, and would stay.
         var isOwn = lease == 0;
         if (isOwn)
         {
@@ -74,16 +80,13 @@ internal sealed class OwnershipQueue(
                 writer => writer.LeaseGrant(new LeaseGrant(own, OwnLeaseTtlSeconds))).ConfigureAwait(false);
         }
         var mine = await EnqueueAsync(name, lease, value, cancelled).ConfigureAwait(false);
-        var mayRemove = mine.Claim == mine.CreateRevision
-            || await PositionAsync(name, mine, asksQuorum: false, CancellationToken.None).ConfigureAwait(false)
-                is { Before: not null };
         try
         {
             return await WaitAsync(name, mine, lost, cancelled).ConfigureAwait(false);
         }
-        catch (Exception e) when (mayRemove && e is (OperationCanceledException or CallRefusedException))
+        catch (Exception e) when (e is OperationCanceledException or CallRefusedException)
         {
-            await TryRemoveAsync(mine, isOwn).ConfigureAwait(false);
+            await TryLeaveAsync(name, mine, isOwn).ConfigureAwait(false);
             throw;
         }
     }
@@ -106,8 +109,12 @@ internal sealed class OwnershipQueue(
         });
 
     /// <summary>Deletes a key, unless it was deleted and created again.</summary>
-    public Task<TxnOutcome> RemoveAsync(QueueEntry entry) =>
-        RemoveAsync(entry.Key, entry.CreateRevision, ComparisonTarget.CreateRevision);
+    public Task<TxnOutcome> RemoveAsync(QueueEntry entry) => access.WriteAsync<TxnOutcome>(writer =>
+    {
+        writer.Txn(new TxnShape(1, 1, 0));
+        writer.Compare(Fence(entry.Key.Span, entry.CreateRevision));
+        writer.DeleteRange(new DeleteOperation { Key = entry.Key.Span });
+    });
 
     /// <summary>Reads the oldest key of a queue, which is the owner, and the store's revision.</summary>
     public Task<(StoredKeyValue? Owner, long Revision)> OwnerAsync(
@@ -167,14 +174,6 @@ internal sealed class OwnershipQueue(
         writer.Compare(Fence(entry.Key.Span, entry.CreateRevision));
         writer.Put(new PutOperation { Key = entry.Key.Span, KeepValue = true, KeepLease = true });
     });
-
-    private Task<TxnOutcome> RemoveAsync(ReadOnlyMemory<byte> key, long revision, ComparisonTarget target) =>
-        access.WriteAsync<TxnOutcome>(writer =>
-        {
-            writer.Txn(new TxnShape(1, 1, 0));
-            writer.Compare(Fence(key.Span, revision, target));
-            writer.DeleteRange(new DeleteOperation { Key = key.Span });
-        });
 
     private async Task<QueueEntry> WaitAsync(
         ReadOnlyMemory<byte> name, QueueEntry mine, GrpcStatus lost, CancellationToken cancelled)
@@ -240,15 +239,19 @@ internal sealed class OwnershipQueue(
         }
     }
 
-    private async Task TryRemoveAsync(QueueEntry mine, bool withLease)
+    private async Task TryLeaveAsync(ReadOnlyMemory<byte> name, QueueEntry mine, bool isOwnLease)
     {
         try
         {
-            await RemoveAsync(mine.Key, mine.Claim, ComparisonTarget.ModRevision).ConfigureAwait(false);
-            if (withLease)
+            if (isOwnLease)
             {
+                // No client has learnt this lease, so none can hold the name with its key.
                 await access.WriteAsync<LeaseRevokeOutcome>(writer => writer.LeaseRevoke(mine.Lease))
                     .ConfigureAwait(false);
+            }
+            else
+            {
+                await QueueCleanup.RemoveIfWaitingAsync(access, name, mine).ConfigureAwait(false);
             }
         }
         catch (CallRefusedException)
@@ -291,10 +294,6 @@ internal sealed class OwnershipQueue(
     }
 
     private static byte[] EndOf(ReadOnlySpan<byte> name) => [.. name, (byte)'/' + 1];
-
-    private static Comparison Fence(
-        ReadOnlySpan<byte> key, long revision, ComparisonTarget target = ComparisonTarget.CreateRevision) =>
-        new() { Key = key, Target = target, Result = ComparisonResult.Equal, Number = revision };
 
     /// <summary><c>Claim</c> is the mod revision of the caller's key, or 0 if the key is gone.</summary>
     private readonly record struct Position(StoredKeyValue? Before, long Claim, long Revision);

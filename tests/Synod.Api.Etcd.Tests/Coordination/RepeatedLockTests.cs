@@ -122,7 +122,6 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
         var other = await AcquireAsync(Other);
         var first = await BeginToWaitAsync(calls: 1, _givesUp.Token);
         var cleanUp = await GiveUpAsync(callsLeft: 0);
-        await Queue.RemoveAsync(other);
         var delayed = _node.DelayNextWriteAsync();
         var retry = AcquireAsync(Mine);
         var enqueue = await delayed;
@@ -131,6 +130,7 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
         cleanUp();
         _node.Open.Set();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+        await Queue.RemoveAsync(other);
         Assert.Equal((await retry).CreateRevision, await OwnerAsync());
     }
 
@@ -141,6 +141,93 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => AcquireAsync(Mine, "", _givesUp.Token));
         Assert.Null(await OwnerAsync());
     }
+
+    /// <summary>The mutex of etcd's libraries takes over such a key without a write.</summary>
+    [Theory]
+    [InlineData("")]
+    [InlineData("a campaign")]
+    public async Task The_late_cleanup_of_a_call_keeps_a_key_that_has_become_the_owner(string value)
+    {
+        var other = await AcquireAsync(Other);
+        var call = AcquireAsync(Mine, value, _givesUp.Token);
+        await WaitForCallsAsync(1);
+        var cleanUp = await GiveUpAsync(callsLeft: 0);
+        await Queue.RemoveAsync(other);
+        var owner = await OwnerAsync();
+
+        cleanUp();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+        Assert.NotNull(owner);
+        Assert.Equal(owner, await OwnerAsync());
+    }
+
+    [Fact]
+    public async Task The_late_cleanup_of_a_call_deletes_a_key_that_waits_behind_another_one_by_then()
+    {
+        await AcquireAsync(Other);
+        await PutAsync("name/1-2", "", Other);
+        var call = await BeginToWaitAsync(calls: 1, _givesUp.Token);
+        var cleanUp = await GiveUpAsync(callsLeft: 0);
+        await Queue.Store.WriteAsync<DeleteOutcome>(
+            static writer => writer.DeleteRange(new DeleteOperation { Key = "name/1-2"u8 }));
+
+        cleanUp();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+        Assert.False(await HasMyKeyAsync());
+    }
+
+    /// <summary>Over ZeroMQ, the same key holds the name behind data, and in a semaphore with a free place.</summary>
+    [Theory]
+    [InlineData(true, "", "name/settings")]
+    [InlineData(true, "semaphore:2", "name/1")]
+    [InlineData(true, "", "name/1-1s3", "name/1-2s3")]
+    [InlineData(false, "", "name/1-1s3", "name/1-2s2")]
+    [InlineData(false, "", "name/1", "name/settings")]
+    [InlineData(false, "shared", "name/1")]
+    public async Task The_key_of_a_cancelled_call_stays_if_another_protocol_takes_it_for_an_owner(
+        bool stays, string value, params string[] olderKeys)
+    {
+        foreach (var key in olderKeys)
+        {
+            await PutAsync(key, value, Other);
+        }
+        var call = await BeginToWaitAsync(calls: 1, _givesUp.Token);
+
+        await _givesUp.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+        Assert.Equal(stays, await HasMyKeyAsync());
+    }
+
+    [Fact]
+    public async Task A_cancelled_call_without_a_lease_releases_a_lock_that_it_has_got()
+    {
+        var delayed = _node.DelayNextWriteAsync();
+        var call = AcquireAsync(lease: 0, "", _givesUp.Token);
+        var grant = await delayed;
+        await _givesUp.CancelAsync();
+
+        grant();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+        Assert.Null(await OwnerAsync());
+    }
+
+    private Task<StoreOutcome> PutAsync(string key, string value, long lease) =>
+        Queue.Store.WriteAsync<StoreOutcome>(writer => writer.Put(new PutOperation
+        {
+            Key = Encoding.UTF8.GetBytes(key),
+            Value = Encoding.UTF8.GetBytes(value),
+            Lease = lease,
+        }));
+
+    private async Task<bool> HasMyKeyAsync() => !(await Queue.Store.WriteAsync<TxnOutcome>(static writer =>
+    {
+        writer.Txn(new TxnShape(1, 0, 0));
+        writer.Compare(OwnershipQueue.Fence("name/2"u8, revision: 0));
+    })).Succeeded;
 
     private Task<QueueEntry> AcquireAsync(long lease, string value = "", CancellationToken cancelled = default) => Queue
         .AcquireAsync(Name, lease, Encoding.UTF8.GetBytes(value), new GrpcStatus(GrpcCode.Unknown, "lost"), cancelled)

@@ -1,0 +1,98 @@
+using Synod.Coordination;
+using Synod.KeyValue;
+using Synod.KeyValue.Commands;
+using Synod.KeyValue.Outcomes;
+using Synod.KeyValue.Reads;
+
+namespace Synod.Api.Etcd.Coordination;
+
+/// <summary>Deletes the key of a call that has stopped waiting, unless its client may hold the name.</summary>
+/// <remarks>
+/// The deletion can come at any later time. Meanwhile the client can get the name with the same lease, and so with the
+/// same key. The mutex of etcd's libraries and the locks over ZeroMQ do that without a write. So the deletion requires
+/// older keys that exclude the client in every protocol. They prove that its key has never been an owner.
+/// </remarks>
+internal static class QueueCleanup
+{
+    /// <summary>A transaction has room for so many comparisons beside that of the key itself.</summary>
+    private static readonly int BlockersMax = CommandLimits.Default.TransactionOperationsMax - 1;
+
+    /// <summary>Does nothing if another call has written the key since, because that call still waits.</summary>
+    public static async Task RemoveIfWaitingAsync(StoreAccess access, ReadOnlyMemory<byte> name, QueueEntry mine)
+    {
+        // Each further attempt follows the deletion of an older key, so their number is limited.
+        while (await ReadBlockersAsync(access, name, mine).ConfigureAwait(false) is [_, ..] blockers)
+        {
+            var outcome = await access.WriteAsync<TxnOutcome>(writer =>
+            {
+                writer.Txn(new TxnShape(1 + blockers.Count, 1, 0));
+                writer.Compare(OwnershipQueue.Fence(mine.Key.Span, mine.Claim, ComparisonTarget.ModRevision));
+                foreach (var blocker in blockers)
+                {
+                    writer.Compare(OwnershipQueue.Fence(blocker.Key, blocker.CreateRevision));
+                }
+                writer.DeleteRange(new DeleteOperation { Key = mine.Key.Span });
+            }).ConfigureAwait(false);
+            if (outcome.Succeeded)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>An outdated state does no harm, because the deletion compares the keys again.</summary>
+    private static Task<List<Candidate>> ReadBlockersAsync(
+        StoreAccess access, ReadOnlyMemory<byte> name, QueueEntry mine) =>
+        access.ReadAsync(
+            (rights, _) => rights.MayWatch(OwnershipQueue.RangeOf(name.Span)),
+            store => BlockersOf(store, name.Span, mine), CancellationToken.None, asksQuorum: false);
+
+    /// <summary>Older keys that fill the name: one as a rule, or all places of a semaphore. Otherwise none.</summary>
+    private static List<Candidate> BlockersOf(OrderedStore store, ReadOnlySpan<byte> name, QueueEntry mine)
+    {
+        var range = OwnershipQueue.RangeOf(name);
+        var queue = new OlderCandidates(name.Length + 1, mine);
+        store.Range(new RangeQuery { Key = range.First.Span, RangeEnd = range.End.Span }, ref queue);
+        if (!queue.HasClaim || queue.All.Count == 0)
+        {
+            return [];
+        }
+        var places = queue.All.Min(static candidate => candidate.HoldersMax);
+        if (places > Math.Min(queue.All.Count, BlockersMax))
+        {
+            return [];
+        }
+        // The newest keys stay longest.
+        return
+        [
+            .. queue.All.OrderBy(static candidate => candidate.HoldersMax)
+                .ThenByDescending(static candidate => candidate.CreateRevision).Take(places),
+        ];
+    }
+
+    private readonly record struct Candidate(byte[] Key, long CreateRevision, int HoldersMax);
+
+    private struct OlderCandidates(int prefixLength, QueueEntry mine) : IKeyValueSink
+    {
+        public List<Candidate> All { get; } = [];
+
+        /// <summary>Whether the call's own key exists as the call has written it.</summary>
+        public bool HasClaim { get; private set; }
+
+        public void Take(in KeyValueView keyValue)
+        {
+            var ending = keyValue.Key[prefixLength..];
+            if (keyValue.Key.SequenceEqual(mine.Key.Span))
+            {
+                HasClaim = keyValue.ModRevision == mine.Claim;
+            }
+            else if (keyValue.CreateRevision < mine.CreateRevision && QueueKeys.IsCandidate(ending, keyValue.Lease))
+            {
+                var mark = QueueKeys.MarkOf(keyValue.Value, keyValue.CreateRevision, keyValue.ModRevision);
+                All.Add(new Candidate(
+                    keyValue.Key.ToArray(), keyValue.CreateRevision,
+                    QueueKeys.HoldersMaxOf(ending, keyValue.Lease, mark)));
+            }
+        }
+    }
+}
