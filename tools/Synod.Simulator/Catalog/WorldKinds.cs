@@ -15,6 +15,8 @@ internal static class WorldKinds
         StoreWorlds.Zodb,
         ApiWorlds.Slices,
         ApiWorlds.Tree,
+        ApiWorlds.Redis,
+        ApiWorlds.Locks,
         NodeWorlds.WholeNodes,
         NodeWorlds.Discovery,
         NodeWorlds.Breakdowns,

@@ -67,6 +67,9 @@ internal sealed class TreeWorld
 
     public ChildrenJudge Lists { get; }
 
+    /// <summary>Clients that ping at the deadlines of their sessions; null if the world has none.</summary>
+    public DeadlineClients? Deadlines { get; set; }
+
     public TreeBug Bug { get; }
 
     public bool HasLinearizableReads { get; }
@@ -104,6 +107,7 @@ internal sealed class TreeWorld
         List<TreeClient> clients = [.. Enumerable.Range(0, 5).Select(number => new TreeClient(this, number))];
         clients.AddRange(_isSlow ? [new(this, clients.Count) { OnlyLists = true }] : []);
         clients.ForEach(static client => client.Tick());
+        Deadlines?.Start();
         Look();
         World.OnObserved = Lists.Look;
         var faults = new FaultInjector(World, Chance.Fork());
