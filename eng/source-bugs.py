@@ -23,7 +23,7 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 COPY = ROOT / "artifacts" / "source-bugs"
-SOURCES = ("src", "tools/Synod.Simulation")
+SOURCES = ("src", "tools/Synod.Simulation", "tools/Synod.Simulator")
 
 PAXOS = "src/Synod.Paxos/Multi/"
 ENGINE = "src/Synod.Engine/"
@@ -132,12 +132,6 @@ BUGS = [
         (STORE + "Leases/LeaseRunner.cs",
          "var counts = reader.LeaseLeader() == _leases.Leader;\n        var seen = reader.Slot();\n        var ended = 0;",
          "var counts = reader.LeaseLeader() == _leases.Leader || BUG;\n        var seen = reader.Slot();\n        var ended = 0;")]),
-    ("renewed during its expiry", "a lease is renewed while the command that ends it is under way", [
-        (STORE + "Leases/LeaseSchedule.cs", "if (record.Deadline <= Now)\n        {\n            return Answer(",
-         "if (record.Deadline <= Now && !BUG)\n        {\n            return Answer(")]),
-    ("renewed above its checkpoint", "a renewal is answered although the next leader would give the lease less time", [
-        (STORE + "Leases/LeaseSchedule.cs", "if (isRecorded && record.GraceUntil <= Now)",
-         "if (isRecorded && record.GraceUntil <= Now && !BUG)")]),
     ("grace is counted down", "a new leader counts a lease down that the last one has renewed in its grace", [
         (STORE + "Leases/LeaseSchedule.cs", "Start(number, grace != 0 ?",
          "Start(number, grace != 0 && (record.Checkpoint == 0 || !BUG) ?")]),
@@ -481,15 +475,83 @@ SHARE_BUGS = [
 ]
 FIRST_SHARE_BUG = len(BUGS) + 1
 BUGS += SHARE_BUGS
-LIFE_SEEDS_MAX = 40  # Each takes some seconds.
+
+# Bugs that the world of Redis's connections must find.
+REDIS = "src/Synod.Api.Redis/"
+REDIS_BUGS = [
+    ("redis: WATCH holds nothing", "a watched register can be removed before the EXEC", [
+        (REDIS + "Transactions/TransactionCommands.cs", "transaction.Watch(watch, state);",
+         "transaction.Watch(watch, state);\n            if (BUG) { watch.Release(); }")]),
+    ("redis: EXEC after a failed WATCH", "a transaction runs although its WATCH was refused", [
+        (REDIS + "Transactions/Transaction.cs", ': name == "watch" ?', ': name == "watch" && !BUG ?')]),
+    ("redis: script ignores WATCH", "a transaction that runs on its own node does not check the watched keys", [
+        (REDIS + "Transactions/TransactionCalls.cs", "== false).Any())", "== false).Any() && !BUG)")]),
+    ("redis: pipeline without order", "the commands of a pipeline take effect in any order", [
+        (REDIS + "RedisApi.cs", "_options.OrdersPipelines)", "_options.OrdersPipelines && !BUG)")]),
+    ("redis: guessed failure", "an unknown outcome is reported as not executed", [
+        (REDIS + "Connections/FailureText.cs", '_ => "UNKNOWN', '_ when BUG => "TRYAGAIN later",\n        _ => "UNKNOWN')]),
+    ("redis: WATCH outlives its client", "the watches of a closed connection hold their registers for ever", [
+        (REDIS + "Connections/RedisConnection.cs", "session.Export?.Dispose();\n            session.Transaction.Discard();",
+         "session.Export?.Dispose();\n"
+         "            if (session.Transaction.WatchedCount == 0 || !BUG) { session.Transaction.Discard(); }")]),
+]
+FIRST_REDIS_BUG = len(BUGS) + 1
+BUGS += REDIS_BUGS
+
+# Bugs that the world of locks must find. Some of its clients renew their leases at the deadline.
+QUEUES = "src/Synod.Api.Etcd/Coordination/"
+LOCK_BUGS = [
+    ("lock: cleanup of an owner", "a cancelled call deletes its key although that has become the owner", [
+        (QUEUES + "QueueCleanup.cs", "OwnershipQueue.Fence(blocker.Key, blocker.CreateRevision)",
+         "BUG ? OwnershipQueue.Fence(mine.Key.Span, mine.CreateRevision)\n"
+         "                    : OwnershipQueue.Fence(blocker.Key, blocker.CreateRevision)")]),
+    ("lock: lost wake-up", "a waiter misses a deletion in the revision after its read", [
+        (QUEUES + "OwnershipQueue.cs", "WatchRange.Single(mine.Key)], revision + 1,",
+         "WatchRange.Single(mine.Key)], revision + (BUG ? 2 : 1),")]),
+    ("renewed during its expiry", "a lease is renewed while the command that ends it is under way", [
+        (STORE + "Leases/LeaseSchedule.cs", "if (record.Deadline <= Now)\n        {\n            return Answer(",
+         "if (record.Deadline <= Now && !BUG)\n        {\n            return Answer(")]),
+    ("renewed above its checkpoint", "a renewal is answered although the next leader would give the lease less time", [
+        (STORE + "Leases/LeaseSchedule.cs", "if (isRecorded && record.GraceUntil <= Now)",
+         "if (isRecorded && record.GraceUntil <= Now && !BUG)")]),
+]
+FIRST_LOCK_BUG = len(BUGS) + 1
+BUGS += LOCK_BUGS
+
+# Bugs that the world of ZooKeeper's tree must find.
+KEEPER = "src/Synod.ZooKeeper/Sessions/SessionKeeper.cs"
+TREE_BUGS = [
+    ("tree: renewed during a verdict", "a session is renewed while the command that ends it or warns of that is under way", [
+        (KEEPER, "deadline.Verdicts == _proposed))", "deadline.Verdicts == _proposed && !BUG))")]),
+    ("tree: renewed while counted", "a session is renewed although the next leader would give it less time", [
+        (KEEPER, "if (IsCounted(session, state) ||", "if ((IsCounted(session, state) && !BUG) ||")]),
+]
+FIRST_TREE_BUG = len(BUGS) + 1
+BUGS += TREE_BUGS
+
+# Bugs in the code that the simulator replaces. Only a test with a real process finds them.
+DISK_BUGS = [
+    ("disk: renamed without a sync", "a snapshot gets its name without its last sync", [
+        (STORAGE + "Disks/TemporaryFile.cs", "disk.SyncData(_handle);\n        Close();",
+         "if (!BUG) { disk.SyncData(_handle); }\n        Close();")]),
+    ("disk: name without a sync", "the directory is not synced after a rename", [
+        (STORAGE + "Disks/FileDisk.cs", "PathOf(name));\n        SyncDirectory(_directory);",
+         "PathOf(name));\n        if (!BUG) { SyncDirectory(_directory); }")]),
+]
+FIRST_DISK_BUG = len(BUGS) + 1
+BUGS += DISK_BUGS
+
+# The most seeds of some kinds of worlds (see kind_of). A seed of these takes seconds, and real disks have no world.
+SEEDS_MAX = {7: 40, 8: 40, 9: 40, 10: 40, 13: 40, 14: 0}
 
 
 def kind_of(number):
     """The worlds that can show a bug: 0 the log, 1 registers, 2 objects, 3 members, 4 catch-up, 5 whole nodes,
     6 transactions, 7 the life of a cluster, 8 a life with full disks and slow backups, 9 one with slow links and
-    an absent member, 10 a cluster that places its chunks."""
+    an absent member, 10 a cluster that places its chunks, 11 Redis, 12 locks, 13 the tree, 14 none."""
     firsts = (FIRST_REGISTER_BUG, FIRST_OBJECT_BUG, FIRST_MEMBER_BUG, FIRST_CATCH_UP_BUG, FIRST_NODE_BUG,
-              FIRST_TRANSACTION_BUG, FIRST_LIFE_BUG, FIRST_SPACE_BUG, FIRST_LINK_BUG, FIRST_SHARE_BUG)
+              FIRST_TRANSACTION_BUG, FIRST_LIFE_BUG, FIRST_SPACE_BUG, FIRST_LINK_BUG, FIRST_SHARE_BUG,
+              FIRST_REDIS_BUG, FIRST_LOCK_BUG, FIRST_TREE_BUG, FIRST_DISK_BUG)
     return sum(number >= first for first in firsts)
 
 
@@ -507,7 +569,6 @@ RARE = {
     "snapshot forgets answers": "After_an_install_every_later_decree_comes_to_the_same",
     "replaced session runs": "A_new_session_supersedes_the_nodes_earlier_one",
     "stale expiry counts": "An_expiry_of_an_earlier_leader_ends_nothing",
-    "renewed during its expiry": "A_renewal_after_the_deadline_waits_for_the_expiry",
     "register promised too early": "Acceptors_answer_only_when_their_state_is_durable",
     "time to live of another value": "A_time_to_live_that_was_never_chosen_does_not_count_for_another_change",
     "low ballots after a change":
@@ -527,7 +588,8 @@ RARE = {
     "life: chunks flood a link": "An_upload_that_outlasts_every_deadline_succeeds",
     "one slot early": "A_wrong_vote_during_a_change_is_found",
     "mark not synced at start": "The_mark_survives_a_killed_process_and_then_a_power_failure",
-    "renewed above its checkpoint": "A_recorded_time_is_cleared_before_a_renewal_is_confirmed",
+    "disk: renamed without a sync": "A_file_is_synced_before_its_rename_and_its_name_before_any_later_work",
+    "disk: name without a sync": "A_file_is_synced_before_its_rename_and_its_name_before_any_later_work",
 }
 
 SWITCH = """namespace Synod.Paxos;
@@ -560,6 +622,7 @@ using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Life;
 using Synod.Simulation.WholeNodes.Shares;
 using Synod.Simulation.Worlds;
+using Synod.Simulator.Catalog;
 
 while (Console.ReadLine() is { } line)
 {
@@ -584,6 +647,9 @@ while (Console.ReadLine() is { } line)
             9 => new ClusterLife(numbers[0], Hardships.SlowLinks | Hardships.NewDisks | Hardships.Absence
                 | Hardships.LongValues | Hardships.Expiry).Run().World.Violations,
             10 => new PlacedLife(numbers[0], 3 + (int)(numbers[0] % 6)).Run().World.Violations,
+            11 => ApiWorlds.Redis.Run(new SeedRun(numbers[0])).Violations,
+            12 => ApiWorlds.Locks.Run(new SeedRun(numbers[0])).Violations,
+            13 => ApiWorlds.Tree.Run(new SeedRun(numbers[0])).Violations,
             _ => new NodeWorld(numbers[0]).Run().Violations,
         };
         violation = violations.Count > 0 ? violations[0].ReplaceLineEndings(" ") : "";
@@ -603,7 +669,7 @@ PROJECT = """<Project Sdk="Microsoft.NET.Sdk">
     <AssemblyName>Synod.Simulation.Tests</AssemblyName>
   </PropertyGroup>
   <ItemGroup>
-    <ProjectReference Include="../Synod.Simulation/Synod.Simulation.csproj" />
+    <ProjectReference Include="../Synod.Simulator/Synod.Simulator.csproj" />
   </ItemGroup>
 </Project>
 """
@@ -643,7 +709,7 @@ def missing_tests():
     """The tests in RARE that do not exist."""
     texts = "".join(path.read_text() for path in (ROOT / "tests").glob("*/**/*.cs") if "obj" not in path.parts)
     return [f'"{name}": there is no test {test}' for name, test in RARE.items()
-            if f"void {test}(" not in texts]
+            if f" {test}(" not in texts]
 
 
 def build():
@@ -657,20 +723,29 @@ def build():
         check=True, cwd=COPY)
 
 
-def run_fixed_test(number: int, test: str) -> str:
-    """Runs a test of the last Release build on the assemblies with the bugs. Returns its first failure, or nothing."""
-    source = next(path for path in (ROOT / "tests").glob("*/**/*.cs") if f"void {test}(" in path.read_text())
-    project = source.relative_to(ROOT / "tests").parts[0]
-    built, folder = ROOT / "tests" / project / "bin/Release/net10.0", COPY / "tests" / project
-    if not built.exists():
-        sys.exit(f"--tests needs a build: dotnet build tests/{project} -c Release")
-    shutil.copytree(built, folder, dirs_exist_ok=True)
+def copy_with_bugs(project: str, program: str) -> pathlib.Path:
+    """Copies the last Release build of a project, with the assemblies that have the bugs. Returns its program."""
+    built = next((ROOT / project / "bin/Release").rglob(program), None)
+    if built is None:
+        sys.exit(f"--tests needs a build: dotnet build {project} -c Release")
+    folder = COPY / "tested" / project
+    shutil.copytree(built.parent, folder, dirs_exist_ok=True)
     for assembly in (COPY / "hunter").glob("Synod.*.dll"):
         if not assembly.stem.endswith(".Tests"):
             shutil.copy(assembly, folder)
+    return folder / program
+
+
+def run_fixed_test(number: int, test: str) -> str:
+    """Runs a test of the last Release build on the assemblies with the bugs. Returns its first failure, or nothing."""
+    source = next(path for path in (ROOT / "tests").glob("*/**/*.cs") if f" {test}(" in path.read_text())
+    project = source.relative_to(ROOT / "tests").parts[0]
+    variables = {**os.environ, "PLANTED_BUG": str(number)}
+    if project == "Synod.EndToEnd.Tests":
+        variables["TESTED_SYNOD"] = str(copy_with_bugs("src/Synod.Server", "synod"))
     output = subprocess.run(
-        ["dotnet", "test", str(folder / f"{project}.dll"), "--filter", test], text=True, capture_output=True,
-        env={**os.environ, "PLANTED_BUG": str(number)}, check=False).stdout
+        ["dotnet", "test", str(copy_with_bugs(f"tests/{project}", f"{project}.dll")), "--filter", test], text=True,
+        capture_output=True, env=variables, check=False).stdout
     return " ".join(output.partition("Error Message:")[2].partition("Stack Trace:")[0].split())
 
 
@@ -770,7 +845,7 @@ def main():
     hunt = Hunt(len(os.sched_getaffinity(0)))
     seeds = range(options.first, options.first + options.seeds)
     kinds = {kind_of(number) for number, _ in wanted}
-    shown = {kind: hunt.survey(seeds[:LIFE_SEEDS_MAX] if kind >= 7 else seeds, kind) for kind in kinds}
+    shown = {kind: hunt.survey(seeds[:SEEDS_MAX.get(kind)], kind) for kind in kinds}
     not_found = 0
     print(f"{'bug':36} {'seed':>5} {'reached':>8}  violation", flush=True)
     results = hunt.find_all([number for number, _ in wanted], shown)
