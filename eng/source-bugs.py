@@ -3,6 +3,7 @@
 
   eng/source-bugs.py                   every bug, at most 500 seeds each
   eng/source-bugs.py "early promise"   only the bugs whose names match this regular expression
+  eng/source-bugs.py --worlds redis    only the bugs that this kind of world must find
   eng/source-bugs.py --seeds 2000 --list
 
 All bugs are compiled into one copy below artifacts/, and a number switches one of them on. The product itself stays as
@@ -541,6 +542,10 @@ DISK_BUGS = [
 FIRST_DISK_BUG = len(BUGS) + 1
 BUGS += DISK_BUGS
 
+# The name of each kind of world (see kind_of), for --worlds.
+WORLDS = ("log", "registers", "zodb", "members", "catch-up", "whole-nodes", "transactions", "lives", "lives", "lives",
+          "three-copies", "redis", "locks", "tree", "real-disks")
+
 # The most seeds of some kinds of worlds (see kind_of). A seed of these takes seconds, and real disks have no world.
 SEEDS_MAX = {7: 40, 8: 40, 9: 40, 10: 40, 13: 40, 14: 0}
 
@@ -823,13 +828,15 @@ class Hunt:
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("name", nargs="?", default="")
+    parser.add_argument("--worlds", nargs="+", choices=sorted(set(WORLDS)), default=WORLDS, metavar="WORLD",
+                        help="only the bugs of these worlds: %(choices)s")
     parser.add_argument("--seeds", type=int, default=500, help="the most seeds for each bug")
     parser.add_argument("--first", type=int, default=1, help="the first seed")
     parser.add_argument("--list", action="store_true", help="name the bugs and end")
     parser.add_argument("--no-build", action="store_true", help="use the copy that was built last")
     parser.add_argument("--tests", action="store_true", help="a rare bug that no seed finds must fail its test")
     options = parser.parse_args()
-    wanted = [(n, b) for n, b in enumerate(BUGS, 1) if re.search(options.name, b[0])]
+    wanted = [(n, b) for n, b in enumerate(BUGS, 1) if re.search(options.name, b[0]) and WORLDS[kind_of(n)] in options.worlds]
     missing = plant(ROOT, write=False) + missing_tests()
     if missing:
         print("These places in the source have changed. Describe the bugs again:", *missing, sep="\n")
