@@ -41,6 +41,9 @@ public sealed class RegisterCounters
     /// <summary>The passes that have begun. A change of members discards the one in progress.</summary>
     internal long CatchUpsBegun { get; set; }
 
+    /// <summary>The value of <see cref="CatchUpsBegun"/> when the last complete pass had begun.</summary>
+    internal long LastCompleteCatchUp { get; set; }
+
     /// <summary>Registers whose newest value this node has got by such a pass.</summary>
     public long CaughtUp { get; internal set; }
 

@@ -3,6 +3,7 @@ using Synod.Paxos;
 using Synod.Registers.Core;
 using Synod.Registers.Membership;
 using Synod.Registers.Messages;
+using Synod.Registers.Repair;
 using Synod.Registers.Requests;
 using Synod.Registers.Storage;
 using Synod.Storage.Journals;
@@ -29,6 +30,7 @@ public sealed class RegisterNode : IRegisterNode
     private readonly IChangeFunction _function;
     private readonly RegisterEnvironment _environment;
     private readonly RequestInbox _inbox;
+    private readonly CatchUpRequests _catchUps;
     private readonly RegisterStorage _storage;
     private readonly Func<Instant, Instant> _coreTurn;
     private readonly Func<Instant, Instant> _journalTurn;
@@ -55,6 +57,7 @@ public sealed class RegisterNode : IRegisterNode
             environment.Journal, environment.Checkpoints, options.ClockDriftMax, environment.WakeCore,
             environment.WakeJournal);
         _inbox = new RequestInbox(options, environment.WakeRequests);
+        _catchUps = new CatchUpRequests(Counters);
         _coreTurn = TurnCore;
         _journalTurn = _storage.JournalTurn;
     }
@@ -180,12 +183,25 @@ public sealed class RegisterNode : IRegisterNode
         _environment.WakeCore();
     }
 
+    /// <summary>
+    /// Ends when this node's disk has every change that was chosen before the call. The result is false if the node
+    /// cannot catch up now: it has no vote, its members change, or its disk is full.
+    /// </summary>
+    internal Task<bool> CatchUpAsync()
+    {
+        var end = _catchUps.Add();
+        _environment.WakeCore();
+        return end;
+    }
+
     private Instant TurnCore(Instant now)
     {
         if (_isStopping || Fault is not null)
         {
             _inbox.Close();
             _membership.Stop();
+            _catchUps.Begin(null);
+            _catchUps.End(null);
             return Instant.Never;
         }
         now = UpdateTime(now);
@@ -202,9 +218,11 @@ public sealed class RegisterNode : IRegisterNode
         now = UpdateTime(_acceptor.Now);
         more |= _acceptor.RestoreExpiries();
         _membership.Actor?.CatchUp.IsPaused = _noSpace is not null;
+        _catchUps.Begin(_membership.Actor?.CatchUp);
         var next = _acceptor.ForgetPromises();
         _membership.Transactions.Turn();
         next = Instant.Min(next, _membership.Actor?.Turn(_storage.Records.PersistedUpTo) ?? Instant.Never);
+        _catchUps.End(_membership.Actor?.CatchUp);
         next = Instant.Min(next, _membership.Transactions.Next);
         if (_storage.Expiries.TryTakeRecordDue(now, out var recordDue))
         {

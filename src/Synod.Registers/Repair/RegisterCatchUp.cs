@@ -63,8 +63,10 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
     /// <summary>Whether the disk is full. The rest of the journal is then needed for deletions.</summary>
     public bool IsPaused { get; set; }
 
+    public bool CanRun => IsEnabled && !IsPaused;
+
     /// <summary>When the next turn is due.</summary>
-    public Instant Next => !IsEnabled || IsPaused || _stage == Stage.Syncing || !Writes.HasRoom
+    public Instant Next => !CanRun || _stage == Stage.Syncing || !Writes.HasRoom
         || (Writes.Count > 0 && _missed.Count == 0)
         ? Instant.Never
         : Due;
@@ -78,7 +80,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
     /// <summary>While the members change, the rescan writes the registers.</summary>
     private bool IsEnabled => context.Options.CatchUpEvery is not null && context.IsMember && !context.IsChanging;
 
-    /// <summary>A link has come up, so this node may have missed changes.</summary>
+    /// <summary>This node may have missed changes, for example because a link has come up.</summary>
     public void Request()
     {
         // A pass that has compared nothing yet begins again, because its answers can be of any age.
@@ -118,7 +120,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
     /// <param name="persistedUpTo">The last durable record.</param>
     public void Turn(ulong persistedUpTo)
     {
-        if (!IsEnabled || IsPaused || context.Now < Due)
+        if (!CanRun || context.Now < Due)
         {
             return;
         }
@@ -142,6 +144,7 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
         if (_stage == Stage.Syncing && _durableAfter <= persistedUpTo)
         {
             context.Counters.CatchUps++;
+            context.Counters.LastCompleteCatchUp = context.Counters.CatchUpsBegun;
             context.Horizons.RaiseOwn(_horizon);
             _due = _isWantedAgain ? context.Now : context.Now + context.Options.CatchUpEvery!.Value;
             (_stage, _isWantedAgain) = (Stage.Resting, false);

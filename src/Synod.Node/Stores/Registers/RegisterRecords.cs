@@ -3,6 +3,7 @@ using Synod.Node.Backup;
 using Synod.Paxos;
 using Synod.Registers;
 using Synod.Registers.Storage;
+using RegisterView = Synod.Registers.RegisterView;
 
 namespace Synod.Node.Stores.Registers;
 
