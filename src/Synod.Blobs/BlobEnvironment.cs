@@ -41,6 +41,11 @@ public sealed record BlobEnvironment(
     /// <summary>Whether the last listing of the disk could read all its directories and packs.</summary>
     internal Func<bool> WasListingComplete { get; init; } = static () => true;
 
+    /// <summary>
+    /// Brings this node's copy of the metadata up to date. Returns false if the chunks of that copy must stay for now.
+    /// </summary>
+    internal Func<Task<bool>> CatchUpMetadata { get; init; } = static () => Task.FromResult(true);
+
     /// <summary>Without it, every voter keeps every chunk.</summary>
     internal PlacementEnvironment? Placement { get; init; }
 }

@@ -14,6 +14,8 @@ internal sealed class LocalChunks(IChunkDisk disk)
 
     public void Mark(ChunkId id) => _unreferenced.Remove(id);
 
+    public bool IsUnmarked(ChunkId id) => _unreferenced.Contains(id);
+
     public Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content)
     {
         // The pass may have read the lists before this upload added the chunk to its list.

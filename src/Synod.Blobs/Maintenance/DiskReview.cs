@@ -46,15 +46,26 @@ internal sealed class DiskReview(BlobNode node)
     public bool Has(ChunkId id) => _intact.Contains(id);
 
     /// <summary>Deletes those of the chunks that were neither marked nor stored during this pass.</summary>
-    public async Task CollectAsync(IEnumerable<ChunkId> chunks)
+    /// <returns>False if they must wait for another pass.</returns>
+    public async Task<bool> CollectAsync(IEnumerable<ChunkId> chunks)
     {
-        foreach (var id in chunks)
+        var unused = chunks.Where(node.Local.IsUnmarked).ToList();
+
+        // The pass has read a quorum, so this voter's own registers can still name these chunks. A recovery from this
+        // voter alone would then have objects without content.
+        if (unused.Count > 0 && node.Members.Voters.IsVoter(node.Environment.Self)
+            && !await node.Environment.CatchUpMetadata())
+        {
+            return false;
+        }
+        foreach (var id in unused)
         {
             if (await node.Local.DeleteIfUnmarkedAsync(id))
             {
                 node.Counters.Collected++;
             }
         }
+        return true;
     }
 
     /// <summary>The status is Missing only if no member has the chunk.</summary>

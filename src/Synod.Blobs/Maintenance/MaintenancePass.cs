@@ -21,17 +21,18 @@ internal sealed class MaintenancePass(BlobNode node, DiskReview disk)
     private long _missing;
     private int _warnings;
 
-    /// <summary>Returns whether this node has all committed chunks.</summary>
+    /// <summary>Returns whether this node has all committed chunks, and has deleted the unused ones.</summary>
     public async Task<bool> RunAsync(Configuration voters)
     {
         await _metadata.ReviewObjectsAsync();
         (_missing, _warnings) = (0, 0);
         var chunks = await disk.BeginAsync();
+        bool hasCollected;
         try
         {
             await _metadata.VisitListsAsync(VisitAsync);
             await AwaitRepairsAsync(0);
-            await disk.CollectAsync(chunks);
+            hasCollected = await disk.CollectAsync(chunks);
         }
         finally
         {
@@ -52,7 +53,7 @@ internal sealed class MaintenancePass(BlobNode node, DiskReview disk)
                 RegisterKeys.OfProgress(node.Environment.Self), _ => RecordCodec.Write(voters.Number),
                 ignoresMemoryLimit: true);
         }
-        return isComplete;
+        return isComplete && hasCollected;
     }
 
     private async Task VisitAsync(ListedBlob blob)

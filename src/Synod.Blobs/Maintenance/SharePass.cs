@@ -31,14 +31,14 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
         var chunks = await disk.BeginAsync();
         Layout layout;
         long lacking, lost;
-        bool hasMissed;
+        bool hasMissed, hasCollected;
         try
         {
             layout = (await node.Placement.ReadAsync())!;
             var owned =
                 Enumerable.Range(0, ChunkTable.Partitions).Where(p => layout.OwnersOf(p).Contains(self)).ToHashSet();
             var used = await ReadCensusAsync([.. owned.Union(chunks.Select(ChunkTable.PartitionOf))]);
-            await disk.CollectAsync(chunks.Where(id => !used.ContainsKey(id)));
+            hasCollected = await disk.CollectAsync(chunks.Where(id => !used.ContainsKey(id)));
             Handover.Begin(layout, wasClosed && disk.HasListedAll, chunks.Where(
                 id => used.GetValueOrDefault(id) > ChunkUse.Deleted && !owned.Contains(ChunkTable.PartitionOf(id))));
             var absent = used.Where(each => !disk.Has(each.Key) && owned.Contains(ChunkTable.PartitionOf(each.Key)))
@@ -73,7 +73,7 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
             node.Environment.Warn("The drain cannot end, because some chunk files cannot be listed. Repair the disk, "
                 + "or stop this member: the others then use their own copies.");
         }
-        return await Handover.RunAsync() && lacking == 0 && !isUndrainable;
+        return await Handover.RunAsync() && lacking == 0 && hasCollected && !isUndrainable;
     }
 
     private async Task<Dictionary<ChunkId, ChunkUse>> ReadCensusAsync(List<int> partitions)

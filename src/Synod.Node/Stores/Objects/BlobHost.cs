@@ -163,6 +163,8 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
             MetadataFill = () => registers.Bytes / (registers.BytesMaxOfCluster * UploadsPart),
             IsDiskFull = () => !_chunks.HasRoom,
             WasListingComplete = () => _chunks.WasListingComplete,
+            // Registers on a full disk cannot catch up, and only the deletion of chunks can make room for them.
+            CatchUpMetadata = async () => await registers.CatchUpAsync() || _registers.IsDiskFull,
             Clock = _context.Machine.Time.GetUtcNow,
             AreMembersUpgraded = () => _context.Keys.Node.Members is [_, ..] members
                 && members.All(static member => member.Level >= FeatureLevel.Transactions),
