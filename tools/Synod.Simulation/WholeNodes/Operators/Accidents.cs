@@ -11,19 +11,25 @@ internal sealed class Accidents(NodeWorld world, Chance chance)
 
     private bool _isHappening;
 
-    public bool AreOn { get; set; }
+    /// <summary>The part of the frames that is lost, and the part of the frames and syncs that is late.</summary>
+    private (double Loss, double Spikes) _noise;
 
+    /// <summary>While it is off, the links also lose nothing, and neither they nor the disks have spikes.</summary>
+    public bool AreOn
+    {
+        get;
+        set
+        {
+            field = value;
+            ApplyNoise(value ? _noise : default);
+        }
+    }
+
+    /// <summary>The noise begins at once, so that the founding of a cluster has it too.</summary>
     public async Task RunAsync()
     {
-        var (loss, spikes) = (chance.OneIn(4) ? 0.02 : 0, chance.OneIn(3) ? 0.02 : 0);
-        foreach (var (_, _, link) in world.Network.All())
-        {
-            (link.Loss, link.Spikes) = (loss, spikes);
-        }
-        foreach (var machine in world.Machines)
-        {
-            machine.Conditions.Spikes = spikes;
-        }
+        _noise = (chance.OneIn(4) ? 0.02 : 0, chance.OneIn(3) ? 0.02 : 0);
+        ApplyNoise(_noise);
         for (var pauseMax = chance.Pick([1500, 5000, 20_000]); ;)
         {
             await world.Routines.DelayAsync(chance.Between(200, pauseMax));
@@ -53,6 +59,23 @@ internal sealed class Accidents(NodeWorld world, Chance chance)
         foreach (var (from, to, link) in world.Network.All())
         {
             link.IsCut = link.Keeps = machines.Any(m => m.Index == from) != machines.Any(m => m.Index == to);
+        }
+    }
+
+    private void ApplyNoise((double Loss, double Spikes) noise)
+    {
+        if (_noise == default)
+        {
+            return; // A script without noise can have set conditions of its own.
+        }
+        foreach (var (_, _, link) in world.Network.All())
+        {
+            link.Loss = noise.Loss;
+            link.Spikes = noise.Spikes;
+        }
+        foreach (var machine in world.Machines)
+        {
+            machine.Conditions.Spikes = noise.Spikes;
         }
     }
 

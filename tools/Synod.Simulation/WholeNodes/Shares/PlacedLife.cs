@@ -78,7 +78,7 @@ internal sealed class PlacedLife
         var hasAccidents = _cluster.Tools.Accidents.AreOn = _chance.OneIn(2);
         _done.Add(episode.Method.Name[..^"Async".Length] + (hasAccidents ? " with accidents" : ""));
         World.Scheduler.Say($"episode: {_done[^1]}");
-        _cluster.Content.MayFail = hasAccidents || World.Network[0, 1].Loss > 0;
+        _cluster.Content.MayFail = hasAccidents;
         await episode();
         await World.Routines.DelayAsync(_chance.Between(0, 4000));
         await _cluster.Tools.Accidents.PauseAsync();
