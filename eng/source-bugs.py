@@ -455,7 +455,8 @@ SHARE_BUGS = [
     ("move: no drain", "a removed member leaves the list with its chunks", [
         (ENGINE + "Membership/MembershipView.cs", "Contains(member.Id) != true;", "Contains(member.Id) != true && !BUG;")]),
     ("move: one copy", "an upload is acknowledged with one copy", [
-        (BLOBS + "Chunks/PlacedCopies.cs", "_stored++;", "_stored += BUG ? 2 : 1;")]),
+        (BLOBS + "Chunks/PlacedCopies.cs", "_round.Stored.Add(holder.Id);",
+         "_round.Stored.AddRange(Enumerable.Repeat(holder.Id, BUG ? 2 : 1));")]),
     ("move: old census", "a holder collects by a census from before its question", [
         (BLOBS + "Maintenance/Census.cs", "_begun + 1, 0, 0)", "_begun + (BUG ? 0UL : 1), 0, 0)")]),
     ("move: uploads uncounted", "a census omits the chunks of running uploads", [

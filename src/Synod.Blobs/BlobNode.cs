@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Synod.Blobs.Chunks;
+using Synod.Blobs.Ledger;
 using Synod.Blobs.Maintenance;
 using Synod.Blobs.Metadata;
 using Synod.Blobs.Placement;
@@ -26,6 +27,8 @@ public sealed class BlobNode
         (Options, Environment, _lastId) = (options, environment, environment.Seed);
         Actor = new ActorContext(environment.Wake);
         Placement = new LayoutKeeper(this);
+        Ledger = new LedgerKeeper(this);
+        Admission = new StoreAdmission(this);
         Relay = new MetadataRelay(this);
         Census = new Census(this);
         Registers = new RegisterCalls(environment.Registers, Relay);
@@ -86,6 +89,10 @@ public sealed class BlobNode
     internal ChunkCopies Copies { get; }
 
     internal LayoutKeeper Placement { get; }
+
+    internal LedgerKeeper Ledger { get; }
+
+    internal StoreAdmission Admission { get; }
 
     internal MetadataRelay Relay { get; }
 

@@ -2,7 +2,7 @@ using Synod.Blobs.Placement;
 
 namespace Synod.Blobs;
 
-/// <summary>Limits and times of the object store. No time affects safety.</summary>
+/// <summary>Limits and times of the object store. None of these times affects safety.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BlobOptions
 {

@@ -33,6 +33,8 @@ internal sealed class PlacedNodes
 
     public PlacementView View => Members[0].Node.Placement.View!;
 
+    public int FailuresTolerated => Members[0].FailuresTolerated;
+
     public List<string> Warnings { get; } = [];
 
     /// <summary>Sees each packet about a chunk, and its sender.</summary>
@@ -118,6 +120,8 @@ internal sealed class PlacedNodes
         public NodeId Id { get; }
 
         public BlobNode Node { get; }
+
+        public int FailuresTolerated => Node.Placement.View!.FailuresToleratedAt(_cluster._now);
 
         public Dictionary<ChunkId, ReadOnlyMemory<byte>?> Disk { get; } = [];
 

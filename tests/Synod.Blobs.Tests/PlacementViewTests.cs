@@ -1,3 +1,4 @@
+using Synod.Blobs.Ledger;
 using Synod.Blobs.Placement;
 using Synod.Paxos;
 
@@ -6,29 +7,51 @@ namespace Synod.Blobs.Tests;
 public sealed class PlacementViewTests
 {
     private static readonly TimeSpan ReplaceAfter = TimeSpan.FromMinutes(10);
+    private static readonly Instant LeaseEnd = new(1);
 
     [Fact]
-    public void A_settled_cluster_keeps_its_layout_and_can_lose_two_disks()
+    public void A_dead_member_keeps_its_share_for_the_delay()
     {
-        var view = Settled(5);
-
-        Assert.Null(view.NextLayout());
-        Assert.Equal(2, view.FailuresTolerated);
+        Assert.Null(Silent(Settled(5), 5, ReplaceAfter / 2).NextLayout());
+        Assert.Equal(0, Silent(Settled(5), 5, ReplaceAfter).NextLayout()!.ShareOf(new(5)));
     }
 
     [Fact]
-    public void A_dead_member_keeps_its_share_for_the_delay_and_counts_until_all_have_theirs()
+    public void The_status_needs_a_lease_on_the_ledger_and_counts_only_registered_processes()
     {
-        var view = Silent(Settled(5), 5, ReplaceAfter / 2);
-        Assert.Null(view.NextLayout());
-        Assert.Equal(1, view.FailuresTolerated);
+        var view = Settled(5);
 
-        view = Silent(view, 5, ReplaceAfter);
-        view = view with { Layout = view.NextLayout() };
-        Assert.Equal(0, view.Layout!.ShareOf(new(5)));
-        Assert.Equal(1, view.FailuresTolerated);
-        Assert.Equal(2, Passed(view).FailuresTolerated);
-        Assert.Equal(0, Passed(view).NextLayout()!.CopiesLacked);
+        Assert.Equal(2, view.FailuresToleratedAt(default));
+        Assert.Equal(0, view.FailuresToleratedAt(LeaseEnd));
+        Assert.Equal(0, (view with { Ledger = null }).FailuresToleratedAt(default));
+        Assert.Equal(1, Report(view, 2, static r => r with { IsRegistered = false }).FailuresToleratedAt(default));
+    }
+
+    [Fact]
+    public void Beside_the_predecessor_the_status_assumes_a_skipped_copy_and_counts_only_whole_shares()
+    {
+        var view = Report(Settled(5), 2, static r => r with { Ledger = null, IsRegistered = false });
+        var moving = view with { Layout = view.Layout! with { Number = 2 } };
+
+        Assert.Equal(1, view.FailuresToleratedAt(default));
+        Assert.Equal(0, Silent(view, 3, default).FailuresToleratedAt(default));
+        Assert.Equal(0, moving.FailuresToleratedAt(default));
+    }
+
+    [Fact]
+    public void A_report_has_the_fields_of_the_predecessor_and_promises_it_nothing()
+    {
+        // The flags "missed" and "intact" follow the start. The fields about missed copies follow the middle.
+        var start = "100000000000" + $"01{Long(100)}{Long(900)}" + $"{Long(1)}{Long(0)}{Long(0)}";
+        var middle = $"{Long(0)}{Long(0)}{Long(0)}00" + $"{Long(1)}0000";
+        var own = Settled(3).Members[0].Report!;
+
+        var withMisses = HolderReport.Read(Convert.FromHexString($"{start}0101{middle}{Long(7)}01" + "0102000000"));
+
+        Assert.Equal(own with { Ledger = null, IsRegistered = false }, withMisses);
+        Assert.StartsWith($"{start}0000{middle}{Long(0)}0100", Convert.ToHexString(own.ToPacket().Span));
+
+        static string Long(long number) => Convert.ToHexString(BitConverter.GetBytes(number));
     }
 
     [Fact]
@@ -61,25 +84,13 @@ public sealed class PlacementViewTests
     }
 
     [Fact]
-    public void A_join_costs_no_tolerance_but_further_copies_count_only_when_they_exist()
+    public void A_new_member_gets_a_share_only_after_it_has_registered()
     {
-        Assert.Equal(2, Joined(Settled(3), 6).FailuresTolerated);
-        Assert.Equal(0, Joined(Settled(1), 2).FailuresTolerated);
+        var view = Settled(3);
+        view = Passed(view with { Members = [.. view.Members, Member(4)] });
 
-        static PlacementView Joined(PlacementView view, int more)
-        {
-            view = view with
-            {
-                Members =
-                [.. view.Members, .. Enumerable.Range(view.Members.Count + 1, more).Select(Member)]
-            };
-            view = view with
-            {
-                Members =
-                [.. view.Members.Select(m => m with { Report = m.Report! with { Layout = view.Layout!.Number } })]
-            };
-            return view with { Layout = view.NextLayout() };
-        }
+        Assert.NotNull(view.NextLayout());
+        Assert.Null(Report(view, 4, static r => r with { IsRegistered = false }).NextLayout());
     }
 
     [Fact]
@@ -140,29 +151,31 @@ public sealed class PlacementViewTests
     public void Layouts_and_reports_survive_their_encoding_and_a_cut_one_is_refused()
     {
         var view = Report(Settled(4), 1, static r => r with { Zone = "Zürich", Space = new(5, -7), IsFull = true });
-        var (layout, report) = (view.NextLayout()!, view.Members[0].Report! with { MissedOwners = [new(2), new(9)] });
+        var (layout, report) = (view.NextLayout()!, view.Members[0].Report!);
 
         var (read, heard) = (Layout.Read(layout.ToBytes())!, HolderReport.Read(report.ToPacket())!);
 
         Assert.Equal(layout with { Holders = read.Holders, Table = read.Table }, read);
         Assert.Equal(layout.Holders, read.Holders);
         Assert.Equal(layout.Table!.Slots, read.Table!.Slots);
-        Assert.Equal(report with { MissedOwners = heard.MissedOwners }, heard);
-        Assert.Equal(report.MissedOwners, heard.MissedOwners);
+        Assert.Equal(report, heard);
         Assert.Null(HolderReport.Read(report.ToPacket()[..^1]));
         Assert.Throws<BlobException>(() => Layout.Read(layout.ToBytes()[..^1]));
     }
 
     private static HeardMember Member(int number) => new(
         new ListedMember(new((uint)number), IsVoter: number <= 3, IsLeaving: false),
-        new HolderReport(ContentCopies.Unset, "", new ChunkSpace(100, 900), new() { IsIntact = true }));
+        new HolderReport(ContentCopies.Unset, "", new ChunkSpace(100, 900), new()) { Ledger = 1, IsRegistered = true });
 
     private static PlacementView Settled(int count)
     {
         HeardMember[] members = [.. Enumerable.Range(1, count).Select(Member)];
         var roll = new MemberRoll(1, 7, ContentCopies.Three, [.. members.Select(static member => member.Listed)]);
         var view = new PlacementView(roll, members, null, ReplaceAfter);
-        return Passed(view with { Layout = view.NextLayout() });
+        var layout = view.NextLayout()!;
+        var ledger = CopyLedger.Empty.WithPredecessor(false).Adopt(1, layout.Copies, members.Select(static m => m.Id));
+        ledger = members.Aggregate(ledger, static (each, member) => each.EndCheck(member.Id, each));
+        return Passed(view with { Layout = layout, Ledger = new LeasedLedger(ledger, LeaseEnd) });
     }
 
     private static PlacementView Passed(PlacementView view) => view.Members.Where(static m => m.Report is not null)

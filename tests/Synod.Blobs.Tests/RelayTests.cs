@@ -57,8 +57,12 @@ public sealed class RelayTests
     public void An_upload_that_is_disposed_while_its_voter_dies_does_not_run_on()
     {
         var upload = Learner.Node.NewUpload(PlacedNodes.Bucket.KeyOf("k"));
-        _cluster.Members.ForEach(voter => voter.Before = _ =>
+        _cluster.Members.ForEach(voter => voter.Before = request =>
         {
+            if (request is not ChangeRequest)
+            {
+                return null;
+            }
             _cluster.Members.ForEach(static each => each.Before = static _ => null);
             upload.Dispose();
             return RegisterFailure.Unknown;

@@ -12,20 +12,20 @@ public sealed class ShareTests
     public void A_chunk_with_two_copies_lowers_the_status_until_it_has_three()
     {
         var cluster = new PlacedNodes(3);
-        Assert.Equal(2, cluster.View.FailuresTolerated);
+        Assert.Equal(2, cluster.FailuresTolerated);
         using var upload = cluster.Members[0].Node.NewUpload(PlacedNodes.Bucket.KeyOf("k"));
 
         cluster.Members[2].FailsWrites = true;
         cluster.Run(cluster.Members[0], _ => upload.AddAsync(new byte[] { 1 }));
         cluster.Wait(seconds: 2);
-        Assert.Equal(1, cluster.View.FailuresTolerated);
+        Assert.Equal(1, cluster.FailuresTolerated);
         cluster.Wait(seconds: 25);
-        Assert.Equal(1, cluster.View.FailuresTolerated);
+        Assert.Equal(1, cluster.FailuresTolerated);
 
         cluster.Members[2].FailsWrites = false;
         cluster.Wait(seconds: 25);
         cluster.Run(cluster.Members[0], _ => PlacedNodes.CommitAsync(upload));
-        Assert.Equal(2, cluster.View.FailuresTolerated);
+        Assert.Equal(2, cluster.FailuresTolerated);
         Assert.Single(cluster.Members[2].Disk);
     }
 
@@ -34,15 +34,15 @@ public sealed class ShareTests
     {
         var (cluster, disk) = (new PlacedNodes(3), new TaskCompletionSource());
         cluster.Put(cluster.Members[1], [1]);
-        Assert.Equal(2, cluster.Members[1].Node.Placement.View!.FailuresTolerated);
+        Assert.Equal(2, cluster.Members[1].FailuresTolerated);
         cluster.Members[2].Stall = disk.Task;
         cluster.Put(cluster.Members[1], [2]);
-        Assert.Equal(1, cluster.Members[1].Node.Placement.View!.FailuresTolerated);
+        Assert.Equal(1, cluster.Members[1].FailuresTolerated);
         cluster.Wait(seconds: 5);
-        Assert.Equal(1, cluster.View.FailuresTolerated);
+        Assert.Equal(1, cluster.FailuresTolerated);
         disk.SetResult();
         cluster.Wait(seconds: 3);
-        Assert.Equal(2, cluster.View.FailuresTolerated);
+        Assert.Equal(2, cluster.FailuresTolerated);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class ShareTests
         cluster.Put(cluster.Members[1], [1]);
         cluster.Kill(cluster.Members[1]);
         cluster.Wait(seconds: 1);
-        Assert.Equal(0, cluster.View.FailuresTolerated);
+        Assert.Equal(0, cluster.FailuresTolerated);
     }
 
     [Theory]
@@ -69,7 +69,7 @@ public sealed class ShareTests
         Assert.Empty(owner.Disk);
         cluster.Run(third, node => node.Actor.DelayAsync(TimeSpan.Zero));
         third.Node.Placement.Exchange(third.Node.Environment.Placement!);
-        Assert.Equal(1, cluster.View.FailuresTolerated);
+        Assert.Equal(1, cluster.FailuresTolerated);
 
         cluster.Wait(seconds: 5);
         if (dies)
@@ -77,7 +77,7 @@ public sealed class ShareTests
             cluster.Kill(uploader);
         }
         cluster.Wait(seconds: 4);
-        Assert.Equal(tolerated, cluster.View.FailuresTolerated);
+        Assert.Equal(tolerated, cluster.FailuresTolerated);
 
         if (!dies)
         {
@@ -85,7 +85,7 @@ public sealed class ShareTests
         }
         cluster.Wait(seconds: 25);
         Assert.Single(owner.Disk);
-        Assert.Equal(tolerated + 1, cluster.View.FailuresTolerated);
+        Assert.Equal(tolerated + 1, cluster.FailuresTolerated);
     }
 
     [Fact]
@@ -104,10 +104,10 @@ public sealed class ShareTests
         restarted.ForEach(member => PlacedNodes.Link(member, owner, PeerEventKind.LinkUp));
         cluster.Wait(seconds: 4);
         Assert.Empty(owner.Disk);
-        Assert.Equal(1, cluster.View.FailuresTolerated);
+        Assert.Equal(1, cluster.FailuresTolerated);
         disk.SetResult();
         cluster.Wait(seconds: 2);
-        Assert.Equal(2, cluster.View.FailuresTolerated);
+        Assert.Equal(2, cluster.FailuresTolerated);
     }
 
     [Fact]
@@ -151,7 +151,7 @@ public sealed class ShareTests
         cluster.Remove(cluster.Members[3]);
         cluster.Wait(seconds: 10);
 
-        Assert.Equal(0, cluster.View.FailuresTolerated);
+        Assert.Equal(0, cluster.FailuresTolerated);
         Assert.Equal([cluster.Members[3].Id], cluster.View.Released);
     }
 

@@ -1,3 +1,4 @@
+using Synod.Blobs.Ledger;
 using Synod.Paxos;
 
 namespace Synod.Blobs.Chunks;
@@ -5,6 +6,9 @@ namespace Synod.Blobs.Chunks;
 /// <summary>Stores chunks on a quorum, and finds them on other nodes. It runs on the actor.</summary>
 internal sealed class ChunkCopies(BlobNode node)
 {
+    /// <summary>So many rounds that the ledger does not admit are repeated at once, and with a new timeout.</summary>
+    private const int QuickRepetitionsMax = 3;
+
     /// <summary>
     /// Sends a chunk to all voters, or to its owners, and waits for a majority. Without content, existing copies are
     /// used.
@@ -13,15 +17,16 @@ internal sealed class ChunkCopies(BlobNode node)
     public async Task<ulong> StoreAsync(ChunkId id, ReadOnlyMemory<byte> content, Func<bool> isAbandoned)
     {
         var deadline = node.Actor.Now + node.Options.TransferTimeout;
-        while (true)
+        for (var repetitions = 0; ;)
         {
-            var (voters, request) = (node.Members.Voters, new ChunkPacket(ChunkMessage.Keep, id, content));
-            switch (await (await node.Placement.KnownAsync() is { Table: not null } layout
-                ? new PlacedCopies(node, layout, request, isAbandoned).StoreAsync()
-                : AskVotersAsync(voters, request, isAbandoned)))
+            var voters = node.Members.Voters;
+            switch (await TryStoreAsync(voters, new ChunkPacket(ChunkMessage.Keep, id, content), isAbandoned))
             {
                 case ChunkStatus.Done:
                     return voters.Number;
+                case null when ++repetitions <= QuickRepetitionsMax && !isAbandoned():
+                    deadline = node.Actor.Now + node.Options.TransferTimeout;
+                    break;
                 case ChunkStatus.NoSpace:
                     throw new BlobException(BlobFailure.NoSpace, "No quorum of nodes has free disk space.");
                 case ChunkStatus.Missing when content.IsEmpty && !isAbandoned():
@@ -65,41 +70,63 @@ internal sealed class ChunkCopies(BlobNode node)
         return status;
     }
 
-    private async Task<ChunkStatus> AskVotersAsync(Configuration voters, ChunkPacket request, Func<bool> isAbandoned)
+    /// <summary>Returns null if a majority has stored the chunk, but the ledger does not admit that round.</summary>
+    private async Task<ChunkStatus?> TryStoreAsync(Configuration voters, ChunkPacket request, Func<bool> isAbandoned)
     {
-        var (result, missed) = (new TaskCompletionSource<ChunkStatus>(), new TaskCompletionSource<List<NodeId>>());
+        try
+        {
+            var (ledger, layout) =
+                node.Placement.MayBeOn ? await node.Ledger.WithLayoutAsync() : (CopyLedger.Empty, null);
+            var round = layout is { Table: not null }
+                ? new PlacedCopies(node, layout, request, isAbandoned).Begin()
+                : AskVoters(voters, request, isAbandoned);
+            var status = await round.Result;
+            return status != ChunkStatus.Done || !node.Placement.MayBeOn
+                || await node.Admission.AdmitAsync(round, ledger, layout)
+                ? status
+                : null;
+        }
+        catch (BlobException e) when (e.Failure == BlobFailure.Unknown)
+        {
+            return ChunkStatus.Failed; // Only a write of the ledger is in doubt, so the caller can try again.
+        }
+    }
+
+    private StoreRound AskVoters(Configuration voters, ChunkPacket request, Func<bool> isAbandoned)
+    {
+        var round = new StoreRound(request.Id, node.Actor.Now);
         var (holders, open, failure) = (MemberSet.Empty, voters.Voters.Count, ChunkStatus.Failed);
         foreach (var voter in voters.Voters)
         {
             node.Actor.Start(async () =>
             {
                 var status = (await node.Calls.CallAsync(voter, request, HasEnded)).Status;
-                holders = status == ChunkStatus.Done ? holders.With(voters.PlaceOf(voter)) : holders;
+                if (status == ChunkStatus.Done)
+                {
+                    holders = holders.With(voters.PlaceOf(voter));
+                    round.Stored.Add(voter);
+                }
                 failure = status is ChunkStatus.Missing or ChunkStatus.NoSpace ? status : failure;
                 var isStored = voters.Quorums.IsPhase2Quorum(holders);
-                if (open == 1)
+                if (--open == 0)
                 {
-                    missed.SetResult([.. voters.Voters.Where(each => !holders.Contains(voters.PlaceOf(each)))]);
+                    round.End();
                 }
-                if (--open == 0 || isStored)
+                if (open == 0 || isStored)
                 {
-                    result.TrySetResult(isStored ? ChunkStatus.Done : failure);
+                    round.Decide(isStored ? ChunkStatus.Done : failure);
                 }
-                else if (status == ChunkStatus.Missing && !result.Task.IsCompleted)
+                else if (status == ChunkStatus.Missing && !round.Result.IsCompleted)
                 {
                     // Sending the content to this voter is faster than waiting for a silent one.
                     await node.Actor.DelayAsync(node.Options.RetryAfter);
-                    result.TrySetResult(ChunkStatus.Missing);
+                    round.Decide(ChunkStatus.Missing);
                 }
             });
         }
-        if (await result.Task == ChunkStatus.Done && node.Placement.IsOn)
-        {
-            await node.Placement.Late.AdmitAsync(missed.Task);
-        }
-        return await result.Task;
+        return round;
 
-        bool HasEnded() => result.Task.IsCompleted || isAbandoned();
+        bool HasEnded() => round.Result.IsCompleted || isAbandoned();
     }
 
     /// <summary>
@@ -112,7 +139,8 @@ internal sealed class ChunkCopies(BlobNode node)
         {
             return await SearchAsync(request, voters, voters);
         }
-        var members = node.Environment.Placement!.Roll()!.Members.Select(static member => member.Id);
+        var members = node.Environment.Placement!.Roll()!.Members.Select(static member => member.Id)
+            .Union(node.Placement.Layout?.Holders.Select(static holder => holder.Id) ?? []);
         var owners = node.Placement.Layout?.OwnersOf(request.Id) ?? voters;
         var first = await SearchAsync(request, owners, members);
         return first.Content is null ? await SearchAsync(request, owners, members) : first;

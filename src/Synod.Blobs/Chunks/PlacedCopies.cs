@@ -10,32 +10,29 @@ namespace Synod.Blobs.Chunks;
 /// </summary>
 internal sealed class PlacedCopies(BlobNode node, Layout layout, ChunkPacket request, Func<bool> isAbandoned)
 {
-    private readonly TaskCompletionSource<ChunkStatus> _result = new();
-    private readonly TaskCompletionSource<List<NodeId>> _missed = new();
+    private readonly StoreRound _round = new(request.Id, node.Actor.Now);
     private readonly IReadOnlyList<NodeId> _owners = layout.OwnersOf(request.Id);
     private readonly List<NodeId> _asked = [];
 
     /// <summary>The holders that have the chunk, or have not answered yet.</summary>
     private readonly List<Holder> _keeping = [];
-    private int _stored;
 
     /// <summary>Without content, another copy must be read first. So that request has no substitutes.</summary>
     private ChunkStatus _failure = request.Content.IsEmpty ? ChunkStatus.Missing : ChunkStatus.Failed;
 
-    /// <summary>Ends when a majority of the copies is stored. A late one follows in the background.</summary>
-    public async Task<ChunkStatus> StoreAsync()
+    private bool HasMajority => _round.Stored.Count > layout.Copies / 2;
+
+    public StoreRound Begin()
     {
         for (var copy = 0; copy < layout.Copies; copy++)
         {
             AskNext();
         }
         EndIfDecided();
-        var status = await _result.Task;
-        await (status == ChunkStatus.Done ? node.Placement.Late.AdmitAsync(_missed.Task) : Task.CompletedTask);
-        return status;
+        return _round;
     }
 
-    private bool HasEnded() => _result.Task.IsCompleted || isAbandoned();
+    private bool HasEnded() => _round.Result.IsCompleted || isAbandoned();
 
     private bool IsFull(Holder holder) => node.Placement.Reports.Of(holder.Id)?.IsFull == true;
 
@@ -61,14 +58,14 @@ internal sealed class PlacedCopies(BlobNode node, Layout layout, ChunkPacket req
     {
         if (answer.Status == ChunkStatus.Done)
         {
-            _stored++;
+            _round.Stored.Add(holder.Id);
         }
         else
         {
             _keeping.Remove(holder);
             _failure = answer.Status == ChunkStatus.NoSpace ? answer.Status : _failure;
             // After the end, only a refusal gets a substitute. An owner that is just slow fetches its copy later.
-            if (!HasEnded() || (_stored > layout.Copies / 2 && answer.Message == ChunkMessage.Answer))
+            if (!HasEnded() || (HasMajority && answer.Message == ChunkMessage.Answer))
             {
                 AskNext();
             }
@@ -78,13 +75,14 @@ internal sealed class PlacedCopies(BlobNode node, Layout layout, ChunkPacket req
 
     private void EndIfDecided()
     {
-        if (_keeping.Count == _stored)
+        var hasEnded = _keeping.Count == _round.Stored.Count;
+        if (hasEnded)
         {
-            _missed.SetResult(_stored < layout.Copies ? [.. _owners.Except(_keeping.Select(static h => h.Id))] : []);
+            _round.End();
         }
-        if (_stored > layout.Copies / 2 || _keeping.Count == _stored)
+        if (HasMajority || hasEnded)
         {
-            _result.TrySetResult(_stored > layout.Copies / 2 ? ChunkStatus.Done : _failure);
+            _round.Decide(HasMajority ? ChunkStatus.Done : _failure);
         }
     }
 }

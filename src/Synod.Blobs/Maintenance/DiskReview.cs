@@ -19,6 +19,9 @@ internal sealed class DiskReview(BlobNode node)
     /// <summary>Whether this pass lacks a chunk that another member may have.</summary>
     public bool HasFailedRepair { get; private set; }
 
+    /// <summary>Whether a chunk is known to be damaged, and has not been repaired.</summary>
+    public bool HasDamage => _damaged.Count > 0;
+
     /// <summary>
     /// Whether this pass knows all chunks of the disk. It runs also otherwise, because it must repair and collect.
     /// </summary>

@@ -22,11 +22,12 @@ internal sealed class MaintenanceSchedule(BlobNode node)
         : null;
 
     /// <summary>A pass follows each change of this; null while none can run.</summary>
-    private (ulong Voters, ulong Layout, long Links, bool IsClosed)? Occasion => node.Placement switch
+    private (bool IsPlaced, ulong Number, long Links, bool IsClosed)? Occasion => node.Placement switch
     {
-        { IsOn: true, Layout: { } layout } keeper => (0, layout.Number, node.Calls.LinksOpened, keeper.IsClosed),
+        { IsOn: true, Layout: not null } keeper when node.Ledger.Known is { } ledger =>
+            (true, ledger.ChecksFrom, node.Calls.LinksOpened, keeper.IsClosed),
         { IsOn: false, AwaitsSetting: false } when Ready is { } members =>
-            (members.Voters.Number, 0, node.Calls.LinksOpened, false),
+            (false, members.Voters.Number, node.Calls.LinksOpened, false),
         _ => null,
     };
 
@@ -41,6 +42,8 @@ internal sealed class MaintenanceSchedule(BlobNode node)
         if (node.Environment.Placement is { } host)
         {
             Repeat(() => node.Placement.FollowAsync(host));
+            node.Actor.Start(node.Ledger.RunAsync);
+            Repeat(node.Admission.WithdrawAsync);
             Repeat(node.Census.RunIfDueAsync);
             Repeat(() =>
             {
@@ -81,7 +84,7 @@ internal sealed class MaintenanceSchedule(BlobNode node)
             {
                 seen = occasion;
                 var isComplete = await TryAsync(
-                    () => occasion.Layout > 0 ? share.RunAsync() : pass.RunAsync(node.Members.Voters));
+                    () => occasion.IsPlaced ? share.RunAsync() : pass.RunAsync(node.Members.Voters));
                 node.Counters.WasDiskFull = isFull;
                 var interval = node.Options.CollectInterval;
                 retry = isComplete ? node.Options.RetryAfter : retry * 2 < interval ? retry * 2 : interval;

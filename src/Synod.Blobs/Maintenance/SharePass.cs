@@ -1,4 +1,5 @@
 using Synod.Blobs.Chunks;
+using Synod.Blobs.Ledger;
 using Synod.Blobs.Placement;
 using Synod.Paxos;
 
@@ -27,11 +28,11 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
     public async Task<bool> RunAsync()
     {
         var (wasClosed, self) = (node.Placement.IsClosed, node.Environment.Self);
-        var misses = node.Placement.Misses;
+        var begun = await TryWriteAsync(node.Ledger.BeginCheckAsync);
         var chunks = await disk.BeginAsync();
         Layout layout;
         long lacking, lost;
-        bool hasMissed, hasCollected;
+        bool hasUploads, hasCollected;
         try
         {
             layout = (await node.Placement.ReadAsync())!;
@@ -44,26 +45,20 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
             var absent = used.Where(each => !disk.Has(each.Key) && owned.Contains(ChunkTable.PartitionOf(each.Key)))
                 .ToLookup(static each => each.Value, static each => each.Key);
             (lacking, lost) = await FetchAsync(layout, [.. absent[ChunkUse.Committed]]);
-            // A missed chunk can belong to an upload that commits after this pass.
-            hasMissed = Progress.HasMissed && !await TryFetchAsync(absent[ChunkUse.Uploading]);
+            // An upload that commits after this pass counts on the copies that it has stored before.
+            hasUploads = await TryFetchAsync(absent[ChunkUse.Uploading]);
         }
         finally
         {
             disk.End();
             Progress = Progress with { ToFetch = 0, Fetched = 0 };
         }
-        if (node.Placement.Layout != layout)
+        if (node.Placement.Layout != layout || (begun is not null && begun.Layout != layout.Number))
         {
             return false;
         }
-        Progress = Progress with
-        {
-            PassedUnder = layout.Number,
-            Lacking = lacking,
-            Lost = lost,
-            IsIntact = lacking == 0,
-            HasMissed = hasMissed || misses != node.Placement.Misses,
-        };
+        var isRecorded = begun is not null && await RecordAsync(begun, lacking, lost, hasUploads);
+        Progress = Progress with { PassedUnder = layout.Number, Lacking = lacking, Lost = lost };
         node.Counters.Missing = lacking;
         node.Counters.HasCaughtUp |= layout.Find(self) is not null && (lacking == 0 || !disk.HasFailedRepair);
         node.Counters.Passes++;
@@ -73,7 +68,37 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
             node.Environment.Warn("The drain cannot end, because some chunk files cannot be listed. Repair the disk, "
                 + "or stop this member: the others then use their own copies.");
         }
-        return await Handover.RunAsync() && lacking == 0 && hasCollected && !isUndrainable;
+        return await Handover.RunAsync() && isRecorded && hasCollected && !isUndrainable;
+    }
+
+    /// <summary>A full journal does not end the pass, because only its deletions can free the disk.</summary>
+    private static async Task<CopyLedger?> TryWriteAsync(Func<Task<CopyLedger>> write)
+    {
+        try
+        {
+            return await write();
+        }
+        catch (BlobException e) when (e.Failure == BlobFailure.NoSpace)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Tells the ledger what the pass has found. Returns whether it now counts this member's share.</summary>
+    private async Task<bool> RecordAsync(CopyLedger begun, long lacking, long lost, bool hasUploads)
+    {
+        var self = node.Environment.Self;
+        var hasShare = lacking == 0 && hasUploads;
+        var after = await TryWriteAsync(() => node.Ledger.UpdateAsync(ledger =>
+        {
+            // During a move, a chunk that the member merely lacks is still on its givers.
+            if (disk.HasDamage || lost > 0 || (lacking > 0 && ledger.Complete.Contains(self)))
+            {
+                ledger = ledger.Doubt(self);
+            }
+            return hasShare ? ledger.EndCheck(self, begun) : ledger;
+        }));
+        return hasShare && after is not null;
     }
 
     private async Task<Dictionary<ChunkId, ChunkUse>> ReadCensusAsync(List<int> partitions)

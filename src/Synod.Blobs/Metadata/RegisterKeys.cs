@@ -11,6 +11,7 @@ internal static class RegisterKeys
     public const string Lists = "l";
     public const string AccessKeys = "k";
     public const string Layout = "t";
+    public const string Ledger = "s";
 
     private const int IdDigits = 16;
 

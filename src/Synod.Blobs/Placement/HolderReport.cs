@@ -17,14 +17,6 @@ internal sealed record ShareProgress
     /// <summary>Those of them of which every member has said that it has no copy.</summary>
     public long Lost { get; init; }
 
-    /// <summary>Whether an upload has left a chunk of its share with too few copies since then.</summary>
-    public bool HasMissed { get; init; }
-
-    /// <summary>
-    /// Whether it is known to have lost no chunk. What it has yet to fetch is then still on the givers.
-    /// </summary>
-    public bool IsIntact { get; init; }
-
     /// <summary>The chunks that the running pass must fetch.</summary>
     public long ToFetch { get; init; }
 
@@ -50,6 +42,11 @@ internal sealed record ShareProgress
 /// <param name="Progress">Its share.</param>
 internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace? Space, ShareProgress Progress)
 {
+    /// <summary>The fields that only the <see cref="Predecessor"/> reads.</summary>
+    private const int OldFlagBytes = 2;
+
+    private const int OldMissBytes = sizeof(ulong) + 1;
+
     /// <summary>The number of the newest layout that it has read; 0 for none.</summary>
     public ulong Layout { get; init; }
 
@@ -59,14 +56,11 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
     /// <summary>See <see cref="BlobEnvironment.MetadataFill"/>.</summary>
     public byte MetadataPercent { get; init; }
 
-    /// <summary>Changes whenever an upload of the sender has left the receiver without its copy; 0 before.</summary>
-    public ulong MissMark { get; init; }
+    /// <summary>The newest version of the ledger that it has read; null if its release keeps no ledger.</summary>
+    public ulong? Ledger { get; init; }
 
-    /// <summary>See <see cref="LateCopies.Exist"/>.</summary>
-    public bool HasLateCopies { get; init; }
-
-    /// <summary>The owners that the sender's uploads have left without a copy, and that may not know it yet.</summary>
-    public IReadOnlyList<NodeId> MissedOwners { get; init; } = [];
+    /// <summary>Whether its running process has registered in the ledger.</summary>
+    public bool IsRegistered { get; init; }
 
     /// <summary>Returns null for a malformed packet. Later versions can add fields at its end.</summary>
     public static HolderReport? Read(ReadOnlyMemory<byte> packet)
@@ -80,22 +74,21 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
             PassedUnder = r.U64(),
             Lacking = r.I64(),
             Lost = r.I64(),
-            HasMissed = r.Flag(),
-            IsIntact = r.Flag(),
-            ToFetch = r.I64(),
-            Fetched = r.I64(),
-            Surplus = r.I64(),
-            IsDrained = r.Flag(),
         };
+        r.Skip(OldFlagBytes);
+        progress = progress with { ToFetch = r.I64(), Fetched = r.I64(), Surplus = r.I64(), IsDrained = r.Flag() };
         var report = new HolderReport(wish, zone, isMeasured ? space : null, progress)
         {
             Layout = r.U64(),
             IsFull = r.Flag(),
             MetadataPercent = r.U8(),
-            MissMark = r.U64(),
-            HasLateCopies = r.Flag(),
-            MissedOwners = ReadMembers(ref r),
         };
+        r.Skip(OldMissBytes);
+        r.Skip(r.U8() * sizeof(uint));
+        if (!r.IsAtEnd)
+        {
+            report = report with { Ledger = r.U64(), IsRegistered = r.Flag() };
+        }
         return r.IsBad || message != MemberMessage.Report || !Enum.IsDefined(wish) ? null : report;
     }
 
@@ -123,8 +116,8 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
         w.U64(Progress.PassedUnder);
         w.I64(Progress.Lacking);
         w.I64(Progress.Lost);
-        Flag(Progress.HasMissed);
-        Flag(Progress.IsIntact);
+        Flag(false); // For the predecessor: the sender has missed no copy,
+        Flag(false); // but it cannot vouch for its old share.
         w.I64(Progress.ToFetch);
         w.I64(Progress.Fetched);
         w.I64(Progress.Surplus);
@@ -132,25 +125,16 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
         w.U64(Layout);
         Flag(IsFull);
         w.U8(MetadataPercent);
-        w.U64(MissMark);
-        Flag(HasLateCopies);
-        w.U8((byte)MissedOwners.Count);
-        foreach (var owner in MissedOwners)
+        w.U64(0); // For the predecessor: no mark of a miss,
+        Flag(true); // but copies can always be late,
+        w.U8(0); // and no owner is named.
+        if (Ledger is { } ledger)
         {
-            w.U32(owner.Number);
+            w.U64(ledger);
+            Flag(IsRegistered);
         }
         return w.Memory;
 
         void Flag(bool flag) => w.U8(flag ? (byte)1 : (byte)0);
-    }
-
-    private static NodeId[] ReadMembers(ref ByteReader reader)
-    {
-        var members = new NodeId[reader.U8()];
-        for (var index = 0; index < members.Length; index++)
-        {
-            members[index] = new(reader.U32());
-        }
-        return members;
     }
 }

@@ -19,7 +19,6 @@ internal sealed record Layout(ulong Number, IReadOnlyList<Holder> Holders, Chunk
     /// <summary>The <see cref="MemberRoll"/> that it follows.</summary>
     public (ulong Origin, ulong Number) Roll { get; init; }
 
-    /// <summary>How many copies a chunk can lack until all holders have their shares.</summary>
     public int CopiesLacked { get; init; }
 
     public int Copies => Table?.Copies ?? Holders.Count;
@@ -44,7 +43,8 @@ internal sealed record Layout(ulong Number, IReadOnlyList<Holder> Holders, Chunk
             return null;
         }
         var r = new ByteReader(bytes);
-        var (format, number, roll, lacked) = (r.U8(), r.U64(), (r.U64(), r.U64()), r.U8());
+        var (format, number, roll) = (r.U8(), r.U64(), (r.U64(), r.U64()));
+        r.Skip(1);
         List<Holder> holders = [];
         for (var left = r.U8(); left > 0; left--)
         {
@@ -55,7 +55,7 @@ internal sealed record Layout(ulong Number, IReadOnlyList<Holder> Holders, Chunk
         return format == Format && !r.IsBad && r.IsAtEnd && copies > 0 && holders.TrueForAll(static h => h.Weight > 0)
             && (slots.Length == 0 || slots.Length == copies * ChunkTable.Partitions)
             && !slots.Except(holders.Select(static holder => holder.Id)).Any()
-            ? new(number, holders, slots.Length == 0 ? null : new(copies, slots)) { Roll = roll, CopiesLacked = lacked }
+            ? new(number, holders, slots.Length == 0 ? null : new(copies, slots)) { Roll = roll }
             : throw new BlobException(BlobFailure.Unavailable, "The layout has an unknown format; upgrade this node.");
     }
 
@@ -67,7 +67,7 @@ internal sealed record Layout(ulong Number, IReadOnlyList<Holder> Holders, Chunk
         w.U64(Number);
         w.U64(Roll.Origin);
         w.U64(Roll.Number);
-        w.U8(checked((byte)CopiesLacked));
+        w.U8(checked((byte)Copies)); // For the predecessor: during the move, no copy is assured.
         w.U8(checked((byte)Holders.Count));
         foreach (var holder in Holders)
         {

@@ -18,10 +18,12 @@ internal sealed class LayoutKeeper(BlobNode node)
 
     public ReportExchange Reports { get; } = new(node);
 
-    public LateCopies Late { get; } = new(node);
-
     /// <summary>Whether the cluster has ever had three copies. It then never returns to the passes of voters.</summary>
     public bool IsOn => Roll is { Copies: not ContentCopies.Unset };
+
+    /// <summary>It is also true while a member wants three copies, because this node's list can be behind.</summary>
+    public bool MayBeOn => IsOn || (Roll is not null
+        && (node.Options.Placement.Copies == ContentCopies.Three || Reports.HasHeard(ContentCopies.Three)));
 
     /// <summary>A removed member takes and confirms no chunk. Otherwise its drain could miss one.</summary>
     public bool IsClosed => IsOn && Roll!.Find(node.Environment.Self) is not { IsLeaving: false };
@@ -40,12 +42,7 @@ internal sealed class LayoutKeeper(BlobNode node)
     /// <summary>A restored member has only its share. A pass as a voter would fetch all content.</summary>
     public bool AwaitsSetting => node.Options.Placement.Copies == ContentCopies.Three && node.Actor.Now < _settingDueAt;
 
-    /// <summary>How often this node has heard that an upload has left it without its copy.</summary>
-    public long Misses { get; private set; }
-
     private MemberRoll? Roll => node.Environment.Placement?.Roll();
-
-    public void CountMiss() => (Misses, Progress) = (Misses + 1, Progress with { HasMissed = true });
 
     /// <summary>Takes one step that does not wait, so that reports leave also without a quorum.</summary>
     public void Exchange(PlacementEnvironment host)
@@ -54,7 +51,7 @@ internal sealed class LayoutKeeper(BlobNode node)
         {
             return;
         }
-        var (options, self) = (node.Options.Placement, node.Environment.Self);
+        var options = node.Options.Placement;
         if (roll.Copies == ContentCopies.Unset)
         {
             WasOnAtStart = false;
@@ -62,23 +59,27 @@ internal sealed class LayoutKeeper(BlobNode node)
             {
                 _settingDueAt = Instant.Min(_settingDueAt, node.Actor.Now + SettingTakes);
             }
-            Progress = Progress with { IsIntact = node.Counters.HasCaughtUp || roll.Find(self)?.IsVoter == false };
-            if (options.Copies != ContentCopies.Three && !Reports.HasHeard(ContentCopies.Three))
+            if (!MayBeOn)
             {
                 _view = null;
                 return;
             }
         }
+
+        // The report tells a writer that the status has followed the ledger. Another thread can read the view at once.
+        _view = _view is null ? null : _view with { Ledger = node.Ledger.Leased };
         Reports.Send(new HolderReport(options.Copies, options.Zone, host.Space(), Progress)
         {
             Layout = _layout?.Number ?? 0,
-            HasLateCopies = Late.Exist,
-            MissedOwners = Reports.ListMissedOwners(roll),
+            Ledger = node.Ledger.Known?.Number ?? 0,
+            IsRegistered = node.Ledger.Leased is not null,
             IsFull = node.Environment.IsDiskFull(),
             MetadataPercent = (byte)Math.Clamp(100 * node.Environment.MetadataFill(), 0, byte.MaxValue),
         });
-        _view = new PlacementView(
-            roll, Reports.Hear(roll, host.Leader() != NodeId.None), _layout, options.ReplaceAfter);
+        _view = new PlacementView(roll, Reports.Hear(roll, host.Leader() != NodeId.None), _layout, options.ReplaceAfter)
+        {
+            Ledger = node.Ledger.Leased,
+        };
     }
 
     /// <summary>Reads the layout if a member has a newer one. The leader then writes the next one.</summary>
@@ -110,10 +111,6 @@ internal sealed class LayoutKeeper(BlobNode node)
     public async Task<Layout?> ReadAsync()
     {
         var read = Layout.Read((await node.Registers.ReadAsync(RegisterKeys.Layout)).Payload);
-        if (!_hasRead && read is not null && read.Find(node.Environment.Self) is null)
-        {
-            Progress = Progress with { IsIntact = true }; // It owns nothing that it could have lost.
-        }
         _hasRead = true;
         return _layout = read?.Number > (_layout?.Number ?? 0) ? read : _layout;
     }

@@ -1,3 +1,4 @@
+using Synod.Blobs.Ledger;
 using Synod.Paxos;
 
 namespace Synod.Blobs.Placement;
@@ -40,6 +41,9 @@ internal sealed record PlacementView(
     /// <summary>A removed member that restarts or loses its link is not taken for dead at once.</summary>
     private static readonly TimeSpan ReleaseSilentAfter = TimeSpan.FromSeconds(10);
 
+    /// <summary>Null until this node's process has registered.</summary>
+    public LeasedLedger? Ledger { get; init; }
+
     /// <summary>The setting that the cluster should take now; null if it stays.</summary>
     public ContentCopies? WantedCopies => Obstacle == SettingObstacle.None && Wishes is [var wish] && Differs(wish)
         ? wish
@@ -69,25 +73,10 @@ internal sealed record PlacementView(
             .Select(static member => member.Id),
     ];
 
-    /// <summary>
-    /// So many further members can lose their disks, at least. A move takes no copy away, so only failures count.
-    /// </summary>
-    public int FailuresTolerated => Layout is null ? 0
-        : Math.Max(0, Layout.Copies - 1 - Math.Max(CopiesMissed, CopiesLate)
-            - (IsComplete ? 0 : Layout.CopiesLacked + Layout.Holders.Count(HasFailed)));
-
-    /// <summary>The copies that uploads can have left out. Each has stored a majority.</summary>
-    private int CopiesMissed => Layout is null ? 0 : Math.Min((Layout.Copies - 1) / 2, Layout.Holders.Count(HasMissed));
-
-    private int CopiesLate =>
-        Members.Any(static member => member.Report is { HasLateCopies: true }) ? (Layout!.Copies - 1) / 2 : 0;
-
     private IEnumerable<HeardMember> Staying => Members.Where(static member => !member.Listed.IsLeaving);
 
     private List<ContentCopies> Wishes =>
         [.. Staying.Select(static member => member.Report?.Wish ?? default).Except([ContentCopies.Unset])];
-
-    private bool IsComplete => Layout?.Holders.All(h => ProgressOf(h)?.IsCompleteUnder(Layout) == true) == true;
 
     /// <summary>Whether the layout has the setting and the holders that it should have.</summary>
     private bool IsCurrent => Layout is not null && Layout.Table is null == (Roll.Copies == ContentCopies.All)
@@ -95,19 +84,28 @@ internal sealed record PlacementView(
 
     public HolderReport? ReportOf(NodeId member) => Members.FirstOrDefault(each => each.Id == member)?.Report;
 
+    /// <summary>
+    /// So many further members can lose their disks, at least. It needs the present time, because a view can outlast
+    /// its lease while the actor is delayed.
+    /// </summary>
+    public int FailuresToleratedAt(Instant now)
+    {
+        if (Ledger is not { } leased || !leased.HoldsAt(now))
+        {
+            return 0;
+        }
+        return leased.Ledger.HasPredecessor || Predecessor.IsAmong(this) == true
+            ? Predecessor.FailuresTolerated(this)
+            : Tolerance.Of(leased.Ledger, member => ReportOf(member) is { IsRegistered: true });
+    }
+
     /// <summary>The layout that the leader should write; null if the present one stays.</summary>
     public Layout? NextLayout()
     {
-        if (Roll.Copies == ContentCopies.Unset
+        if (Roll.Copies == ContentCopies.Unset || IsCurrent
             || (Layout?.Roll.Origin == Roll.Origin && Layout.Roll.Number > Roll.Number))
         {
             return null;
-        }
-        if (IsCurrent)
-        {
-            return IsComplete && Layout!.CopiesLacked > 0
-                ? Layout with { Number = Layout.Number + 1, CopiesLacked = 0 }
-                : null;
         }
         var holders = WantedHolders();
         if (holders.Count == 0)
@@ -116,24 +114,17 @@ internal sealed record PlacementView(
         }
         var table = Roll.Copies == ContentCopies.All ? null : TableBalance.Run(
             Layout is null ? TableBalance.Equal(holders.Select(static holder => holder.Id)) : Layout.Table, holders);
-        var next = new Layout((Layout?.Number ?? 0) + 1, holders, table) { Roll = (Roll.Origin, Roll.Number) };
-        var added = Math.Max(0, next.Copies - (Layout?.Copies ?? Members.Count(static m => m.Listed.IsVoter)));
-        var carried = CopiesMissed + (IsComplete ? 0 : Layout?.CopiesLacked ?? 0);
-        var lost = Layout?.Holders.Count(holder => next.Find(holder.Id) is null || HasFailed(holder)) ?? 0;
-        return next with { CopiesLacked = Math.Min(next.Copies, added + carried + lost) };
+        return new Layout((Layout?.Number ?? 0) + 1, holders, table) { Roll = (Roll.Origin, Roll.Number) };
     }
 
     private bool Differs(ContentCopies wish) =>
         wish != (Roll.Copies == ContentCopies.Unset ? ContentCopies.All : Roll.Copies);
 
-    private ShareProgress? ProgressOf(Holder holder) => ReportOf(holder.Id)?.Progress;
+    private bool IsDone(Holder holder) => ReportOf(holder.Id)?.Progress.IsDoneUnder(Layout!) == true;
 
-    private bool IsDone(Holder holder) => ProgressOf(holder)?.IsDoneUnder(Layout!) == true;
-
-    private bool HasMissed(Holder holder) => ProgressOf(holder) is { IsIntact: true } progress
-        && (progress.HasMissed || Members.Any(member => member.Report?.MissedOwners.Contains(holder.Id) == true));
-
-    private bool HasFailed(Holder holder) => ProgressOf(holder) is not { IsIntact: true };
+    /// <summary>The ledger would take a registration after the first share for a restart.</summary>
+    private bool CanTakeShare(HolderReport? report) => report is { Space: not null }
+        && (Layout is null || (report.Layout >= Layout.Number && report is { IsRegistered: true } or { Ledger: null }));
 
     /// <summary>
     /// The members that run or may return soon. Silent ones make up three, because the number of holders decides how
@@ -143,7 +134,7 @@ internal sealed record PlacementView(
     {
         var members = Staying.Where(member => Roll.Copies != ContentCopies.All || member.Listed.IsVoter)
             .ToLookup(member => Layout?.Find(member.Id) is null
-                ? member.Report is { Space: not null } report && report.Layout >= (Layout?.Number ?? 0)
+                ? CanTakeShare(member.Report)
                 : member.Silence < ReplaceAfter);
         var silent = members[false].OrderBy(member => Layout?.Find(member.Id) is null)
             .Take(ChunkTable.CopiesMax - members[true].Count());

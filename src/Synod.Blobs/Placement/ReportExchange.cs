@@ -9,16 +9,11 @@ internal sealed class ReportExchange(BlobNode node)
     private static readonly TimeSpan SendEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan HoldsFor = TimeSpan.FromSeconds(4);
 
-    /// <summary>An owner that is in contact reports a missed copy itself within this time.</summary>
-    private static readonly TimeSpan MissIsReportedAfter = TimeSpan.FromSeconds(2);
-
     private readonly Dictionary<NodeId, (HolderReport Report, Instant Until)> _reports = [];
 
     /// <summary>The peers that know the packet. Others would refuse the link.</summary>
     private readonly SortedSet<NodeId> _readers = [];
     private Dictionary<NodeId, TimeSpan> _silences = [];
-    private readonly Dictionary<NodeId, ulong> _missMarks = [];
-    private readonly SortedDictionary<NodeId, Instant> _missedUntil = [];
     private HolderReport? _sent;
     private Instant _sendAt;
     private Instant _countedAt = Instant.Never;
@@ -30,55 +25,20 @@ internal sealed class ReportExchange(BlobNode node)
         : _reports.TryGetValue(member, out var last) && node.Actor.Now < last.Until ? last.Report
         : null;
 
-    /// <summary>Tells an owner that an upload has ended without its copy. Otherwise the status counts that.</summary>
-    public void TellMissed(NodeId owner)
-    {
-        if (owner == node.Environment.Self)
-        {
-            node.Placement.CountMiss();
-            return;
-        }
-        (_missMarks[owner], _sendAt) = (node.NewId(), default);
-        _missedUntil[owner] = node.Actor.Now + MissIsReportedAfter;
-    }
-
-    /// <summary>
-    /// See <see cref="HolderReport.MissedOwners"/>. An owner that is silent here can be in contact with other members.
-    /// </summary>
-    public List<NodeId> ListMissedOwners(MemberRoll roll)
-    {
-        foreach (var (owner, until) in _missedUntil.ToList())
-        {
-            if (roll.Find(owner) is null || (Of(owner) is not null && until <= node.Actor.Now))
-            {
-                _missedUntil.Remove(owner);
-            }
-            else if (Of(owner) is null)
-            {
-                _missedUntil[owner] = node.Actor.Now + MissIsReportedAfter;
-            }
-        }
-        return [.. _missedUntil.Keys];
-    }
-
     /// <summary>Takes an event of the control lane. Returns false for a malformed packet.</summary>
     public bool Take(in PeerEvent e)
     {
         if (e.Kind == PeerEventKind.Frame && HolderReport.Read(e.Frame) is { } report)
         {
-            if (report.MissMark != 0 && report.MissMark != _reports.GetValueOrDefault(e.From).Report?.MissMark)
-            {
-                node.Placement.CountMiss();
-            }
+            var before = Of(e.From);
             _reports[e.From] = (report, node.Actor.Now + HoldsFor);
+            if (report.Ledger is { } number && number != before?.Ledger)
+            {
+                node.Ledger.Hear(number);
+            }
             return true;
         }
-        TakeOverMissesOf(e.From);
-        if (_reports.Remove(e.From) && _reports.Keys.All(peer => Of(peer) is null))
-        {
-            // The others can store chunks without this member, and forget that in a restart.
-            node.Placement.CountMiss();
-        }
+        _reports.Remove(e.From);
         _readers.Remove(e.From);
         if (e is { Kind: PeerEventKind.LinkUp, FeatureLevel: >= LinkLevel.Placement })
         {
@@ -91,19 +51,19 @@ internal sealed class ReportExchange(BlobNode node)
     /// <summary>Sends a report at once if others wait for its news. Mere figures wait for the next second.</summary>
     public void Send(HolderReport own)
     {
-        if (node.Actor.Now >= _sendAt || _sent is null || NewsIn(own) != NewsIn(_sent)
-            || !own.MissedOwners.SequenceEqual(_sent.MissedOwners))
+        if (node.Actor.Now >= _sendAt || _sent is null || NewsIn(own) != NewsIn(_sent))
         {
-            (_sent, _sendAt) = (own, node.Actor.Now + SendEvery);
+            _sent = own;
+            _sendAt = node.Actor.Now + SendEvery;
+            var packet = own.ToPacket();
             foreach (var peer in _readers)
             {
-                var packet = (own with { MissMark = _missMarks.GetValueOrDefault(peer) }).ToPacket();
                 node.Environment.Peers.TrySend(peer, PeerLane.Control, packet.Span);
             }
         }
 
-        static (ulong, bool, bool, bool, ShareProgress) NewsIn(HolderReport report) => (
-            report.Layout, report.IsFull, report.HasLateCopies, report.Space is null,
+        static (ulong, ulong?, bool, bool, bool, ShareProgress) NewsIn(HolderReport report) => (
+            report.Layout, report.Ledger, report.IsRegistered, report.IsFull, report.Space is null,
             report.Progress with { Fetched = 0, Surplus = 0 });
     }
 
@@ -121,22 +81,7 @@ internal sealed class ReportExchange(BlobNode node)
                 ? new HeardMember(member, report)
                 : new HeardMember(member, null, _silences.GetValueOrDefault(member.Id) + passed)),
         ];
-        heard.FindAll(static member => member.Report is null).ForEach(member => TakeOverMissesOf(member.Id));
         (_silences, _countedAt) = (heard.ToDictionary(static each => each.Id, static each => each.Silence), now);
         return heard;
-    }
-
-    /// <summary>A member that has become silent no longer says whose copies it has left out.</summary>
-    private void TakeOverMissesOf(NodeId silent)
-    {
-        if (_reports.TryGetValue(silent, out var last))
-        {
-            _reports[silent] = (last.Report with { HasLateCopies = false, MissedOwners = [] }, last.Until);
-            last.Report.MissedOwners.ToList().ForEach(TellMissed);
-            if (last.Report.HasLateCopies)
-            {
-                node.Placement.CountMiss();
-            }
-        }
     }
 }

@@ -80,6 +80,48 @@ public sealed class PlacementTests
     });
 
     [Fact]
+    public void New_disks_during_a_slow_move_lose_no_chunk() => Run(members: 3, async cluster =>
+    {
+        var voters = cluster.Members.ToList();
+        await cluster.SettleAsync();
+        await cluster.JoinSlowlyAsync(3);
+        await cluster.World.Routines.DelayAsync(3000);
+        Assert.Equal(2, cluster.FailuresTolerated);
+
+        await cluster.Operator.ReplaceDisksAsync(voters);
+
+        Assert.Equal(2, cluster.Operator.ReplacedDuringMoves);
+        cluster.SlowDisks.Clear();
+        await cluster.SettleAsync();
+        await cluster.AuditAsync();
+    });
+
+    [Fact]
+    public void New_disks_during_a_slow_upload_lose_none_of_its_chunks() => Run(members: 6, async cluster =>
+    {
+        var learners = cluster.Members[3..];
+
+        Assert.True(await cluster.Content.PutSlowlyAsync(
+            cluster.Members[0], count: 60, () => cluster.Operator.ReplaceDisksAsync(learners)));
+
+        Assert.Equal((3, 1), (cluster.Operator.Replaced, cluster.Operator.ReplacedTogether));
+        await cluster.AuditAsync();
+    });
+
+    [Fact]
+    public void No_status_counts_the_copy_of_a_member_that_an_upload_has_left_out() => Run(members: 3, async cluster =>
+    {
+        await cluster.SettleAsync();
+
+        // The member keeps the last reports of the others for some seconds.
+        cluster.Tools.Accidents.Isolate([cluster.Members[2]]);
+
+        await cluster.Content.PutSlowlyAsync(cluster.Members[0], count: 1, static () => Task.CompletedTask);
+
+        Assert.Equal(1, cluster.Judge.AcknowledgedWithTwo);
+    });
+
+    [Fact]
     [Checklist("46")]
     public void The_save_that_turns_three_copies_on_also_stores_format_6()
     {
@@ -140,7 +182,7 @@ public sealed class PlacementTests
 
     private static void Run(int members, Func<PlacedCluster, Task> test)
     {
-        var cluster = new PlacedCluster(seed: 1, machines: 5);
+        var cluster = new PlacedCluster(seed: 1, machines: 6);
         cluster.World.Run(async () =>
         {
             await cluster.FoundAsync();
@@ -149,6 +191,6 @@ public sealed class PlacementTests
             await cluster.Content.FillAsync(30);
             await test(cluster);
         });
-        Assert.Empty(cluster.World.Violations);
+        Assert.True(cluster.World.Violations.Count == 0, string.Join(Environment.NewLine, cluster.World.Violations));
     }
 }

@@ -46,12 +46,18 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
     private BlobHost(RegisterHost registers, StoreContext context)
     {
         (_registers, _context, _logger) = (registers, context, context.Setup.Loggers.CreateLogger("Synod.Blobs"));
-        _placement = new PlacementHost(context.Keys.Node);
+        _placement = new PlacementHost(context.Keys.Node, () => context.Machine.Now);
         _copy = new ChunkCopy(registers.Copy)
         {
             // A learner that was ready before the cluster began to place chunks stays so.
-            HasShare = () =>
-                Node.Placement.WasOnAtStart && context.Board.List?.ContentCopies == (byte)ContentCopies.Three,
+            HasShare = () => Node.Placement.WasOnAtStart && (ContentCopies?)context.Board.List?.ContentCopies switch
+            {
+                ContentCopies.Three => true,
+
+                // It can have lost chunks that it had yet to give away. After its first pass, every status counts that.
+                ContentCopies.All => Node.Counters.Passes == 0,
+                _ => false,
+            },
         };
         _actor = context.Machine.CreateActor("chunks", Turn, context.Fault.ActorFailed);
     }
@@ -123,7 +129,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         meter.CreateObservableGauge(
             "synod.blobs.metadata.percent", () => (long)(100 * Node.MetadataFill),
             description: "The used part of the memory for the metadata of objects.");
-        PlacementHost.Measure(meter, Node);
+        _placement.Measure(meter, Node);
     }
 
     public void Start()

@@ -4,12 +4,14 @@ using Synod.Blobs.Placement;
 using Synod.Engine;
 using Synod.Engine.Membership;
 using Synod.Node.Strength;
+using Synod.Paxos;
 
 namespace Synod.Node.Stores.Objects;
 
 /// <summary>Connects the placement of chunks with the members of group 0, and describes it for operators.</summary>
 /// <param name="log">The node of group 0.</param>
-internal sealed class PlacementHost(StateMachineNode log)
+/// <param name="now">Reads the clock of the actors.</param>
+internal sealed class PlacementHost(StateMachineNode log, Func<Instant> now)
 {
     private volatile Tuple<MemberList, MemberRoll>? _roll;
     private PlacementView? _published;
@@ -29,7 +31,7 @@ internal sealed class PlacementHost(StateMachineNode log)
     }
 
     public ContentReport? Describe(PlacementView? view) => view is null ? null : new(
-        view.Roll.Copies == ContentCopies.Three ? "3" : "all", view.Layout is null ? null : view.FailuresTolerated,
+        view.Roll.Copies == ContentCopies.Three ? "3" : "all", FailuresTolerated(view),
         view.Obstacle switch
         {
             SettingObstacle.Disagreement => "the members disagree on --s3-copies, so the setting stays",
@@ -40,7 +42,7 @@ internal sealed class PlacementHost(StateMachineNode log)
         },
         [.. view.Members.Select(member => Describe(view, member))]);
 
-    public static void Measure(Meter meter, BlobNode node)
+    public void Measure(Meter meter, BlobNode node)
     {
         meter.CreateObservableCounter(
             "synod.blobs.chunks.given", () => node.Counters.Given,
@@ -54,7 +56,7 @@ internal sealed class PlacementHost(StateMachineNode log)
             static (_, own) => own.Progress.ToFetch - own.Progress.Fetched + own.Progress.Surplus);
         Gauge(
             "failures.tolerated", "The further members that can lose their disks without a loss of content.",
-            static (view, _) => view.Layout is null ? null : view.FailuresTolerated);
+            (view, _) => FailuresTolerated(view));
 
         void Gauge(string name, string description, Func<PlacementView, HolderReport, long?> read) =>
             meter.CreateObservableGauge<long>(
@@ -80,6 +82,8 @@ internal sealed class PlacementHost(StateMachineNode log)
         { IsFull: true } => ("full", "full"),
         _ => ("complete", "complete"),
     };
+
+    private int? FailuresTolerated(PlacementView view) => view.Layout is null ? null : view.FailuresToleratedAt(now());
 
     private ShareReport Describe(PlacementView view, HeardMember member)
     {

@@ -21,6 +21,7 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
     private readonly SortedDictionary<int, ulong[]?> _objects = [];
     private readonly Dictionary<ulong, ChunkId> _ids = [];
     private ulong _serial = SharedChunks;
+    private int _lastFixedKey = Clients * KeysPerClient;
     private int _busy;
 
     /// <summary>Whether the clients begin no further request.</summary>
@@ -46,14 +47,36 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
     /// <summary>Writes objects that no client changes afterwards.</summary>
     public async Task FillAsync(int objects)
     {
-        for (var key = Clients * KeysPerClient; objects > 0; objects--)
+        for (; objects > 0; objects--)
         {
-            key = Math.Max(key, _objects.Keys.LastOrDefault()) + 1;
+            var key = ++_lastFixedKey;
             while (!await TryAsync(chance.Pick(members), node => PutAsync(node, key, [++_serial, ++_serial], 0)))
             {
                 await world.Routines.DelayAsync(100);
             }
         }
+    }
+
+    /// <summary>Puts an object that no client changes afterwards. Its commit follows the given step.</summary>
+    /// <returns>Whether the put was acknowledged.</returns>
+    public async Task<bool> PutSlowlyAsync(NodeMachine member, int count, Func<Task> meanwhile)
+    {
+        var key = ++_lastFixedKey;
+        ulong[] chunks = [.. Enumerable.Range(0, count).Select(_ => ++_serial)];
+        var step = Task.CompletedTask;
+        var isDone = await TryAsync(member, async node =>
+        {
+            using var upload = node.NewUpload(KeyOf(key));
+            foreach (var number in chunks)
+            {
+                await upload.AddAsync(ContentOf(number));
+            }
+            step = meanwhile();
+            await step;
+            await ChangeAsync(key, chunks, () => upload.CommitAsync(record => WithBlob(record, upload)));
+        });
+        await step; // The member can have crashed meanwhile.
+        return isDone;
     }
 
     /// <summary>
@@ -139,12 +162,12 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
     }
 
     /// <summary>After an unknown outcome the key stays unknown, because the write can still happen.</summary>
-    private async Task ChangeAsync(BlobNode node, int key, ulong[] chunks, Func<Task> change)
+    private async Task ChangeAsync(int key, ulong[] chunks, Func<Task> change)
     {
         _objects[key] = null;
         await change();
         _objects[key] = chunks;
-        judge.Judge(chunks.Select(IdOf), "at its acknowledgement", node.Placement.View?.FailuresTolerated ?? 0);
+        judge.JudgeAcknowledged([.. chunks.Select(IdOf)]);
     }
 
     private async Task PutAsync(BlobNode node, int key, ulong[] chunks, int pauseMilliseconds)
@@ -155,7 +178,7 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
             await upload.AddAsync(ContentOf(number));
             await world.Routines.DelayAsync(pauseMilliseconds);
         }
-        await ChangeAsync(node, key, chunks, () => upload.CommitAsync(record => WithBlob(record, upload)));
+        await ChangeAsync(key, chunks, () => upload.CommitAsync(record => WithBlob(record, upload)));
         Puts++;
     }
 
@@ -163,12 +186,11 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
     {
         using var upload = node.NewUpload(KeyOf(key));
         await upload.ShareAsync([.. _objects[source]!.Select(IdOf)]);
-        await ChangeAsync(
-            node, key, _objects[source]!, () => upload.CommitAsync(record => WithBlob(record, upload)));
+        await ChangeAsync(key, _objects[source]!, () => upload.CommitAsync(record => WithBlob(record, upload)));
     }
 
     private Task DeleteAsync(BlobNode node, int key) => ChangeAsync(
-        node, key, [], () => node.Catalog.UpdateAsync(KeyOf(key), static r => r.WithoutVersion(ObjectVersion.NullId)));
+        key, [], () => node.Catalog.UpdateAsync(KeyOf(key), static r => r.WithoutVersion(ObjectVersion.NullId)));
 
     private async Task ReadAsync(BlobNode node, int key)
     {

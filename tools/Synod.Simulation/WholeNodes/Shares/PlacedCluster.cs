@@ -1,9 +1,11 @@
 using Synod.Blobs;
 using Synod.Blobs.Chunks;
+using Synod.Blobs.Ledger;
 using Synod.Blobs.Placement;
 using Synod.Engine.Lifecycle;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes.Clients;
+using Synod.Simulation.WholeNodes.Files;
 using Synod.Simulation.WholeNodes.Machines;
 using Synod.Simulation.WholeNodes.Operators;
 
@@ -31,7 +33,10 @@ internal sealed class PlacedCluster
         Tools = new OperatorTools(World, chance.Fork());
         Judge = new CopyJudge(World, () => Tools.List);
         Content = new ContentClients(World, Judge, Members, chance.Fork());
-        (Judge.Needed, World.TuneObjects) = (() => Content.Needed, Judge.Watch);
+        Operator = new TrustingOperator(this, chance.Fork());
+        Judge.Needed = () => Content.Needed;
+        World.TuneObjects = (machine, given) =>
+            Judge.Watch(machine, given with { Disk = new SlowChunkDisk(machine, given.Disk, SlowDisks) });
         foreach (var machine in World.Machines)
         {
             machine.Placement = new PlacementOptions { Copies = ContentCopies.Three, ReplaceAfter = ReplaceAfter };
@@ -46,12 +51,25 @@ internal sealed class PlacedCluster
 
     public ContentClients Content { get; }
 
+    public TrustingOperator Operator { get; }
+
+    /// <summary>A pass on these disks makes no progress, so a move to them lasts.</summary>
+    public HashSet<NodeDisk> SlowDisks { get; } = [];
+
+    /// <summary>Whether a holder has yet to fetch its share of the leader's layout.</summary>
+    public bool IsMoving => View is { Layout: { } layout } view && layout.Holders.Any(
+        holder => view.ReportOf(holder.Id)?.Progress.PassedUnder is { } passed && passed != layout.Number);
+
     public List<NodeMachine> Members => Tools.Members;
 
     /// <summary>What the leader knows; null if there is none.</summary>
-    public PlacementView? View => Members.Select(static member => member.Reachable)
-        .FirstOrDefault(static process => process?.Keys.Node.Status is { } status && status.Leader == status.Self)
-        ?.Find(StoreName.Objects)?.Blobs!.Placement.View;
+    public PlacementView? View => Leader?.Find(StoreName.Objects)?.Blobs!.Placement.View;
+
+    /// <summary>The disks that the content can lose according to the leader; null if there is none.</summary>
+    public int? FailuresTolerated => Leader?.Life.Health.Content?.FailuresTolerated;
+
+    private NodeProcess? Leader => Members.Select(static member => member.Reachable)
+        .FirstOrDefault(static process => process?.Keys.Node.Status is { } status && status.Leader == status.Self);
 
     public bool IsVoter(NodeMachine member) =>
         Tools.List!.Members.Any(m => m.Name == member.Settings.Name && m.IsVoter);
@@ -72,6 +90,15 @@ internal sealed class PlacedCluster
         for (; learners > 0; learners--)
         {
             await Tools.AddLearnerAsync();
+        }
+    }
+
+    /// <summary>Adds learners that fetch nothing until <see cref="SlowDisks"/> is cleared.</summary>
+    public async Task JoinSlowlyAsync(int learners)
+    {
+        for (; learners > 0; learners--)
+        {
+            SlowDisks.Add((await Tools.AddLearnerAsync()).Disk);
         }
     }
 
@@ -114,7 +141,7 @@ internal sealed class PlacedCluster
         await World.Routines.DelayAsync(6000);
         await Tools.UntilAsync(
             () => $"the content does not settle ({Describe()})",
-            () => View is { Layout: { } layout } view && view.FailuresTolerated == layout.Copies - 1
+            () => View is { Layout: { } layout } view && FailuresTolerated == layout.Copies - 1
                 && layout.Holders.All(holder => view.ReportOf(holder.Id)?.Progress.IsCompleteUnder(layout) == true)
                 && view.NextLayout() is null
                 && Members.TrueForAll(static member => member.IsReady || !member.IsOn));
@@ -162,7 +189,12 @@ internal sealed class PlacedCluster
         });
     }
 
+    private static string Describe(CopyLedger? ledger) => ledger is null ? "no ledger"
+        : $"ledger of layout {ledger.Layout}: complete [{string.Join(' ', ledger.Complete)}], "
+            + $"doubted [{string.Join(' ', ledger.Doubted)}], skips [{string.Join(' ', ledger.Skips)}]";
+
     private string Describe() => View is not { } view ? "no leader"
         : $"layout {view.Layout?.Number} of [{string.Join(' ', view.Layout?.Holders.Select(static h => h.Id) ?? [])}]: "
-            + string.Join(", ", view.Members.Select(static member => $"{member.Id} {member.Report?.Progress}"));
+            + string.Join(", ", view.Members.Select(static member => $"{member.Id} {member.Report?.Progress}"))
+            + $"; {Describe(view.Ledger?.Ledger)}";
 }
