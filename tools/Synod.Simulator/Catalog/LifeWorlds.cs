@@ -34,7 +34,7 @@ internal static class LifeWorlds
     public static WorldKind ThreeCopies { get; } =
         new("three-copies", "Chunks on three of up to eight members", static run => RunPlaced(run, SizeOf(run.Seed)))
         {
-            Batch = new(2, 1),
+            Batch = new(2, 2),
             SoakShare = 12,
         };
 
@@ -61,6 +61,9 @@ internal static class LifeWorlds
         return NodeWorlds.ResultOf(world, life.Plan,
         [
             new("the members change", world.TimesLogged(nameof(NodeLog.MembersChanged))),
+            new("a write is acknowledged with two copies", life.Cluster.Judge.AcknowledgedWithTwo),
+            new("a disk is replaced during a move", life.Cluster.Operator.ReplacedDuringMoves),
+            new("a put outlasts disks of its holders", life.PutsAcrossNewDisks),
         ]);
     }
 

@@ -6,12 +6,13 @@ namespace Synod.Simulation.WholeNodes.Shares;
 
 /// <summary>
 /// The life of a cluster with three copies of each chunk. It grows from three members, and then members join, leave,
-/// die and fill their disks, while clients write and passes collect. Only one disk is lost at a time.
+/// die and fill their disks, while clients write and passes collect. A <see cref="TrustingOperator"/> replaces
+/// disks, also during moves, slow uploads and changes of members.
 /// </summary>
 internal sealed class PlacedLife
 {
-    private const int Episodes = 6;
-    private const int SpareMachines = 2;
+    private const int DrawnEpisodes = 5;
+    private const int SpareMachines = 3;
 
     private readonly Chance _chance;
     private readonly PlacedCluster _cluster;
@@ -36,6 +37,11 @@ internal sealed class PlacedLife
     }
 
     public NodeWorld World => _cluster.World;
+
+    public PlacedCluster Cluster => _cluster;
+
+    /// <summary>The acknowledged puts for which disks were replaced between the chunks and the commit.</summary>
+    public int PutsAcrossNewDisks { get; private set; }
 
     public string Plan => $"{_size} members: {string.Join(", ", _done)}";
 
@@ -64,11 +70,19 @@ internal sealed class PlacedLife
         await _cluster.Content.FillAsync(20);
         await (beginsWithout ? _cluster.SetCopiesAsync(ContentCopies.Three) : Task.CompletedTask);
         await RunEpisodeAsync(GrowAsync);
-        for (var left = Episodes; left > 0; left--)
+        Func<Task>[] possible =
+        [
+            JoinAsync, DrainAsync, ReplaceAsync, DieAsync, LoseDiskAsync, FillDiskAsync, PauseAsync, SwitchAsync,
+            NewDisksDuringChangeAsync,
+        ];
+        List<Func<Task>> episodes =
+        [
+            NewDisksDuringMoveAsync, NewDisksDuringUploadAsync,
+            .. Enumerable.Range(0, DrawnEpisodes).Select(_ => _chance.Pick(possible)),
+        ];
+        foreach (var episode in episodes.OrderBy(_ => _chance.Next()).ToList())
         {
-            Func<Task>[] episodes =
-                [JoinAsync, DrainAsync, ReplaceAsync, DieAsync, LoseDiskAsync, FillDiskAsync, PauseAsync, SwitchAsync];
-            await RunEpisodeAsync(_chance.Pick(episodes));
+            await RunEpisodeAsync(episode);
         }
         await _cluster.AuditAsync();
     }
@@ -168,6 +182,43 @@ internal sealed class PlacedLife
         await World.Routines.DelayAsync(_chance.Between(1000, 25_000));
         _cluster.Tools.Start(member);
     }
+
+    private async Task NewDisksDuringMoveAsync()
+    {
+        await (HasSpareMachine ? Task.CompletedTask : DrainAsync());
+        var givers = SomeMembers();
+        await _cluster.JoinSlowlyAsync(Math.Min(SpareMachines, World.Machines.Count - Members.Count));
+        await World.Routines.DelayAsync(_chance.Between(0, 3000));
+        await _cluster.Operator.ReplaceDisksAsync(givers);
+        _cluster.SlowDisks.Clear();
+    }
+
+    /// <summary>An upload notices the new disk of a voter by the configuration, but not that of a learner.</summary>
+    private async Task NewDisksDuringUploadAsync()
+    {
+        var through = _chance.Pick(Members);
+        var learners = Members.FindAll(member => member != through && !_cluster.IsVoter(member));
+        var holders = learners.Count > 0 && _chance.OneIn(2) ? learners : SomeMembers();
+        holders.Remove(through);
+        var replaced = _cluster.Operator.Replaced;
+        var isDone = await _cluster.Content.PutSlowlyAsync(
+            through, count: 8, () => _cluster.Operator.ReplaceDisksAsync(holders));
+        PutsAcrossNewDisks += isDone && _cluster.Operator.Replaced > replaced ? 1 : 0;
+    }
+
+    private Task NewDisksDuringChangeAsync()
+    {
+        Func<Task>[] changes = [JoinAsync, DrainAsync, ReplaceAsync];
+        return Task.WhenAll(ReplaceDisksSoonAsync(SomeMembers()), _chance.Pick(changes)());
+
+        async Task ReplaceDisksSoonAsync(List<NodeMachine> members)
+        {
+            await World.Routines.DelayAsync(_chance.Between(0, 2000));
+            await _cluster.Operator.ReplaceDisksAsync(members);
+        }
+    }
+
+    private List<NodeMachine> SomeMembers() => [.. _cluster.Tools.Shuffled().Take(_chance.Between(2, 5))];
 
     private async Task SwitchAsync()
     {
