@@ -27,7 +27,7 @@ public sealed class PlacedLifeTests(ITestOutputHelper output)
         life.World.TuneObjects = (machine, given) =>
             watch(machine, given) is var watched ? watched with { Disk = new LyingDisk(watched.Disk) } : given;
 
-        Assert.StartsWith("copies", life.Run().World.Violations[0], StringComparison.Ordinal);
+        Assert.StartsWith("status", life.Run().World.Violations[0], StringComparison.Ordinal);
     }
 
     private sealed class LyingDisk(IChunkDisk disk) : IChunkDisk
