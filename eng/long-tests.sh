@@ -7,7 +7,7 @@ long_parts=(
   'seeds        More seeds of the scenarios, and worlds whose faults last ten times as long'
   'lives        A simulated year, 32 lives of a cluster, and 48 with three copies'
   'bugs-log     Bugs planted in a copy of the source: the log and its members'
-  'bugs-stores  The same for registers, transactions and ZODB'
+  'bugs-stores  The same for registers, transactions, ZODB and the APIs'
   'bugs-nodes   The same for whole nodes and their lives'
   'libraries    The slow tests of the APIs, the embedded node and the samples'
   'processes    Real processes under overload, with little memory, and with a careless operator'
@@ -105,7 +105,7 @@ long_bugs_log() {
 }
 
 long_bugs_stores() {
-  find_planted_bugs bugs-stores registers transactions zodb
+  find_planted_bugs bugs-stores registers transactions zodb redis locks tree
 }
 
 long_bugs_nodes() {

@@ -9,7 +9,6 @@ using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
 using Synod.Node.Stores;
-using Synod.Node.Stores.Objects;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 
@@ -78,7 +77,7 @@ internal sealed class InstanceDirectory : IDisposable
     public bool WasUsed => _isDamaged || _list is not null;
 
     /// <summary>Whether an object store has run here. Its chunks stay when the instance joins again.</summary>
-    public bool HasChunks => _machine.Files.DirectoryExists(Path.Combine(_files.Path, ObjectKind.ChunksName));
+    public bool HasChunks => StoreKinds.All.Any(kind => kind.HasLastingContent(_machine.Files, _files.Path));
 
     /// <summary>The last known address of this member, or null.</summary>
     public string? FormerUrl => _list?.Find(_record!.Node)?.PeerUrl ?? Founding?.From.PeerUrl;

@@ -26,6 +26,9 @@ internal abstract class StoreKind
     /// <summary>All such directories that exist, also those of stores that the node does not run.</summary>
     public virtual IEnumerable<string> OwnDirectories(IFileSystem files, string root) => [];
 
+    /// <summary>Whether a data directory has content of this kind that stays when its identity is replaced.</summary>
+    public virtual bool HasLastingContent(IFileSystem files, string root) => false;
+
     /// <summary>Deletes what a crash has left of a removed store.</summary>
     public virtual void FinishRemoval(IFileSystem files, string root)
     {

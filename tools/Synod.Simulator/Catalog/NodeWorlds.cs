@@ -10,14 +10,14 @@ internal static class NodeWorlds
     public static WorldKind WholeNodes { get; } =
         new("whole-nodes", "Whole nodes and a careless operator", RunWholeNodes)
         {
-            Batch = new(1, 13),
+            Batch = new(1, 200),
             SoakShare = 16,
         };
 
     public static WorldKind Discovery { get; } =
         new("discovery", "Instances that a platform starts and stops", RunDiscovery)
         {
-            Batch = new(1, 2),
+            Batch = new(1, 3),
             SoakShare = 8,
         };
 

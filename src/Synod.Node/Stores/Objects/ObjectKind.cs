@@ -18,6 +18,9 @@ internal sealed class ObjectKind : StoreKind
 
     public override bool Includes(StoreName store) => store == Metadata.Store;
 
+    public override bool HasLastingContent(IFileSystem files, string root) =>
+        files.DirectoryExists(Path.Combine(root, ChunksName));
+
     public override IEnumerable<StoreName> FindIn(IFileSystem files, string root) =>
         Metadata.IsIn(files, root) ? [Metadata.Store] : [];
 
