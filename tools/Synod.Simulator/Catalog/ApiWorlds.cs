@@ -17,7 +17,7 @@ internal static class ApiWorlds
 
     public static WorldKind Tree { get; } = new("tree", "Sessions and watches of ZooKeeper clients", RunTree)
     {
-        Batch = new(1, 6),
+        Batch = new(4, 6),
     };
 
     public static WorldKind Redis { get; } = new("redis", "Transactions, scripts and pipelines of Redis", RunRedis)
