@@ -9,6 +9,7 @@ long_parts=(
   'bugs-log     Bugs planted in a copy of the source: the log and its members'
   'bugs-stores  The same for registers, transactions, ZODB and the APIs'
   'bugs-nodes   The same for whole nodes and their lives'
+  'bugs-disks   The same for the code of real disks, which a trace of system calls judges'
   'libraries    The slow tests of the APIs, the embedded node and the samples'
   'processes    Real processes under overload, with little memory, and with a careless operator'
   'releases     Rolling upgrades with builds of all releases'
@@ -110,6 +111,11 @@ long_bugs_stores() {
 
 long_bugs_nodes() {
   find_planted_bugs bugs-nodes whole-nodes lives three-copies
+}
+
+long_bugs_disks() {
+  need_test_tools
+  build_projects "$end_to_end" && find_planted_bugs bugs-disks real-disks --tests
 }
 
 long_libraries() {

@@ -66,6 +66,7 @@ launch_as_root() {
 }
 
 # Arguments: those of run_tests.
+# shellcheck disable=SC2034 # run_tests reads the launcher.
 run_tests_as_root() {
   local launcher
   launch_as_root && run_tests "$@"
