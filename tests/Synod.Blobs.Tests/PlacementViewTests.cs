@@ -112,6 +112,20 @@ public sealed class PlacementViewTests
     }
 
     [Fact]
+    public void A_holder_that_has_restarted_keeps_a_silent_member_in_the_list_but_no_drained_one()
+    {
+        var view = Change(Settled(5), 5, static m => m with { Listed = m.Listed with { IsLeaving = true } });
+        view = Passed(view with { Layout = view.NextLayout() });
+        view = Report(view, 1, static r => r with { Progress = new() }) with
+        {
+            Ledger = new LeasedLedger(view.Ledger!.Value.Ledger.Register(new(1), roll: 7), LeaseEnd),
+        };
+
+        Assert.Empty(Silent(view, 5, TimeSpan.FromMinutes(1)).Released);
+        Assert.Single(Report(view, 5, static r => r with { Progress = new() { IsDrained = true } }).Released);
+    }
+
+    [Fact]
     public void A_weight_follows_only_a_large_change_of_the_disk()
     {
         Assert.Null(Report(Settled(5), 1, static r => r with { Space = new(100, 850) }).NextLayout());

@@ -128,7 +128,10 @@ internal sealed record CopyLedger
 
     /// <summary>Records that a pass has left its owner with each chunk of its share that any member has.</summary>
     /// <param name="owner">The owner.</param>
-    /// <param name="begun">The result of <see cref="BeginCheck"/>. It was settled before the pass began.</param>
+    /// <param name="begun">
+    /// The result of <see cref="BeginCheck"/>. Its layout, the owner's registration and its closed skips were settled
+    /// before the pass began.
+    /// </param>
     public CopyLedger EndCheck(NodeId owner, CopyLedger begun)
     {
         var closed = Skips.Where(skip => skip.Owner == owner && skip.IsClosed).ToList();

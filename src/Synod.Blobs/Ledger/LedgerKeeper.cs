@@ -21,6 +21,9 @@ internal sealed class LedgerKeeper(BlobNode node)
     private Instant _leaseEnd = new(long.MinValue);
     private bool _hasRegistered;
 
+    /// <summary>The last version for which a check of this process has waited; null before the first one.</summary>
+    private ulong? _settledCheck;
+
     /// <summary>When this process has first seen the version that it knows.</summary>
     private Instant _learnedAt;
 
@@ -111,7 +114,14 @@ internal sealed class LedgerKeeper(BlobNode node)
     {
         await FollowAsync();
         var begun = await UpdateAsync(ledger => ledger.BeginCheck(Self));
-        await SettleAsync(begun);
+
+        // Other changes do not concern the check, and each wait takes a whole lease while a member is down.
+        if (_settledCheck is not { } settled || settled < begun.ChecksFrom
+            || begun.Skips.Any(skip => skip.Owner == Self))
+        {
+            await SettleAsync(begun);
+            _settledCheck = begun.Number;
+        }
         return begun;
     }
 

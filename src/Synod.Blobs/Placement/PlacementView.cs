@@ -62,16 +62,9 @@ internal sealed record PlacementView(
     public long ContentBytes => (long)(Members.Sum(static member => member.Report?.Space?.UsedBytes ?? 0.0)
         / Math.Max(1, Layout?.Copies ?? Members.Count(static member => member.Listed.IsVoter)));
 
-    /// <summary>
-    /// The removed members that may leave the list. All holders have their shares, so no committed chunk needs them. A
-    /// member that runs also stays for the chunks of running uploads.
-    /// </summary>
-    public IReadOnlyList<NodeId> Released => !IsCurrent || !Layout!.Holders.All(IsDone) ? [] :
-    [
-        .. Members.Where(static member => member.Listed.IsLeaving
-                && (member.Report?.Progress.IsDrained ?? member.Silence >= ReleaseSilentAfter))
-            .Select(static member => member.Id),
-    ];
+    /// <summary>The removed members that may leave the list.</summary>
+    public IReadOnlyList<NodeId> Released => !IsCurrent ? [] :
+        [.. Members.Where(member => member.Listed.IsLeaving && IsNeedless(member)).Select(static member => member.Id)];
 
     private IEnumerable<HeardMember> Staying => Members.Where(static member => !member.Listed.IsLeaving);
 
@@ -119,6 +112,17 @@ internal sealed record PlacementView(
 
     private bool Differs(ContentCopies wish) =>
         wish != (Roll.Copies == ContentCopies.Unset ? ContentCopies.All : Roll.Copies);
+
+    /// <summary>
+    /// The disk of a silent member can have a last copy until all holders have their shares. A drained member has none.
+    /// It waits only so that its departure does not lower the status, and a holder that has restarted lowers that
+    /// anyway. Otherwise frequent restarts would keep it in the list.
+    /// </summary>
+    private bool IsNeedless(HeardMember removed) => removed.Report is { } report
+        ? report.Progress.IsDrained && Layout!.Holders.All(holder => IsDone(holder) || HasRestarted(holder))
+        : removed.Silence >= ReleaseSilentAfter && Layout!.Holders.All(IsDone);
+
+    private bool HasRestarted(Holder holder) => Ledger?.Ledger.Doubted.Contains(holder.Id) == true;
 
     private bool IsDone(Holder holder) => ReportOf(holder.Id)?.Progress.IsDoneUnder(Layout!) == true;
 
