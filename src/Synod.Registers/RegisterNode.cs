@@ -184,14 +184,13 @@ public sealed class RegisterNode : IRegisterNode
     }
 
     /// <summary>
-    /// Ends when this node's disk has every change that was chosen before the call. The result is false if the node
-    /// cannot catch up now: it has no vote, its members change, or its disk is full.
+    /// Calls back on the core actor when this node's disk has every change that was chosen before the call. The result
+    /// is false if the node cannot catch up now: it has no vote, its members change, or its disk is full.
     /// </summary>
-    internal Task<bool> CatchUpAsync()
+    internal void CatchUp(Action<bool> end)
     {
-        var end = _catchUps.Add();
+        _catchUps.Add(end);
         _environment.WakeCore();
-        return end;
     }
 
     private Instant TurnCore(Instant now)

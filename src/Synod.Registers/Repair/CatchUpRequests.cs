@@ -8,16 +8,11 @@ namespace Synod.Registers.Repair;
 /// </summary>
 internal sealed class CatchUpRequests(RegisterCounters counters)
 {
-    private readonly ConcurrentQueue<TaskCompletionSource<bool>> _new = new();
-    private readonly Queue<(long PassesBegun, TaskCompletionSource<bool> End)> _waiting = new();
+    private readonly ConcurrentQueue<Action<bool>> _new = new();
+    private readonly Queue<(long PassesBegun, Action<bool> End)> _waiting = new();
 
-    /// <summary>Any thread may call it. The result is false if no pass can run.</summary>
-    public Task<bool> Add()
-    {
-        var end = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _new.Enqueue(end);
-        return end.Task;
-    }
+    /// <summary>Any thread may call it. The end gets false if no pass can run.</summary>
+    public void Add(Action<bool> end) => _new.Enqueue(end);
 
     /// <summary>Asks for a pass if there are new requests.</summary>
     /// <param name="catchUp">Null while the node has no configuration, and after it has stopped.</param>
@@ -40,7 +35,7 @@ internal sealed class CatchUpRequests(RegisterCounters counters)
             {
                 return;
             }
-            _waiting.Dequeue().End.SetResult(hasCaughtUp);
+            _waiting.Dequeue().End(hasCaughtUp);
         }
     }
 }

@@ -169,8 +169,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
             MetadataFill = () => registers.Bytes / (registers.BytesMaxOfCluster * UploadsPart),
             IsDiskFull = () => !_chunks.HasRoom,
             WasListingComplete = () => _chunks.WasListingComplete,
-            // Registers on a full disk cannot catch up, and only the deletion of chunks can make room for them.
-            CatchUpMetadata = async () => await registers.CatchUpAsync() || _registers.IsDiskFull,
+            CatchUpMetadata = CatchUpMetadataAsync,
             Clock = _context.Machine.Time.GetUtcNow,
             AreMembersUpgraded = () => _context.Keys.Node.Members is [_, ..] members
                 && members.All(static member => member.Level >= FeatureLevel.Transactions),
@@ -198,6 +197,15 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         _placement.Publish(Node.Placement.View);
         LogCompletePass(Node.Counters);
         return next;
+    }
+
+    private async Task<bool> CatchUpMetadataAsync()
+    {
+        var ended = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _registers.Node.CatchUp(ended.SetResult);
+
+        // Registers on a full disk cannot catch up, and only the deletion of chunks can make room for them.
+        return await ended.Task || _registers.IsDiskFull;
     }
 
     /// <summary>A node votes before it has the chunks, so its vote does not show that a refill is over.</summary>
