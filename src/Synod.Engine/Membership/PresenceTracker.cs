@@ -43,8 +43,8 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
     public void LinkDown(NodeId peer) => _listeners.Remove(peer);
 
     /// <summary>
-    /// A member that was gone before this node came is as silent as the others say. Otherwise it would never be removed
-    /// while instances are replaced quickly.
+    /// A member that was gone before this node came is as silent as the others say, and has been behind for as long.
+    /// Otherwise it would keep its vote and its place while the other instances restart or are replaced quickly.
     /// </summary>
     public void Take(NodeId from, MemberNote note)
     {
@@ -53,7 +53,7 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
         {
             if (_members.GetValueOrDefault(member) is { Note: null, Silent.Ticks: > 0 } seen && seen.Silent < time)
             {
-                _members[member] = seen with { Silent = time };
+                _members[member] = seen with { Silent = time, Behind = time > seen.Behind ? time : seen.Behind };
             }
         }
         board.Pausing = [.. _members.Where(static each => each.Value.KeepsVote).Select(static each => each.Key)];

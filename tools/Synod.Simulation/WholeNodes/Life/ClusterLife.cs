@@ -86,22 +86,14 @@ internal sealed class ClusterLife
 
     public bool WasCalmSince(Instant began) => CalmSince != Instant.Never && CalmSince + SettlesWithin <= began;
 
-    /// <summary>Every member must vote and become complete. One with a full disk may lack chunks.</summary>
+    /// <summary>
+    /// Every member must vote and become complete, also while accidents go on. One with a full disk may lack chunks.
+    /// </summary>
     public async Task RegainStrengthAsync()
     {
         var rate = World.Network[0, 1].Line.BytesPerSecond;
         var patience = TimeSpan.FromSeconds(60 + (rate == 0 ? 0 : 2 * _values.LiveBytes / rate));
-        if (await World.Routines.UntilAsync(patience, () => Members.TrueForAll(IsStrong)))
-        {
-            return;
-        }
-        if (_tools.Accidents.AreOn)
-        {
-            // Accidents can follow each other so closely that no leader counts an absence to its end.
-            await _tools.Accidents.PauseAsync();
-            await RegainStrengthAsync();
-        }
-        else
+        if (!await World.Routines.UntilAsync(patience, () => Members.TrueForAll(IsStrong)))
         {
             World.Verdicts.Add("strength", $"not all members are ready after {patience}: {World.Describe()}");
         }
