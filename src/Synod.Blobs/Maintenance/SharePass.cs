@@ -29,6 +29,7 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
     {
         var (wasClosed, self) = (node.Placement.IsClosed, node.Environment.Self);
         var begun = await TryWriteAsync(node.Ledger.BeginCheckAsync);
+        node.Placement.IsRegistrationSettled |= begun is not null;
         var chunks = await disk.BeginAsync();
         Layout layout;
         long lacking, lost;

@@ -39,6 +39,11 @@ internal sealed class LayoutKeeper(BlobNode node)
 
     public ShareProgress Progress { get; set; } = new();
 
+    /// <summary>
+    /// Until then, a peer can rely on a version of the ledger that counts the disk of this member's earlier process.
+    /// </summary>
+    public bool IsRegistrationSettled { get; set; }
+
     /// <summary>A restored member has only its share. A pass as a voter would fetch all content.</summary>
     public bool AwaitsSetting => node.Options.Placement.Copies == ContentCopies.Three && node.Actor.Now < _settingDueAt;
 
@@ -72,7 +77,7 @@ internal sealed class LayoutKeeper(BlobNode node)
         {
             Layout = _layout?.Number ?? 0,
             Ledger = node.Ledger.Known?.Number ?? 0,
-            IsRegistered = node.Ledger.Leased is not null,
+            IsRegistered = node.Ledger.Leased is not null && IsRegistrationSettled,
             IsFull = node.Environment.IsDiskFull(),
             MetadataPercent = (byte)Math.Clamp(100 * node.Environment.MetadataFill(), 0, byte.MaxValue),
         });

@@ -95,6 +95,20 @@ public sealed class StoreAdmissionTests
     }
 
     [Fact]
+    public void A_new_process_does_not_count_in_a_version_from_before_its_registration()
+    {
+        _cluster.Put(Uploader, Content);
+        var reader = _cluster.Members[1];
+        reader.Before = static _ => RegisterFailure.NoQuorum; // Its lease lasts longer than the following second.
+
+        var wiped = RestartWithEmptyDisk(_cluster.Members[2]);
+        _cluster.Wait(seconds: 1);
+
+        Assert.Empty(wiped.Disk);
+        Assert.Equal(1, reader.FailuresTolerated);
+    }
+
+    [Fact]
     public void A_ledger_from_before_a_recovery_says_nothing()
     {
         var ahead = Uploader.Node.Ledger.Known! with { Origin = 2, Layout = 9 };
