@@ -72,13 +72,17 @@ internal sealed class DiskReview(BlobNode node)
     }
 
     /// <summary>The status is Missing only if no member has the chunk.</summary>
-    public async Task<ChunkStatus> RepairAsync(ChunkId id)
+    /// <param name="id">The chunk.</param>
+    /// <param name="whenAbsent">Runs before the transfer, if the disk has no intact copy.</param>
+    public async Task<ChunkStatus> RepairAsync(ChunkId id, Func<Task>? whenAbsent = null)
     {
         // The chunk may have arrived since the disk was listed.
         var status = await node.Local.KeepAsync(id, default);
-        // Transfers to a full disk would only delay the deletions.
         if (status != ChunkStatus.Done)
         {
+            await (whenAbsent?.Invoke() ?? Task.CompletedTask);
+
+            // Transfers to a full disk would only delay the deletions.
             status = _isDiskFull ? ChunkStatus.NoSpace : await node.Copies.RepairAsync(id);
             _isDiskFull |= status == ChunkStatus.NoSpace;
             HasFailedRepair |= status is ChunkStatus.NoSpace or ChunkStatus.Failed;

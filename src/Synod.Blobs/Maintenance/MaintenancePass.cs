@@ -88,7 +88,8 @@ internal sealed class MaintenancePass(BlobNode node, DiskReview disk)
                 // A restored member would otherwise fetch all content before it learns its share.
                 throw new BlobException(BlobFailure.Busy, "This node now keeps only its share of the chunks.");
             }
-            if ((await Task.WhenAll(batch.Select(disk.RepairAsync))).Any(static s => s != Chunks.ChunkStatus.Done)
+            var statuses = await Task.WhenAll(batch.Select(id => disk.RepairAsync(id)));
+            if (statuses.Any(static status => status != Chunks.ChunkStatus.Done)
                 && !(await node.Catalog.ReadAsync(blob.Owner)).IsCommitted(blob.Blob))
             {
                 return;

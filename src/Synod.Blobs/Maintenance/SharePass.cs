@@ -58,7 +58,7 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
         {
             return false;
         }
-        var isRecorded = begun is not null && await RecordAsync(begun, lacking, lost, hasUploads);
+        var isRecorded = await RecordAsync(begun, lacking, lost, hasUploads);
         Progress = Progress with { PassedUnder = layout.Number, Lacking = lacking, Lost = lost };
         node.Counters.Missing = lacking;
         node.Counters.HasCaughtUp |= layout.Find(self) is not null && (lacking == 0 || !disk.HasFailedRepair);
@@ -86,20 +86,41 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
     }
 
     /// <summary>Tells the ledger what the pass has found. Returns whether it now counts this member's share.</summary>
-    private async Task<bool> RecordAsync(CopyLedger begun, long lacking, long lost, bool hasUploads)
+    private async Task<bool> RecordAsync(CopyLedger? begun, long lacking, long lost, bool hasUploads)
     {
         var self = node.Environment.Self;
-        var hasShare = lacking == 0 && hasUploads;
-        var after = await TryWriteAsync(() => node.Ledger.UpdateAsync(ledger =>
+
+        // During a move, a chunk that the member merely lacks is still on its givers.
+        if (node.Placement.HasUnrecordedLoss || disk.HasDamage || lost > 0
+            || (lacking > 0 && node.Ledger.Known!.Complete.Contains(self)))
         {
-            // During a move, a chunk that the member merely lacks is still on its givers.
-            if (disk.HasDamage || lost > 0 || (lacking > 0 && ledger.Complete.Contains(self)))
-            {
-                ledger = ledger.Doubt(self);
-            }
-            return hasShare ? ledger.EndCheck(self, begun) : ledger;
-        }));
-        return hasShare && after is not null;
+            await RecordLossAsync();
+        }
+        if (begun is null || lacking > 0 || !hasUploads || node.Placement.HasUnrecordedLoss)
+        {
+            return false;
+        }
+        return await TryWriteAsync(() => node.Ledger.UpdateAsync(ledger => ledger.EndCheck(self, begun))) is not null;
+    }
+
+    private async Task RecordLossAsync()
+    {
+        var self = node.Environment.Self;
+        node.Placement.HasUnrecordedLoss = true;
+        if (await TryWriteAsync(() => node.Ledger.UpdateAsync(ledger => ledger.Doubt(self))) is { } doubted)
+        {
+            await node.Ledger.SettleAsync(doubted);
+            node.Placement.HasUnrecordedLoss = false;
+        }
+    }
+
+    /// <summary>Whether the statuses count on this member for each committed chunk of its share.</summary>
+    private bool IsShareCounted(Layout layout)
+    {
+        var ledger = node.Ledger.Known!;
+        var self = node.Environment.Self;
+        return !node.Placement.HasUnrecordedLoss && ledger.Layout == layout.Number && ledger.Complete.Contains(self)
+            && !ledger.Skips.Any(skip => skip.Owner == self);
     }
 
     private async Task<Dictionary<ChunkId, ChunkUse>> ReadCensusAsync(List<int> partitions)
@@ -159,7 +180,9 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
         Progress = Progress with { ToFetch = chunks.Count, Fetched = 0 };
         await Transfers.RunAsync(chunks.TakeWhile(_ => node.Placement.Layout == layout), async id =>
         {
-            var status = await disk.RepairAsync(id);
+            // A whole share can take hours to fetch, so the status must not wait for the end of the pass.
+            var status = await disk.RepairAsync(
+                id, whenAbsent: () => IsShareCounted(layout) ? RecordLossAsync() : Task.CompletedTask);
             fetched += status == ChunkStatus.Done ? 1 : 0;
             Progress = Progress with { Fetched = Progress.Fetched + 1 };
             lost += status == ChunkStatus.Missing ? 1 : 0;

@@ -59,7 +59,7 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
     /// <summary>The newest version of the ledger that it has read; null if its release keeps no ledger.</summary>
     public ulong? Ledger { get; init; }
 
-    /// <summary>Whether every status has read the registration of its running process.</summary>
+    /// <summary>Whether every status has read the registration of its process, and each loss it has found.</summary>
     public bool IsRegistered { get; init; }
 
     /// <summary>Returns null for a malformed packet. Later versions can add fields at its end.</summary>

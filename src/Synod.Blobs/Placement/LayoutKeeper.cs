@@ -44,6 +44,12 @@ internal sealed class LayoutKeeper(BlobNode node)
     /// </summary>
     public bool IsRegistrationSettled { get; set; }
 
+    /// <summary>
+    /// Whether this member has lost a chunk, and no settled version of the ledger says so. A full disk can prevent that
+    /// write for long, so every status takes the member for silent meanwhile.
+    /// </summary>
+    public bool HasUnrecordedLoss { get; set; }
+
     /// <summary>A restored member has only its share. A pass as a voter would fetch all content.</summary>
     public bool AwaitsSetting => node.Options.Placement.Copies == ContentCopies.Three && node.Actor.Now < _settingDueAt;
 
@@ -77,7 +83,7 @@ internal sealed class LayoutKeeper(BlobNode node)
         {
             Layout = _layout?.Number ?? 0,
             Ledger = node.Ledger.Known?.Number ?? 0,
-            IsRegistered = node.Ledger.Leased is not null && IsRegistrationSettled,
+            IsRegistered = node.Ledger.Leased is not null && IsRegistrationSettled && !HasUnrecordedLoss,
             IsFull = node.Environment.IsDiskFull(),
             MetadataPercent = (byte)Math.Clamp(100 * node.Environment.MetadataFill(), 0, byte.MaxValue),
         });
