@@ -19,8 +19,6 @@ internal sealed record Layout(ulong Number, IReadOnlyList<Holder> Holders, Chunk
     /// <summary>The <see cref="MemberRoll"/> that it follows.</summary>
     public (ulong Origin, ulong Number) Roll { get; init; }
 
-    public int CopiesLacked { get; init; }
-
     public int Copies => Table?.Copies ?? Holders.Count;
 
     public Holder? Find(NodeId member) => Holders.FirstOrDefault(holder => holder.Id == member);
@@ -44,7 +42,7 @@ internal sealed record Layout(ulong Number, IReadOnlyList<Holder> Holders, Chunk
         }
         var r = new ByteReader(bytes);
         var (format, number, roll) = (r.U8(), r.U64(), (r.U64(), r.U64()));
-        r.Skip(1);
+        r.Skip(1); // Only the predecessor reads how many copies a move lacks.
         List<Holder> holders = [];
         for (var left = r.U8(); left > 0; left--)
         {
