@@ -38,6 +38,7 @@ public sealed class PlacementTests
     public void After_a_recovery_the_other_machines_bring_their_shares_back() => Run(members: 5, async cluster =>
     {
         var (survivor, others) = (cluster.Members[0], cluster.Members[1..]);
+        await cluster.World.Routines.DelayAsync(100); // The last put can have had its quorum without the survivor.
         cluster.Members.ForEach(static member => member.Stop());
         others.ForEach(member => cluster.Judge.Excuse(member.Disk));
         cluster.Members.RemoveAll(others.Contains);
