@@ -13,7 +13,8 @@ internal static class ScriptCopy
         {
             var script = $$"""
                 exec 2>&1; cd {{directory}}; mkdir .ci bin eng src tools
-                cp '{{Repository.Root}}'/eng/*.* eng; cp '{{Repository.Root}}/test.sh' .; cp '{{Repository.Root}}/.ci/run' .ci
+                cp '{{Repository.Root}}'/eng/*.* eng; cp '{{Repository.Root}}/test.sh' .
+                cp '{{Repository.Root}}/.ci/run' .ci
                 touch Directory.Build.props Directory.Packages.props global.json bin/gcc bin/objcopy
                 cat >bin/dotnet <<END
                 #!$(command -v bash)

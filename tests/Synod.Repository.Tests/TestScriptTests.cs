@@ -81,7 +81,8 @@ public sealed class TestScriptTests
     public async Task Each_long_part_has_its_function_and_each_function_is_listed()
     {
         var (_, listed) = await ScriptCopy.RunAsync("./test.sh --long --list | cut -d' ' -f1 | tr - _ | sort");
-        var (_, defined) = await ScriptCopy.RunAsync(". eng/long-tests.sh; compgen -A function long_ | cut -c6- | sort");
+        var (_, defined) = await ScriptCopy.RunAsync(
+            ". eng/long-tests.sh; compgen -A function long_ | cut -c6- | sort");
 
         Assert.Contains("explorer", listed, StringComparison.Ordinal);
         Assert.Equal(listed, defined);

@@ -23,21 +23,23 @@ public sealed class BatchTests
 
         var batch = Batch.Run(kind, kind.Batch);
 
-        Assert.Contains("InvalidOperationException: a check", Assert.Single(batch.Complaints), StringComparison.Ordinal);
+        Assert.Contains(
+            "InvalidOperationException: a check", Assert.Single(batch.Complaints), StringComparison.Ordinal);
         Assert.Equal(3, batch.Tally.Passed);
     }
 
     [Theory]
     [InlineData(1, 4, true)]
-    [InlineData(100, 4, false)]
-    [InlineData(100, 20, true)]
+    [InlineData(100, 49, false)]
+    [InlineData(100, 50, true)]
     public void The_batch_of_the_tests_and_any_large_one_must_reach_each_situation(ulong first, int count, bool fails)
     {
         var kind = Of("sample", static _ => Passed(new Situation("often", 1), new Situation("never", 0)));
 
         var complaints = Batch.Run(kind, new SeedRange(first, count)).Complaints;
 
-        Assert.Equal(fails ? [$"sample: {count} seeds have reached \"never\" 0 times, which is too rare"] : [], complaints);
+        Assert.Equal(
+            fails ? [$"sample: {count} seeds have reached \"never\" 0 times, which is too rare"] : [], complaints);
     }
 
     [Theory]

@@ -66,8 +66,8 @@ public sealed class SoakTests : IDisposable
 
     [Fact]
     public async Task A_situation_that_many_seeds_miss_is_a_failure() => Assert.Equal(
-        "20 passed, 1 failed",
-        (await SoakAsync(seeds: 20, Of("sample", static _ => Passed(new Situation("never", 0)))))[^1]);
+        "50 passed, 1 failed",
+        (await SoakAsync(seeds: 50, Of("sample", static _ => Passed(new Situation("never", 0)))))[^1]);
 
     [Fact]
     public void Exceptions_from_different_places_are_different_failures()

@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Basics;
 
-/// <summary>Three real processes serve all APIs. These tests need only the SDK, so <c>./test.sh</c> runs them.</summary>
+/// <summary>Three real processes serve all APIs. This needs only the SDK, so <c>./test.sh</c> runs it.</summary>
 public sealed class EveryApiTests(ITestOutputHelper output)
 {
     private const int Members = 3;

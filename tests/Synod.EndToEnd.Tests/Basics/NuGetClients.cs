@@ -13,7 +13,9 @@ namespace Synod.EndToEnd.Tests.Basics;
 
 /// <summary>A client that stores a text under a name through one node, and reads it through another one.</summary>
 internal sealed record ApiClient(
-    string Api, Func<NodeUnderTest, string, string, Task> WriteAsync, Func<NodeUnderTest, string, Task<string?>> ReadAsync);
+    string Api,
+    Func<NodeUnderTest, string, string, Task> WriteAsync,
+    Func<NodeUnderTest, string, Task<string?>> ReadAsync);
 
 /// <summary>A client for each API of a server. Each call has a connection of its own, to the given node.</summary>
 internal sealed class NuGetClients(int nodes)
@@ -44,8 +46,8 @@ internal sealed class NuGetClients(int nodes)
             each => new[] { $"--listen-{each.First}-urls", $"{each.Second}://{AddressOf(node, each.First)}" }),
     ];
 
-    private static dotnet_etcd.EtcdClient Etcd(NodeUnderTest node) =>
-        new(node.ClientUrl, configureChannelOptions: static options => options.Credentials = ChannelCredentials.Insecure);
+    private static dotnet_etcd.EtcdClient Etcd(NodeUnderTest node) => new(
+        node.ClientUrl, configureChannelOptions: static options => options.Credentials = ChannelCredentials.Insecure);
 
     private static async Task WriteKeyAsync(NodeUnderTest node, string name, string text)
     {

@@ -31,7 +31,8 @@ internal sealed class ZooKeeperSession : IDisposable
         var session = new ZooKeeperSession();
         await session._socket.ConnectAsync(IPAddress.Loopback, port);
         var password = new string('\0', 16);
-        await session.ExchangeAsync([.. Int(0), .. new byte[8], .. Int(TimeoutMilliseconds), .. new byte[8], .. Text(password)]);
+        await session.ExchangeAsync(
+            [.. Int(0), .. new byte[8], .. Int(TimeoutMilliseconds), .. new byte[8], .. Text(password)]);
         return session;
     }
 
@@ -62,7 +63,8 @@ internal sealed class ZooKeeperSession : IDisposable
 
     private static byte[] Int(int value) => BitConverter.GetBytes(IPAddress.HostToNetworkOrder(value));
 
-    private static byte[] Text(string text) => [.. Int(Encoding.UTF8.GetByteCount(text)), .. Encoding.UTF8.GetBytes(text)];
+    private static byte[] Text(string text) =>
+        [.. Int(Encoding.UTF8.GetByteCount(text)), .. Encoding.UTF8.GetBytes(text)];
 
     private Task<byte[]> CallAsync(int operation, byte[] fields) =>
         ExchangeAsync([.. Int(++_xid), .. Int(operation), .. fields]);

@@ -22,7 +22,8 @@ public sealed class AbsenceTests
             replaced.Wipe();
             tools.Start(replaced);
             world.Routines.Start(() => RestartInTurnAsync(world, tools.Members[1..]));
-            await tools.UntilAsync(() => $"{replaced} gets no vote", () => replaced.Process is { IsServing: true } process
+            await tools.UntilAsync(() => $"{replaced} gets no vote", () =>
+                replaced.Process is { IsServing: true } process
                 && process.Keys.Node.Membership.List?.Voters.IsVoter(process.Record.Node) == true);
         });
         Assert.Empty(world.Violations);

@@ -19,7 +19,8 @@ internal static class TestSeeds
 
     public static SeedRange FromEnvironment(SeedRange byDefault) => Number("SYNOD_SEED", 0) is > 0 and var one
         ? new SeedRange((ulong)one, 1)
-        : new SeedRange((ulong)Number("SYNOD_FIRST", (long)byDefault.First), (int)Number("SYNOD_SEEDS", byDefault.Count));
+        : new SeedRange(
+            (ulong)Number("SYNOD_FIRST", (long)byDefault.First), (int)Number("SYNOD_SEEDS", byDefault.Count));
 
     /// <summary>The seeds from 1 to a limit. The one that has found a bug before comes first.</summary>
     public static IEnumerable<int> WithFirst(int likely, int limit) =>

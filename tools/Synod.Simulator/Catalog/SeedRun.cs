@@ -7,7 +7,7 @@ namespace Synod.Simulator.Catalog;
 /// <param name="Seed">Decides everything that happens.</param>
 internal sealed record SeedRun(ulong Seed)
 {
-    /// <summary>How many times as long the faults last. Worlds of whole nodes follow a plan, and ignore it.</summary>
+    /// <summary>How many times as long the faults last. Not every kind of world uses it.</summary>
     public int Length { get; init; } = 1;
 
     /// <summary>Gets every message, fault and answer.</summary>

@@ -3,8 +3,9 @@ namespace Synod.Simulator.Catalog;
 /// <summary>The sum of the seeds that a kind of world has run.</summary>
 internal sealed class Tally(WorldKind kind)
 {
-    /// <summary>Other seeds than those of the batch can miss a rare situation by chance, unless there are more.</summary>
+    /// <summary>Fresh seeds can miss a rare situation by chance, so there must be more than in the batch.</summary>
     private const int FreshBatchesMin = 5;
+    private const int FreshSeedsMin = 50;
 
     private readonly OrderedDictionary<string, Situation> _situations = [];
     private readonly List<SeedFailure> _failures = [];
@@ -19,8 +20,8 @@ internal sealed class Tally(WorldKind kind)
 
     public IEnumerable<Situation> Situations => _situations.Values;
 
-    /// <summary>Whether so many seeds have run that any of them should have reached each situation.</summary>
-    public bool IsLarge => Seeds >= FreshBatchesMin * kind.Batch.Count;
+    /// <summary>Whether so many seeds have run that they should have reached each situation.</summary>
+    public bool IsLarge => Seeds >= Math.Max(FreshSeedsMin, FreshBatchesMin * kind.Batch.Count);
 
     /// <summary>The situations that the seeds have not reached, or too rarely.</summary>
     public IEnumerable<Situation> Missed =>

@@ -18,8 +18,8 @@ internal sealed class SoakSummary(SoakSchedule schedule, string commit, TimeProv
 
     private IEnumerable<Tally> Tallies => schedule.Kinds.Select(static each => each.Tally);
 
-    private IEnumerable<string> Misses =>
-        Tallies.Where(static tally => tally.IsLarge).SelectMany(static tally => tally.Missed.Select(tally.DescribeMiss));
+    private IEnumerable<string> Misses => Tallies.Where(static tally => tally.IsLarge)
+        .SelectMany(static tally => tally.Missed.Select(tally.DescribeMiss));
 
     private int Passed => Tallies.Sum(static tally => tally.Passed);
 

@@ -12,7 +12,7 @@ namespace Synod.Simulator.Soak;
 /// <param name="seedTimeMax">The processor time after which a seed counts as endless.</param>
 internal sealed class WorkerProcess(ProcessStartInfo? start = null, TimeSpan? seedTimeMax = null) : IWorker
 {
-    private const int LastErrorCharactersMax = 2000;
+    private const int ErrorCharactersMax = 2000;
 
     /// <summary>It is processor time, because a soak can wait long for a processor.</summary>
     private static readonly TimeSpan SeedTimeMax = TimeSpan.FromMinutes(10);
@@ -58,7 +58,7 @@ internal sealed class WorkerProcess(ProcessStartInfo? start = null, TimeSpan? se
         Dispose();
         // Ctrl+C ends the child too, and the seed is not to blame for that.
         await Task.Delay(LookEvery, cancellation);
-        return (SeedResult.Failed($"crash: {errors[..Math.Min(errors.Length, LastErrorCharactersMax)]}"), spent);
+        return (SeedResult.Failed($"crash: {errors[..Math.Min(errors.Length, ErrorCharactersMax)]}"), spent);
     }
 
     /// <summary>Ends the child. The next seed starts another one.</summary>
@@ -69,7 +69,7 @@ internal sealed class WorkerProcess(ProcessStartInfo? start = null, TimeSpan? se
     }
 
     /// <summary>The host of the runtime finds the framework wherever the SDK is installed.</summary>
-    internal static ProcessStartInfo OwnProgram() =>
+    private static ProcessStartInfo OwnProgram() =>
         new("dotnet", [typeof(WorkerProcess).Assembly.Location, Commands.WorkerName]);
 
     private sealed record Request(string World, ulong Seed);

@@ -100,7 +100,8 @@ internal sealed class ChildrenJudge(TreeWorld world)
 
     public void Close()
     {
-        Interruptions.AddRange(_listing.Keys.Where(static life => life.IsDead).Select(static _ => ListInterruption.Crash));
+        Interruptions.AddRange(
+            _listing.Keys.Where(static life => life.IsDead).Select(static _ => ListInterruption.Crash));
         foreach (var (path, created) in _created)
         {
             var deleted = _deleted.GetValueOrDefault(path, long.MaxValue);
