@@ -37,7 +37,7 @@ internal static class Commands
         };
         var seeds = Positive("--seeds", "The number of seeds.", 1);
         var length = Positive(
-            "--length", "How many times as long the faults last, in log, registers, transactions and zodb.", 1);
+            "--length", "How many times as long the faults last. Not every kind of world uses it.", 1);
         var trace = new Option<string>("--trace") { Description = "A file for every message, fault and answer." };
         var command = new Command("run", "Runs seeds of one kind of world.") { world, seed, seeds, length, trace };
         command.SetAction(given =>
