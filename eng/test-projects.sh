@@ -13,7 +13,7 @@ end_to_end=Synod.EndToEnd.Tests
 console=Synod.Api.Console.Tests
 basics='FullyQualifiedName~.Basics.'
 
-# A test without a category needs only the SDK. System needs other programs, Root needs root, and Long is slow.
+# CONTRIBUTING.md explains the categories.
 needs_only_the_sdk='Category!=Long&Category!=System&Category!=Root'
 
 # These projects only compute and have no clock. They get the processor time that the others leave unused.
@@ -66,7 +66,7 @@ build_projects() {
   run_job stage build dotnet_tool build "$filter" -c Release -v q -p:RunAnalyzers=false -p:SkipBrowserExplorer=true
 }
 
-# Runs the command in the arguments before a test project starts. Another command can take its place.
+# The command that starts a test project. It gets variables and then the program, as env does.
 launcher=(env)
 
 # Arguments: the name of the job, the niceness, the project, a test filter.
@@ -75,9 +75,10 @@ run_tests() {
   local hang_seconds=$((hang_seconds_max * (niceness > 0 ? low_priority_hang_factor : 1)))
   # As in dotnet_tool: a short run does not repay the second compilation of its methods.
   [ "$niceness" -eq 19 ] || settings+=(DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400)
-  # A spinning thread takes the processor from the other tests. The executable keeps the setting that it has for users.
+  # A spinning thread takes the processor from the other tests, and the protection of compiled code slows the compiler.
+  # The executable keeps the settings that it has for users.
   [ "$project" = "$end_to_end" ] || [ "$project" = "$console" ] ||
-    settings+=(DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0)
+    settings+=(DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 DOTNET_EnableWriteXorExecute=0)
   ! command -v timeout >/dev/null || limit=(timeout --kill-after=20 "$project_seconds_max")
   # For a DLL, --blame-hang-dump-type none still writes a memory dump. So the option is given as vstest spells it.
   nice -n "$niceness" "${limit[@]+"${limit[@]}"}" "${launcher[@]}" "${settings[@]+"${settings[@]}"}" \

@@ -4,6 +4,7 @@ using Synod.ZooKeeper.Tree;
 namespace Synod.Api.ZooKeeper.Tests;
 
 /// <summary>A member that refuses long writes. The tests count nodes and events, and read no clock.</summary>
+[Trait("Category", "System")]
 public sealed class LongWriteTests
 {
     [Theory]

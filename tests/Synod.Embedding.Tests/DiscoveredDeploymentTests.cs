@@ -38,6 +38,7 @@ public sealed class DiscoveredDeploymentTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "System")]
     public async Task A_deployment_that_adds_a_state_machine_is_not_held_up_by_the_health_check()
     {
         await using var platform = new Platform(output);

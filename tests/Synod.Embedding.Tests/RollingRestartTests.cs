@@ -9,6 +9,7 @@ namespace Synod.Embedding.Tests;
 public sealed class RollingRestartTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Category", "System")]
     public async Task A_rolling_restart_that_adds_a_state_machine_is_not_held_up_by_the_health_check()
     {
         await using var platform = new Platform(output);

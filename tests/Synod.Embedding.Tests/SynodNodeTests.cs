@@ -186,6 +186,7 @@ public sealed class SynodNodeTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "System")]
     public async Task A_cluster_grows_refills_a_wiped_member_and_loses_its_founder()
     {
         var all = Three();

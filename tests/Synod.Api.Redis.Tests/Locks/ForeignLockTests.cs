@@ -9,6 +9,7 @@ using Synod.Contracts;
 namespace Synod.Api.Redis.Tests.Locks;
 
 /// <summary>Runs every command of the table against the lock of another owner.</summary>
+[Trait("Category", "System")]
 public sealed class ForeignLockTests(RedisUnderTest server) : IClassFixture<RedisUnderTest>
 {
     /// <summary>

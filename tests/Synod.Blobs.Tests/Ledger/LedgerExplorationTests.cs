@@ -17,6 +17,7 @@ public sealed class LedgerExplorationTests
         Assert.Null(FindViolation(LedgerWorld.Settled(LedgerBug.None, faults: 1)));
 
     [Theory]
+    [Trait("Category", "System")]
     [InlineData(LedgerBug.OwnCheckLiftsDoubt)]
     [InlineData(LedgerBug.UploadIgnoresEpoch)]
     [InlineData(LedgerBug.SubstitutesCountAsOwners)]

@@ -18,6 +18,7 @@ public sealed class BlobWorldTests(ITestOutputHelper output)
         new BlobWorld(3).Run().Registers.Scheduler.TraceHash, new BlobWorld(3).Run().Registers.Scheduler.TraceHash);
 
     [Theory]
+    [Trait("Category", "System")]
     [InlineData(nameof(BlobBug.CollectorIgnoresRunningUploads), 1)]
     [InlineData(nameof(BlobBug.DeletionsAreLate), 2)]
     [InlineData(nameof(BlobBug.MembersDoNotWaitForRepair), 6)]

@@ -31,6 +31,7 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Category", "System")]
     [InlineData(nameof(NodeBug.StrangersVote), "one cluster", 3)]
     [InlineData(nameof(NodeBug.OnlyKeysStop), "stopped", 2)]
     [InlineData(nameof(NodeBug.ReadyWithoutVote), "")]

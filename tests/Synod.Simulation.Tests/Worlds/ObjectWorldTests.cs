@@ -24,6 +24,7 @@ public sealed class ObjectWorldTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Category", "System")]
     [MemberData(nameof(BugNames))]
     public void A_planted_bug_of_objects_is_found(string name)
     {

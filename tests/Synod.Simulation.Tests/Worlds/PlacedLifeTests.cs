@@ -20,6 +20,7 @@ public sealed class PlacedLifeTests(ITestOutputHelper output)
         Assert.Empty(LifeWorlds.RunPlaced(new SeedRun(1), members).Violations);
 
     [Fact]
+    [Trait("Category", "System")]
     public void The_judge_finds_a_member_that_confirms_chunks_which_it_lacks()
     {
         var life = new PlacedLife(seed: 5, size: 8);

@@ -10,6 +10,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
 
     [Scenario("R10")]
     [Theory]
+    [Trait("Category", "System")]
     [MemberData(nameof(Names))]
     public void A_planted_bug_is_found(string name)
     {

@@ -9,6 +9,7 @@ public sealed class RegisterBugTests(ITestOutputHelper output)
     public static TheoryData<string> Names => [.. RegisterBug.All.Select(bug => bug.Name)];
 
     [Theory]
+    [Trait("Category", "System")]
     [MemberData(nameof(Names))]
     public void A_planted_bug_of_registers_is_found(string name)
     {

@@ -10,6 +10,7 @@ public sealed class SliceWorldTests(ITestOutputHelper output)
     public void Reads_in_slices_show_nothing_wrong() => TestSeeds.RunBatch(ApiWorlds.Slices, output);
 
     [Theory]
+    [Trait("Category", "System")]
     [InlineData(nameof(SliceBug.HoldsKeepNothing), "instead of")]
     [InlineData(nameof(SliceBug.ComparisonsSeeLaterWrites), "instead of")]
     [InlineData(nameof(SliceBug.HoldIsNotReleased), "holds versions")]

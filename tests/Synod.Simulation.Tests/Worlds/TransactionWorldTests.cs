@@ -15,6 +15,7 @@ public sealed class TransactionWorldTests(ITestOutputHelper output)
         TestSeeds.RunBatch(StoreWorlds.Transactions, output);
 
     [Theory]
+    [Trait("Category", "System")]
     [InlineData(nameof(TransactionBug.SeparateChanges))]
     [InlineData(nameof(TransactionBug.SeparateReads))]
     [InlineData(nameof(TransactionBug.GuessedFailure))]

@@ -18,6 +18,7 @@ public sealed class TreeWorldTests(ITestOutputHelper output)
         Assert.Equal(replies, Enumerable.Range(1, 6).Max(seed => RepliesAfterSuspension((ulong)seed, bug)));
 
     [Theory]
+    [Trait("Category", "System")]
     [InlineData(nameof(TreeBug.FrozenClock), "a reply has promised")]
     [InlineData(nameof(TreeBug.LateEvents), "before its event")]
     [InlineData(nameof(TreeBug.SwappedRequests), "order")]
