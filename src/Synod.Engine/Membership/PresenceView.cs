@@ -8,7 +8,7 @@ namespace Synod.Engine.Membership;
 /// <param name="Silent">For how long it has neither kept up nor sent a note.</param>
 internal readonly record struct MemberPresence(MemberNote? Note, TimeSpan Behind, TimeSpan Silent)
 {
-    /// <summary>For how long it has run as a leaving member without a wish to stop, under the present list.</summary>
+    /// <summary>For how long it has run as a leaving member that is not stopping, under the present list.</summary>
     public TimeSpan Stranded { get; init; }
 
     public bool IsStopping => Note is { IsStopping: true };

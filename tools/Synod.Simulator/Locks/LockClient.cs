@@ -73,7 +73,7 @@ internal sealed class LockClient
         while (!await _lease.TryGrantAsync(_chance.Between(2, 3)));
     }
 
-    /// <summary>A patient call has no deadline, so a lost wake-up stops its client for ever.</summary>
+    /// <summary>A patient call has no deadline, so its client hangs after a lost wake-up.</summary>
     private async Task<Hold?> TryAcquireAsync(bool isPatient)
     {
         var limit = _chance.Milliseconds(1, _chance.OneIn(2) ? 40 : 400);
