@@ -508,8 +508,12 @@ LOCK_BUGS = [
          "BUG ? OwnershipQueue.Fence(mine.Key.Span, mine.CreateRevision)\n"
          "                    : OwnershipQueue.Fence(blocker.Key, blocker.CreateRevision)")]),
     ("lock: lost wake-up", "a waiter misses a deletion in the revision after its read", [
-        (QUEUES + "OwnershipQueue.cs", "WatchRange.Single(mine.Key)], revision + 1,",
-         "WatchRange.Single(mine.Key)], revision + (BUG ? 2 : 1),")]),
+        (QUEUES + "OwnershipQueue.cs", "WatchRange.Single(mine.Key)], position.Revision + 1,",
+         "WatchRange.Single(mine.Key)], position.Revision + (BUG ? 2 : 1),")]),
+    ("lock: cleanup under a library", "a cancelled call deletes a key with which the election of a library waits", [
+        (QUEUES + "QueueEntryCall.cs", "_endangered is { } entry)", "_endangered is { } entry && !BUG)")]),
+    ("lock: cleanup of a found key", "a cancelled call deletes a key that another request has created", [
+        (QUEUES + "OwnershipQueue.cs", "else if (mine.IsCreator)", "else if (mine.IsCreator || BUG)")]),
     ("renewed during its expiry", "a lease is renewed while the command that ends it is under way", [
         (STORE + "Leases/LeaseSchedule.cs", "if (record.Deadline <= Now)\n        {\n            return Answer(",
          "if (record.Deadline <= Now && !BUG)\n        {\n            return Answer(")]),

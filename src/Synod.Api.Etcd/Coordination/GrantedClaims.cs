@@ -1,8 +1,8 @@
 namespace Synod.Api.Etcd.Coordination;
 
 /// <summary>
-/// The latest <see cref="QueueEntry.Claim"/> revisions for which this member has granted a lock. No cleanup follows
-/// them, so a holder that asks again changes no key, as in etcd. A forgotten claim costs one write.
+/// The mod revisions of the latest keys with which this member has granted a lock. No cleanup follows them, so a holder
+/// that asks again changes no key, as in etcd. A forgotten claim costs one write.
 /// </summary>
 internal sealed class GrantedClaims
 {

@@ -1,7 +1,6 @@
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Leases;
 using Synod.Coordination;
-using Synod.KeyValue;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Outcomes;
@@ -18,8 +17,8 @@ namespace Synod.Api.Etcd.Coordination;
 /// <param name="Revision">The store's revision when the key was last read.</param>
 internal readonly record struct QueueEntry(ReadOnlyMemory<byte> Key, long CreateRevision, long Lease, long Revision)
 {
-    /// <summary>The revision at which this call has last written the key, or 0.</summary>
-    public long Claim { get; init; }
+    /// <summary>Whether this call has created the key. Otherwise it has found the key in the queue.</summary>
+    public bool IsCreator { get; init; }
 }
 
 /// <summary>
@@ -29,9 +28,10 @@ internal readonly record struct QueueEntry(ReadOnlyMemory<byte> Key, long Create
 /// etcd's client libraries, which can use the same queue.
 /// </summary>
 /// <remarks>
-/// Calls with the same lease share one key, for example a call that has timed out and its retry. The cleanup of one
-/// must not release the lock that the other has granted. So a call grants and deletes only a key that it has written
-/// last, and it never deletes a key that may have been the owner: see <see cref="QueueCleanup"/>.
+/// Calls with the same lease share one key, for example a call that has timed out and its retry. The mutex and the
+/// election of etcd's libraries share it too. The cleanup of one call must not remove a key that the others rely on. So
+/// only the call that has created a key deletes it, and only while it waits: see <see cref="QueueCleanup"/>. Another call
+/// that loses the key in this way enters the queue again.
 /// </remarks>
 internal sealed class OwnershipQueue(
     StoreAccess access, LeaseRenewals renewals, GrantedClaims granted, TimeProvider time)
@@ -46,11 +46,9 @@ internal sealed class OwnershipQueue(
     /// <summary>The store, with the rights of the caller.</summary>
     public StoreAccess Store => access;
 
-    /// <summary>The prefix of all keys in the queue of a name.</summary>
-    public static byte[] PrefixOf(ReadOnlySpan<byte> name) => [.. name, (byte)'/'];
-
     /// <summary>The range of all keys in the queue of a name.</summary>
-    public static WatchRange RangeOf(ReadOnlySpan<byte> name) => WatchRange.Below(PrefixOf(name), EndOf(name));
+    public static WatchRange RangeOf(ReadOnlySpan<byte> name) =>
+        WatchRange.Below((byte[])[.. name, (byte)'/'], (byte[])[.. name, (byte)'/' + 1]);
 
     /// <summary>Holds while a key has a revision. A missing key has the revision 0.</summary>
     public static Comparison Fence(
@@ -59,11 +57,11 @@ internal sealed class OwnershipQueue(
 
     /// <summary>
     /// Joins the queue of a name and waits until its key is the oldest. If the wait fails or is cancelled, the key is
-    /// deleted, unless it may have been the owner.
+    /// deleted, unless another request may rely on it.
     /// </summary>
     /// <param name="name">The name of the lock or election.</param>
     /// <param name="lease">The lease, or 0 to create one. It is renewed during the wait.</param>
-    /// <param name="value">The value of the key. It replaces the value of an existing key.</param>
+    /// <param name="value">The value of the key. An existing key gets it at the end of the wait.</param>
     /// <param name="lost">The status if the key is deleted during the wait, for example because its lease
     /// expired.</param>
     /// <param name="cancelled">Ends the wait.</param>
@@ -79,15 +77,27 @@ internal sealed class OwnershipQueue(
             await access.WriteAsync<LeaseGrantOutcome>(
                 writer => writer.LeaseGrant(new LeaseGrant(own, OwnLeaseTtlSeconds))).ConfigureAwait(false);
         }
-        var mine = await EnqueueAsync(name, lease, value, cancelled).ConfigureAwait(false);
-        try
+        while (true)
         {
-            return await WaitAsync(name, mine, lost, cancelled).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is OperationCanceledException or CallRefusedException)
-        {
-            await TryLeaveAsync(name, mine, isOwn).ConfigureAwait(false);
-            throw;
+            var mine = await EnqueueAsync(name, lease, value).ConfigureAwait(false);
+            try
+            {
+                if (await WaitAsync(name, mine, cancelled).ConfigureAwait(false) is { } owner
+                    && await ConfirmAsync(mine, owner, value).ConfigureAwait(false) is { } revision)
+                {
+                    return mine with { Revision = revision };
+                }
+                if (mine.IsCreator)
+                {
+                    throw new CallRefusedException(lost);
+                }
+                cancelled.ThrowIfCancellationRequested();
+            }
+            catch (Exception e) when (e is OperationCanceledException or CallRefusedException)
+            {
+                await TryLeaveAsync(name, mine, isOwn).ConfigureAwait(false);
+                throw;
+            }
         }
     }
 
@@ -121,14 +131,13 @@ internal sealed class OwnershipQueue(
         ReadOnlyMemory<byte> name, CancellationToken cancelled) =>
         access.ReadAsync(
             (rights, _) => rights.MayWatch(RangeOf(name.Span)),
-            store => (First(store, name.Span, SortOrder.Ascending, 0), store.CurrentRevision), cancelled);
+            store => (QueuePosition.OwnerOf(store, name.Span), store.CurrentRevision), cancelled);
 
     /// <summary>Waits until a key of a queue changes after a revision.</summary>
     public Task WaitForChangeAsync(ReadOnlyMemory<byte> name, long revision, CancellationToken cancelled) =>
         access.WaitForChangeAsync([RangeOf(name.Span)], revision + 1, deletesOnly: false, time, cancelled);
 
-    private async Task<QueueEntry> EnqueueAsync(
-        ReadOnlyMemory<byte> name, long lease, ReadOnlyMemory<byte> value, CancellationToken cancelled)
+    private async Task<QueueEntry> EnqueueAsync(ReadOnlyMemory<byte> name, long lease, ReadOnlyMemory<byte> value)
     {
         var key = QueueKeys.KeyOf(name.Span, lease);
         var outcome = await access.WriteAsync<TxnOutcome>(writer =>
@@ -140,7 +149,7 @@ internal sealed class OwnershipQueue(
         }).ConfigureAwait(false);
         if (outcome.Succeeded)
         {
-            return new QueueEntry(key, outcome.Revision, lease, outcome.Revision) { Claim = outcome.Revision };
+            return new QueueEntry(key, outcome.Revision, lease, outcome.Revision) { IsCreator = true };
         }
         var existing = ((RangeOutcome)outcome.Responses[0]).KeyValues[0];
         if (!QueueKeys.IsCandidate(key.AsSpan(name.Length + 1), existing.Lease))
@@ -154,29 +163,37 @@ internal sealed class OwnershipQueue(
             throw new CallRefusedException(
                 new(GrpcCode.FailedPrecondition, "the lease has the lock in another mode; unlock it first"));
         }
-        var mine = new QueueEntry(key, existing.CreateRevision, lease, outcome.Revision);
-        var hasValue = existing.Value.Span.SequenceEqual(value.Span);
-        if (hasValue && granted.Contains(existing.ModRevision))
-        {
-            return mine;
-        }
-        cancelled.ThrowIfCancellationRequested();
-        outcome = await (hasValue ? ClaimAsync(mine) : PutAsync(mine, value)).ConfigureAwait(false);
-        return outcome.Succeeded
-            ? mine with { Claim = outcome.Revision }
-            : await EnqueueAsync(name, lease, value, cancelled).ConfigureAwait(false); // A cleanup came first.
+        return new QueueEntry(key, existing.CreateRevision, lease, outcome.Revision);
     }
 
-    /// <summary>Changes only the mod revision of a key, so that the cleanups of other calls have no effect.</summary>
-    private Task<TxnOutcome> ClaimAsync(QueueEntry entry) => access.WriteAsync<TxnOutcome>(writer =>
+    /// <summary>
+    /// Gives the owner's key the value of the call. A member of 0.3.0 deletes the key of a cancelled call unless it has
+    /// been written since. So a key that another request has written last is written again.
+    /// </summary>
+    /// <returns>The revision of the store, or null if the key is gone.</returns>
+    private async Task<long?> ConfirmAsync(QueueEntry mine, QueuePosition owner, ReadOnlyMemory<byte> value)
     {
-        writer.Txn(new TxnShape(1, 1, 0));
-        writer.Compare(Fence(entry.Key.Span, entry.CreateRevision));
-        writer.Put(new PutOperation { Key = entry.Key.Span, KeepValue = true, KeepLease = true });
-    });
+        var key = owner.Own!;
+        var hasValue = mine.IsCreator || key.Value.Span.SequenceEqual(value.Span);
+        var isWrittenByCall = mine.IsCreator && key.ModRevision == mine.CreateRevision;
+        if (hasValue && (isWrittenByCall || granted.Contains(key.ModRevision)))
+        {
+            granted.Add(key.ModRevision);
+            return owner.Revision;
+        }
+        var outcome = await (hasValue ? QueueCleanup.PreventAsync(access, mine) : PutAsync(mine, value))
+            .ConfigureAwait(false);
+        if (!outcome.Succeeded)
+        {
+            return null;
+        }
+        granted.Add(outcome.Revision);
+        return outcome.Revision;
+    }
 
-    private async Task<QueueEntry> WaitAsync(
-        ReadOnlyMemory<byte> name, QueueEntry mine, GrpcStatus lost, CancellationToken cancelled)
+    /// <summary>Waits until no key is older than the caller's. Returns null if that key is deleted.</summary>
+    private async Task<QueuePosition?> WaitAsync(
+        ReadOnlyMemory<byte> name, QueueEntry mine, CancellationToken cancelled)
     {
         using var done = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
         Task? renewing = null;
@@ -186,27 +203,20 @@ internal sealed class OwnershipQueue(
             // wait it can be far behind, and would miss that the caller's lease has expired.
             for (var hasWaited = false; ; hasWaited = true)
             {
-                var (before, claim, revision) =
-                    await PositionAsync(name, mine, asksQuorum: hasWaited, cancelled).ConfigureAwait(false);
+                var position = await PositionAsync(name, mine, asksQuorum: hasWaited, cancelled).ConfigureAwait(false);
                 cancelled.ThrowIfCancellationRequested(); // The read can have ended before the wait for it began.
-                if (claim == 0)
+                if (position.Own is null)
                 {
-                    throw new CallRefusedException(lost);
+                    return null;
                 }
-                if (before is null)
+                if (position.Before is not { } before)
                 {
-                    if (claim != mine.Claim && !granted.Contains(claim))
-                    {
-                        var outcome = await ClaimAsync(mine).ConfigureAwait(false);
-                        claim = revision = outcome.Succeeded ? outcome.Revision : throw new CallRefusedException(lost);
-                    }
-                    granted.Add(claim);
-                    return mine with { Revision = revision };
+                    return position;
                 }
                 renewing ??= KeepAliveAsync(mine.Lease, done.Token);
                 await access.WaitForChangeAsync(
-                    [WatchRange.Single(before.Key), WatchRange.Single(mine.Key)], revision + 1, deletesOnly: true,
-                    time, cancelled).ConfigureAwait(false);
+                    [WatchRange.Single(before.Key), WatchRange.Single(mine.Key)], position.Revision + 1,
+                    deletesOnly: true, time, cancelled).ConfigureAwait(false);
             }
         }
         finally
@@ -249,7 +259,7 @@ internal sealed class OwnershipQueue(
                 await access.WriteAsync<LeaseRevokeOutcome>(writer => writer.LeaseRevoke(mine.Lease))
                     .ConfigureAwait(false);
             }
-            else
+            else if (mine.IsCreator)
             {
                 await QueueCleanup.RemoveIfWaitingAsync(access, name, mine).ConfigureAwait(false);
             }
@@ -260,46 +270,9 @@ internal sealed class OwnershipQueue(
         }
     }
 
-    private Task<Position> PositionAsync(
+    private Task<QueuePosition> PositionAsync(
         ReadOnlyMemory<byte> name, QueueEntry mine, bool asksQuorum, CancellationToken cancelled) =>
         access.ReadAsync(
-            (rights, _) => rights.MayWatch(RangeOf(name.Span)), store => ReadPosition(store, name.Span, mine),
+            (rights, _) => rights.MayWatch(RangeOf(name.Span)), store => QueuePosition.Of(store, name.Span, mine),
             cancelled, asksQuorum);
-
-    private static Position ReadPosition(OrderedStore store, ReadOnlySpan<byte> name, QueueEntry mine)
-    {
-        var own = new Found([]);
-        var query = new RangeQuery { Key = mine.Key.Span };
-        store.Range(in query, ref own);
-        var found = own.All.Count == 1 && own.All[0].CreateRevision == mine.CreateRevision;
-        var before = First(store, name, SortOrder.Descending, mine.CreateRevision - 1);
-        return new(before, found ? own.All[0].ModRevision : 0, store.CurrentRevision);
-    }
-
-    private static StoredKeyValue? First(
-        OrderedStore store, ReadOnlySpan<byte> name, SortOrder order, long maxCreateRevision)
-    {
-        var found = new Found([]);
-        var query = new RangeQuery
-        {
-            Key = PrefixOf(name),
-            RangeEnd = EndOf(name),
-            SortTarget = SortTarget.CreateRevision,
-            SortOrder = order,
-            MaxCreateRevision = maxCreateRevision,
-            Limit = 1,
-        };
-        store.Range(in query, ref found);
-        return found.All.Count > 0 ? found.All[0] : null;
-    }
-
-    private static byte[] EndOf(ReadOnlySpan<byte> name) => [.. name, (byte)'/' + 1];
-
-    /// <summary><c>Claim</c> is the mod revision of the caller's key, or 0 if the key is gone.</summary>
-    private readonly record struct Position(StoredKeyValue? Before, long Claim, long Revision);
-
-    private readonly record struct Found(List<StoredKeyValue> All) : IKeyValueSink
-    {
-        public void Take(in KeyValueView keyValue) => All.Add(new StoredKeyValue(in keyValue));
-    }
 }

@@ -6,18 +6,33 @@ using Synod.KeyValue.Reads;
 
 namespace Synod.Api.Etcd.Coordination;
 
-/// <summary>Deletes the key of a call that has stopped waiting, unless its client may hold the name.</summary>
+/// <summary>Deletes the key that a call has created, when the call stops waiting.</summary>
 /// <remarks>
-/// The deletion can come at any later time. Meanwhile the client can get the name with the same lease, and so with the
-/// same key. The mutex of etcd's libraries and the locks over ZeroMQ do that without a write. So the deletion requires
-/// older keys that exclude the client in every protocol. They prove that its key has never been an owner.
+/// The deletion can come at any later time. Meanwhile the client can use the same lease, and so the same key, in another
+/// request. Therefore the deletion has two conditions.
+/// <para>
+/// Older keys exclude the client in every protocol. They prove that its key has never been an owner.
+/// </para>
+/// <para>
+/// The key has not been written since its creation. This proves that no mutex or election of etcd's libraries waits with
+/// it, because <see cref="QueueEntryCall"/> writes it for them. They would miss the deletion, and act as a second owner.
+/// </para>
 /// </remarks>
 internal static class QueueCleanup
 {
     /// <summary>A transaction has room for so many comparisons beside that of the key itself.</summary>
     private static readonly int BlockersMax = CommandLimits.Default.TransactionOperationsMax - 1;
 
-    /// <summary>Does nothing if another call has written the key since, because that call still waits.</summary>
+    /// <summary>Changes only the mod revision of a key, so that no cleanup deletes it.</summary>
+    /// <returns>The outcome. It has not succeeded if the key was deleted, even if it was created again.</returns>
+    public static Task<TxnOutcome> PreventAsync(StoreAccess access, QueueEntry entry) =>
+        access.WriteAsync<TxnOutcome>(writer =>
+        {
+            writer.Txn(new TxnShape(1, 1, 0));
+            writer.Compare(OwnershipQueue.Fence(entry.Key.Span, entry.CreateRevision));
+            writer.Put(new PutOperation { Key = entry.Key.Span, KeepValue = true, KeepLease = true });
+        });
+
     public static async Task RemoveIfWaitingAsync(StoreAccess access, ReadOnlyMemory<byte> name, QueueEntry mine)
     {
         // Each further attempt follows the deletion of an older key, so their number is limited.
@@ -26,7 +41,7 @@ internal static class QueueCleanup
             var outcome = await access.WriteAsync<TxnOutcome>(writer =>
             {
                 writer.Txn(new TxnShape(1 + blockers.Count, 1, 0));
-                writer.Compare(OwnershipQueue.Fence(mine.Key.Span, mine.Claim, ComparisonTarget.ModRevision));
+                writer.Compare(OwnershipQueue.Fence(mine.Key.Span, mine.CreateRevision, ComparisonTarget.ModRevision));
                 foreach (var blocker in blockers)
                 {
                     writer.Compare(OwnershipQueue.Fence(blocker.Key, blocker.CreateRevision));
@@ -53,7 +68,7 @@ internal static class QueueCleanup
         var range = OwnershipQueue.RangeOf(name);
         var queue = new OlderCandidates(name.Length + 1, mine);
         store.Range(new RangeQuery { Key = range.First.Span, RangeEnd = range.End.Span }, ref queue);
-        if (!queue.HasClaim || queue.All.Count == 0)
+        if (!queue.IsUnchanged || queue.All.Count == 0)
         {
             return [];
         }
@@ -76,15 +91,15 @@ internal static class QueueCleanup
     {
         public List<Candidate> All { get; } = [];
 
-        /// <summary>Whether the call's own key exists as the call has written it.</summary>
-        public bool HasClaim { get; private set; }
+        /// <summary>Whether the call's own key exists as the call has created it.</summary>
+        public bool IsUnchanged { get; private set; }
 
         public void Take(in KeyValueView keyValue)
         {
             var ending = keyValue.Key[prefixLength..];
             if (keyValue.Key.SequenceEqual(mine.Key.Span))
             {
-                HasClaim = keyValue.ModRevision == mine.Claim;
+                IsUnchanged = keyValue.ModRevision == mine.CreateRevision;
             }
             else if (keyValue.CreateRevision < mine.CreateRevision && QueueKeys.IsCandidate(ending, keyValue.Lease))
             {

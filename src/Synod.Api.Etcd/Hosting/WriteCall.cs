@@ -53,7 +53,8 @@ internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer ans
     /// <inheritdoc/>
     public sealed override void Fail(Failure failure) => _core.End(EtcdErrors.Of(failure));
 
-    protected void End(GrpcStatus status) => _core.End(status);
+    /// <summary>Ends a call whose command has been applied.</summary>
+    protected virtual void End(GrpcStatus status) => _core.End(status);
 
     /// <summary>Writes the frame of the answer, or returns an error. The apply actor calls it.</summary>
     protected abstract GrpcStatus Answer(Outcome outcome, OrderedStore store, PooledBuffer answer);

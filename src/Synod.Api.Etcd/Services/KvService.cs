@@ -91,7 +91,10 @@ internal sealed class KvService(INode node, ApiIdentity identity, EtcdApiOptions
         }
         if (!CommandValidation.IsReadOnly(scratch.Written))
         {
-            return Command(message, scratch, answer, out refusal, isGuarded: guarded is not null);
+            return CheckedCommand(message, scratch, out refusal) is not { } command ? null
+                : guarded is not null ? new GuardedTxnCall(command, answer, identity)
+                : QueueEntryCall.KeyOf(request) is { } key ? new QueueEntryCall(command, answer, identity, node, key)
+                : new CommandCall(command, answer, identity);
         }
         refusal = StoreErrors.StatusOf(CommandValidation.Validate(scratch.Written, _limits));
         return refusal.IsOk
@@ -109,9 +112,11 @@ internal sealed class KvService(INode node, ApiIdentity identity, EtcdApiOptions
         return Command(message, scratch, answer, out refusal);
     }
 
-    private WriteCall? Command(
-        ReadOnlySpan<byte> message, PooledBuffer command, PooledBuffer answer, out GrpcStatus refusal,
-        bool isGuarded = false)
+    private CommandCall? Command(
+        ReadOnlySpan<byte> message, PooledBuffer command, PooledBuffer answer, out GrpcStatus refusal) =>
+        CheckedCommand(message, command, out refusal) is { } bytes ? new CommandCall(bytes, answer, identity) : null;
+
+    private byte[]? CheckedCommand(ReadOnlySpan<byte> message, PooledBuffer command, out GrpcStatus refusal)
     {
         refusal = message.Length > options.WriteRequestBytesMax ? EtcdErrors.RequestTooLarge
             : !LargeCommands.FitsAllMembers(command.Length, node) ? EtcdErrors.UpgradeIncomplete
@@ -121,9 +126,7 @@ internal sealed class KvService(INode node, ApiIdentity identity, EtcdApiOptions
         {
             command.Return(); // Otherwise each thread could keep the longest request.
         }
-        return bytes is null ? null
-            : isGuarded ? new GuardedTxnCall(bytes, answer, identity)
-            : new CommandCall(bytes, answer, identity);
+        return bytes;
     }
 
     private static CommandWriter BeginCommand(out PooledBuffer scratch)

@@ -1,10 +1,13 @@
 using System.Text;
+using Google.Protobuf;
 using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Leases;
+using Synod.Api.Etcd.Services;
 using Synod.Engine.Requests;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
+using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Tests;
 
@@ -58,20 +61,6 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
         Assert.Equal(held.CreateRevision, await OwnerAsync());
     }
 
-    [Fact]
-    public async Task The_late_cleanup_of_a_retry_does_not_release_the_lock_of_the_first_call()
-    {
-        var other = await AcquireAsync(Other);
-        var first = await BeginToWaitAsync(calls: 1);
-        var retry = await BeginToWaitAsync(calls: 2, _givesUp.Token);
-        var cleanUp = await GiveUpAsync(callsLeft: 1);
-        await Queue.RemoveAsync(other);
-        var held = await first;
-        cleanUp();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => retry);
-        Assert.Equal(held.CreateRevision, await OwnerAsync());
-    }
-
     [Theory]
     [InlineData("")]
     [InlineData("another value")]
@@ -99,21 +88,98 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
         var change = await delayed;
         await _givesUp.CancelAsync();
         change();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => repeated);
+        await repeated;
         Assert.Equal(held.CreateRevision, await OwnerAsync());
     }
 
     [Fact]
-    public async Task A_retry_that_gives_up_deletes_the_key_that_it_has_taken_over()
+    public async Task A_retry_that_gives_up_leaves_the_key_to_the_first_call()
     {
         var other = await AcquireAsync(Other);
         var first = await BeginToWaitAsync(calls: 1);
         var retry = await BeginToWaitAsync(calls: 2, _givesUp.Token);
         await _givesUp.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => retry);
-        await Assert.ThrowsAsync<CallRefusedException>(() => first);
         await Queue.RemoveAsync(other);
-        Assert.Null(await OwnerAsync());
+        Assert.Equal((await first).CreateRevision, await OwnerAsync());
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("another value")]
+    public async Task A_call_and_its_retry_leave_no_key_if_both_give_up(string value)
+    {
+        using var retryGivesUp = new CancellationTokenSource();
+        await AcquireAsync(Other);
+        var first = await BeginToWaitAsync(calls: 1, _givesUp.Token);
+        var retry = AcquireAsync(Mine, value, retryGivesUp.Token);
+        await WaitForCallsAsync(2);
+
+        await _givesUp.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+        await Eventually.HoldsAsync(HasMyKeyAsync);
+        await retryGivesUp.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => retry);
+        Assert.False(await HasMyKeyAsync());
+    }
+
+    [Fact]
+    public async Task A_cancelled_call_keeps_the_key_that_a_library_has_created()
+    {
+        await AcquireAsync(Other);
+        Assert.True((await EnterAsLibraryAsync()).IsOk);
+        var call = await BeginToWaitAsync(calls: 1, _givesUp.Token);
+
+        await _givesUp.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+        Assert.True(await HasMyKeyAsync());
+    }
+
+    [Fact]
+    public async Task The_late_cleanup_of_a_call_keeps_a_key_with_which_a_library_waits()
+    {
+        await AcquireAsync(Other);
+        var call = await BeginToWaitAsync(calls: 1, _givesUp.Token);
+        var cleanUp = await GiveUpAsync(callsLeft: 0);
+        Assert.True((await EnterAsLibraryAsync()).IsOk);
+
+        cleanUp();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+        Assert.True(await HasMyKeyAsync());
+    }
+
+    [Fact]
+    public async Task A_library_is_refused_if_the_cleanup_deletes_the_key_that_it_has_found()
+    {
+        await AcquireAsync(Other);
+        var call = await BeginToWaitAsync(calls: 1, _givesUp.Token);
+        var cleanUp = await GiveUpAsync(callsLeft: 0);
+        var delayed = _node.DelayNextWriteAsync();
+        var entering = EnterAsLibraryAsync();
+        var transaction = await delayed;
+        delayed = _node.DelayNextWriteAsync();
+        transaction();
+        var write = await delayed;
+
+        cleanUp();
+        write();
+
+        Assert.Equal(GrpcCode.Aborted, (await entering).Code);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+    }
+
+    [Fact]
+    public async Task A_library_that_holds_the_lock_and_asks_again_changes_nothing()
+    {
+        await EnterAsLibraryAsync();
+        var (_, revision) = await Queue.OwnerAsync(Name, default);
+
+        Assert.True((await EnterAsLibraryAsync()).IsOk);
+
+        Assert.Equal(revision, (await Queue.OwnerAsync(Name, default)).Revision);
     }
 
     [Fact]
@@ -213,6 +279,20 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
         Assert.Null(await OwnerAsync());
+    }
+
+    /// <summary>Sends the transaction with which the mutex and the election of etcd's libraries begin.</summary>
+    private Task<GrpcStatus> EnterAsLibraryAsync()
+    {
+        var key = ByteString.CopyFromUtf8("name/2");
+        var request = new TxnRequest
+        {
+            Compare = { new Compare { Key = key, Target = Compare.Types.CompareTarget.Create, CreateRevision = 0 } },
+            Success = { new RequestOp { RequestPut = new PutRequest { Key = key, Lease = Mine } } },
+            Failure = { new RequestOp { RequestRange = new RangeRequest { Key = key } } },
+        };
+        return new KvService(_node, new ApiIdentity(_node), new EtcdApiOptions())
+            .Txn(request.ToByteArray(), new PooledBuffer(), out _)!.RunAsync(_node).WaitAsync(Deadlines.Call);
     }
 
     private Task<StoreOutcome> PutAsync(string key, string value, long lease) =>

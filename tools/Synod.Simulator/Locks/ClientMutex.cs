@@ -6,16 +6,15 @@ using Synod.Simulator.Apis;
 namespace Synod.Simulator.Locks;
 
 /// <summary>
-/// The requests of the mutex in etcd's client libraries. It takes over an existing key of its lease without a write, so
-/// a Lock call that has created the key does not notice it. It polls where the libraries watch.
+/// The requests of the mutex and the election in etcd's client libraries. They take over an existing key of their lease
+/// without a write. It polls where the libraries watch.
 /// </summary>
-/// <remarks>
-/// After its wait it checks the create revision of its key, where etcd's mutex checks only that the key exists. One
-/// cancelled call can delete the waiting key, and another can create it again. That would mislead etcd's mutex.
-/// </remarks>
 internal sealed class ClientMutex(MemberCalls calls, Scheduler scheduler, ByteString key, long lease)
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(30);
+
+    /// <summary>After its wait, the mutex checks that its key exists. The election checks nothing.</summary>
+    public bool IsElection { get; init; }
 
     /// <summary>Whether the key existed before the last attempt.</summary>
     public bool HasTakenOver { get; private set; }
@@ -50,8 +49,9 @@ internal sealed class ClientMutex(MemberCalls calls, Scheduler scheduler, ByteSt
             }
             await scheduler.DelayAsync(PollEvery);
         }
-        var own = await calls.CallAsync<RangeResponse>(new RangeRequest { Key = key });
-        return own is { Kvs: [var found] } && found.CreateRevision == mine ? mine : null;
+        return IsElection || await calls.CallAsync<RangeResponse>(new RangeRequest { Key = key }) is { Kvs: [_] }
+            ? mine
+            : null;
     }
 
     private static RangeRequest Queue(RangeRequest.Types.SortOrder order, long createRevisionMax) => new()

@@ -7,7 +7,7 @@ namespace Synod.Simulator.Locks;
 
 /// <summary>
 /// A client that takes the lock again and again. After a failed attempt it tries with the same lease at any member, by
-/// Lock, by Campaign or with etcd's mutex.
+/// Lock, by Campaign, or with the mutex or the election of etcd's libraries.
 /// </summary>
 internal sealed class LockClient
 {
@@ -92,7 +92,7 @@ internal sealed class LockClient
                     ? new Hold(_lease, Scheduler.Now, new ResignRequest { Leader = leader }) { Token = leader.Rev }
                     : null;
             default:
-                var mutex = new ClientMutex(_calls, Scheduler, Key, _lease.Id);
+                var mutex = new ClientMutex(_calls, Scheduler, Key, _lease.Id) { IsElection = _chance.OneIn(2) };
                 return await mutex.TryLockAsync(limit) is { } token
                     ? new Hold(_lease, Scheduler.Now, new DeleteRangeRequest { Key = Key })
                     {
