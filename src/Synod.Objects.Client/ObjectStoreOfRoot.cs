@@ -53,6 +53,9 @@ public sealed class ObjectStore<TRoot> : IAsyncDisposable
     /// <exception cref="ConflictException">
     /// The function ran <see cref="ObjectStoreOptions.AttemptsMax"/> times, always with conflicts.
     /// </exception>
+    /// <exception cref="InvalidOperationException">
+    /// The function has changed an object of an earlier transaction. Nothing was stored.
+    /// </exception>
     /// <exception cref="OutcomeUnknownException">It is not known whether the transaction was committed.</exception>
     /// <exception cref="ObjectStoreException">No server has answered in time. Nothing was stored.</exception>
     public async Task<TResult> WriteAsync<TResult>(
@@ -66,10 +69,11 @@ public sealed class ObjectStore<TRoot> : IAsyncDisposable
             using var session = await BeginAsync(_options.ReadsNewest || attempt > 1, cancellationToken)
                 .ConfigureAwait(false);
             var root = await session.LoadRootAsync<TRoot>(cancellationToken).ConfigureAwait(false);
+            var copies = new OldCopies(write);
             var result = await write(root).ConfigureAwait(false);
             try
             {
-                await session.CommitAsync(isolation, cancellationToken).ConfigureAwait(false);
+                await session.CommitAsync(isolation, copies, cancellationToken).ConfigureAwait(false);
                 return result;
             }
             catch (ConflictException) when (attempt < _options.AttemptsMax)

@@ -64,6 +64,15 @@ public sealed class PackTests : IDisposable
     }
 
     [Fact]
+    public void Nothing_is_garbage_in_a_database_without_a_root()
+    {
+        Store(1, 2);
+        var time = Store(2);
+        using var frozen = _objects.Database.Freeze();
+        Assert.Empty(new GarbageScan(frozen, time).Find());
+    }
+
+    [Fact]
     public void Packing_keeps_what_was_current_and_removes_what_cannot_be_reached()
     {
         Store(0, 1, 2);

@@ -115,7 +115,7 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
 
     /// <summary>Stores all changes.</summary>
     /// <exception cref="ConflictException">Another transaction has changed the same objects.</exception>
-    public async Task CommitAsync(Isolation isolation, CancellationToken cancellationToken)
+    public async Task CommitAsync(Isolation isolation, OldCopies copies, CancellationToken cancellationToken)
     {
         // New objects are found while the changes are collected, and can have changed after they were put into a set.
         List<(Tracked Object, byte[] Json, IReadOnlyList<Tracked> References)> changes;
@@ -127,6 +127,7 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
             || await DropUnknownIndexesAsync(changes.Select(static change => change.Object), cancellationToken)
                 .ConfigureAwait(false));
 
+        copies.CheckUnchanged(changes.Select(static change => change.Object));
         if (changes.Count > 0)
         {
             var added = changes.Select(static change => change.Object).Where(static each => each.Oid is null).ToList();

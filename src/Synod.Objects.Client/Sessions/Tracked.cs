@@ -63,6 +63,9 @@ internal sealed class Tracked : IStoredReference<Tracked>
         return tracked;
     }
 
+    /// <summary>Returns null for an object that no store has seen.</summary>
+    public static Tracked? Find(object value) => All.TryGetValue(value, out var tracked) ? tracked : null;
+
     /// <summary>Returns what is known about an object to which a property of a class refers.</summary>
     /// <exception cref="ArgumentException">The object could not be loaded through such a property.</exception>
     public static Tracked Of(object value, Type reference)

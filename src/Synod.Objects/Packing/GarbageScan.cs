@@ -21,6 +21,11 @@ public sealed class GarbageScan(IMapReader map, ulong upTo, Func<ReadOnlyMemory<
     /// <exception cref="UnreadableRecordException">The references of an object are not known.</exception>
     public IEnumerable<(ulong Oid, ulong Tid)> Find()
     {
+        if (_tables.NewestOf(0, out _) == 0)
+        {
+            // Without a root, the program finds its objects in another way, so none is known to be unreachable.
+            return [];
+        }
         Mark(0);
         // Objects that were written after the time of the pack stay, so everything that they refer to must stay.
         foreach (var (oid, _, _) in AllObjects().Where(each => each.Tid > upTo))
