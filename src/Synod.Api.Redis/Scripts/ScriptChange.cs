@@ -46,12 +46,21 @@ internal static class ScriptChange
             edits.Add(register.Of(arguments[index]));
         }
         var before = edits.ConvertAll(static edit => edit.Copy());
-        if (!new ScriptRun(register, arguments, script).TryRun(arguments, reply))
+        // A script that Redis can run gets Redis's result. Only a run tells that, because a script can test for functions.
+        var end = script.ChunkOfRedis is null ? ScriptEnd.NeedsLua54 : Run(arguments, hasLua54: false);
+        if (end == ScriptEnd.NeedsLua54)
         {
-            for (var i = 0; i < edits.Count; i++)
+            Run(arguments, hasLua54: true);
+        }
+
+        ScriptEnd Run(Arguments change, bool hasLua54)
+        {
+            var result = new ScriptRun(register, change, script).Run(change, hasLua54, reply);
+            for (var i = 0; result != ScriptEnd.Done && i < edits.Count; i++)
             {
                 edits[i].Restore(before[i]);
             }
+            return result;
         }
     }
 

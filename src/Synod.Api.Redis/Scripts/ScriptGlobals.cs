@@ -9,21 +9,26 @@ namespace Synod.Api.Redis.Scripts;
 /// <summary>
 /// The global variables of scripts, and the library <c>redis</c>. They are read-only, so all scripts share them.
 /// </summary>
-internal static class ScriptGlobals
+internal sealed class ScriptGlobals
 {
     private const string WrongArguments = "ERR wrong number or type of arguments";
 
-    static ScriptGlobals()
+    /// <summary>The members of the libraries that belong to the integers of Lua 5.4.</summary>
+    private static readonly string[] OfLua54Math = ["tointeger", "type", "ult", "maxinteger", "mininteger"];
+    private static readonly string[] OfLua54Strings = ["pack", "unpack", "packsize"];
+
+    private ScriptGlobals(bool hasLua54)
     {
         var lua = new LuaState(new WorkBudget());
-        var (version, strings) = (Version.Parse(ServerInfo.RedisVersion), Library(StringLibrary.All, "string.dump"));
+        var version = Version.Parse(ServerInfo.RedisVersion);
+        var strings = Library(StringLibrary.All, "string.dump", hidden: hasLua54 ? null : OfLua54Strings);
         StringMetatable = Library([("__index", strings)]);
         Globals = Library(
         [
             .. BaseLibrary.All,
             ("string", strings),
             ("table", Library(TableLibrary.All)),
-            ("math", Library(MathLibrary.All)),
+            ("math", Library(MathLibrary.All, hidden: hasLua54 ? null : OfLua54Math)),
             ("bit", Library(MathLibrary.Bit)),
             ("struct", Library(BinaryFormat.Struct)),
             ("cjson", Library(JsonEncoder.All, "cjson.new")),
@@ -41,20 +46,28 @@ internal static class ScriptGlobals
         Globals.Set(lua, "_G", Globals);
         (Globals.Metatable, Globals.IsReadOnly) = (Library(BaseLibrary.Functions(("__index", FindGlobal))), true);
 
-        LuaTable Library((string Name, LuaValue Value)[] members, string? missing = null)
+        LuaTable Library((string Name, LuaValue Value)[] members, string? missing = null, string[]? hidden = null)
         {
             var table = new LuaTable(lua, fields: members.Length);
-            Array.ForEach(members, member => table.Set(lua, member.Name, member.Value));
-            table.Metatable =
-                missing is null ? null : Library(BaseLibrary.Functions(("__index", call => Note(call, missing))));
+            foreach (var (name, value) in members.Where(member => hidden?.Contains(member.Name) != true))
+            {
+                table.Set(lua, name, value);
+            }
+            table.Metatable = missing is null && hidden is null
+                ? null : Library(BaseLibrary.Functions(("__index", call => NoteAbsent(call, missing, hidden))));
             table.IsReadOnly = true;
             return table;
         }
     }
 
-    public static LuaTable Globals { get; }
+    /// <summary>Without the functions of Lua 5.4 for integers, so that a script which tests for them finds none.</summary>
+    public static ScriptGlobals OfRedis { get; } = new(hasLua54: false);
 
-    public static LuaTable StringMetatable { get; }
+    public static ScriptGlobals WithLua54 => field ??= new(hasLua54: true);
+
+    public LuaTable Globals { get; }
+
+    public LuaTable StringMetatable { get; }
 
     /// <summary>Redis refuses to replace these two, but scripts for the releases may do that.</summary>
     public static string[] OfEachRun { get; } = ["KEYS", "ARGV"];
@@ -76,6 +89,12 @@ internal static class ScriptGlobals
         ("debug", static _ => 0),
         ("breakpoint", static call => call.Return(false)),
         ("replicate_commands", static call => call.Return(true)));
+
+    private static int NoteAbsent(LuaCall call, string? missing, string[]? hidden)
+    {
+        ScriptRun.Of(call.Lua).HasAskedForLua54 |= hidden?.Contains(call[2].String) == true;
+        return missing is null ? 0 : Note(call, missing);
+    }
 
     /// <summary>Records that a script has looked up a function that Redis has, but Synod lacks.</summary>
     private static int Note(LuaCall call, string missing)

@@ -10,6 +10,18 @@ using Synod.Contracts;
 
 namespace Synod.Api.Redis.Scripts;
 
+/// <summary>How a run has ended. Only a script that is done keeps its changes.</summary>
+internal enum ScriptEnd
+{
+    Done,
+
+    /// <summary>The answer is an error.</summary>
+    Failed,
+
+    /// <summary>The script fails in Redis, because a function is missing there. It has no answer yet.</summary>
+    NeedsLua54,
+}
+
 /// <summary>
 /// One run of a script, and the commands that it calls. A script cannot reach files, clocks or other scripts, so its
 /// result depends only on its registers and its change.
@@ -48,19 +60,24 @@ internal sealed class ScriptRun : LibraryState
 
     public static new ScriptRun Of(LuaState lua) => (ScriptRun)lua.Host;
 
-    /// <returns>False if the script has failed. Then the answer is an error.</returns>
+    /// <summary>Whether the script has looked for a function of Lua 5.4 that Redis lacks, and has not found it.</summary>
+    public bool HasAskedForLua54 { get; set; }
+
+    /// <summary>Runs the script and writes its answer, unless it must run again with Lua 5.4.</summary>
     /// <exception cref="LimitException">Synod has refused a part of the script.</exception>
-    public bool TryRun(Arguments change, ReplyWriter reply)
+    public ScriptEnd Run(Arguments change, bool hasLua54, ReplyWriter reply)
     {
+        var globals = hasLua54 ? ScriptGlobals.WithLua54 : ScriptGlobals.OfRedis;
+        var chunk = hasLua54 ? _script.Chunk : _script.ChunkOfRedis!;
         var end = change.Count - (ScriptChange.HasPermissions(change) ? 1 : 0);
         var (start, length) = change.PlaceOf(end - 1);
         var argumentBytes = start + length + (ArgumentBytes * (long)end);
         var lua = new LuaState(_register.Work, argumentBytes)
         {
-            Globals = ScriptGlobals.Globals,
+            Globals = globals.Globals,
             OwnGlobals = ScriptGlobals.OfEachRun,
-            StringMetatable = ScriptGlobals.StringMetatable,
-            HasIntegers = _script.Chunk.HasIntegers,
+            StringMetatable = globals.StringMetatable,
+            HasIntegers = chunk.HasIntegers,
             Host = this,
         };
         if (_permissions.StepsMax > WorkBudget.StepsMax)
@@ -75,14 +92,18 @@ internal sealed class ScriptRun : LibraryState
         }
         PushList(lua, change, ScriptChange.FirstKey, keys.Length);
         PushList(lua, change, ScriptChange.FirstKey + keys.Length, end - ScriptChange.FirstKey - keys.Length);
-        lua.Push(new LuaClosure(_script.Chunk.Main, []));
-        if (Call(lua) is { } error)
+        lua.Push(new LuaClosure(chunk.Main, []));
+        if (Call(lua) is not { } error)
         {
-            ScriptAnswer.WriteFailure(lua, error, _script.Hash, reply);
-            return false;
+            ScriptAnswer.Write(lua, lua.Pop(), hasBooleans: Protocol == 3, reply);
+            return ScriptEnd.Done;
         }
-        ScriptAnswer.Write(lua, lua.Pop(), hasBooleans: Protocol == 3, reply);
-        return true;
+        if (HasAskedForLua54)
+        {
+            return ScriptEnd.NeedsLua54;
+        }
+        ScriptAnswer.WriteFailure(lua, error, _script.Hash, reply);
+        return ScriptEnd.Failed;
     }
 
     /// <summary>

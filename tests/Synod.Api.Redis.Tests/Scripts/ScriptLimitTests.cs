@@ -42,7 +42,7 @@ public sealed class ScriptLimitTests
     [InlineData("local s, a = ('x'):rep(1e6), ('a'):rep(1e4) while true do s = s .. a end")]
     [InlineData("local s, a = ('x'):rep(1e6), ('a'):rep(1e4) while true do s = a .. s end")]
     [InlineData("local t = {} for i = 1, 20 do t[i] = ('x'):rep(1e6):sub(2) end")]
-    [InlineData("string.pack('c2000000000', '')")]
+    [InlineData("string.pack('c2000000000', 1 // 1)")]
     [InlineData("string.byte(('x'):rep(4e6), 1, -1)")]
     public void Memory_ends_at_its_limit_wherever_a_script_keeps_it(string script) => Assert.Equal(
         "-ERR the script was stopped at 33554432 bytes of memory; nothing was changed" + Line,

@@ -56,6 +56,8 @@ public sealed class LibraryNeedsTests(RedisUnderTest synod, RealRedis redis)
         local x = 42 for i = 1, 50 do x = (x * 1103515245 + 12345) % 2147483647 end return x
         local t = {17} return 1%0.1 ..':'..-t[1]%5%3*2+9%2^2-'7'*3%(11%4)/2 ..':'..#t%2 ..2^-1%math.max(7%4,1)
         local maxinteger = 10 return 'w:' .. maxinteger / 2
+        local whole = math.tointeger or math.floor return 'slot:' .. whole(10) / 2
+        return {type(math.type), type(math['ult']), type(string.pack), type(('').unpack), 10 / 2 .. ''}
         return {string.format('%d %s', '3.5', 'a'), table.concat({'1.0', 1 + 1}), table.concat({1, 'a'}, 4 / 2)}
         """;
 

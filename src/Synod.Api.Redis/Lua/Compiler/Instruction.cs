@@ -134,6 +134,9 @@ internal sealed class Chunk
     /// <summary>Whether the text uses an operator or function that only Lua 5.4 has.</summary>
     public bool HasIntegers { get; private set; }
 
+    /// <summary>Whether the text has an operator or a label that Lua 5.1 cannot compile.</summary>
+    public bool HasLua54Symbols { get; private set; }
+
     /// <summary>About the size of the compiled code.</summary>
     public long Bytes { get; private set; }
 
@@ -148,7 +151,7 @@ internal sealed class Chunk
     public static Chunk Compile(string text, string name, bool? hasIntegers)
     {
         var tokens = new TokenReader(text, name, hasIntegers);
-        var chunk = new Chunk(name) { HasIntegers = tokens.HasIntegers };
+        var chunk = new Chunk(name) { HasIntegers = tokens.HasIntegers, HasLua54Symbols = tokens.HasLua54Symbols };
         chunk.Main = new StatementParser(tokens, new FunctionBuilder(tokens, chunk)).ReadMain();
         chunk.Bytes = (TokenBytes * (long)tokens.Size) + (2L * text.Length);
         return chunk;

@@ -15,22 +15,24 @@ internal sealed class TokenReader
 
     public TokenReader(string text, string name, bool? hasIntegers)
     {
-        var (lexer, isForLua54) = (new Lexer(text), false);
+        var lexer = new Lexer(text);
+        var namesLua54 = false;
         while (_tokens is not [.., { Kind: Lexer.End or Lexer.Error }])
         {
             AddSize(1);
             _tokens.Add(lexer.Read());
-
-            // Redis cannot run a script with one of these.
-            isForLua54 |= _tokens is [.., { Kind: "//" or "&" or "|" or "~" or "<<" or ">>" or "::" }]
-                or [.., { Text: "math" }, { Kind: "." },
+            HasLua54Symbols |= _tokens is [.., { Kind: "//" or "&" or "|" or "~" or "<<" or ">>" or "::" }];
+            namesLua54 |= _tokens is [.., { Text: "math" }, { Kind: "." },
                 { Text: "tointeger" or "maxinteger" or "mininteger" or "type" or "ult" }]
                 or [.., { Text: "string" }, { Kind: "." }, { Text: "pack" or "unpack" }];
         }
-        (_name, HasIntegers) = (name, hasIntegers ?? isForLua54);
+        _name = name;
+        HasIntegers = hasIntegers ?? (HasLua54Symbols || namesLua54);
     }
 
     public bool HasIntegers { get; }
+
+    public bool HasLua54Symbols { get; }
 
     public int Size { get; private set; }
 
