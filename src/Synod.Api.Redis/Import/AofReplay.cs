@@ -58,8 +58,11 @@ internal sealed class AofReplay(DumpedKeys keys)
                     pairs.ForEach(Set);
                 }
                 break;
-            case ("set", [_, _, ..]):
-                Set(words);
+            case ("set", [var key, var value, .. var options]):
+                Set([key, value, .. WithoutComparison(options)]);
+                break;
+            case ("delex" or "delifeq", [var key, ..]):
+                keys[Key(key)] = null;
                 break;
             case ("expire" or "pexpire" or "setex" or "psetex", [var key, ..]):
                 keys.Refuse(Key(key), RelativeTime);
@@ -126,6 +129,14 @@ internal sealed class AofReplay(DumpedKeys keys)
     private static bool Is(byte[] word, ReadOnlySpan<byte> text) => Ascii.EqualsIgnoreCase(word, text);
 
     private static bool IsRelative(byte[] option) => Is(option, "EX"u8) || Is(option, "PX"u8);
+
+    /// <summary>Redis 8.4 and Valkey compare the old value for these options. A recorded comparison has held.</summary>
+    private static byte[][] WithoutComparison(byte[][] options) =>
+        Array.FindIndex(options, static word =>
+            Is(word, "IFEQ"u8) || Is(word, "IFNE"u8) || Is(word, "IFDEQ"u8) || Is(word, "IFDNE"u8))
+            is >= 0 and var at && at + 1 < options.Length
+            ? [.. options[..at], .. options[(at + 2)..]]
+            : options;
 
     private static string Changed(string name) => $"{name.ToUpperInvariant()} has changed it; {Rewrite}";
 

@@ -19,6 +19,7 @@ public sealed class DumpFileTests : IDisposable
     [InlineData("SET a 1|PEXPIREAT a 0|INCR a|PERSIST a", "SET a 2")]
     [InlineData("SET a 1|SET a 2 NX|SETNX a 3|MSETNX b 1 a 4|SET c 5|RENAMENX c a", "SET a 1|SET c 5")]
     [InlineData("HSET h a 1 b 2|HDEL h a|HINCRBYFLOAT h c 1.5|HSET h a 3", "HSET h b 2 c 1.5 a 3")]
+    [InlineData("SET k v|SET k w IFEQ v|SET k x IFDNE 0 KEEPTTL|SET d 1|DELEX d IFEQ 1", "SET k x")]
     public void Commands_give_the_keys_of_Redis(string commands, string keys) =>
         Assert.Equal(keys, KeysOf(Read("a.aof", Aof(commands))));
 
