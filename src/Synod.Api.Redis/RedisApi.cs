@@ -68,14 +68,15 @@ public sealed class RedisApi : IConnectionApi
         var relay = options.Relay ?? new LocalRelay();
         var members = new MemberMessages(relay, _requests);
         (_subscriptions, _publisher) = (new Subscriptions(members, _answers), new Publisher(members));
-        var scans = new ScanCommands(registers, members, _clients);
+        var scans = new ScanCommands(registers, members, _clients, _answers);
         var scripts = new ScriptCommands(registers, members, _publisher, _clients, options);
         var addresses = new NodeAddresses(members, isAdvertised: options.AdvertiseUrls.Count > 0);
         var names = new MasterNames(members);
         members.HaveChanged += new MasterEvents(addresses, names, _subscriptions, _sessions).Announce;
         _handlers = new(
-            new(members, _subscriptions), new(members, _subscriptions, _publisher), new(members, addresses, names),
-            new(addresses), new(_sessions), new(options, _time, () => _sessions.Count, node, scans), scans, new(node),
+            new(members, _subscriptions), new(members, _subscriptions, _publisher, _troubles),
+            new(members, addresses, names), new(addresses), new(_sessions),
+            new(options, _time, () => _sessions.Count, node, scans), scans, new(node),
             new(registers, scripts, _publisher), scripts);
         var urls = options.AdvertiseUrls.Count > 0 ? options.AdvertiseUrls : options.ListenUrls;
         relay.Attach(members, NodeAddresses.NoteOf(urls, options.OwnHost, _time.GetUtcNow()));

@@ -156,7 +156,7 @@ public sealed class ZeroMqApi : IConnectionApi
         channel.SetDeadline(Timeout.InfiniteTimeSpan);
         if (problem is not null)
         {
-            _log.Refused(connection.ConnectionId, problem);
+            _log.Refused(connection.ConnectionId, ClientLog.Sentence(problem));
         }
         else if (!wantsUpdates)
         {

@@ -102,6 +102,7 @@ public sealed class HostedNode
     {
         var context = new ClientContext(api) { Authenticator = Authenticator, Ledger = Ledger };
         Http.Measure(api, context.Requests);
+        context.Requests.Refusals = Http.RefusalsOf(api);
         return context;
     }
 

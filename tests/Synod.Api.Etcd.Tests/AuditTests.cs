@@ -51,6 +51,30 @@ public sealed class AuditTests
         static ByteString Text(string text) => ByteString.CopyFromUtf8(text);
     }
 
+    [Fact]
+    public async Task A_denial_names_the_lock_the_election_or_the_lease()
+    {
+        using var log = new AuditLines();
+        await using var api = await RunningApi.OpenAsync(loggers: log);
+        api.Node.FailWritesWith = Failure.NotAllowed;
+        var name = ByteString.CopyFromUtf8("jobs");
+        (string Path, IMessage Request, string Subject)[] calls =
+        [
+            ("/v3lockpb.Lock/Lock", new LockRequest { Name = name, Lease = 1 }, "name:jobs"),
+            ("/v3lockpb.Lock/Unlock", new UnlockRequest { Key = name }, "key:jobs"),
+            ("/v3electionpb.Election/Campaign", new CampaignRequest { Name = name, Lease = 1 }, "name:jobs"),
+            ("/v3electionpb.Election/Resign", new ResignRequest { Leader = new() { Key = name } }, "key:jobs"),
+            ("/etcdserverpb.Lease/LeaseRevoke", new LeaseRevokeRequest { ID = 255 }, "lease:ff"),
+        ];
+        foreach (var (path, request, subject) in calls)
+        {
+            await api.Client.FailAsync(path, request);
+            Assert.EndsWith(
+                $"object={subject} result=denied",
+                await log.All.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1)));
+        }
+    }
+
     private sealed class AuditLines : ILoggerFactory, ILogger
     {
         public Channel<string> All { get; } = Channel.CreateUnbounded<string>();

@@ -25,6 +25,19 @@ public sealed class FullMetadataTests
         Assert.Empty((await _store.Catalog.ReadAsync(Bucket.KeyOf("k"))).Versions);
     }
 
+    [Fact]
+    public async Task An_object_gets_one_delete_marker_in_full_metadata()
+    {
+        var version = new ObjectVersion("1", Bucket.Created) { ETag = "e" };
+        await _store.Catalog.UpdateAsync(Bucket.KeyOf("k"), record => record.With(version));
+
+        await DeleteAsync("/b/k", Versioning.Enabled);
+        await DeleteAsync("/b/k", Versioning.Enabled);
+
+        var versions = (await _store.Catalog.ReadAsync(Bucket.KeyOf("k"))).Versions;
+        Assert.Equal([true, false], versions.Select(static each => each.IsDeleteMarker));
+    }
+
     [Theory]
     [InlineData("/b/k", Versioning.Off)]
     [InlineData("/b/k", Versioning.Suspended)]

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Synod.Api.S3.Bodies;
 using Synod.Blobs.Metadata;
 
@@ -20,7 +21,8 @@ public sealed class MultipartChecksumTests(RunningStore store) : IClassFixture<R
         var wrong = $"{name}: {SumOf(algorithm, "other")}";
         Assert.Equal("400 BadDigest", await CompleteAsync(upload, wrong));
         Assert.Equal(
-            "400 BadDigest", await CompleteAsync(upload, $"{name}: {right}", "x-amz-checksum-type: COMPOSITE"));
+            algorithm == "crc64nvme" ? "400 InvalidRequest" : "400 BadDigest",
+            await CompleteAsync(upload, $"{name}: {right}", "x-amz-checksum-type: COMPOSITE"));
         Assert.Equal("404 NoSuchKey", await store.ReadAsync(upload.Path));
         Assert.Equal("200", await CompleteAsync(upload, $"{name}: {right}", "x-amz-checksum-type: FULL_OBJECT"));
         Assert.Equal(
@@ -46,6 +48,35 @@ public sealed class MultipartChecksumTests(RunningStore store) : IClassFixture<R
             "400 BadDigest", await CompleteAsync(upload, $"{name}: {right}", "x-amz-checksum-type: FULL_OBJECT"));
         Assert.Equal("501 NotImplemented", await CompleteAsync(upload, "x-amz-checksum-xxhash3: AAAAAAAAAAA="));
         Assert.Equal("200", await CompleteAsync(upload, $"{name}: {right}{count}"));
+    }
+
+    [Fact]
+    public async Task An_upload_cannot_choose_a_composite_CRC64() => Assert.Equal(
+        "400 InvalidRequest",
+        (await store.SendAsync(
+            $"POST /{await store.NewBucketAsync()}/k?uploads", "", "x-amz-checksum-algorithm: CRC64NVME",
+            "x-amz-checksum-type: COMPOSITE")).Outcome);
+
+    [Theory]
+    [InlineData("crc32")]
+    [InlineData("sha256")]
+    public async Task The_list_of_parts_has_the_checksum_of_the_last_upload_of_each(string algorithm)
+    {
+        var path = $"/{await store.NewBucketAsync()}/k";
+        var id = (await store.SendAsync($"POST {path}?uploads")).Element("UploadId");
+        foreach (var (number, content) in new[] { (1, "replaced"), (2, "second"), (1, "first") })
+        {
+            await store.SendAsync(
+                $"PUT {path}?uploadId={id}&partNumber={number}", content,
+                $"x-amz-checksum-{algorithm}: {SumOf(algorithm, content)}");
+        }
+
+        var list = (await store.SendAsync($"GET {path}?uploadId={id}")).Body;
+
+        Assert.Equal(
+            [SumOf(algorithm, "first"), SumOf(algorithm, "second")],
+            Regex.Matches(list, $"<Checksum{algorithm.ToUpperInvariant()}>(.*?)<")
+                .Select(static match => match.Groups[1].Value));
     }
 
     [Fact]

@@ -83,6 +83,17 @@ public class RunningStore : IAsyncLifetime
         return name;
     }
 
+    /// <summary>The thread pool writes the lines, so they can follow the answer.</summary>
+    internal async Task WaitForHostLogAsync(string part)
+    {
+        using var deadline = new CancellationTokenSource(Patience);
+        while (HostLog.CountOf(part) == 0)
+        {
+            Assert.False(deadline.IsCancellationRequested, $"No line has {part}:\n{string.Join('\n', HostLog.Lines)}");
+            await Task.Delay(10, CancellationToken.None);
+        }
+    }
+
     /// <summary>The content of an object, or the error.</summary>
     internal async Task<string> ReadAsync(string path) =>
         await SendAsync($"GET {path}") is var answer && answer.Outcome == "200" ? answer.Body : answer.Outcome;

@@ -20,6 +20,29 @@ public sealed class SeenDomainTests(RunningStore store) : IClassFixture<RunningS
         Assert.Equal("200", await PutAsync(logs, domain));
     }
 
+    [Theory]
+    [InlineData("missing.s3.example.test")]
+    [InlineData("with.dots.s3-eu.example.test:9000")]
+    public async Task A_missing_bucket_before_an_unused_endpoint_of_S3_reaches_no_object(string host)
+    {
+        var logs = await store.NewBucketAsync();
+        await store.SendAsync($"PUT /{logs}/report", "kept");
+        foreach (var line in new[] { $"PUT /{logs}/report", $"DELETE /{logs}/report", $"GET /{logs}/report" })
+        {
+            Assert.Equal("400 InvalidRequest", (await store.SendAsync(line, "", $"Host: {host}")).Outcome);
+        }
+        Assert.Equal("kept", await store.ReadAsync($"/{logs}/report"));
+    }
+
+    [Fact]
+    public async Task A_client_that_begins_with_its_bucket_is_served_below_an_endpoint_of_S3()
+    {
+        var logs = await store.NewBucketAsync();
+        Assert.Equal("200", (await store.SendAsync($"HEAD /{logs}", "", "Host: east.s3.first.test")).Outcome);
+        Assert.Equal("200", await PutAsync(logs, "east.s3.first.test"));
+        Assert.Equal("200", await PutAsync(logs, "store.s3.svc.cluster.local"));
+    }
+
     [Fact]
     public async Task A_host_that_was_served_stays_served()
     {

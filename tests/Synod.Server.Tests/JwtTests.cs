@@ -66,6 +66,7 @@ public sealed class JwtTests : IDisposable
     [InlineData("none", """{"username":"alice","revision":2}""")]
     [InlineData("HS256", """{"username":"bob","revision":2}""")]
     [InlineData("HS256", """{"username":"alice"}""")]
+    [InlineData("HS256", """{"username":"alice","revision":3}""")]
     [InlineData("HS256", """{"username":1,"revision":2}""")]
     [InlineData("HS256", """{"username":"alice","revision":2,"exp":"never"}""")]
     [InlineData("HS256", """{"username":"alice","revision":2,"nbf":2000}""")]
@@ -73,6 +74,13 @@ public sealed class JwtTests : IDisposable
     public void A_signed_token_with_wrong_claims_is_refused(string method, string claims) =>
         Assert.Null(Read($"sign-method=HS256,priv-key={FileOf(Secret)}")
             .Verify(Foreign(method, claims), _store.Access));
+
+    [Theory]
+    [InlineData("=")]
+    [InlineData(" ")]
+    public void A_signature_has_only_one_form(string ending) =>
+        Assert.Null(Read($"sign-method=HS256,priv-key={FileOf(Secret)}")
+            .Verify(Foreign("HS256", """{"username":"alice","revision":2}""") + ending, _store.Access));
 
     /// <summary>Microsoft's library refuses these. See decision 0077.</summary>
     [Theory]

@@ -25,6 +25,22 @@ public sealed class LogLineTests
     }
 
     [Fact]
+    public void Only_an_audit_line_has_an_action()
+    {
+        const string Forged = "x audit user=root action=UserGrantRole";
+        using var output = new StringWriter();
+        using (var writer = new LogWriter(output))
+        {
+            using var loggers =
+                new NodeLoggerProvider("n1", LogFormat.Text, LogLevel.Information, TimeProvider.System, writer);
+            loggers.CreateLogger("Synod.Api.Zeo")
+                .Log(LogLevel.Warning, default, Forged, new IOException(Forged), static (text, _) => text);
+            loggers.CreateLogger("audit").Log(LogLevel.Warning, default, "action=Put", null, static (text, _) => text);
+        }
+        Assert.Equal(["Put"], output.ToString().Split("action=")[1..].Select(static rest => rest.Trim()));
+    }
+
+    [Fact]
     public void Only_a_fatal_fault_shows_its_stack()
     {
         var thrown = Thrown();

@@ -5,6 +5,7 @@ using Synod.Api.Etcd.Protocol;
 using Synod.Api.Etcd.Services;
 using Synod.Coordination;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.KeyValue.Reads;
 using Synod.Protocol.Etcd;
 
@@ -21,19 +22,24 @@ internal sealed class ElectionService(OwnershipQueue queue, ApiIdentity identity
     [
         service.Waiting(
             "Campaign", CampaignRequest.Parser, (request, call, ends) => of(call.Caller).CampaignAsync(request, ends),
-            waitsForOthers: true),
+            static request => NameOf(request.Name), waitsForOthers: true),
         service.Waiting(
-            "Proclaim", ProclaimRequest.Parser, (request, call, _) => of(call.Caller).ProclaimAsync(request)),
+            "Proclaim", ProclaimRequest.Parser, (request, call, _) => of(call.Caller).ProclaimAsync(request),
+            static request => KeyOf(request.Leader)),
         service.Waiting(
-            "Leader", LeaderRequest.Parser, (request, call, ends) => of(call.Caller).LeaderAsync(request, ends)),
+            "Leader", LeaderRequest.Parser, (request, call, ends) => of(call.Caller).LeaderAsync(request, ends),
+            static request => NameOf(request.Name)),
         new ServerStreamMethod<LeaderRequest>(
             service, "Observe", LeaderRequest.Parser,
             (request, context, ends) => of(context.Caller).ObserveAsync(request.Name.Memory, ends))
         {
             WaitsForOthers = true,
             SendsHeadersFirst = true,
+            SubjectOf = static request => NameOf(request.Name),
         },
-        service.Waiting("Resign", ResignRequest.Parser, (request, call, _) => of(call.Caller).ResignAsync(request)),
+        service.Waiting(
+            "Resign", ResignRequest.Parser, (request, call, _) => of(call.Caller).ResignAsync(request),
+            static request => KeyOf(request.Leader)),
     ];
 
     /// <summary>Waits until the caller is the leader.</summary>
@@ -53,6 +59,10 @@ internal sealed class ElectionService(OwnershipQueue queue, ApiIdentity identity
             },
         };
     }
+
+    private static AuditObject NameOf(ByteString name) => AuditObject.Of("name", name.Span);
+
+    private static AuditObject KeyOf(LeaderKey? leader) => AuditObject.Of("key", (leader?.Key ?? ByteString.Empty).Span);
 
     /// <summary>Changes the leader's value, if the given leadership has not ended.</summary>
     private async Task<IMessage> ProclaimAsync(ProclaimRequest request)

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Services;
 using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
 using Synod.Protocol.Etcd;
@@ -17,8 +18,10 @@ internal sealed class LockService(OwnershipQueue queue, ApiIdentity identity)
     [
         service.Waiting(
             "Lock", LockRequest.Parser, (request, call, ends) => of(call.Caller).LockAsync(request, ends),
-            waitsForOthers: true),
-        service.Waiting("Unlock", UnlockRequest.Parser, (request, call, _) => of(call.Caller).UnlockAsync(request)),
+            static request => AuditObject.Of("name", request.Name.Span), waitsForOthers: true),
+        service.Waiting(
+            "Unlock", UnlockRequest.Parser, (request, call, _) => of(call.Caller).UnlockAsync(request),
+            static request => AuditObject.Of("key", request.Key.Span)),
     ];
 
     /// <summary>Waits until the caller owns the lock.</summary>

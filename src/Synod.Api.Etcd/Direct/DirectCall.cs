@@ -126,7 +126,7 @@ internal sealed class DirectCall(DirectService service, AdmittedCall admitted, i
         _ = CallAudit.IsDenied(_status)
             && service.Admission.AuditOf(admitted.Caller, owner.Address).Denied(method.Name, _call?.Subject ?? default);
         service.Limits.Calls.LeaveDirect();
-        method.CountEnd(_status.Code, Stopwatch.GetElapsedTime(_started));
+        method.CountEnd(_status, Stopwatch.GetElapsedTime(_started));
         return _status;
     }
 

@@ -17,6 +17,8 @@ internal static class CallAudit
 
     public static AuditObject SubjectOf(KeyInterval keys) => AuditObject.Of("key", keys.Key).And("end", keys.RangeEnd);
 
+    public static AuditObject SubjectOfLease(long lease) => AuditObject.Of("lease", $"{lease:x}");
+
     public static bool IsDenied(GrpcStatus status) => ResultOf(status) == AuditResult.Denied;
 
     /// <summary>

@@ -85,10 +85,14 @@ internal abstract class GrpcMethod(GrpcService service, string name, string type
     public MessageMeter Sent { get; } = new();
 
     /// <summary>Counts the end of a call.</summary>
-    public void CountEnd(GrpcCode code, TimeSpan took)
+    public void CountEnd(GrpcStatus status, TimeSpan took)
     {
         Latency.Record(took);
-        Interlocked.Increment(ref _endings[(int)code]);
+        Interlocked.Increment(ref _endings[(int)status.Code]);
+        if (!status.IsOk && StoreErrors.IsAtLimit(status))
+        {
+            Service.Refusals.Add(status.Message);
+        }
     }
 
     /// <summary>The number of calls that ended with this code.</summary>

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Protocol;
 using Synod.Hosting.Audit;
+using Synod.Hosting.Serving;
 using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Hosting;
@@ -12,6 +13,8 @@ namespace Synod.Api.Etcd.Hosting;
 internal sealed record GrpcService(
     string Name, INode Node, LeaderRequirement Leader, EtcdApiOptions Options, CancellationToken Closing)
 {
+    public LimitRefusals Refusals { get; init; } = new();
+
     /// <summary>A method whose request becomes one call of the node.</summary>
     public UnaryMethod Unary<T>(
         string name, MessageParser<T> parser, Func<T, PooledBuffer, IUnaryCall> begin, bool waitsForOthers = false)

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Protocol;
 using Synod.Contracts;
+using Synod.Hosting.Audit;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
@@ -14,6 +15,12 @@ internal sealed class MessageWriteCall<TOutcome>(byte[] command, PooledBuffer an
     : WriteCall(Validated(command), answer)
     where TOutcome : StoreOutcome
 {
+    /// <summary>The lease that the command concerns, or 0.</summary>
+    public long Lease { get; init; }
+
+    /// <inheritdoc/>
+    public override AuditObject Subject => Lease == 0 ? base.Subject : CallAudit.SubjectOfLease(Lease);
+
     /// <inheritdoc/>
     protected override GrpcStatus Answer(Outcome outcome, OrderedStore store, PooledBuffer answer)
     {

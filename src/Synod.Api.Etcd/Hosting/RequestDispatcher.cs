@@ -50,7 +50,7 @@ internal sealed class RequestDispatcher(
     {
         method.CountStart();
         var started = Stopwatch.GetTimestamp();
-        var code = GrpcCode.Internal;
+        var ending = new GrpcStatus(GrpcCode.Internal, "");
         var isEntered = limits.Calls.TryEnter(method.WaitsForOthers);
         var isTimeoutValid = TryBeginDeadline(http, out var deadline);
         context.Deadline = deadline?.Token ?? CancellationToken.None;
@@ -64,7 +64,7 @@ internal sealed class RequestDispatcher(
                 : RefuseEncoding(http.Response);
             if (!refusal.IsOk)
             {
-                code = refusal.Code;
+                ending = refusal;
                 await RefuseAsync(http, route, refusal).ConfigureAwait(false);
                 return;
             }
@@ -77,7 +77,7 @@ internal sealed class RequestDispatcher(
             var status = early is { } failure ? EtcdErrors.Of(failure)
                 : route is null ? await method.ServeAsync(http, context).ConfigureAwait(false)
                 : await gateway.ServeAsync(route, http, context).ConfigureAwait(false);
-            code = status.Code;
+            ending = status;
             _ = CallAudit.IsDenied(status) && context.Client.Denied(method.Name, context.Subject);
             if (early is not null)
             {
@@ -87,7 +87,7 @@ internal sealed class RequestDispatcher(
         catch (OperationCanceledException)
             when (context.Deadline.IsCancellationRequested && !http.RequestAborted.IsCancellationRequested)
         {
-            code = GrpcTimeout.Exceeded.Code;
+            ending = GrpcTimeout.Exceeded;
             await RefuseAsync(http, route, GrpcTimeout.Exceeded).ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // An exception ends only this call. It is logged if it is a bug.
@@ -97,7 +97,7 @@ internal sealed class RequestDispatcher(
             context.ResetAnswer(lost: true);
             if (await ClientGone.IsAsync(e, ClientGone.Grace, http.RequestAborted).ConfigureAwait(false))
             {
-                code = GrpcCode.Cancelled;
+                ending = GrpcStatus.Cancelled;
                 return;
             }
             await RefuseAsync(http, route, method.StatusAfter(e, logger)).ConfigureAwait(false);
@@ -109,7 +109,7 @@ internal sealed class RequestDispatcher(
             {
                 limits.Calls.Leave(method.WaitsForOthers);
             }
-            method.CountEnd(code, Stopwatch.GetElapsedTime(started));
+            method.CountEnd(ending, Stopwatch.GetElapsedTime(started));
             if (deadline is not null)
             {
                 await deadline.DisposeAsync().ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Synod.Api.Etcd.Protocol;
+using Synod.Hosting.Audit;
 
 namespace Synod.Api.Etcd.Hosting;
 
@@ -13,6 +14,9 @@ internal sealed class ServerStreamMethod<T>(
 {
     /// <summary>Some clients wait for the response headers before they send a request.</summary>
     public bool SendsHeadersFirst { get; init; }
+
+    /// <summary>What a request concerns, for the audit line after a denial.</summary>
+    public Func<T, AuditObject>? SubjectOf { get; init; }
 
     /// <inheritdoc/>
     protected override async Task<GrpcStatus> RunAsync(HttpContext http, ApiContext context, StreamEnd ends)
@@ -28,6 +32,7 @@ internal sealed class ServerStreamMethod<T>(
         {
             return refusal;
         }
+        context.Subject = SubjectOf?.Invoke(request) ?? default;
         await foreach (var message in answersOf(request, context, ends.Token).ConfigureAwait(false))
         {
             answer.Clear();

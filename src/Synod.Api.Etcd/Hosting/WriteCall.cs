@@ -17,7 +17,7 @@ internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer ans
     public bool IsAbandoned => _core.IsAbandoned;
 
     /// <inheritdoc/>
-    public AuditObject Subject => CallAudit.SubjectOf(CommandPeek.KeysOf(Command.Span));
+    public virtual AuditObject Subject => CallAudit.SubjectOf(CommandPeek.KeysOf(Command.Span));
 
     /// <summary>Whether <see cref="Answer"/> has left the answer and its <see cref="End"/> to later turns.</summary>
     protected bool IsPaused { get; set; }

@@ -18,7 +18,8 @@ internal sealed class LeaseService(LeaseRenewals renewals, ApiIdentity identity,
         new KeepAliveMethod(service, renewals, identity),
         service.Waiting(
             "LeaseTimeToLive", LeaseTimeToLiveRequest.Parser,
-            new TimeToLiveReader(service.Node, identity, time).TimeToLiveAsync),
+            new TimeToLiveReader(service.Node, identity, time).TimeToLiveAsync,
+            static request => CallAudit.SubjectOfLease(request.ID)),
         service.Unary("LeaseLeases", LeaseLeasesRequest.Parser, (_, answer) => new LeasesCall(answer, identity)),
     ];
 
@@ -41,5 +42,8 @@ internal sealed class LeaseService(LeaseRenewals renewals, ApiIdentity identity,
 
     private MessageWriteCall<LeaseRevokeOutcome> Revoke(LeaseRevokeRequest request, PooledBuffer answer) => new(
         CommandWriter.Create(writer => writer.LeaseRevoke(request.ID)), answer,
-        revoke => new LeaseRevokeResponse { Header = identity.Now.Header(revoke.Revision) });
+        revoke => new LeaseRevokeResponse { Header = identity.Now.Header(revoke.Revision) })
+    {
+        Lease = request.ID,
+    };
 }

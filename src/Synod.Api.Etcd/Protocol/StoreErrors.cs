@@ -7,6 +7,17 @@ namespace Synod.Api.Etcd.Protocol;
 /// <summary>Translates errors of the store into etcd's errors.</summary>
 internal static class StoreErrors
 {
+    /// <summary>The limits whose code is not <see cref="GrpcCode.ResourceExhausted"/>.</summary>
+    private static readonly GrpcStatus[] OtherLimits = Array.ConvertAll(
+        [
+            StoreError.RequestTooLarge, StoreError.TooManyOperations, StoreError.LeaseTtlTooLarge,
+            StoreError.TooMuchWork, StoreError.WriteTooLong, StoreError.LeaseFull, StoreError.AccessTableFull,
+        ],
+        StatusOf);
+
+    public static bool IsAtLimit(GrpcStatus status) =>
+        status.Code == GrpcCode.ResourceExhausted || OtherLimits.Contains(status);
+
     public static GrpcStatus StatusOf(StoreError error) => error switch
     {
         StoreError.None => GrpcStatus.Ok,

@@ -40,6 +40,7 @@ internal sealed class ApiServices : IDisposable
         var identity = new ApiIdentity(node);
         var kv = new KvService(node, identity, options);
         var renewals = new LeaseRenewals(node, time);
+        var refusals = host.RefusalsOf("etcd");
         var granted = new GrantedClaims();
         _leader = new LeaderRequirement(node, options, time);
         var streams = new WatchStreams(node, identity, options, time, logger);
@@ -79,7 +80,7 @@ internal sealed class ApiServices : IDisposable
         Requests = new RequestDispatcher(methods, gateway, limits, admission, options, time, logger);
         Direct = new DirectService(direct, node, admission, limits, options, time, logger);
 
-        GrpcService Service(string name) => new(name, node, _leader, options, _closing.Token);
+        GrpcService Service(string name) => new(name, node, _leader, options, _closing.Token) { Refusals = refusals };
 
         DirectMethod Store(string name, ParseRequest<IStoreCall> begin) =>
             new(new UnaryMethod(Service(KvService.Name), name, begin), begin);

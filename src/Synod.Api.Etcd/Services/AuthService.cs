@@ -146,6 +146,11 @@ internal sealed class AuthService(GrpcService service, INode node, Authenticator
         }
         var outcome = await new StoreAccess(node, call.Caller) { KeepsCodes = true }
             .WriteAsync<AccessOutcome>(writer => writer.Access(change)).ConfigureAwait(false);
+        if (change.Action == AccessAction.Enable)
+        {
+            // Authentication is on in any case. After a failure, the first access key of S3 creates the key.
+            _ = await authenticator.SettleRevisionAsync().ConfigureAwait(false);
+        }
         return WithHeader(new TResponse(), outcome.Revision);
     }
 

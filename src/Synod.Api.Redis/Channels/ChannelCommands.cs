@@ -3,12 +3,14 @@ using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;
+using Synod.Hosting.Serving;
 using Synod.Registers.Requests;
 
 namespace Synod.Api.Redis.Channels;
 
 /// <summary>Publish and subscribe.</summary>
-internal sealed class ChannelCommands(MemberMessages members, Subscriptions subscriptions, Publisher publisher)
+internal sealed class ChannelCommands(
+    MemberMessages members, Subscriptions subscriptions, Publisher publisher, ClientLog log)
 {
     /// <summary>A channel has the permissions of the key with its name.</summary>
     public static CommandSpec[] All =>
@@ -107,6 +109,11 @@ internal sealed class ChannelCommands(MemberMessages members, Subscriptions subs
         {
             reply.Error("ERR a channel can have 16 KiB, and a pattern 1 KiB; the command was not executed");
             return;
+        }
+        if (topics.Exists(static topic => topic.Name.StartsWith("__key", StringComparison.Ordinal)))
+        {
+            log.Warn(session.Remote, "subscribes to keyspace notifications, which Synod does not send. Let it poll, "
+                + "or use a watch of etcd's API");
         }
         if (!topics.TrueForAll(static topic => topic.IsLocal))
         {

@@ -32,7 +32,7 @@ internal sealed class RedisConnection(
     private readonly CommandDispatch _dispatch = new(session, batch, published);
     private readonly RespParser _parser = new();
     private readonly ClientInput _input = new(channel, requests);
-    private readonly ReplyWriter _reply = new(channel.Outbox.Writer);
+    private readonly ReplyWriter _reply = new(channel.Outbox.Writer) { Refusals = metrics.Refusals };
     private volatile bool _isStopping;
 
     /// <summary>Whether a read is in progress while messages are sent, so that no other read may begin.</summary>

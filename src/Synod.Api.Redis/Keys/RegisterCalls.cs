@@ -133,10 +133,12 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
     /// <param name="prefix">The keys begin with it.</param>
     /// <param name="from">The first possible register.</param>
     /// <param name="countMax">The most registers.</param>
+    /// <param name="expiring">See <see cref="ScanRequest.Expiring"/>.</param>
     public async ValueTask<KeyPage> ScanAsync(
-        int? database, ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> from, int countMax)
+        int? database, ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> from, int countMax,
+        List<ReadOnlyMemory<byte>>? expiring = null)
     {
-        var call = new Scan(Databases.RegisterOf(database ?? 0, prefix), from, countMax);
+        var call = new Scan(Databases.RegisterOf(database ?? 0, prefix), from, countMax) { Expiring = expiring };
         node.Submit(call);
         var page = await call.Ended.Task.ConfigureAwait(false);
         return database != 0 ? page : page with

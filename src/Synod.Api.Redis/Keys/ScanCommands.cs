@@ -6,21 +6,20 @@ using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;
 using Synod.Api.Redis.Strings;
+using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
 
 namespace Synod.Api.Redis.Keys;
 
 /// <summary>Commands that list keys.</summary>
-internal sealed class ScanCommands(RegisterCalls registers, MemberMessages members, ClientContext clients)
+internal sealed class ScanCommands(
+    RegisterCalls registers, MemberMessages members, ClientContext clients, ByteBudget answers)
 {
     /// <summary>How many keys SCAN looks at if the client gives no number.</summary>
     private const int CountDefault = 10;
 
     /// <summary>The maximum number of keys in one request to the registers.</summary>
     private const int PageKeysMax = 1000;
-
-    /// <summary>The maximum number of keys in an answer to KEYS.</summary>
-    private const int KeysMax = 1_000_000;
 
     private const int CursorBytesMax = 4 << 20;
     private const int CursorBytesMin = 1 << 20;
@@ -47,21 +46,23 @@ internal sealed class ScanCommands(RegisterCalls registers, MemberMessages membe
     ];
 
     /// <summary>Counts the keys of one database, or of each. Without an error, there is a number for each.</summary>
-    public async ValueTask<(long[]? Counts, string? Error)> CountAsync(int? database)
+    public async ValueTask<(KeyCount[]? Counts, string? Error)> CountAsync(int? database)
     {
-        var counts = new long[byte.MaxValue + 1];
+        var counts = new KeyCount[byte.MaxValue + 1];
         ReadOnlyMemory<byte>? next = ReadOnlyMemory<byte>.Empty;
         while (next is { } from)
         {
-            var page = await registers.ScanAsync(database, default, from, PageKeysMax).ConfigureAwait(false);
+            List<ReadOnlyMemory<byte>>? expiring = database is null ? [] : null;
+            var page = await registers.ScanAsync(database, default, from, PageKeysMax, expiring).ConfigureAwait(false);
             if (page.Error is { } error)
             {
                 return (null, error);
             }
             foreach (var register in page.Keys)
             {
-                counts[Databases.KeyOf(register).Database]++;
+                counts[Databases.KeyOf(register).Database].Keys++;
             }
+            expiring?.ForEach(register => counts[Databases.KeyOf(register).Database].Expiring++);
             next = page.Next;
         }
         return (counts, null);
@@ -118,7 +119,7 @@ internal sealed class ScanCommands(RegisterCalls registers, MemberMessages membe
             reply.Error(error);
             return;
         }
-        reply.Integer(counts![session.Database]);
+        reply.Integer(counts![session.Database].Keys);
     }
 
     private async ValueTask AnyAsync(ClientSession session, Command command, ReplyWriter reply)
@@ -146,21 +147,19 @@ internal sealed class ScanCommands(RegisterCalls registers, MemberMessages membe
     {
         var pattern = command.Memory(1);
         var prefix = GlobPattern.PrefixOf(pattern.Span).ToArray();
-        var found = new List<ReadOnlyMemory<byte>>();
+        using var found = new KeyList(answers);
         ReadOnlyMemory<byte>? next = ReadOnlyMemory<byte>.Empty;
         while (next is { } from)
         {
             var page = await registers.ScanAsync(session.Database, prefix, from, PageKeysMax).ConfigureAwait(false);
-            var error = page.Error ?? (found.Count > KeysMax ? "ERR too many keys match; use SCAN" : null);
-            if (error is not null)
+            if ((page.Error ?? found.TryAdd(Matching(pattern, page))) is { } error)
             {
                 reply.Error(error);
                 return;
             }
-            found.AddRange(Matching(pattern, page));
             next = page.Next;
         }
-        WriteKeys(found, reply);
+        found.WriteTo(reply);
     }
 
     private async ValueTask ScanAsync(ClientSession session, Command command, ReplyWriter reply)
@@ -275,3 +274,8 @@ internal sealed class ScanCommands(RegisterCalls registers, MemberMessages membe
         public int Count { get; set; }
     }
 }
+
+/// <summary>The size of a database.</summary>
+/// <param name="Keys">All keys.</param>
+/// <param name="Expiring">Those with a time to live. They are counted only for all databases together.</param>
+internal record struct KeyCount(long Keys, long Expiring);

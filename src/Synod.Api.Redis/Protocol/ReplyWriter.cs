@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Text;
+using Synod.Hosting.Serving;
 
 namespace Synod.Api.Redis.Protocol;
 
@@ -14,6 +15,9 @@ internal sealed class ReplyWriter(IBufferWriter<byte> output)
 
     /// <summary>The version of the protocol: 2 or 3.</summary>
     public int Protocol { get; set; } = 2;
+
+    /// <summary>Set for the answers that go to a client.</summary>
+    public LimitRefusals? Refusals { get; init; }
 
     /// <summary>The number of bytes so far, if they go to an <see cref="AnswerBuffer"/>.</summary>
     public int Position => ((AnswerBuffer)output).Written.Length;
@@ -118,10 +122,11 @@ internal sealed class ReplyWriter(IBufferWriter<byte> output)
 
     private void CountError(ReadOnlySpan<byte> error)
     {
-        var isOfServer = error.StartsWith("TRYAGAIN "u8) || error.StartsWith("CLUSTERDOWN "u8)
-            || error.StartsWith("LOADING "u8) || error.StartsWith("MISCONF "u8) || error.StartsWith("OOM "u8)
-            || error.StartsWith("UNKNOWN "u8);
-        (isOfServer ? ref _errors.OfServer : ref _errors.OfClient)++;
+        (ErrorKinds.IsOfServer(error) ? ref _errors.OfServer : ref _errors.OfClient)++;
+        if (Refusals is not null && ErrorKinds.LimitIn(error) is { } limit)
+        {
+            Refusals.Add(limit);
+        }
     }
 
     private void Line(byte kind, long value)

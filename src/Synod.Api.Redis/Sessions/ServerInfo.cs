@@ -15,6 +15,8 @@ internal sealed class ServerInfo(
     /// <summary>The version of Redis whose commands and errors this API follows.</summary>
     public const string RedisVersion = "7.0.15";
 
+    private const string MemoryLimitSetting = "maxmemory";
+
     /// <summary>Settings of Redis that clients read. They cannot be changed.</summary>
     private static readonly SortedDictionary<string, string> Settings = new(StringComparer.Ordinal)
     {
@@ -22,7 +24,7 @@ internal sealed class ServerInfo(
         ["appendonly"] = "yes",
         ["cluster-enabled"] = "no",
         ["databases"] = Databases.Count.ToString(CultureInfo.InvariantCulture),
-        ["maxmemory"] = "0",
+        [MemoryLimitSetting] = "",
         ["maxmemory-policy"] = "noeviction",
         ["notify-keyspace-events"] = "",
         ["proto-max-bulk-len"] = RespLimits.ArgumentBytesMax.ToString(CultureInfo.InvariantCulture),
@@ -34,9 +36,12 @@ internal sealed class ServerInfo(
 
     private readonly long _started = time.GetTimestamp();
 
+    /// <summary>The memory for keys and values; 0 without a limit.</summary>
+    private long MemoryLimit => node is RegisterNode { BytesMaxOfCluster: < long.MaxValue and var limit } ? limit : 0;
+
     public static CommandSpec[] All =>
     [
-        new("info", -1, static (s, command, reply) => s.Handlers.Info.InfoAsync(command, reply))
+        new("info", -1, static (s, command, reply) => s.Handlers.Info.InfoAsync(s, command, reply))
         {
             UsesNoData = static arguments => !AsksForKeyspace(arguments),
             Rule = static (rights, arguments, _) => !AsksForKeyspace(arguments) || rights.MayReadAll,
@@ -66,7 +71,9 @@ internal sealed class ServerInfo(
         foreach (var name in found)
         {
             reply.Bulk(name);
-            reply.Bulk(Settings[name]);
+            reply.Bulk(name == MemoryLimitSetting
+                ? session.Handlers.Info.MemoryLimit.ToString(CultureInfo.InvariantCulture)
+                : Settings[name]);
         }
     }
 
@@ -90,21 +97,27 @@ internal sealed class ServerInfo(
     /// <summary>
     /// That section lists all keys, so it is not part of the default that clients ask for on connecting.
     /// </summary>
-    private static bool AsksForKeyspace(Arguments arguments)
+    private static bool AsksForKeyspace(Arguments arguments) => Names(arguments, "KEYSPACE"u8);
+
+    private static bool Names(Arguments arguments, ReadOnlySpan<byte> section)
     {
-        var asks = false;
+        var names = false;
         for (var i = 1; i < arguments.Count; i++)
         {
-            asks |= arguments.Is(i, "KEYSPACE"u8);
+            names |= arguments.Is(i, section);
         }
-        return asks;
+        return names;
     }
 
-    private async ValueTask InfoAsync(Command command, ReplyWriter reply)
+    /// <summary>A request for all sections gets the others also without a majority, or without the right to list.</summary>
+    private async ValueTask InfoAsync(ClientSession session, Command command, ReplyWriter reply)
     {
-        var (counts, error) = AsksForKeyspace(command.Arguments)
+        var isNeeded = AsksForKeyspace(command.Arguments);
+        var isWanted = (Names(command.Arguments, "ALL"u8) || Names(command.Arguments, "EVERYTHING"u8))
+            && !session.Login.MustCatchUp && session.Login.Rights.MayReadAll;
+        var (counts, error) = isNeeded || isWanted
             ? await scans.CountAsync(database: null).ConfigureAwait(false) : (null, null);
-        if (error is not null)
+        if (isNeeded && error is not null)
         {
             reply.Error(error);
             return;
@@ -112,7 +125,7 @@ internal sealed class ServerInfo(
         Info(command, counts, reply);
     }
 
-    private void Info(Command command, long[]? counts, ReplyWriter reply)
+    private void Info(Command command, KeyCount[]? counts, ReplyWriter reply)
     {
         var arguments = command.Arguments;
         var wanted = new HashSet<string>(StringComparer.Ordinal);
@@ -127,7 +140,7 @@ internal sealed class ServerInfo(
                 section.Lines.Select(FormattableString.Invariant).Select(line => line + "\r\n")))));
     }
 
-    private IEnumerable<(string Name, FormattableString[] Lines)> Sections(long[]? counts)
+    private IEnumerable<(string Name, FormattableString[] Lines)> Sections(KeyCount[]? counts)
     {
         yield return ("Server",
         [
@@ -141,18 +154,17 @@ internal sealed class ServerInfo(
         yield return ("Clients", [$"connected_clients:{clients()}", $"maxclients:{options.ConnectionsMax}"]);
         if (node is RegisterNode registers)
         {
-            var limit = registers.BytesMaxOfCluster == long.MaxValue ? 0 : registers.BytesMaxOfCluster;
-            yield return (
-                "Memory",
-                    [$"used_memory:{registers.CountedBytes}", $"maxmemory:{limit}", $"maxmemory_policy:noeviction"]);
+            yield return ("Memory",
+                [$"used_memory:{registers.CountedBytes}", $"maxmemory:{MemoryLimit}", $"maxmemory_policy:noeviction"]);
         }
         yield return ("Persistence", [$"loading:0", $"aof_enabled:1"]);
         yield return ("Replication", [$"role:master", $"connected_slaves:0"]);
         yield return ("Cluster", [$"cluster_enabled:0"]);
         if (counts is not null)
         {
-            yield return ("Keyspace", [.. counts.Index().Where(static database => database.Item > 0)
-                .Select(static FormattableString (database) => $"db{database.Index}:keys={database.Item}")]);
+            yield return ("Keyspace", [.. counts.Index().Where(static database => database.Item.Keys > 0)
+                .Select(static FormattableString (database) =>
+                    $"db{database.Index}:keys={database.Item.Keys},expires={database.Item.Expiring},avg_ttl=0")]);
         }
     }
 }

@@ -11,9 +11,9 @@ internal static class StoredChecksums
     public const string Full = "FULL_OBJECT";
 
     /// <summary>All versions of a key share one register, so the checksums of more parts are not kept.</summary>
-    private const int PartsMax = 256;
+    public const int PartsMax = 256;
 
-    private const string PartsHeader = Checksum.Prefix + "parts";
+    public const string PartsHeader = Checksum.Prefix + "parts";
 
     public static bool IsAbout(Field header) => header.Name.StartsWith(Checksum.Prefix, StringComparison.Ordinal);
 

@@ -78,16 +78,14 @@ internal static class DeleteOperations
         }
         var now = id is null ? await call.StampAsync() : call.Now;
         ObjectVersion? found = null, marker = null;
-        await call.Catalog.UpdateAsync(bucket, name, (record, current) =>
+        await call.Catalog.UpdateAsync(bucket, name, Delete, ignoresMemoryLimit: true);
+        return marker ?? found;
+
+        ObjectRecord Delete(ObjectRecord record, Bucket current)
         {
             marker = id is null && current.Versioning != Versioning.Off
-                ? new ObjectVersion(call.Store.NewVersionId(current), now)
+                ? MarkerFor(call, record, new ObjectVersion(call.Store.NewVersionId(current), now))
                 : null;
-            if (marker is not null && call.Store.MetadataFill >= 1 && record.Versions.All(v => v.Id != marker.Id))
-            {
-                throw new BlobException(
-                    BlobFailure.NoSpace, "The memory for metadata is full. Delete versions by their ids.");
-            }
             found = record.Versions.FirstOrDefault(version => id is null || version.Id == id);
             // A missing object does not match. Otherwise two clients could both believe that they have deleted it.
             var next = etag is not null && (found is null || (found.IsDeleteMarker && id is null))
@@ -95,7 +93,21 @@ internal static class DeleteOperations
                 : etag is not null && !Conditions.Matches(etag, found!) ? throw S3Exception.ConditionFailed()
                 : marker is null ? record.WithoutVersion(id ?? ObjectVersion.NullId) : record.With(marker);
             return etag is null ? next : call.Store.MakeUnique(next);
-        });
-        return marker ?? found;
+        }
+    }
+
+    /// <summary>
+    /// An object always gets its marker. Further markers hide nothing, so without room the newest one stays.
+    /// </summary>
+    private static ObjectVersion MarkerFor(S3Call call, ObjectRecord record, ObjectVersion fresh)
+    {
+        var isMemoryFull = call.Store.MetadataFill >= 1;
+        return record.Versions switch
+        {
+            [] when isMemoryFull => throw new BlobException(
+                BlobFailure.NoSpace, "The memory for metadata is full, and the key has no object to delete."),
+            [{ IsDeleteMarker: true } newest, ..] when isMemoryFull || !RecordRoom.Fits(record.With(fresh)) => newest,
+            _ => fresh,
+        };
     }
 }

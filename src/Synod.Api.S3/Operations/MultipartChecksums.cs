@@ -31,6 +31,7 @@ internal sealed class MultipartChecksums(S3Call call, ObjectKey key, XElement re
         {
             (null, null or "") => [],
             (not null, null or "") => [algorithm],
+            (not null, StoredChecksums.Composite) when checksum.Crc == Crc.Crc64Nvme => throw NoComposite(),
             ({ Crc: not null }, StoredChecksums.Full) or (not null, StoredChecksums.Composite) =>
                 [algorithm, new(StoredChecksums.TypeHeader, call.Header(StoredChecksums.TypeHeader)!)],
             _ => throw S3Exception.Request("The type of a checksum is COMPOSITE, or FULL_OBJECT for a CRC."),
@@ -91,6 +92,9 @@ internal sealed class MultipartChecksums(S3Call call, ObjectKey key, XElement re
         ];
     }
 
+    private static S3Exception NoComposite() =>
+        S3Exception.Request("The checksum CRC64NVME has only the type FULL_OBJECT.");
+
     private static IEnumerable<Field> ListedIn(XElement part) => part.Elements()
         .Where(static element => element.Value.Length > 0
             && element.Name.LocalName.StartsWith(Checksum.ElementPrefix, StringComparison.Ordinal))
@@ -106,6 +110,11 @@ internal sealed class MultipartChecksums(S3Call call, ObjectKey key, XElement re
         var stated = call.Header(composite.Header);
         var type = call.Header(StoredChecksums.TypeHeader) ?? StoredChecksums.Find(draft, StoredChecksums.TypeHeader)
             ?? (stated is not null || composite.Crc == Crc.Crc64Nvme ? null : StoredChecksums.Composite);
+        if (type == StoredChecksums.Composite && composite.Crc == Crc.Crc64Nvme
+            && StoredChecksums.Find(draft, StoredChecksums.TypeHeader) != type)
+        {
+            throw NoComposite();
+        }
         if (type is null or StoredChecksums.Full && composite.Crc is { } crc
             && Convert.ToBase64String(crc.ToBytes(whole)) is var full && (stated ?? full) == full)
         {

@@ -55,8 +55,9 @@ internal static class MultipartOperations
         await upload.CommitAsync(record =>
         {
             var (draft, parts) = Find(call, record);
-            return record.With(new Multipart(
-                draft, [.. parts.Where(p => p.Number < number), part, .. parts.Where(p => p.Number > number)]));
+            var next = new Multipart(
+                draft, [.. parts.Where(p => p.Number < number), part, .. parts.Where(p => p.Number > number)]);
+            return record.With(content.Checksums is [var verified] ? PartChecksums.With(next, verified) : next);
         });
         if (content is RequestBody body)
         {
@@ -73,8 +74,9 @@ internal static class MultipartOperations
         var request = await Xml.ReadAsync(call, checksumIsOfBody: false);
         var etag = ETagOf(request);
         var before = await call.Catalog.ReadAsync(key);
-        var checksums = new MultipartChecksums(
-            call, key, request, before.Multiparts.FirstOrDefault(each => each.Id == call.Target["uploadId"])?.Draft);
+        var draft = before.Multiparts.FirstOrDefault(each => each.Id == call.Target["uploadId"])?.Draft;
+        call.Acl = draft?.Grants;
+        var checksums = new MultipartChecksums(call, key, request, draft);
         // A part that is replaced after this check no longer has the listed entity tag.
         var verified = checksums.AreNeeded ? await checksums.VerifyAsync(PartsIn(before)) : [];
         var now = await call.StampAsync();
@@ -121,6 +123,7 @@ internal static class MultipartOperations
         var upload = Find(call, await call.Catalog.ReadAsync(key));
         var (marker, countMax) = (call.Count("part-number-marker", 0), Listing.CountMaxOf(call, "max-parts"));
         var rest = upload.Parts.Where(part => part.Number > marker).ToList();
+        var checksums = PartChecksums.Of(upload.Draft);
         Lifecycle.WriteAbort(call, bucket, upload.Draft);
         await call.SendAsync(
             "ListPartsResult", Names(key), Xml.Of("UploadId", upload.Id), Xml.Owner(), Xml.Owner("Initiator"),
@@ -128,9 +131,10 @@ internal static class MultipartOperations
             Xml.Of("IsTruncated", rest.Count > countMax), Xml.Of("StorageClass", "STANDARD"),
             MultipartChecksums.Describe(upload.Draft),
             Xml.Of("NextPartNumberMarker", rest.Take(countMax).LastOrDefault()?.Number ?? marker),
-            rest.Take(countMax).Select(static part => new XElement(
+            rest.Take(countMax).Select(part => new XElement(
                 "Part", Xml.Of("PartNumber", part.Number), Xml.Of("LastModified", part.Modified),
-                Xml.Of("ETag", Xml.Quote(part.ETag)), Xml.Of("Size", part.Extent.Size))));
+                Xml.Of("ETag", Xml.Quote(part.ETag)), Xml.Of("Size", part.Extent.Size),
+                checksums.TryGetValue(part.ChecksumFingerprint, out var checksum) ? Xml.Of(checksum) : null)));
     }
 
     private static XElement[] Names(ObjectKey key) => [new("Bucket", key.Bucket), new("Key", key.Name)];

@@ -3,6 +3,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Synod.Api.S3.Operations;
 using Synod.Blobs.Metadata;
+using Synod.Hosting.Serving;
 
 namespace Synod.Api.S3.Protocol;
 
@@ -100,6 +101,11 @@ internal sealed class BucketHosts(IEnumerable<string> names, ILogger log, bool a
             throw S3Exception.Request($"Clients use the endpoint {endpoint}, and the host name can be a bucket before "
                 + $"it. So it is not clear whether the path names a bucket. {Remedy}");
         }
+        if (CanReachObject(call) && hosts.Select(S3NameBehindBucket).OfType<string>().FirstOrDefault() is { } usual)
+        {
+            throw S3Exception.Request($"The host name can be a bucket before the endpoint {usual}. So it is not clear "
+                + $"whether the path names a bucket. {Remedy}");
+        }
         // Scanners and health checks send any host, so only a request of a user's S3 client counts.
         var isOfClient = target.Bucket.Length == 0
             ? ShowsPathStyle(call) || call.Header("authorization") is not null
@@ -111,7 +117,7 @@ internal sealed class BucketHosts(IEnumerable<string> names, ILogger log, bool a
         }
         if (Interlocked.Exchange(ref _hasWarned, 1) == 0)
         {
-            log.HostIsUnlisted(hosts[0]);
+            log.HostIsUnlisted(ClientLog.Name(hosts[0]));
         }
         foreach (var host in hosts.Where(each => each.Length <= HostCharactersMax && _endpoints.Count < EndpointsMax))
         {
@@ -119,13 +125,25 @@ internal sealed class BucketHosts(IEnumerable<string> names, ILogger log, bool a
         }
     }
 
+    private string? EndpointBehindBucket(string host) =>
+        NamesBehindBucket(host).FirstOrDefault(_endpoints.ContainsKey);
+
+    /// <summary>
+    /// An endpoint such as <c>s3.example.com</c> is known by its name, also before any client has used it. The names of
+    /// services in Kubernetes have no wildcard, so no bucket can stand before them.
+    /// </summary>
+    private string? S3NameBehindBucket(string host) => host.Split('.').Contains("svc") ? null
+        : NamesBehindBucket(host).FirstOrDefault(static name => name is ['s', '3', '.' or '-', ..]);
+
+    /// <summary>Clients with the bucket in the path usually begin with one of the other requests.</summary>
+    private static bool CanReachObject(S3Call call) => call.Target.Key.Length > 0 || call.Method is "DELETE" or "POST";
+
     /// <summary>
     /// A host that begins like a name of the node is the node itself, such as a pod below its service.
     /// </summary>
-    private string? EndpointBehindBucket(string host) =>
-        _domains.Any(name => RequestTarget.Split(name, '.').Before == RequestTarget.Split(host, '.').Before) ? null
-        : PossibleBuckets(host).Where(bucket => bucket != host).Select(bucket => host[(bucket.Length + 1)..])
-            .FirstOrDefault(_endpoints.ContainsKey);
+    private IEnumerable<string> NamesBehindBucket(string host) =>
+        _domains.Any(name => RequestTarget.Split(name, '.').Before == RequestTarget.Split(host, '.').Before) ? []
+        : PossibleBuckets(host).Where(bucket => bucket != host).Select(bucket => host[(bucket.Length + 1)..]);
 
     /// <summary>A client with the bucket in the host name sends none of these requests.</summary>
     private static bool ShowsPathStyle(S3Call call) => call.Target switch

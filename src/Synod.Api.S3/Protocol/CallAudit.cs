@@ -1,6 +1,8 @@
 using System.Xml;
+using Synod.Api.S3.Operations;
 using Synod.Api.S3.Settings;
 using Synod.Blobs;
+using Synod.Blobs.Metadata;
 using Synod.Hosting.Audit;
 
 namespace Synod.Api.S3.Protocol;
@@ -20,7 +22,7 @@ internal static class CallAudit
         }
         // The query is left out, because it can have a signature.
         var subject = call.Subject.And("bucket", call.Target.Bucket).And("key", call.Target.Key)
-            .And("acl", call.Header(Acls.Header));
+            .And("acl", AclOf(call));
         call.Client.Record(change ?? call.Method, subject, error switch
         {
             null => AuditResult.Done,
@@ -31,13 +33,24 @@ internal static class CallAudit
         });
     }
 
+    /// <summary>A request can fail before its ACL is read. An upload without one has no ACL in its line.</summary>
+    private static string? AclOf(S3Call call) =>
+        call.Acl is { } grants && (grants != Grants.None || call.Target.Subresource == "acl")
+            ? Acls.NameOf(grants)
+            : call.Header(Acls.Header);
+
+    private static bool Opens(S3Call call) => AclOf(call) is not (null or "" or "private");
+
     private static string? ChangeOf(S3Call call) => call switch
     {
         { Method: not ("PUT" or "POST" or "DELETE") } => null,
         { Target.Bucket: "" } when call.Target["access-keys"] is not null =>
             call.Method == "DELETE" ? "DeleteAccessKey" : "CreateAccessKey",
         { Method: "POST", Target: { Bucket: "", Subresource: "access-key" } } => "GetAccessKey",
-        { Method: "POST" } => null,
+        { Method: "POST" } when !Opens(call) => null,
+        { Method: "POST", Target.Subresource: "uploads" } => "CreateMultipartUpload",
+        { Method: "POST", Target.Subresource: "uploadId" } => "CompleteMultipartUpload",
+        { Method: "POST" } => call.Target.Subresource is null ? "PostObject" : null,
         _ => (call.Target.Key.Length, call.Target.Subresource) switch
         {
             (0, BucketPolicy.Setting) => Named(call, "BucketPolicy"),
@@ -45,8 +58,8 @@ internal static class CallAudit
             (0, Cors.Setting) => Named(call, "BucketCors"),
             (0, "acl") => Named(call, "BucketAcl"),
             (_, "acl") => Named(call, "ObjectAcl"),
-            (0, null) when call.Method == "PUT" && call.Header(Acls.Header) is not (null or "" or "private") =>
-                "CreateBucket",
+            (0, null) when call.Method == "PUT" && Opens(call) => "CreateBucket",
+            (_, null) when call.Method == "PUT" && Opens(call) => CopySource.IsIn(call) ? "CopyObject" : "PutObject",
             _ => null,
         },
     };

@@ -73,6 +73,9 @@ internal sealed class S3Call(
     /// <summary>What the request concerns beside its target.</summary>
     public AuditObject Subject { get; set; }
 
+    /// <summary>The ACL that the request gives to a bucket or an object; null if it has none.</summary>
+    public Grants? Acl { get; set; }
+
     /// <summary>False for an anonymous caller while authentication is on.</summary>
     public bool IsUser => Rights is { IsUser: true };
 

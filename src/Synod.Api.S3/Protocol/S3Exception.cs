@@ -11,6 +11,10 @@ internal sealed class S3Exception(int status, string code, string message) : Exc
 
     public string Code => code;
 
+    /// <summary>Whether a limit of size, memory or disk has caused the error.</summary>
+    public bool IsAtLimit =>
+        code is "SlowDown" or "InsufficientStorage" or "EntityTooLarge" or "KeyTooLongError" or "LimitExceeded";
+
     /// <summary>Further elements of the answer.</summary>
     public IReadOnlyList<XElement> Details { get; init; } = [];
 

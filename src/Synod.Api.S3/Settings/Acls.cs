@@ -29,6 +29,17 @@ internal static class Acls
         var other => throw S3Exception.Argument($"Synod does not know the ACL {Uri.EscapeDataString(other)}."),
     });
 
+    /// <summary>The names of the canned ACLs that say the same together.</summary>
+    public static string NameOf(Grants grants) => (grants & ~Grants.UserRead, grants.HasFlag(Grants.UserRead)) switch
+    {
+        (Grants.None, false) => "private",
+        (Grants.None, true) => "authenticated-read",
+        (var others, true) => $"{NameOf(others)}+authenticated-read",
+        (Grants.PublicRead, _) => "public-read",
+        (Grants.PublicWrite, _) => "public-write",
+        _ => "public-read-write",
+    };
+
     public static async Task OnBucketAsync(S3Call call, Bucket bucket)
     {
         if (call.Method == "GET")
@@ -54,6 +65,7 @@ internal static class Acls
 
     private static Grants Checked(S3Call call, Bucket? bucket, Grants grants)
     {
+        call.Acl = grants;
         if (grants == Grants.None)
         {
             return grants;

@@ -91,8 +91,7 @@ internal sealed class RequestAuthenticator(ClientContext clients, bool needsUser
                 ? S3Exception.Denied("Log in with --user NAME:PASSWORD, or with the certificate of a user.")
                 : S3Exception.Request("Authentication is off, so any key works.");
         }
-        // The first token creates the cluster's key.
-        ThrowIfFailed((await Users.CreateTokenAsync(login.Caller)).Failure);
+        ThrowIfFailed(await Users.RequireKeyAsync());
         return Users.Access is { TokenKey.IsEmpty: false } access
             ? (login.Caller, access)
             : throw S3Exception.Unavailable("The cluster has no key for secrets yet. Try again.");
@@ -113,8 +112,7 @@ internal sealed class RequestAuthenticator(ClientContext clients, bool needsUser
         {
             throw S3Exception.Request("Authentication is off, so any key works.");
         }
-        // The first token creates the cluster's key.
-        ThrowIfFailed((await Users.CreateTokenAsync(login.Caller)).Failure);
+        ThrowIfFailed(await Users.RequireKeyAsync());
         call.Answer.ContentType = "text/plain; charset=utf-8";
         call.Answer.CacheControl = "no-store";
         await call.Http.Response.WriteAsync($"aws_access_key_id={Uri.EscapeDataString(name)}\n"

@@ -1,5 +1,6 @@
 using MessagePack;
 using Synod.Api.Zeo.Protocol;
+using Synod.Hosting.Serving;
 
 namespace Synod.Api.Zeo.Connections;
 
@@ -39,7 +40,8 @@ internal sealed class CallDispatcher(
         var call = new ZeoCall("register", register, MayBeLong: true);
         if (connection.Database is null ? request.Method != call.Name : !_calls.TryGetValue(request.Method, out call))
         {
-            connection.Close($"the client calls {request.Method}, which does not exist or needs a registration");
+            connection.Close(
+                $"the client calls {ClientLog.Name(request.Method)}, which does not exist or needs a registration");
             return false;
         }
         if (!request.WantsAnswer && !call.IsOneWay)

@@ -301,6 +301,7 @@ internal sealed class TransactionCalls(ZeoConnection connection, TransactionBudg
         }
         if (open.Problem is { } problem)
         {
+            connection.Refusals.Add(problem);
             Refuse(request, problem);
             return;
         }

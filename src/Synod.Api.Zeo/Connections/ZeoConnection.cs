@@ -134,11 +134,13 @@ internal sealed class ZeoConnection
 
     public IEnumerable<(string Name, StateMachineNode Node)> OtherDatabases => _api.DatabasesBeside(Database!);
 
+    public LimitRefusals Refusals => _api.Clients.Requests.Refusals;
+
     public bool RefusesLongWrites => _api.RefusesLongWrites;
 
     public void PackKeptObjects(string referrer) => _log.PackKeptObjects(Database!.Name, referrer);
 
-    public void PackFailed(string reason) => _log.PackFailed(Database!.Name, reason);
+    public void PackFailed(string reason) => _log.PackFailed(Database!.Name, ClientLog.Sentence(reason));
 
     /// <summary>Waits until the client has taken most of what was sent.</summary>
     public Task WaitForBlobRoomAsync() => _channel.Outbox.DrainAsync(UnsentBytesForBlobs);
@@ -149,7 +151,7 @@ internal sealed class ZeoConnection
         if (!IsClosed)
         {
             _channel.Abort(null);
-            _log.ConnectionClosed(_connection.RemoteEndPoint, _connection.ConnectionId, reason);
+            _log.ConnectionClosed(_connection.RemoteEndPoint, _connection.ConnectionId, ClientLog.Sentence(reason));
         }
     }
 

@@ -191,6 +191,10 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
             // Only known commands get here. The first argument of each is a name or a number, and never a value.
             connection.Login?.Audit.Denied(Encoding.ASCII.GetString(Command), AuditObject.Of("argument", this[0].Span));
         }
+        if (reason == Reasons.Limit)
+        {
+            connection.Metrics.Refusals.Add(text);
+        }
         var answer = Begin(status);
         answer.Frame(Encoding.ASCII.GetBytes(reason));
         answer.Frame(Encoding.UTF8.GetBytes(text));

@@ -110,6 +110,10 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
             _ => RequestResult.ClientError,
         };
         _warnings.Ended(request.Op, error, request.Problem);
+        if (error == ErrorCode.QuotaExceeded || request.Problem is not null)
+        {
+            _api.Clients.Requests.Refusals.Add(request.Problem ?? "the memory for the tree or for watches is full");
+        }
         if (error == ErrorCode.NoAuth || request.Op == OpCode.SetAcl)
         {
             User.Audit(request, error switch

@@ -89,9 +89,13 @@ public sealed class Catalog
     /// </summary>
     public Task<ObjectRecord> UpdateAsync(
         Bucket bucket, string name, Func<ObjectRecord, Bucket, ObjectRecord> change) =>
+        UpdateAsync(bucket, name, change, ignoresMemoryLimit: false);
+
+    /// <summary>The same, if wanted even with a full memory. The caller then limits the growth.</summary>
+    internal Task<ObjectRecord> UpdateAsync(
+        Bucket bucket, string name, Func<ObjectRecord, Bucket, ObjectRecord> change, bool ignoresMemoryLimit) =>
         UpdateAsync(
-            bucket.KeyOf(name), async record => change(record, await RefreshAsync(bucket, record)),
-            ignoresMemoryLimit: false);
+            bucket.KeyOf(name), async record => change(record, await RefreshAsync(bucket, record)), ignoresMemoryLimit);
 
     /// <summary>
     /// Call it after versioning is enabled, and before that is acknowledged. A write that has read the old setting may
@@ -184,11 +188,17 @@ public sealed class Catalog
         RegisterView? seen = null)
     {
         var after = ObjectRecord.Empty;
-        await _registers.UpdateAsync(
-            RegisterKeys.OfObject(key),
-            async payload => RecordCodec.Write(after = await change(RecordCodec.ReadObject(payload))),
-            ignoresMemoryLimit, seen);
+        await _registers.UpdateAsync(RegisterKeys.OfObject(key), ChangeAsync, ignoresMemoryLimit, seen);
         return after;
+
+        async ValueTask<ReadOnlyMemory<byte>> ChangeAsync(ReadOnlyMemory<byte>? payload)
+        {
+            var before = RecordCodec.ReadObject(payload);
+            after = await change(before);
+            var next = RecordCodec.Write(after);
+            var fits = next.Length <= Math.Max(RecordRoom.BytesMax, payload?.Length ?? 0);
+            return fits || RecordRoom.HidesObject(before, after) ? next : throw RecordRoom.TooLarge();
+        }
     }
 
     /// <summary>

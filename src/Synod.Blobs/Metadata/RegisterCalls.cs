@@ -105,8 +105,7 @@ internal sealed class RegisterCalls(IRegisterNode registers, MetadataRelay? rela
         RegisterFailure.NoSpace => new(BlobFailure.NoSpace, "The disk of this node is full."),
         RegisterFailure.NoMemory => new(
             BlobFailure.NoSpace, "The memory for metadata is full. Delete objects, or add memory."),
-        RegisterFailure.TooLarge => new(
-            BlobFailure.TooLarge, "This key has too many versions and parts. Delete versions, or abort uploads."),
+        RegisterFailure.TooLarge => RecordRoom.TooLarge(),
         RegisterFailure.NoQuorum => new(BlobFailure.Unavailable, "No quorum of nodes answers."),
         RegisterFailure.NotServing => new(
             BlobFailure.Unavailable, "This node does not vote now: it starts, stops or is a learner. Use another one."),

@@ -107,6 +107,9 @@ public sealed class HttpHost : IAsyncDisposable
     /// <summary>Adds counts to the request metrics of an API. Call it before the start.</summary>
     public void Measure(string api, IRequestCounts counts) => _requests.Add(api, counts);
 
+    /// <summary>Creates the counter for the refusals of an API. Call it before the start.</summary>
+    internal LimitRefusals RefusalsOf(string api) => _requests.Add(new LimitRefusals(api, _log, Time));
+
     /// <summary>Adds an API. The host disposes it.</summary>
     public void Add(IHttpApi api) => _apis.Add(api);
 

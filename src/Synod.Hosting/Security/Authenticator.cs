@@ -7,6 +7,7 @@ using Synod.Hosting.Audit;
 using Synod.KeyValue;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Requests;
+using Synod.Node.Logging;
 using Synod.Paxos;
 
 namespace Synod.Hosting.Security;
@@ -128,30 +129,43 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
         var known = Access.Users.ContainsKey(name) ? name : null; // An unknown name can be a password.
         if (client.Denied(AuditTrail.LoginAction, AuditObject.Of("user", known)))
         {
-            log.LoginFailed(known ?? "an unknown user", client.Address);
+            log.LoginFailed(known is null ? "an unknown user" : LogText.Of(known), client.Address);
         }
     }
 
-    /// <summary>Creates a token that every member accepts. The first one also creates the key of the cluster.</summary>
+    /// <summary>Creates a token that every member accepts.</summary>
     /// <param name="caller">A caller that has logged in.</param>
     /// <returns>The token is empty if this node can only verify JSON Web Tokens.</returns>
     public async Task<(string Token, Failure? Failure)> CreateTokenAsync(Caller caller)
     {
-        if (Access.TokenKey.IsEmpty)
+        if (_jwt is not null)
         {
-            var secret = RandomNumberGenerator.GetBytes(HMACSHA256.HashSizeInBytes);
-            var proposal = new KeyProposal(secret) { Caller = new Caller(AccessState.Root) };
-            node.Submit(proposal);
-            if (await proposal.Ended.Task.ConfigureAwait(false) is { } failure)
-            {
-                return ("", failure);
-            }
+            return (_jwt.CanSign ? _jwt.Sign(caller, Access.Revision) : "", null);
         }
-        var token = _jwt is null ? _tokens.Sign(caller, Access.TokenKey)
-            : _jwt.CanSign ? _jwt.Sign(caller, Access.Revision)
-            : "";
-        return (token, null);
+        return await RequireKeyAsync().ConfigureAwait(false) is { } failure
+            ? ("", failure)
+            : (_tokens.Sign(caller, Access.TokenKey), null);
     }
+
+    /// <summary>Creates the key of the cluster, which signs tokens and derives secrets, unless it exists.</summary>
+    internal async Task<Failure?> RequireKeyAsync()
+    {
+        if (!Access.TokenKey.IsEmpty)
+        {
+            return null;
+        }
+        var secret = RandomNumberGenerator.GetBytes(HMACSHA256.HashSizeInBytes);
+        var proposal = new KeyProposal(secret) { Caller = new Caller(AccessState.Root) };
+        node.Submit(proposal);
+        return await proposal.Ended.Task.ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// The creation of the key raises the revision of the users, and so ends the JSON Web Tokens of other issuers. Call
+    /// this when authentication is switched on, before an issuer reads the revision.
+    /// </summary>
+    internal Task<Failure?> SettleRevisionAsync() =>
+        _jwt is not null && Access.IsEnabled ? RequireKeyAsync() : Task.FromResult<Failure?>(null);
 
     /// <summary>Finds the caller of a token. It completes at once for a valid one.</summary>
     public async ValueTask<Login> IdentifyAsync(string token)

@@ -21,6 +21,10 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan timeToLive, TimeProvider ti
     /// <summary>At this number all tokens are forgotten, and verified again at their next use.</summary>
     private const int RememberedMax = 10_000;
 
+    /// <summary>The decoder also accepts padding and spaces. A token with them would be a second form of itself.</summary>
+    private static readonly SearchValues<char> s_tokenCharacters =
+        SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.");
+
     private readonly ConcurrentDictionary<string, Claims> _remembered = new(StringComparer.Ordinal);
 
     public bool CanSign => key.CanSign;
@@ -50,7 +54,8 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan timeToLive, TimeProvider ti
     /// <summary>The caller of a token; null if it is not valid for these users.</summary>
     public Caller? Verify(string token, AccessState access) =>
         ClaimsOf(token) is { } claims && access.Users.TryGetValue(claims.Name, out var user)
-        && (claims.Stamp is null ? claims.Revision >= access.Revision : claims.Stamp == StampOf(user.PasswordStamp))
+        && claims.Revision <= access.Revision
+        && (claims.Stamp is null ? claims.Revision == access.Revision : claims.Stamp == StampOf(user.PasswordStamp))
             ? new Caller(claims.Name) { PasswordStamp = user.PasswordStamp }
             : null;
 
@@ -74,7 +79,7 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan timeToLive, TimeProvider ti
     {
         // The algorithm comes from the settings, so nothing of a token is parsed before its signature is verified.
         if (token.Length > TokenCharactersMax || token.Split('.') is not [var head, var body, var signature]
-            || !Base64Url.IsValid(signature)
+            || token.AsSpan().ContainsAnyExcept(s_tokenCharacters) || !Base64Url.IsValid(signature)
             || !key.Verify(Encoding.UTF8.GetBytes($"{head}.{body}"), Base64Url.DecodeFromChars(signature)))
         {
             return null;

@@ -9,6 +9,7 @@ internal sealed class ApiRequests
     private static readonly string[] s_resultNames = ["ok", "client_error", "server_error"];
 
     private volatile (string Api, IRequestCounts Counts)[] _all = [];
+    private volatile LimitRefusals[] _refusals = [];
 
     public ApiRequests(Meter meter)
     {
@@ -23,6 +24,11 @@ internal sealed class ApiRequests
         meter.CreateObservableCounter(
             "synod.api.sent.bytes.total", () => Sum(static counts => counts.SentBytes),
             description: "Bytes of answers and events, by API.");
+        meter.CreateObservableCounter(
+            "synod.api.refusals.total",
+            () => _refusals.GroupBy(static each => each.Api).Select(static api => new Measurement<long>(
+                api.Sum(static each => each.Count), KeyValuePair.Create("api", (object?)api.Key))),
+            description: "Requests that were refused at a limit, by API.");
     }
 
     public HistogramFamily Durations => new(
@@ -31,6 +37,12 @@ internal sealed class ApiRequests
             .Select(static each => new HistogramSeries($"api=\"{each.Api}\"", each.Counts.Durations!)));
 
     public void Add(string api, IRequestCounts counts) => _all = [.. _all, (api, counts)];
+
+    public LimitRefusals Add(LimitRefusals refusals)
+    {
+        _refusals = [.. _refusals, refusals];
+        return refusals;
+    }
 
     private IEnumerable<Measurement<long>> Sum(
         Func<IRequestCounts, long> value, params KeyValuePair<string, object?>[] tags) =>

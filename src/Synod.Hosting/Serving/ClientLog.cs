@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Synod.Node.Logging;
 
 namespace Synod.Hosting.Serving;
 
@@ -11,6 +12,12 @@ internal sealed partial class ClientLog(string protocol, ILogger log)
     private readonly Lock _gate = new();
     private long _second;
     private int _lines;
+
+    /// <summary>Makes a client's name safe for a log line.</summary>
+    public static string Name(string name) => LogText.Of(name);
+
+    /// <summary>Makes a sentence safe for a log line, although it can contain a client's text.</summary>
+    public static string Sentence(string text) => LogText.Sentence(text);
 
     public void Warn(EndPoint? client, string trouble)
     {
@@ -24,7 +31,7 @@ internal sealed partial class ClientLog(string protocol, ILogger log)
             }
         }
         // The caller can be an actor or the thread for socket events, and a logger can block.
-        _ = Task.Run(() => Trouble(log, protocol, client, trouble));
+        _ = Task.Run(() => Trouble(log, protocol, client, LogText.Sentence(trouble)));
     }
 
     [LoggerMessage(LogLevel.Warning, "The {Protocol} client at {Address} {Trouble}")]

@@ -52,6 +52,8 @@ public sealed class RequestMetrics : IRequestCounts
     /// <inheritdoc/>
     public DurationHistogram Durations { get; } = CreateHistogram();
 
+    internal LimitRefusals Refusals { get; set; } = new();
+
     /// <summary>Creates a histogram with the buckets that all APIs share.</summary>
     public static DurationHistogram CreateHistogram() => new(MetricFamily.BucketBounds);
 

@@ -37,6 +37,12 @@ internal static class LogText
 
     public static string Of(string name) => Of(Encoding.UTF8.GetBytes(name));
 
+    /// <summary>
+    /// Makes a sentence safe that can contain a client's text. It keeps its spaces, but can have no field or line.
+    /// </summary>
+    public static string Sentence(string text) => string.Concat(text.Select(static character =>
+        character == '=' || char.IsControl(character) ? $"%{(int)character:X2}" : $"{character}"));
+
     private static bool IsPlain(Rune rune) => rune.IsAscii
         ? rune.Value is > ' ' and <= '~' and not ('%' or '"' or '\\' or '=' or ',')
         : Rune.IsLetterOrDigit(rune);

@@ -109,6 +109,9 @@ public abstract class ScanRequest(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<by
     /// <summary>The most keys of the result.</summary>
     public int CountMax { get; } = countMax;
 
+    /// <summary>If set, it gets the keys of the result that have a time to live on this node.</summary>
+    internal List<ReadOnlyMemory<byte>>? Expiring { get; init; }
+
     /// <summary>Called with the result.</summary>
     /// <param name="keys">The keys.</param>
     /// <param name="next">Where the next scan continues (<see cref="From"/>); null if there are no more keys.</param>

@@ -256,6 +256,9 @@ internal sealed class ScanExchange
         return reporters;
     }
 
+    private bool Expires(ReadOnlyMemory<byte> key) =>
+        _context.Expiries.AgeOf(_context.Now, key.Span, KeyHash.Of(key.Span)) is not null;
+
     private void EndIfComplete(ScanAttempt scan)
     {
         if (scan.ReadsAwaited == 0)
@@ -264,6 +267,7 @@ internal sealed class ScanExchange
                 [.. scan.Found.Where(static found => found.Exists).Select(static found => found.Key)];
             var (request, last) = (scan.Request, scan.Last);
             Release(scan);
+            request.Expiring?.AddRange(keys.Where(Expires));
             _context.Inbox.End(request, keys, last is { } key ? ScanRequest.Following(key) : default(ReadOnlyMemory<byte>?));
         }
     }

@@ -26,6 +26,12 @@ internal static partial class LogLine
         ? WriteJson(time, level, node, message, state, exception)
         : WriteText(time, level, node, message, exception);
 
+    /// <summary>
+    /// Only an audit line has the field <c>action</c>. Other lines can quote a certificate, a peer or a library, and a
+    /// search for actions must not find those.
+    /// </summary>
+    public static string WithoutAction(string text) => text.Replace("action=", "action%3D", StringComparison.Ordinal);
+
     private static string WriteText(
         DateTimeOffset time, LogLevel level, string node, string message, Exception? exception)
     {
@@ -35,7 +41,7 @@ internal static partial class LogLine
         if (exception is not null)
         {
             line.Append(" error=\"");
-            AppendEscaped(line, $"{exception.GetType().Name}: {exception.Message}");
+            AppendEscaped(line, WithoutAction($"{exception.GetType().Name}: {exception.Message}"));
             line.Append('"');
             // Only a bug in Synod needs a stack trace; operators cannot use one.
             if (level == LogLevel.Critical)

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Synod.Hosting.Audit;
 using Synod.Server.Serving;
 
 namespace Synod.Server.Logging;
@@ -25,14 +26,15 @@ internal sealed class NodeLoggerProvider(
     /// <inheritdoc/>
     public ILogger CreateLogger(string categoryName) => new NodeLogger(
         this, categoryName.StartsWith(FrameworkPrefix, StringComparison.Ordinal) && least > LogLevel.Debug
-            ? LogLevel.Warning : least);
+            ? LogLevel.Warning : least,
+        isAudit: categoryName == AuditTrail.Category);
 
     /// <inheritdoc/>
     public void Dispose()
     {
     }
 
-    private sealed class NodeLogger(NodeLoggerProvider provider, LogLevel least) : ILogger
+    private sealed class NodeLogger(NodeLoggerProvider provider, LogLevel least, bool isAudit) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
@@ -45,9 +47,10 @@ internal sealed class NodeLoggerProvider(
         {
             if (IsEnabled(logLevel))
             {
+                var message = formatter(state, exception);
                 provider.Write(
-                    logLevel, formatter(state, exception), state as IEnumerable<KeyValuePair<string, object?>>,
-                    exception);
+                    logLevel, isAudit ? message : LogLine.WithoutAction(message),
+                    state as IEnumerable<KeyValuePair<string, object?>>, exception);
             }
         }
     }

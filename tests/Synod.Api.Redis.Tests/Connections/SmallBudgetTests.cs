@@ -1,5 +1,7 @@
+using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Keys;
 using Synod.Api.Redis.Tests.Registers;
 using Synod.Api.Redis.Tests.Servers;
 using Synod.Hosting.Http;
@@ -101,6 +103,49 @@ public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
         second.Send(RespClient.Encode("SET", "second", Value[..200_000]).AsSpan(..^1000));
         Assert.True(SpinWait.SpinUntil(() => requests.Used!() == BudgetBytes / 8 * 5, TimeSpan.FromMinutes(1)));
         Assert.Equal("+OK", _client.Ask("SET", "k", Value));
+    }
+
+    [Fact]
+    public void Lists_of_keys_share_the_budget_and_return_their_memory()
+    {
+        var budget = new ByteBudget(20_000);
+        List<ReadOnlyMemory<byte>> page = [Encoding.ASCII.GetBytes(Value[..8000])];
+        using (var first = new KeyList(budget))
+        using (var second = new KeyList(budget))
+        {
+            Assert.All(Enumerable.Range(0, 3), _ => Assert.Null(first.TryAdd(page)));
+            Assert.Equal(KeyList.NoMemory, second.TryAdd(page));
+        }
+        Assert.Equal(0, budget.Bytes);
+    }
+
+    [Fact]
+    public void A_list_of_keys_is_refused_while_an_unread_answer_takes_the_budget()
+    {
+        using var stalled = new RespClient(_port);
+        stalled.Send(["MGET", .. Enumerable.Repeat("k", 30)]);
+        Assert.True(SpinWait.SpinUntil(() => Answers.Used!() > BudgetBytes, TimeSpan.FromMinutes(1)));
+        var names = Enumerable.Range(0, 100).Select(static number => $"{Value[..100]}{number}");
+        _client.Ask(["MSET", .. names.SelectMany(static name => new[] { name, "" })]);
+
+        Assert.StartsWith("-TRYAGAIN other answers", _client.Ask("KEYS", "*"), StringComparison.Ordinal);
+        Assert.Equal("[\"k\"]", _client.Ask("KEYS", "k"));
+    }
+
+    [Fact]
+    public void Each_refusal_at_a_limit_is_counted_and_no_other_error()
+    {
+        _client.Ask("SADD", "set", Value);
+        string[][] refused =
+        [
+            ["SADD", "set", Value[1..]], ["SETRANGE", "k", "90000000", "x"], ["EVAL", "while true do end", "0"],
+            ["MGET", .. Enumerable.Repeat("k", 40)], ["SRANDMEMBER", "set", "-1000000"], ["SUBSCRIBE", Value],
+        ];
+        Assert.All(["INCR k", "SET k", "NOTHING"], (string line) => Assert.Matches("^-ERR", _client.Ask(line)));
+
+        Assert.All(refused, command => Assert.Matches("^-ERR", _client.Ask(command)));
+
+        Assert.Equal(refused.Length, _clients.Requests.Refusals.Count);
     }
 
     [Fact]

@@ -81,7 +81,8 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         BlobOptions options, StoreContext context, CancellationToken cancellationToken)
     {
         const string Part = "objects";
-        var (ledger, registers) = (context.Limits.Ledger, new RegisterHostOptions { Function = new CompareAndSet() });
+        var ledger = context.Limits.Ledger;
+        var registers = new RegisterHostOptions { Function = new CompareAndSet(), Limits = RecordRoom.Limits };
         var bytes = (long)Math.Ceiling(new MemoryBudget(ledger.MemoryBytes).ObjectMetadataBytesMax / UploadsPart);
         var shares = new RegisterShares(Part, ledger.ClaimData(Part, bytes, bytes), registers.Limits, context.Limits);
         var gate = new FormatGate(StoredFormat.NeedsFormat5, context.Board.RequireFormat5);
