@@ -98,6 +98,11 @@ internal sealed class ClusterBootstrap(
             return;
         }
         _confirmed[place] = true;
+        if (packet.IsActive)
+        {
+            // That member has had every confirmation. Otherwise this node could not vote while a third one is down.
+            Array.Fill(_confirmed, true);
+        }
         if (!packet.IsActive && IsActive)
         {
             // A waiting member sends its list at every heartbeat, and only an active one answers. If both answered,

@@ -100,8 +100,7 @@ public sealed class ClusterBootstrapTests
         Assert.False(world.Nodes[2].ClusterBootstrap.IsActive);
         world.Nodes[2].Store.FailsActive = false;
         world.Restart(2);
-        world.Connect(0, 2);
-        world.Connect(1, 2);
+        world.Connect(0, 2); // The third member is down, so one that votes must be proof enough.
         world.Run();
         Assert.True(world.Nodes[2].ClusterBootstrap.IsActive);
     }
