@@ -45,7 +45,8 @@ internal sealed class ChangeForwarding(
         {
             ref var change = ref pending[count++];
             (change.WasForwarded, change.AwaitsOutcome, change.MayHaveHappened) = (true, true, true);
-            change.FirstRound = 0;
+            // A quorum has promised the accepted ballot, so no lower one can choose the change.
+            change.FirstRound = Math.Min(change.FirstRound ?? ulong.MaxValue, state.AcceptedBallot.Round);
             MessageWriter.Forward(
                 context.Outbox, key.Ticket, change.Id.Sequence, forgetBelow, key.Key.Span, change.Change.Span,
                 change.IsStep);

@@ -28,6 +28,9 @@ internal sealed class RegisterAcceptor(
     /// </summary>
     private const int WithoutValueBytesMax = 4 << 20;
 
+    /// <summary>After a start, a tombstone waits only for this part of the usual time, until the links are up.</summary>
+    private const int RestoredWaitDivisor = 20;
+
     private readonly RegisterContent _content = new();
     private readonly RemovalQueue _withoutValue = new();
     private byte[]? _restoredUpTo = [];
@@ -228,7 +231,8 @@ internal sealed class RegisterAcceptor(
             else if (ContentHead.TryRead(register.Value, out var head)
                 && (head.TimeToLive != 0 || !head.HasPayload || head.TransactionBytes > 0))
             {
-                Observe(register.Key, KeyHash.Of(register.Key), head);
+                // A tombstone has waited before the restart. Otherwise frequent restarts would keep all of them.
+                Observe(register.Key, KeyHash.Of(register.Key), head, options.RemoveAfter / RestoredWaitDivisor);
             }
             position = table.Next(position);
         }
@@ -284,7 +288,7 @@ internal sealed class RegisterAcceptor(
             {
                 Transactions.Accepted(hash, _content.Transactions);
             }
-            if (Observe(key, hash, head))
+            if (Observe(key, hash, head, options.RemoveAfter))
             {
                 records.AddExpiresSince(expiries.RunningTime(Now) + 1);
                 foreach (var ages in ExpiryStamp.IsOf(head.ExpiryStamp, accept.Ballot) ? [] : AgeCatchUps)
@@ -352,7 +356,7 @@ internal sealed class RegisterAcceptor(
     }
 
     /// <returns>Whether the value has a time to live that this node did not know.</returns>
-    private bool Observe(ReadOnlySpan<byte> key, ulong hash, in ContentHead head)
+    private bool Observe(ReadOnlySpan<byte> key, ulong hash, in ContentHead head, TimeSpan removeAfter)
     {
         if (head.TransactionBytes > 0)
         {
@@ -360,7 +364,7 @@ internal sealed class RegisterAcceptor(
         }
         else if (!head.HasPayload)
         {
-            Tombstones.Add(new EmptyRegister(key.ToArray(), hash, 0), Now + options.RemoveAfter);
+            Tombstones.Add(new EmptyRegister(key.ToArray(), hash, 0), Now + removeAfter);
         }
         return expiries.Accepted(Now, key, hash, head);
     }

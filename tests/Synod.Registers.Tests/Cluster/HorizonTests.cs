@@ -129,6 +129,34 @@ public sealed class HorizonTests
         Assert.Null(_cluster.Read(3, "key"));
     }
 
+    /// <summary>The horizons rise every 100 ms, so one of the pauses puts a rise into the wait for the silent voter.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(33)]
+    [InlineData(66)]
+    public void A_change_of_a_busy_register_is_done_although_it_was_forwarded_to_a_silent_voter(int pause)
+    {
+        _cluster = new TestCluster(3, Options with { RemoveAfter = TimeSpan.FromMilliseconds(400) });
+        _cluster.Network.Isolate(Third, silently: true);
+        for (var i = 0; !_cluster[1].HasStoredHorizons || !_cluster[2].HasStoredHorizons; i++)
+        {
+            _cluster.Change(1, $"short{i}", "set a");
+            _cluster.Change(1, $"short{i}", "delete");
+            _cluster.Pass(20);
+        }
+        _cluster.Pass(pause);
+        var keys = Enumerable.Range(0, 12).Select(static i => $"key{i}").ToList();
+
+        foreach (var node in new[] { 2, 1, 2 })
+        {
+            var changes = keys.ConvertAll(key => _cluster.Begin(node, key, "append a"));
+            _cluster.Run(() => changes.TrueForAll(static change => change.HasEnded));
+            Assert.All(changes, static change => Assert.Null(change.Failure));
+        }
+
+        Assert.NotEqual(0, _cluster[2].Counters.Forwarded);
+    }
+
     /// <summary>The timeout of a change begins a new round for the later ones, before any answer has come.</summary>
     [Fact]
     public void A_repeated_change_does_not_write_before_it_has_a_promise()

@@ -1,4 +1,5 @@
 using Synod.Paxos;
+using Synod.Registers.Deletion;
 
 namespace Synod.Registers.Tests.Cluster;
 
@@ -37,6 +38,36 @@ public sealed class RemovalTests
         _cluster.Restart(3);
         _cluster.Run(() => Held == 0);
         Assert.Null(_cluster.Read(3, "key"));
+    }
+
+    [Fact]
+    public void Members_that_restart_more_often_than_a_tombstone_waits_remove_it()
+    {
+        _cluster.Change(1, "key", "set a");
+        _cluster.Change(1, "key", "delete");
+        for (var restart = 0; restart < 3; restart++)
+        {
+            _cluster.Pass((int)RemoveAfter.TotalMilliseconds / 4);
+            Array.ForEach([1, 2, 3], _cluster.Kill);
+            Array.ForEach([1, 2, 3], _cluster.Restart);
+        }
+        _cluster.Pass((int)RemoveAfter.TotalMilliseconds / 4);
+        Assert.Equal(0, Held);
+    }
+
+    /// <summary>A removal can write its tombstone again. With an entry for each write, the removals would multiply.</summary>
+    [Fact]
+    public void A_tombstone_that_is_written_again_is_removed_once_after_its_last_write()
+    {
+        var queue = new RemovalQueue();
+        var register = new EmptyRegister("key"u8.ToArray(), Hash: 1, Tries: 0);
+        var now = _cluster.Now;
+        queue.Add(register with { Tries = 1 }, now);
+        queue.Add(register, now + RemoveAfter);
+
+        Assert.False(queue.TryTake(now, out _));
+        Assert.True(queue.TryTake(now + RemoveAfter, out var taken));
+        Assert.Equal((0, 0, 0L), (taken.Tries, queue.Count, queue.Bytes));
     }
 
     [Checklist("42")]
