@@ -48,7 +48,7 @@ internal sealed class RoundPhases(
     {
         context.Memory.Reserve(key, 0);
         var state = context.Acceptor.Find(key.Key.Span);
-        key.Horizon = state.AcceptedBallot.IsNone ? context.Horizons.State.Own : 0;
+        key.Horizon = HorizonRule.OfPromise(state.AcceptedBallot, context.Horizons.State.Own);
         if (forwarding.TryForward(key, state))
         {
             table.Wait(key, context.Options.ForwardPatience);

@@ -270,7 +270,7 @@ internal sealed class RegisterAcceptor(
         {
             return false;
         }
-        if (basis is { } known && register.Accepted.IsNone && Horizons.IsDead(known, Horizons.State.Own))
+        if (basis is { } known && HorizonRule.RefusesBasis(known, register.Accepted, Horizons.State.OfAbsent))
         {
             // The proposer has missed a deletion.
             reply = new Reply(ReplyKind.Nack, self, accept.Ballot, state.Promised, Ballot.None, null);

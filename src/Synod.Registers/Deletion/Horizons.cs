@@ -1,4 +1,5 @@
 using Synod.Paxos;
+using Synod.Paxos.Registers;
 using Synod.Registers.Storage;
 
 namespace Synod.Registers.Deletion;
@@ -37,8 +38,7 @@ internal sealed class Horizons(RecordOutbox records)
     public void Abandon() => _wanted = 0;
 
     /// <summary>Whether a value is dead, if an acceptor with this horizon lacks its register.</summary>
-    public bool IsDead(Ballot accepted, ulong horizon) =>
-        !accepted.IsNone && accepted.Round <= Math.Max(horizon, State.Common);
+    public bool IsDead(Ballot accepted, ulong horizon) => HorizonRule.IsDead(accepted, Math.Max(horizon, State.Common));
 
     /// <summary>The horizon that a peer has told; 0 if it has none.</summary>
     public ulong Of(NodeId peer, uint incarnation) => _peers.GetValueOrDefault((peer, incarnation));

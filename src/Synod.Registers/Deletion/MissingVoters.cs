@@ -1,4 +1,5 @@
 using Synod.Paxos;
+using Synod.Paxos.Registers;
 using Synod.Registers.Core;
 
 namespace Synod.Registers.Deletion;
@@ -68,12 +69,9 @@ internal sealed class MissingVoters(RegisterContext context)
         {
             var voter = voters.Voters[place];
             var horizon = voter == context.Self ? horizons.State.Own : horizons.Of(voter, voters.IncarnationOf(voter));
-            above = horizon >= tombstone.Round && !IsMissing(place) ? above.With(place) : above;
+            above = HorizonRule.Covers(horizon, tombstone) && !IsMissing(place) ? above.With(place) : above;
         }
-        // The tombstone must be chosen, and every later quorum must include an acceptor whose horizon replaces it.
-        return voters.Quorums.IsPhase2Quorum(above) && voters.Quorums.IsPhase1Quorum(above)
-            ? above.ComplementIn(MemberSet.First(_askedSince.Length))
-            : context.Peers.AreAllUp ? MemberSet.Empty : null;
+        return HorizonRule.SkippedBeside(voters, above) ?? (context.Peers.AreAllUp ? MemberSet.Empty : null);
     }
 
     private bool IsAnyMissing()

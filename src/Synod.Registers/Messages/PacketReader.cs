@@ -98,9 +98,9 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 {
                     return false;
                 }
-                if (accepted.IsNone && _horizon != 0)
+                if (HorizonRule.OfPromise(accepted, _horizon) is not 0 and var horizon)
                 {
-                    rounds.TakeHorizon(ticket, promise, _horizon);
+                    rounds.TakeHorizon(ticket, promise, horizon);
                 }
                 return rounds.TryTake(
                     ticket, new Reply(ReplyKind.Promise, from, promise, Ballot.None, accepted, value));

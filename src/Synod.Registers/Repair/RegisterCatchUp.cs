@@ -259,8 +259,8 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
     }
 
     /// <summary>An entry without a payload equals a register that the acceptor does not hold.</summary>
-    private bool Lacks(in ScanEntry entry) => context.Acceptor.AcceptedOf(entry.Key.Span) is var own
-        && own < entry.Accepted && (entry.HasPayload || entry.IsUnfinished || !own.IsNone);
+    private bool Lacks(in ScanEntry entry) => HorizonRule.MustFetch(
+        context.Acceptor.AcceptedOf(entry.Key.Span), entry.Accepted, isNeeded: entry.HasPayload || entry.IsUnfinished);
 
     private void Write()
     {
