@@ -9,7 +9,6 @@ import argparse
 import email.utils
 import gzip
 import hashlib
-import json
 import os
 import pathlib
 import re
@@ -17,9 +16,9 @@ import shutil
 import subprocess
 import tarfile
 import tempfile
-import xml.etree.ElementTree as xml
 
 import manual
+import notices
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 OUTPUT = ROOT / "artifacts" / "release"
@@ -42,22 +41,6 @@ def output_of(*command: object) -> str:
 
 def server_property(name: str) -> str:
     return output_of("dotnet", "msbuild", SERVER, "-t:CountCommits", f"-getProperty:{name}")
-
-
-def notices() -> str:
-    """Names the libraries of the last restore of the server, with their licenses."""
-    assets = json.loads((SERVER / "obj" / "project.assets.json").read_text(encoding="utf-8"))
-    shipped = {name for target in assets["targets"].values() for name, library in target.items()
-               if library["type"] == "package" and {"runtime", "native", "runtimeTargets"} & library.keys()}
-    lines = ["Synod contains these libraries.", "", ".NET and ASP.NET Core", "  .NET Foundation", "  MIT"]
-    for name in sorted(shipped):
-        path = assets["libraries"][name]["path"]
-        nuspec = xml.parse(next(file for folder in assets["packageFolders"]
-                                for file in pathlib.Path(folder, path).glob("*.nuspec")))
-        lines += ["", name.replace("/", " "),
-                  f"  {nuspec.findtext('.//{*}copyright') or nuspec.findtext('.//{*}authors')}",
-                  f"  https://www.nuget.org/packages/{name}/License"]
-    return "\n".join(lines) + "\n"
 
 
 class MissingPacks(Exception):
@@ -84,7 +67,7 @@ def publish(runtime: str, native: pathlib.Path | None, folder: pathlib.Path) -> 
         run("dotnet", "publish", SERVER, "-c", "Release", "-v", "q", "-r", runtime, "--self-contained", "-o", folder,
             *FOR_THE_RUNTIME)
     shutil.copy(ROOT / "LICENSE", folder)
-    (folder / "THIRD-PARTY.txt").write_text(notices(), encoding="utf-8")
+    (folder / "THIRD-PARTY.txt").write_text(notices.text(), encoding="utf-8")
     for file in folder.iterdir():
         file.chmod(0o755 if file.is_dir() or file.name in ("synod", "createdump") else 0o644)
 
@@ -143,11 +126,11 @@ def pack_debian(architecture: str, version: str, man_page: str, folder: pathlib.
     unit = (ROOT / "deploy/synod.service").read_bytes()
     put("lib/systemd/system/synod.service", unit.replace(b"/opt/synod/synod", b"/usr/bin/synod"))
     put("etc/synod/synod.yaml", (ROOT / "deploy/synod.yaml").read_bytes())
-    put("usr/share/doc/synod/copyright",
-        (DEBIAN / "copyright").read_bytes() + b"\n" + (folder / "THIRD-PARTY.txt").read_bytes())
+    put("usr/share/doc/synod/copyright", (DEBIAN / "copyright").read_bytes())
     changes = (DEBIAN / "changelog").read_text().format(version=version, date=email.utils.formatdate(localtime=True))
     for path, content in (("doc/synod/changelog", changes.encode()), ("man/man1/synod.1", man_page.encode()),
-                          ("doc/synod/NEWS", (ROOT / "CHANGELOG.md").read_bytes())):
+                          ("doc/synod/NEWS", (ROOT / "CHANGELOG.md").read_bytes()),
+                          ("doc/synod/THIRD-PARTY.txt", (folder / "THIRD-PARTY.txt").read_bytes())):
         put(f"usr/share/{path}.gz", gzip.compress(content, mtime=0))
     put("usr/share/doc/synod/README", (ROOT / "deploy/archive.txt").read_bytes())
     put("usr/share/lintian/overrides/synod", (DEBIAN / "lintian-overrides").read_bytes())

@@ -54,9 +54,20 @@ internal static class StopSignals
                 {
                     RequestStop(stop, signal.ToString());
                 }
+                if (context.Cancel && EndsWithHandler(signal))
+                {
+                    Thread.Sleep(Timeout.Infinite); // The orderly stop ends the process, or Windows's own time limit.
+                }
             }));
         }
     }
+
+    /// <summary>
+    /// On Windows, SIGHUP means that the console closes, and SIGTERM that the machine shuts down. Neither can be
+    /// cancelled: the process is killed as soon as the handler returns.
+    /// </summary>
+    private static bool EndsWithHandler(PosixSignal signal) =>
+        OperatingSystem.IsWindows() && signal is PosixSignal.SIGHUP or PosixSignal.SIGTERM;
 
     private static void RequestStop(Action<string> stop, string reason)
     {

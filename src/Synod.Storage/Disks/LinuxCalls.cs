@@ -26,9 +26,6 @@ internal static partial class LinuxCalls
     private const int CompressionFlags = 0x4 | 0x400;
     private const int NotPermitted = 1;
     private const int NotSupported = 95;
-    private const int WorkingDirectory = -100; // AT_FDCWD
-    private const int EmptyPath = 0x1000;
-    private const uint InodeField = 0x100;
 
     // FS_IOC_GETFLAGS and FS_IOC_SETFLAGS contain the size of a C long.
     private static readonly nuint s_getFileFlags = 0x80006601 | ((nuint)nint.Size << 16);
@@ -111,25 +108,6 @@ internal static partial class LinuxCalls
         return statvfs(path, fields) == 0 ? (fields[5], fields[7]) : throw Failed($"statvfs of {path}");
     }
 
-    /// <summary>Whether a path leads to the file of a handle. Null if one of them cannot be examined.</summary>
-    internal static bool? IsSameFile(SafeFileHandle handle, string path)
-    {
-        // The structure has 256 bytes on every processor. These are the places of the inode and of its device.
-        const int Inode = 4, Device = 17;
-        Span<ulong> opened = stackalloc ulong[32], named = stackalloc ulong[32];
-        try
-        {
-            return statx(handle, "", EmptyPath, InodeField, opened) == 0
-                && statx(WorkingDirectory, path, 0, InodeField, named) == 0
-                ? opened[Inode] == named[Inode] && opened[Device] == named[Device]
-                : null;
-        }
-        catch (EntryPointNotFoundException)
-        {
-            return null; // glibc has the function since 2.28, and musl since 1.2.5.
-        }
-    }
-
     private static int FlagsOf(SafeFileHandle handle)
     {
         var flags = 0;
@@ -166,12 +144,6 @@ internal static partial class LinuxCalls
 
     [LibraryImport(C, SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int statvfs(string path, Span<ulong> fields);
-
-    [LibraryImport(C, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int statx(SafeFileHandle handle, string path, int flags, uint wanted, Span<ulong> fields);
-
-    [LibraryImport(C, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int statx(int directory, string path, int flags, uint wanted, Span<ulong> fields);
 
     [LibraryImport(C)]
     private static partial int posix_fadvise(SafeFileHandle handle, nint offset, nint length, int advice);

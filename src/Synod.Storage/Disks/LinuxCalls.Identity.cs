@@ -1,0 +1,62 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Synod.Storage.Disks;
+
+// What tells one file from another. The kernel's statx is called by its number, because musl has no function for it
+// before version 1.2.5. Its structure has 256 bytes on every processor.
+internal static partial class LinuxCalls
+{
+    private const int StatusFields = 32;
+    private const int WorkingDirectory = -100; // AT_FDCWD
+    private const int EmptyPath = 0x1000;
+    private const uint InodeField = 0x100;
+    private const uint BirthField = 0x800; // STATX_BTIME
+
+    /// <summary>SYS_statx, whose value depends on the processor; null if it is not known.</summary>
+    private static readonly nint? s_statx = RuntimeInformation.ProcessArchitecture switch
+    {
+        Architecture.X64 => 332,
+        Architecture.Arm64 or Architecture.RiscV64 or Architecture.LoongArch64 => 291,
+        Architecture.Arm or Architecture.Armv6 => 397,
+        Architecture.X86 or Architecture.Ppc64le => 383,
+        Architecture.S390x => 379,
+        _ => null,
+    };
+
+    /// <summary>The Unix time in nanoseconds at which a file was created; null if it is not known.</summary>
+    internal static long? BirthOf(string path)
+    {
+        // The structure begins with the mask of its valid fields. These are the places of stx_btime.
+        const int Seconds = 10, Nanoseconds = 11;
+        Span<ulong> fields = stackalloc ulong[StatusFields];
+        return s_statx is { } statx
+            && syscall(statx, WorkingDirectory, path, 0, BirthField, fields) == 0
+            && (fields[0] & BirthField) != 0
+                ? unchecked(((long)fields[Seconds] * 1_000_000_000) + (uint)fields[Nanoseconds])
+                : null;
+    }
+
+    /// <summary>Whether a path leads to the file of a handle. Null if one of them cannot be examined.</summary>
+    internal static bool? IsSameFile(SafeFileHandle handle, string path)
+    {
+        // These are the places of the inode and of its device.
+        const int Inode = 4, Device = 17;
+        Span<ulong> opened = stackalloc ulong[StatusFields], named = stackalloc ulong[StatusFields];
+        return s_statx is { } statx
+            && syscall(statx, handle, "", EmptyPath, InodeField, opened) == 0
+            && syscall(statx, WorkingDirectory, path, 0, InodeField, named) == 0
+                ? opened[Inode] == named[Inode] && opened[Device] == named[Device]
+                : null;
+    }
+
+#pragma warning disable IDE1006, SYSLIB1092 // The name is that of the C function.
+    [LibraryImport(C, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial nint syscall(
+        nint number, SafeFileHandle handle, string path, nint flags, nuint wanted, Span<ulong> fields);
+
+    [LibraryImport(C, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial nint syscall(
+        nint number, nint directory, string path, nint flags, nuint wanted, Span<ulong> fields);
+#pragma warning restore IDE1006, SYSLIB1092
+}
