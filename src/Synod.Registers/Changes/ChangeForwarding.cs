@@ -18,9 +18,6 @@ internal sealed class ChangeForwarding(
 {
     private const int ChangesMax = 128;
 
-    /// <summary>A value up to this length fits into the first window of any link.</summary>
-    private const int ShortBytesMax = 64 << 10;
-
     /// <summary>Forwards the first changes that wait, if another node should propose them.</summary>
     /// <param name="key">The register.</param>
     /// <param name="state">Its state in this node's acceptor, which shows whether other nodes change it.</param>
@@ -116,7 +113,8 @@ internal sealed class ChangeForwarding(
         // A message to the peer needs one round trip, and its round a second one.
         var delay = context.Links.DelayOf(peer, Contracts.PeerLane.Data);
         waited = context.Now - key.WaitsSince - (delay.RoundTrip * 2) - delay.Progress;
-        return delay.Progress > TimeSpan.Zero && waited < context.Options.RequestTimeout / 2;
+        return delay.Progress > TimeSpan.Zero
+            && (waited < context.Options.RequestTimeout / 2 || LongTransfers.AreNeeded(context, key));
     }
 
     /// <summary>
@@ -125,8 +123,7 @@ internal sealed class ChangeForwarding(
     /// </summary>
     private bool IsQuickerWithout(KeyProposer key, NodeId peer)
     {
-        if (!HasBacklog(peer) || context.Acceptor.LengthOf(key.Key.Span) > ShortBytesMax
-            || key.Pending[0].Change.Length > ShortBytesMax)
+        if (!HasBacklog(peer) || LongTransfers.AreNeeded(context, key))
         {
             return false;
         }

@@ -68,6 +68,9 @@ internal struct PendingChange
     /// <summary>When the request times out.</summary>
     public Instant Deadline;
 
+    /// <summary>What <see cref="LongTransfers"/> has added to the deadline.</summary>
+    public TimeSpan ProlongedBy;
+
     /// <summary>
     /// Whether the change was forwarded. It is forwarded only once; after that, this node proposes it.
     /// </summary>

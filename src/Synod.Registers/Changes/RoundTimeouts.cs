@@ -11,6 +11,7 @@ internal sealed class RoundTimeouts(
     /// <summary>Continues an attempt that got no answer in time, or whose waiting time is over.</summary>
     public void Continue(KeyProposer key)
     {
+        LongTransfers.Prolong(context, key);
         if (endings.GiveUpOverdue(key) && key.Stage == Stage.Proposing)
         {
             phases.Restart(key); // The proposed value contains a change whose request has timed out.

@@ -42,12 +42,15 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
         });
 
     [Theory]
-    [InlineData("runs")]
-    [InlineData("has stopped")]
-    [InlineData("has lost power")]
-    public void Two_members_write_long_values_to_one_register(string fate) => Run("registers", async cluster =>
+    [InlineData("runs", 10)]
+    [InlineData("has stopped", 10)]
+    [InlineData("has lost power", 10)]
+    [InlineData("runs", 1)]
+    [InlineData("has stopped", 1)]
+    [InlineData("has lost power", 1)]
+    public void Two_members_write_long_values_to_one_key(string fate, int mbit) => Run("registers", async cluster =>
     {
-        await cluster.SlowDownAsync(mbit: 10, roundTrip: 150);
+        await cluster.SlowDownAsync(mbit, roundTrip: 150);
         var third = cluster.Follower;
         var writers = cluster.Members.Where(member => member != third)
             .Select(static member => member.Process!.Find(StoreName.Registers)!).ToList();
