@@ -31,6 +31,7 @@ public sealed class AclAuditTests(RunningStore store) : IClassFixture<RunningSto
 
         await store.SendAsync($"PUT /{bucket}/k?acl", (await store.SendAsync($"GET /{bucket}/open?acl")).Body);
 
-        await store.WaitForHostLogAsync($"action=PutObjectAcl object=bucket:{bucket},key:k,acl:public-read result=done");
+        await store.WaitForHostLogAsync(
+            $"action=PutObjectAcl object=bucket:{bucket},key:k,acl:public-read result=done");
     }
 }

@@ -1,6 +1,6 @@
 namespace Synod.Objects.Client.Tests;
 
-/// <summary>A write that changes an object of an earlier transaction is refused, because it cannot store that.</summary>
+/// <summary>A write cannot store a change of an object of an earlier transaction, so it is refused.</summary>
 public sealed class OldCopyTests : IAsyncLifetime
 {
     private readonly ObjectStore<Till> _store = ObjectStore.InMemory<Till>();

@@ -62,7 +62,8 @@ internal sealed class ElectionService(OwnershipQueue queue, ApiIdentity identity
 
     private static AuditObject NameOf(ByteString name) => AuditObject.Of("name", name.Span);
 
-    private static AuditObject KeyOf(LeaderKey? leader) => AuditObject.Of("key", (leader?.Key ?? ByteString.Empty).Span);
+    private static AuditObject KeyOf(LeaderKey? leader) =>
+        AuditObject.Of("key", (leader?.Key ?? ByteString.Empty).Span);
 
     /// <summary>Changes the leader's value, if the given leadership has not ended.</summary>
     private async Task<IMessage> ProclaimAsync(ProclaimRequest request)

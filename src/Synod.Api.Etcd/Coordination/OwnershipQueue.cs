@@ -30,8 +30,8 @@ internal readonly record struct QueueEntry(ReadOnlyMemory<byte> Key, long Create
 /// <remarks>
 /// Calls with the same lease share one key, for example a call that has timed out and its retry. The mutex and the
 /// election of etcd's libraries share it too. The cleanup of one call must not remove a key that the others rely on. So
-/// only the call that has created a key deletes it, and only while it waits: see <see cref="QueueCleanup"/>. Another call
-/// that loses the key in this way enters the queue again.
+/// only the call that has created a key deletes it, and only while it waits: see <see cref="QueueCleanup"/>. Another
+/// call that loses the key in this way enters the queue again.
 /// </remarks>
 internal sealed class OwnershipQueue(
     StoreAccess access, LeaseRenewals renewals, GrantedClaims granted, TimeProvider time)

@@ -8,14 +8,15 @@ namespace Synod.Api.Etcd.Coordination;
 
 /// <summary>Deletes the key that a call has created, when the call stops waiting.</summary>
 /// <remarks>
-/// The deletion can come at any later time. Meanwhile the client can use the same lease, and so the same key, in another
-/// request. Therefore the deletion has two conditions.
+/// The deletion can come at any later time. Meanwhile the client can use the same lease, and so the same key, in
+/// another request. Therefore the deletion has two conditions.
 /// <para>
 /// Older keys exclude the client in every protocol. They prove that its key has never been an owner.
 /// </para>
 /// <para>
-/// The key has not been written since its creation. This proves that no mutex or election of etcd's libraries waits with
-/// it, because <see cref="QueueEntryCall"/> writes it for them. They would miss the deletion, and act as a second owner.
+/// The key has not been written since its creation. This proves that no mutex or election of etcd's libraries waits
+/// with it, because <see cref="QueueEntryCall"/> writes it for them. They would miss the deletion, and act as a second
+/// owner.
 /// </para>
 /// </remarks>
 internal static class QueueCleanup

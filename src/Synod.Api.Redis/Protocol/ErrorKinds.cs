@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Synod.Api.Redis.Protocol;
 
-/// <summary>Sorts errors for the metrics. Only their text is known, because another member can have made them.</summary>
+/// <summary>Sorts errors for the metrics. Only their text is known, because a peer can have made them.</summary>
 internal static class ErrorKinds
 {
     /// <summary>Longer errors come from scripts.</summary>

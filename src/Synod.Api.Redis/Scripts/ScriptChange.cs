@@ -46,7 +46,8 @@ internal static class ScriptChange
             edits.Add(register.Of(arguments[index]));
         }
         var before = edits.ConvertAll(static edit => edit.Copy());
-        // A script that Redis can run gets Redis's result. Only a run tells that, because a script can test for functions.
+        // A script that Redis can run gets Redis's result. Only a run tells that, because a script can
+        // test for functions.
         var end = script.ChunkOfRedis is null ? ScriptEnd.NeedsLua54 : Run(arguments, hasLua54: false);
         if (end == ScriptEnd.NeedsLua54)
         {

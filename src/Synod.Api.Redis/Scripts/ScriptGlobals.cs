@@ -60,7 +60,7 @@ internal sealed class ScriptGlobals
         }
     }
 
-    /// <summary>Without the functions of Lua 5.4 for integers, so that a script which tests for them finds none.</summary>
+    /// <summary>Without the functions of Lua 5.4 for integers, so a script that tests for them finds none.</summary>
     public static ScriptGlobals OfRedis { get; } = new(hasLua54: false);
 
     public static ScriptGlobals WithLua54 => field ??= new(hasLua54: true);

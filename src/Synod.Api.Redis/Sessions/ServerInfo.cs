@@ -109,7 +109,7 @@ internal sealed class ServerInfo(
         return names;
     }
 
-    /// <summary>A request for all sections gets the others also without a majority, or without the right to list.</summary>
+    /// <summary>A request for all sections gets the others even without a majority or the right to list.</summary>
     private async ValueTask InfoAsync(ClientSession session, Command command, ReplyWriter reply)
     {
         var isNeeded = AsksForKeyspace(command.Arguments);

@@ -5,8 +5,8 @@ using Synod.Blobs.Metadata;
 namespace Synod.Api.S3.Operations;
 
 /// <summary>
-/// The checksums of the parts of an open upload, for <c>ListParts</c>. A part has only a fingerprint of its checksum. So
-/// a header of the draft lists the checksums, and a part finds its own by that fingerprint.
+/// The checksums of the parts of an open upload, for <c>ListParts</c>. A part has only a fingerprint of its checksum.
+/// So a header of the draft lists the checksums, and a part finds its own by that fingerprint.
 /// </summary>
 internal static class PartChecksums
 {

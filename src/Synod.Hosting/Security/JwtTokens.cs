@@ -21,7 +21,7 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan timeToLive, TimeProvider ti
     /// <summary>At this number all tokens are forgotten, and verified again at their next use.</summary>
     private const int RememberedMax = 10_000;
 
-    /// <summary>The decoder also accepts padding and spaces. A token with them would be a second form of itself.</summary>
+    /// <summary>The decoder also accepts padding and spaces. With them, a token would have two forms.</summary>
     private static readonly SearchValues<char> s_tokenCharacters =
         SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.");
 

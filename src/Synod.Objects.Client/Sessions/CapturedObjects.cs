@@ -7,7 +7,7 @@ namespace Synod.Objects.Client.Sessions;
 /// <summary>Finds the objects that a function can reach through the variables that it has captured.</summary>
 internal static class CapturedObjects
 {
-    /// <summary>The search begins at the function and ends after so many objects, because each write repeats it.</summary>
+    /// <summary>The search from the function ends after so many objects, because each write repeats it.</summary>
     private const int ObjectsMax = 256;
 
     private const BindingFlags OwnFields =

@@ -7,7 +7,7 @@ namespace Synod.Paxos.Registers;
 /// <remarks>See docs/algorithms/horizons.md.</remarks>
 internal static class HorizonRule
 {
-    /// <summary>The horizon that a promise adds to phase 1. An acceptor that holds the register speaks for itself.</summary>
+    /// <summary>The horizon that a promise adds to phase 1. An acceptor that holds the register adds none.</summary>
     public static ulong OfPromise(Ballot accepted, ulong horizon) => accepted.IsNone ? horizon : 0;
 
     /// <summary>Whether a value counts as deleted, although no tombstone above it was found.</summary>

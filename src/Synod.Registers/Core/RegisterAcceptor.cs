@@ -28,7 +28,7 @@ internal sealed class RegisterAcceptor(
     /// </summary>
     private const int WithoutValueBytesMax = 4 << 20;
 
-    /// <summary>After a start, a tombstone waits only for this part of the usual time, until the links are up.</summary>
+    /// <summary>After a start, a tombstone waits only this part of the usual time, for the links.</summary>
     private const int RestoredWaitDivisor = 20;
 
     private readonly RegisterContent _content = new();

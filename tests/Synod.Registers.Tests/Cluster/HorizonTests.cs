@@ -129,7 +129,7 @@ public sealed class HorizonTests
         Assert.Null(_cluster.Read(3, "key"));
     }
 
-    /// <summary>The horizons rise every 100 ms, so one of the pauses puts a rise into the wait for the silent voter.</summary>
+    /// <summary>The horizons rise every 100 ms, so one pause puts a rise into the wait for the silent voter.</summary>
     [Theory]
     [InlineData(0)]
     [InlineData(33)]

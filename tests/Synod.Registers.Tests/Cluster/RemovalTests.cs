@@ -55,7 +55,7 @@ public sealed class RemovalTests
         Assert.Equal(0, Held);
     }
 
-    /// <summary>A removal can write its tombstone again. With an entry for each write, the removals would multiply.</summary>
+    /// <summary>A removal can write its tombstone again. With an entry for each write, they would multiply.</summary>
     [Fact]
     public void A_tombstone_that_is_written_again_is_removed_once_after_its_last_write()
     {

@@ -22,7 +22,7 @@ internal sealed class HorizonProposals(HorizonVoter[] voters, HorizonBug bug)
         Delete,
     }
 
-    /// <summary>Every value up to this round is dead, because a change of members has written the live one again.</summary>
+    /// <summary>Every value up to this round is dead, because a change of members has rewritten the live one.</summary>
     public ulong CommonHorizon { get; set; }
 
     public HorizonProposal this[int round] => _all[round];
@@ -40,7 +40,7 @@ internal sealed class HorizonProposals(HorizonVoter[] voters, HorizonBug bug)
     public bool IsChosen(int round) =>
         _all[round] is { Stage: ProposalStage.Sent or ProposalStage.Outdated, Value: not null, Voters.Count: >= 2 };
 
-    /// <summary>Whether a client of a round may see a value: that of the last chosen round, or of a later proposal.</summary>
+    /// <summary>Whether a client of a round may see a value: the last chosen one, or a later proposal.</summary>
     public bool MaySee(int round, Value seen)
     {
         for (var earlier = round - 1; earlier > 0; earlier--)

@@ -350,7 +350,7 @@ internal sealed class HorizonWorld : IWorld
         _hasLostDisk = true;
     }
 
-    /// <summary>The change of members ends when the other two voters lack the register, or have chosen it again.</summary>
+    /// <summary>The change ends when the other two voters lack the register, or have chosen it again.</summary>
     private bool TryEndRefill()
     {
         var isWritten = Enumerable.Range(1, LastRound)
