@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using Synod.Transport.Links;
@@ -24,20 +23,38 @@ public sealed class TlsEndpoint : IDisposable
     private readonly LogRateLimiter _refusalLines;
     private readonly LogRateLimiter _failureLines;
     private readonly ILogger _log;
-    private readonly ITimer _reloads;
+    private readonly TimeProvider _clock;
+    private readonly CertificateReview _review;
+
+    /// <summary>Null if another endpoint reloads the files.</summary>
+    private readonly ITimer? _reloads;
     private long _refusals;
 
-    /// <summary>Reads the files.</summary>
+    /// <summary>Reads the files of a port for clients.</summary>
     /// <exception cref="TlsFileException">A file is missing or malformed.</exception>
     public TlsEndpoint(TlsSettings settings, TimeProvider clock, ILogger log)
+        : this(settings, clock, log, isForMembers: false)
+    {
+    }
+
+    /// <summary>Reads the files. Those for members must also be fit to call another member.</summary>
+    /// <exception cref="TlsFileException">A file is missing or malformed.</exception>
+    internal TlsEndpoint(TlsSettings settings, TimeProvider clock, ILogger log, bool isForMembers)
     {
         ArgumentNullException.ThrowIfNull(clock);
-        Settings = settings;
-        _log = log;
-        _certificates = new TlsCertificates(settings, log);
+        (Settings, _clock, _log) = (settings, clock, log);
+        _review = new CertificateReview(settings, isForMembers);
+        _certificates = new TlsCertificates(settings, _review, clock.GetUtcNow(), log);
         _refusalLines = new LogRateLimiter(clock, RefusalLineInterval);
         _failureLines = new LogRateLimiter(clock, RefusalLineInterval);
         _reloads = clock.CreateTimer(_ => Reload(clock.GetUtcNow()), null, ReloadInterval, ReloadInterval);
+    }
+
+    private TlsEndpoint(TlsEndpoint mutual)
+    {
+        Settings = mutual.Settings with { AuthorityFile = null, RevocationFile = null };
+        (_clock, _log, _review, _certificates) = (mutual._clock, mutual._log, mutual._review, mutual._certificates);
+        (_refusalLines, _failureLines) = (mutual._refusalLines, mutual._failureLines);
     }
 
     private delegate string? Rule(X509Certificate2 certificate, TlsSettings settings);
@@ -48,8 +65,14 @@ public sealed class TlsEndpoint : IDisposable
     /// <summary>How many incoming handshakes have failed.</summary>
     public long Refusals => Interlocked.Read(ref _refusals);
 
-    /// <summary>When this node's current certificate expires.</summary>
-    public DateTimeOffset Expiry => _certificates.Current.Inbound.TargetCertificate.NotAfter;
+    /// <summary>The first end among this node's current certificates and the authorities that they need.</summary>
+    public DateTimeOffset Expiry => CertificateReview.EndOf(_certificates.FirstToEnd);
+
+    /// <summary>The subject of the certificate that has the <see cref="Expiry"/>.</summary>
+    internal string FirstToEnd => _certificates.FirstToEnd.Subject;
+
+    /// <inheritdoc cref="TlsCertificates.RefusedChange"/>
+    internal string? RefusedChange => _certificates.RefusedChange;
 
     /// <summary>Performs the handshake with a client.</summary>
     /// <param name="transport">The encrypted bytes.</param>
@@ -65,7 +88,16 @@ public sealed class TlsEndpoint : IDisposable
         AcceptAsync(new(this, transport, abort), remote, protocols, CertificateRules.CheckClient, cancellation);
 
     /// <inheritdoc/>
-    public void Dispose() => _reloads.Dispose();
+    public void Dispose() => _reloads?.Dispose();
+
+    /// <summary>Sets the hosts that a new certificate must name, if the one in use does.</summary>
+    internal void ExpectHosts(Func<IEnumerable<string>> hosts) => _review.Hosts = hosts;
+
+    /// <summary>Why the other end would refuse the files in use; null if no reason is known.</summary>
+    internal string? Review() => _review.RefusalOf(_certificates.Current, _clock.GetUtcNow());
+
+    /// <summary>An endpoint that asks for no certificate, and always has the same files as this one.</summary>
+    internal TlsEndpoint WithoutAuthority() => new(this);
 
     internal Task<TlsConnection?> AcceptMemberAsync(
         Stream transport, EndPoint? remote, Action abort, CancellationToken cancellation) =>
@@ -80,8 +112,8 @@ public sealed class TlsEndpoint : IDisposable
         var options = new SslClientAuthenticationOptions
         {
             TargetHost = host,
-            ClientCertificateContext = files.Outbound,
-            CertificateChainPolicy = PolicyOf(files, CertificateRules.ServerUsage),
+            ClientCertificateContext = files.Outbound.Context,
+            CertificateChainPolicy = files.PolicyFor(CertificateRules.ServerUsage),
             RemoteCertificateValidationCallback = Settings.ChecksHostOfPeer
                 ? Validation(connection, files, rule: null)
                 : (sender, certificate, chain, errors) => Validation(connection, files, CertificateRules.CheckMember)(
@@ -96,20 +128,6 @@ public sealed class TlsEndpoint : IDisposable
 
     internal void Forget(TlsConnection connection) => _open.TryRemove(connection, out _);
 
-    private static X509ChainPolicy PolicyOf(TlsFiles files, string usage)
-    {
-        var policy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            // Otherwise a stranger's certificate could make this node download from any address.
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-            ApplicationPolicy = { new Oid(usage) },
-        };
-        policy.CustomTrustStore.AddRange(files.Authorities);
-        return policy;
-    }
-
     private async Task<TlsConnection?> AcceptAsync(
         TlsConnection connection, EndPoint? remote, IEnumerable<SslApplicationProtocol>? protocols, Rule rule,
         CancellationToken cancellation)
@@ -118,9 +136,9 @@ public sealed class TlsEndpoint : IDisposable
         var isMutual = Settings.AuthorityFile is not null;
         var options = new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = files.Inbound,
+            ServerCertificateContext = files.Inbound.Context,
             ClientCertificateRequired = isMutual,
-            CertificateChainPolicy = PolicyOf(files, CertificateRules.ClientUsage),
+            CertificateChainPolicy = files.PolicyFor(CertificateRules.ClientUsage),
             RemoteCertificateValidationCallback = isMutual ? Validation(connection, files, rule) : null,
             ApplicationProtocols = protocols?.ToList(),
             EnabledSslProtocols = Settings.Versions,

@@ -25,7 +25,7 @@ internal sealed class TlsFileReader(DateTimeOffset? validAt)
     public RevocationList ReadRevoked(string? path) =>
         path is null ? new RevocationList(null) : Parse(path, static bytes => new RevocationList(bytes));
 
-    public SslStreamCertificateContext ReadIdentity(string certificateFile, string keyFile)
+    public TlsIdentity ReadIdentity(string certificateFile, string keyFile)
     {
         var chain = Parse(certificateFile, pem => CheckDates(ParseCertificates(pem)));
         return Parse(keyFile, key =>
@@ -35,7 +35,8 @@ internal sealed class TlsFileReader(DateTimeOffset? validAt)
             own = OperatingSystem.IsWindows()
                 ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), password: null)
                 : own;
-            return SslStreamCertificateContext.Create(own, [.. chain.Skip(1)], offline: true);
+            return new TlsIdentity(
+                certificateFile, chain, SslStreamCertificateContext.Create(own, [.. chain.Skip(1)], offline: true));
         });
     }
 
