@@ -14,6 +14,13 @@ public interface INodeObserver
     /// <summary>Leadership changed, or an invalid message was dropped.</summary>
     void Replica(in ReplicaEvent e);
 
+    /// <summary>This node leads but cannot serve, so it has asked another member to lead.</summary>
+    /// <param name="successor">That member.</param>
+    /// <param name="why">The part that has stalled, and the remedy.</param>
+    void SteppingAside(NodeId successor, string why)
+    {
+    }
+
     /// <summary>A link to a peer was opened or closed.</summary>
     void Link(NodeId peer, bool up, string? reason);
 

@@ -28,6 +28,9 @@ internal sealed record NodeContext(
     /// <summary>What the apply actor tells the core actor about this node's session and progress.</summary>
     public SessionBoard Sessions { get; } = new(Options) { Nonce = Draws.Next() | 1 };
 
+    /// <summary>What shows the core actor that the apply actor works.</summary>
+    public ApplyProgress Applying { get; } = new();
+
     /// <summary>What both actors share about leadership.</summary>
     public LeadershipState Leadership { get; } = new(Options, Wakes.Core, Wakes.Apply);
 

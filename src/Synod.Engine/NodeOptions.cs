@@ -89,6 +89,8 @@ public record NodeOptions
     /// <summary>The work of a long command between two pauses.</summary>
     internal long StepsBetweenPauses { get; init; } = CommandPauses.StepsDefault;
 
-    /// <summary>A node whose disk sync takes longer than this cannot become leader until the sync ends.</summary>
+    /// <summary>
+    /// A node whose disk sync takes longer than this gives up its leadership, and is not elected until the sync ends.
+    /// </summary>
     public TimeSpan StalledSync { get; init; } = TimeSpan.FromSeconds(3);
 }

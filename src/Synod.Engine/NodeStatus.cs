@@ -25,6 +25,9 @@ public sealed record NodeStatus(
 
     /// <summary>Whether the node has applied nothing for an election timeout, because it lacks a value.</summary>
     internal bool IsStalled { get; init; }
+
+    /// <summary>Whether work has waited for the apply actor for longer than a health page waits for its read.</summary>
+    internal bool IsApplyStalled { get; init; }
 }
 
 /// <summary>A member as clients see it.</summary>

@@ -404,7 +404,8 @@ public sealed class StateMachineNode : IServiceHost
         var old = Volatile.Read(ref _status);
         if (old.Leader != host.Leader || old.Ballot != host.Promised || old.ChosenUpTo != host.ChosenUpTo ||
             old.AppliedUpTo != applied || old.Serving != isServing || old.NoSpace != host.NoSpace ||
-            !ReferenceEquals(old.FullPeers, _core.FullPeers) || old.IsStalled != _core.IsStalled)
+            !ReferenceEquals(old.FullPeers, _core.FullPeers) || old.IsStalled != _core.IsStalled ||
+            old.IsApplyStalled != _core.IsApplyStalled)
         {
             Volatile.Write(ref _status, new NodeStatus(
                 _node.Options.Self, host.Leader, host.Promised, host.ChosenUpTo, applied, isServing, null)
@@ -412,6 +413,7 @@ public sealed class StateMachineNode : IServiceHost
                 NoSpace = host.NoSpace,
                 FullPeers = _core.FullPeers,
                 IsStalled = _core.IsStalled,
+                IsApplyStalled = _core.IsApplyStalled,
             });
         }
     }

@@ -91,6 +91,7 @@ internal sealed class ApplyActor
     /// <returns>When the next turn is due if no input comes.</returns>
     public Instant Turn(Instant now)
     {
+        _node.Applying.BeginTurn();
         _service.Advance(now);
         var taken = 0;
         while (taken < BatchesPerTurn && _inbox.TryTakeBatch(out var batch))
@@ -100,6 +101,7 @@ internal sealed class ApplyActor
             _batch = null;
             batch.Clear();
             _queues.Spent.TryPost(batch);
+            _node.Applying.BatchEnded();
         }
         for (var i = 0; i < DirectPerTurn && _inbox.TryTakeDirect(out var request); i++)
         {
@@ -118,6 +120,7 @@ internal sealed class ApplyActor
             EndBatch();
             hasMore = true;
         }
+        _node.Applying.EndTurn();
         if (hasMore || !_inbox.IsEmpty)
         {
             return now;

@@ -43,6 +43,7 @@ internal sealed class ApplyInbox(NodeContext node, Action<QueryRequest> run)
     /// <param name="waiting">The linearizable reads of that batch and of earlier ones.</param>
     public void Pause(ApplyBatch batch, int index, List<ReadBatch> waiting)
     {
+        node.Applying.Paused();
         if (_service is null)
         {
             (_service, _expectedUpTo) = (node.Service.BeginPauses(), Slot.Zero);
@@ -132,6 +133,7 @@ internal sealed class ApplyInbox(NodeContext node, Action<QueryRequest> run)
             if (batch.IsEmpty)
             {
                 _queues.Spent.TryPost(batch);
+                node.Applying.BatchEnded();
             }
             else
             {

@@ -41,6 +41,8 @@ internal sealed class CoreActor
     private readonly ReadBatcher _reads;
     private readonly SnapshotExchange _snapshots;
     private readonly ValueExchange _values;
+    private readonly OwnStalls _stalls;
+    private readonly Succession _succession;
     private readonly LoadGauge _load = new();
     private readonly PacketCopier _copier = new();
     private readonly TimeSpan _formingPatience;
@@ -66,6 +68,8 @@ internal sealed class CoreActor
         _membership = membership;
         _snapshots = snapshots;
         _values = new ValueExchange(node, host, snapshots);
+        _stalls = new OwnStalls(node, host, _values);
+        _succession = new Succession(node, host, _stalls);
         _disks = new DiskSpaceExchange(_options, _peers);
         UseConfiguration();
         _commands = new CommandSender(
@@ -91,6 +95,9 @@ internal sealed class CoreActor
 
     /// <inheritdoc cref="NodeStatus.IsStalled"/>
     public bool IsStalled => _values.IsStalledLong;
+
+    /// <inheritdoc cref="NodeStatus.IsApplyStalled"/>
+    public bool IsApplyStalled => _stalls.IsApplyStalledLong;
 
     /// <summary>The number of requests in progress.</summary>
     public int Waiting => _commands.Count + _held.Count + _reads.Count;
@@ -231,9 +238,8 @@ internal sealed class CoreActor
     {
         _host.MeasureLinks(now);
         _sessions.LinkProgress = _host.LinkProgress;
-        _host.IsElectable = !_values.IsStalledLong
-            && (now - _host.OldestUnsynced < _options.StalledSync || _host.OldestUnsynced > now);
-        _values.TransferLeadership(now);
+        _succession.Turn(now);
+        _host.IsElectable = _succession.IsElectable(now);
         var snapshotsNext = _snapshots.Turn(now, _batch, HasRoom || _values.IsStalled);
         _host.CatchUpPaused = _queues.Batches.Count > _queues.Batches.Limit / 2 || _snapshots.IsReceiving;
         _commands.Turn(now, _batch);
@@ -303,6 +309,7 @@ internal sealed class CoreActor
         switch (e.Kind)
         {
             case PeerEventKind.LinkUp:
+                _stalls.LinkChanged(e);
                 _membership.LinkUp(now, e);
                 if (_membership.Admits(e))
                 {
@@ -317,6 +324,7 @@ internal sealed class CoreActor
                 }
                 break;
             case PeerEventKind.LinkDown:
+                _stalls.LinkChanged(e);
                 if (e.Lane == PeerLane.Control)
                 {
                     _host.LinkDown(now, e.From);
@@ -439,6 +447,7 @@ internal sealed class CoreActor
         _batch.PostedAt = now;
         if (_batch.HasWork(_sessions.Session) && _queues.Batches.TryPost(_batch))
         {
+            _stalls.BatchPosted();
             _batch = _queues.Spent.TryTake(out var spent) ? spent : new ApplyBatch();
         }
     }

@@ -7,8 +7,8 @@ using Synod.Paxos;
 namespace Synod.Engine.Values;
 
 /// <summary>
-/// The core actor's part in <see cref="ValueRepair"/>. It carries the packets, and gives up the leadership if the
-/// apply actor waits long for a value.
+/// The core actor's part in <see cref="ValueRepair"/>. It carries the packets, and notices that the apply actor waits
+/// long for a value.
 /// </summary>
 internal sealed class ValueExchange(NodeContext node, LogHost host, SnapshotExchange snapshots)
 {
@@ -16,9 +16,8 @@ internal sealed class ValueExchange(NodeContext node, LogHost host, SnapshotExch
 
     /// <summary>The connected peers that know the packet. An older one would close its links.</summary>
     private readonly List<NodeId> _able = [];
-    private Instant _transferAt = Instant.Never;
+    private Instant _longFrom = Instant.Never;
     private ulong _stalledAt;
-    private int _nextLeader;
 
     /// <summary>Whether a command waits for a value, as of this turn.</summary>
     public bool IsStalled => _stalledAt != 0;
@@ -54,7 +53,7 @@ internal sealed class ValueExchange(NodeContext node, LogHost host, SnapshotExch
         if (stalledAt != _stalledAt)
         {
             (_stalledAt, IsStalledLong) = (stalledAt, false);
-            _transferAt = IsStalled ? now + node.Options.Replica.ElectionTimeout : Instant.Never;
+            _longFrom = IsStalled ? now + node.Options.Replica.ElectionTimeout : Instant.Never;
         }
 
         while (node.Queues.ValuesOut.TryTake(out var message))
@@ -62,24 +61,7 @@ internal sealed class ValueExchange(NodeContext node, LogHost host, SnapshotExch
             Send(message);
         }
 
-        IsStalledLong |= now >= _transferAt;
-    }
-
-    /// <summary>Asks one voter after the other to lead, until one does.</summary>
-    public void TransferLeadership(Instant now)
-    {
-        if (now < _transferAt || !host.IsLeading)
-        {
-            return;
-        }
-
-        _nextLeader = (_nextLeader + 1) % host.Configuration.Voters.Count;
-        var voter = host.Configuration.Voters[_nextLeader];
-        if (voter != node.Options.Self && host.KeepsUp(voter))
-        {
-            _transferAt = now + node.Options.Replica.ElectionTimeout;
-            host.TransferLeadership(now, voter);
-        }
+        IsStalledLong |= now >= _longFrom;
     }
 
     private void Send(in ValueMessage message)

@@ -133,7 +133,7 @@ public readonly record struct Chosen(Ballot Ballot, Slot UpTo);
 /// <param name="QuorumConnected">
 /// Whether the sender is connected to a quorum. A learner, which is never electable, says so only while its disk works.
 /// </param>
-/// <param name="Electable">Whether the sender may be elected; false while its disk is stalled.</param>
+/// <param name="Electable">Whether the sender may be elected; false while its disk or state machine is stalled.</param>
 /// <param name="ChosenUpTo">The sender's chosen prefix.</param>
 public readonly record struct Heartbeat(
     long SentAt, long Echo, long EchoDelay, Ballot Promised, Ballot Leader, bool QuorumConnected, bool Electable,

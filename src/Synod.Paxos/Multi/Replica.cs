@@ -114,7 +114,7 @@ public sealed partial class Replica
     /// <summary>While true, this replica asks for no missing decrees, because the state machine is behind.</summary>
     public bool CatchUpPaused { get; set; }
 
-    /// <summary>Whether this node may be elected; false while its disk is stalled.</summary>
+    /// <summary>Whether this node may be elected; false while its disk or its state machine is stalled.</summary>
     public void SetElectable(bool electable) => _connectivity.Electable = electable;
 
     /// <summary>

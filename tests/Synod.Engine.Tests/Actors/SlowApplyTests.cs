@@ -59,6 +59,26 @@ public sealed class SlowApplyTests
         Assert.Equal(Rounds - (2 * ReadsMax), reads.Count(read => read.Ended.Failure == Failure.TooManyRequests));
     }
 
+    /// <summary>The read is no work of the core, and no batch waits behind it.</summary>
+    [Fact]
+    public void A_turn_of_the_apply_actor_that_does_not_end_is_a_stall()
+    {
+        var world = new WholeNode();
+        world.Begin();
+        var wasStalled = false;
+        world.Node.Submit(new BlockingRead(() =>
+        {
+            for (var round = 0; round < 300; round++)
+            {
+                CoreAndJournal(world);
+            }
+            wasStalled = world.Node.Status.IsApplyStalled;
+        }));
+        world.Node.ApplyTurn(world.Now);
+        Assert.True(wasStalled);
+        world.RunUntil("the stall has ended", () => !world.Node.Status.IsApplyStalled);
+    }
+
     private static void HoldAndRelease(WholeNode world, int bytes)
     {
         world.Begin();
@@ -96,5 +116,12 @@ public sealed class SlowApplyTests
         world.Node.CoreTurn(world.Now);
         world.Node.JournalTurn(world.Now);
         world.Node.CoreTurn(world.Now);
+    }
+
+    private sealed class BlockingRead(Action meanwhile) : QueryRequest(linearizable: false)
+    {
+        public override void Run(IStateMachine state) => meanwhile();
+
+        public override void Fail(Failure failure) => Assert.Fail($"{failure}");
     }
 }
