@@ -35,11 +35,15 @@ internal sealed class OwnStalls(NodeContext node, LogHost host, ValueExchange va
     /// <summary>TCP can need this long to repeat a lost packet three times.</summary>
     private static readonly TimeSpan StalledLane = TimeSpan.FromSeconds(3);
 
+    /// <summary>The delay that a peer has reported holds for two seconds after the lane has recovered.</summary>
+    private static readonly TimeSpan LanesStalledFor = TimeSpan.FromSeconds(3);
+
     private readonly NodeOptions _options = node.Options;
     private readonly WaitGauge _batches = new(node.Options.Replica.HeartbeatInterval * 2);
 
     /// <summary>An idle leader gets no batch, but it needs turns to end leases.</summary>
     private readonly WaitGauge _turns = new(node.Options.Replica.HeartbeatInterval * 2);
+    private readonly WaitGauge _lanes = new(node.Options.Replica.HeartbeatInterval * 2);
     private readonly List<NodeId> _withoutDataLane = [];
     private ulong _batchesPosted;
     private ulong _pauses;
@@ -74,10 +78,11 @@ internal sealed class OwnStalls(NodeContext node, LogHost host, ValueExchange va
     {
         var applyWait = MeasureApply(now);
         IsApplyStalledLong = applyWait >= UnreadyAfter;
+        _lanes.SampleCondition(now, host.IsLeading && AreLanesStalled());
         Current = HasDiskWaited(now, _options.StalledSync) ? Stall.Disk
             : values.IsStalledLong ? Stall.Value
             : applyWait >= _options.Replica.ElectionTimeout && applyWait >= StalledApplyMin ? Stall.Apply
-            : host.IsLeading && AreLanesStalled() ? Stall.Links
+            : _lanes.Wait >= LanesStalledFor ? Stall.Links
             : Stall.None;
     }
 

@@ -64,7 +64,7 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
     {
         var until = now + (_timeout * RememberedTimeouts);
         var (voters, isStalled) = (host.Configuration.Voters, stalls.Current != Stall.None);
-        _stall.Sample(now, done: 0, asked: isStalled ? 1UL : 0); // The end of the stall is the awaited work.
+        _stall.SampleCondition(now, isStalled);
         _choices.Sample(now, host.ChosenUpTo.Number, host.ChosenUpTo.Number + host.OpenSlots);
         if (_choices.Wait >= (_timeout * SlowChoicePart) + host.LinkProgress)
         {

@@ -47,6 +47,9 @@ internal sealed class WaitGauge(TimeSpan stepMax)
         return ended;
     }
 
+    /// <summary>Takes a sample for a gauge that measures how long a condition has held.</summary>
+    public void SampleCondition(Instant now, bool holds) => Sample(now, done: 0, asked: holds ? 1UL : 0);
+
     /// <summary>The wait so far does not count.</summary>
     public void Excuse() => _current = _previous = TimeSpan.Zero;
 }
