@@ -50,6 +50,30 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} needs more than 500 ms for a sync. Check its disk."
+      - alert: SynodDiskStalled
+        expr: max_over_time(synod_disk_stalled[1m]) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} hangs. Check the disk and its mount."
+      - alert: SynodApplyStalled
+        expr: max_over_time(synod_apply_stalled[1m]) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} applies no commands, or far too slowly. Check its disk and its load."
+      - alert: SynodJournalWritesSlow
+        expr: synod_disk_slow == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} needs 200 ms or more for most writes of a journal. Check its disk."
+      - alert: SynodClockWrong
+        expr: max by (job, member) (abs(synod_clock_offset_seconds)) > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.member }} differs from the others by more than a second. Synchronize it."
       - alert: SynodQuotaNearlyUsed
         expr: etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*synod.*"} / etcd_server_quota_backend_bytes > 0.9
         for: 15m
@@ -103,7 +127,13 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has a certificate that expires within 30 days. Renew it."
+          summary: "{{ $labels.instance }} has a certificate or authority that expires within 30 days. Renew it."
+      - alert: SynodCertificateRefused
+        expr: synod_tls_files_refused == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has new TLS files that it cannot use. Its log says why."
       - alert: SynodLoginsFail
         expr: increase(synod_auth_logins_failed_total[10m]) > 20
         for: 5m

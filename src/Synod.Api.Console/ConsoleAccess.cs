@@ -26,7 +26,7 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
 
     public async ValueTask<bool> IsUserAsync(HttpContext http)
     {
-        var caller = await CallerAsync(http).ConfigureAwait(false);
+        var caller = await clients.CallerOfPageAsync(http).ConfigureAwait(false);
         return clients.Authenticator!.Access.RightsOf(caller).IsUser;
     }
 
@@ -36,7 +36,7 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
         {
             return (ClientLogin.CallerOf(http.Features), refusal);
         }
-        var caller = await CallerAsync(http).ConfigureAwait(false);
+        var caller = await clients.CallerOfPageAsync(http).ConfigureAwait(false);
         return (caller, clients.Authenticator!.Access.RightsOf(caller) switch
         {
             { IsUser: false } => (StatusCodes.Status401Unauthorized, "Log in first."),
@@ -64,14 +64,6 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
             return (StatusCodes.Status503ServiceUnavailable, "The node cannot check rights until it has a leader.");
         }
         return null;
-    }
-
-    private async ValueTask<Caller> CallerAsync(HttpContext http)
-    {
-        var users = clients.Authenticator!;
-        return users.Access.IsEnabled && (string?)http.Request.Headers.Authorization is { Length: > 0 } header
-            ? await users.IdentifyEvenWithoutLeaderAsync(ClientLogin.TokenIn(header)).ConfigureAwait(false)
-            : ClientLogin.CallerOf(http.Features);
     }
 
     // Kestrel does not know of the node's own TLS, so HttpRequest.IsHttps says nothing about it.

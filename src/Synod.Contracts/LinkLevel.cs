@@ -37,6 +37,9 @@ public static class LinkLevel
     /// <summary>The members report their shares of the chunks.</summary>
     public const uint Placement = LockExpiry;
 
+    /// <summary>The report of a member has its clock, and the facts that <c>synod check</c> needs.</summary>
+    public const uint Facts = 9;
+
     /// <summary>The level of this version of Synod.</summary>
-    public const uint Own = LockExpiry;
+    public const uint Own = Facts;
 }

@@ -1,5 +1,6 @@
 using Synod.Engine.Lifecycle;
 using Synod.Hosting.Audit;
+using Synod.Hosting.Checkup;
 using Synod.Hosting.Http;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;
@@ -31,7 +32,8 @@ internal static class HostedApis
         own.AddShares(limits.Ledger);
         own.AddLongWrites(keys.Node, groups, options.RefusesLongWrites);
         groups.Measure(metrics.Add(life.Measure(http.MeterScope)).Create("Synod.Engine"));
-        http.NodePages["/state"] = new StatePage(life.Health);
+        http.NodePages["/state"] = new StatePage(life.Health, life.Checkup);
+        life.Checkup.HostFacts = metrics.Add(new HostFacts(life, http, tls, PeerSecurity.PlainUrlOf(options))).Read;
         var hosted = new HostedNode(keys.Service, http, life, roundTrips)
         {
             Options = options,
@@ -49,6 +51,7 @@ internal static class HostedApis
             Relay = registers?.Relay,
             Blobs = life.Stores.All.OfType<BlobHost>().FirstOrDefault()?.Node,
         };
+        http.NodePages["/check"] = new CheckPage(life, new("console") { Authenticator = hosted.Authenticator });
         tls.Measure(http.MeterScope, hosted.Authenticator);
         foreach (var create in options.HttpApis)
         {

@@ -13,6 +13,7 @@ using Synod.Hosting.Serving;
 using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
 using Synod.Node;
+using Synod.Node.Checkup;
 using Synod.Node.Strength;
 using Synod.Paxos;
 using Synod.Registers;
@@ -85,6 +86,9 @@ public sealed class HostedNode
 
     /// <summary>What keeps the stores of the cluster below full strength, as this node sees it.</summary>
     public IReadOnlyList<Weakness> Weaknesses => _life.Health.Weaknesses;
+
+    /// <summary>What would hurt later, as <c>synod check</c> lists it.</summary>
+    internal IReadOnlyList<Finding> Findings => _life.Checkup.Findings;
 
     /// <inheritdoc cref="NodeHealth.Content"/>
     internal ContentReport? Content => _life.Health.Content;

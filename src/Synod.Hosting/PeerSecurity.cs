@@ -33,13 +33,19 @@ internal static class PeerSecurity
         {
             Require(options.PeerTls);
         }
-        if (options is { ListenPeerUrl.IsTls: false, PeersInMemory: null }
-            and not { ListenPeerUrl.IsZeroMq: true, PeerKeysDirectory: not null })
+        if (PlainUrlOf(options) is { } plain)
         {
-            NodeTls.WarnIfExposed(options.ListenPeerUrl.ToString(), log);
+            NodeTls.WarnIfExposed(plain, log);
         }
         return options;
     }
+
+    /// <summary>The address on which the node listens for peers without encryption; null if there is none.</summary>
+    public static string? PlainUrlOf(NodeHostOptions options) =>
+        options is { ListenPeerUrl: { IsTls: false, SocketFile: null }, PeersInMemory: null }
+            and not { ListenPeerUrl.IsZeroMq: true, PeerKeysDirectory: not null }
+            ? options.ListenPeerUrl.ToString()
+            : null;
 
     private static TlsSettings Require(TlsSettings? certificates) => certificates?.AuthorityFile is not null
         ? certificates

@@ -4,6 +4,7 @@ using Synod.Engine;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting;
+using Synod.KeyValue.Alarms;
 using Synod.Node.Stores;
 using Synod.Node.Strength;
 using Synod.Paxos;
@@ -27,11 +28,8 @@ internal sealed class NodeHealth
     private readonly HostedStores _stores;
     private readonly StateMachineNode _keys;
 
-    public NodeHealth(StoreContext context, HostedStores stores)
-    {
+    public NodeHealth(StoreContext context, HostedStores stores) =>
         (_context, _stores, _keys) = (context, stores, context.Keys.Node);
-        context.Links.Reports.Start(OwnReports);
-    }
 
     /// <summary>The present state. Any thread may read it.</summary>
     public NodeState State
@@ -49,6 +47,10 @@ internal sealed class NodeHealth
 
     /// <summary>Null unless a store places its content on some of the members, or a member wants that.</summary>
     public ContentReport? Content => Placed?.Content;
+
+    /// <summary>The page <c>/readyz</c> fails for this alarm, although the copies are complete.</summary>
+    private bool HasCorruptionAlarm =>
+        _context.Keys.Observer.AlarmsRaised.Any(static alarm => alarm.Kind == AlarmKind.Corrupt);
 
     private (string Store, ContentReport Content)? Placed
     {
@@ -107,8 +109,14 @@ internal sealed class NodeHealth
     {
         var meter = meters.Create("Synod.Hosting");
         meter.CreateObservableGauge(
-            "synod_node_ready", () => State.Phase == NodePhase.Ready ? 1L : 0,
-            description: "1 while this member has a complete copy of every store, and its vote.");
+            "synod_node_ready", () => State.Phase == NodePhase.Ready && !HasCorruptionAlarm ? 1L : 0,
+            description: "1 while this member has a complete copy of every store and its vote, and can serve.");
+        meter.CreateObservableGauge(
+            "synod_disk_stalled", () => CountStalled(StalledPart.Disk),
+            description: "Stores whose journal has not finished a write for three seconds.");
+        meter.CreateObservableGauge(
+            "synod_apply_stalled", () => CountStalled(StalledPart.Apply),
+            description: "Stores whose apply thread is blocked, or five seconds behind.");
         meter.CreateObservableGauge(
             "synod_node_failures_tolerated", () => (long)State.FailuresTolerated,
             description: "The ready voters that can fail while the others remain a majority.");
@@ -117,19 +125,24 @@ internal sealed class NodeHealth
             description: "1 for each cause that keeps a store below full strength; 0 for a store without one.");
     }
 
-    private IReadOnlyList<CopyReport>? ReportsOf(NodeId peer) =>
+    /// <summary>The reports of a peer's copies that are not sound; null if it does not answer.</summary>
+    public IReadOnlyList<CopyReport>? ReportsOf(NodeId peer) =>
         _context.Links.Reports.ReportsOf(peer) is var reports && (reports.Count > 0
             || _keys.LastHeartbeatOf(peer) is not null || _keys.Membership.BeforeChange?.Contains(peer) == true)
             ? reports
             : _context.Links.Copies.Contains(peer) ? CopyReport.OfWaitingCopy : null;
 
-    private List<CopyReport> OwnReports() =>
+    /// <summary>The reports of all copies of this node.</summary>
+    public List<CopyReport> OwnReports() =>
         LineBacklog.AddTo(_stores.Statuses.Select(OwnReport), _keys.Membership.List, _context.Links.Peers.BacklogFrom);
+
+    private long CountStalled(StalledPart part) =>
+        _stores.Entries.ToArray().LongCount(entry => _stores.Stalls.PartOf(entry.Name) == part);
 
     private CopyReport OwnReport(StoreStatus status)
     {
         var shortage = _stores.Find(status.Store) as IStoreShortage;
-        var report = CopyReport.Of(status, shortage);
+        var report = CopyReport.Of(status, shortage) with { Stalled = _stores.Stalls.PartOf(status.Store) };
         return report.IsDiskFull ? report with { Problem = DescribeSpace(shortage!.FreeBytesMin) } : report;
     }
 

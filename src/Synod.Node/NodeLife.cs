@@ -1,5 +1,6 @@
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
+using Synod.Node.Checkup;
 using Synod.Node.Cluster;
 using Synod.Node.Machines;
 using Synod.Node.Stores;
@@ -22,6 +23,8 @@ internal sealed class NodeLife : IAsyncDisposable
     {
         (Context, Stores, _discovery, _parts) = (context, stores, discovery, parts);
         Health = new NodeHealth(context, stores);
+        Checkup = new NodeCheckup(context, stores.Stalls, Health);
+        context.Links.Reports.Start(Health.OwnReports, Checkup.OwnFacts, Checkup.LogClocks);
         _backup = new NodeBackup(context, stores, Health);
     }
 
@@ -30,6 +33,8 @@ internal sealed class NodeLife : IAsyncDisposable
     public HostedStores Stores { get; }
 
     public NodeHealth Health { get; }
+
+    public NodeCheckup Checkup { get; }
 
     public KeysStore Keys => Context.Keys;
 
@@ -44,6 +49,7 @@ internal sealed class NodeLife : IAsyncDisposable
     {
         var meters = new Meters(scope);
         Health.Measure(meters);
+        Checkup.Measure(meters);
         Context.Journals.Measure(meters);
         Stores.Measure(meters);
         return meters;

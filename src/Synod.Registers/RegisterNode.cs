@@ -118,6 +118,9 @@ public sealed class RegisterNode : IRegisterNode
     /// <summary>How far the newest change of members has come. Read it between turns of the core actor.</summary>
     public RescanProgress Membership => _membership?.Progress ?? default;
 
+    /// <summary>The last record of the journal, and the last durable one. Any thread may sample them.</summary>
+    internal (ulong Asked, ulong Durable) Records => (_storage.Records.LastRecord, _storage.Records.PersistedUpTo);
+
     /// <summary>The registers of this node's acceptor. Read them between turns of the core actor.</summary>
     internal RegisterTable Table => _storage.Table;
 

@@ -19,6 +19,7 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
         foreach (var (page, text) in new[]
         {
             ("Overview", "lag 0"), ("Members", Hosting.ProductVersion.Text.Split('+')[0]), ("Groups", "objects-1"),
+            ("Check", "authentication is off"),
             ("Alarms", "No alarm"), ("Keys", Markup), ("Registers", Markup), ("Objects", "objects-1"),
             ("Leases", Markup), ("Locks", Markup + " 2 in the queue"), ("Elections", Markup),
         })

@@ -45,6 +45,40 @@ public sealed class DiskFaultTests(ITestOutputHelper output)
             }
         });
 
+    [Fact]
+    [Trait("Category", "Root")]
+    public async Task A_leader_on_a_frozen_file_system_steps_aside_and_is_named()
+    {
+        FreezingDisk? disk = null;
+        await using var cluster = await TestCluster.StartAsync(
+            output, [NodePlace.Here, NodePlace.Here, NodePlace.Here],
+            async made => disk = await FreezingDisk.MountAsync(made.Nodes[0], made.TemporaryDirectory));
+        var (frozen, sound) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await using (disk)
+        {
+            await cluster.MoveLeadAsync(frozen);
+            await disk!.FreezeAsync();
+            await cluster.PutEventuallyAsync("key", "value", sound);
+
+            await frozen.WaitForLineAsync(" WARN ", "this leader cannot serve");
+            await frozen.WaitForLineAsync(" ERROR ", "the disk hangs", frozen.DataDirectory);
+            Assert.Equal(0, await cluster.MetricAsync(frozen, "synod_node_ready"));
+            Assert.Equal(1, await cluster.MetricAsync(frozen, "synod_disk_stalled"));
+            await TestCluster.WaitAsync(
+                "another member leads", async () => await cluster.MetricAsync(frozen, "synod_is_leader") == 0);
+            foreach (var asked in new[] { sound, frozen })
+            {
+                var status = await RunningCommand.RunAsync(
+                    await SynodExecutable.PathAsync(), "status", "--endpoints", asked.ClientUrl);
+                Assert.Matches(" stalled [- ]+ degraded", status.Output);
+                Assert.Contains("keys on n1: the disk hangs", status.Error, StringComparison.Ordinal);
+            }
+
+            await disk.ThawAsync();
+            await cluster.WaitUntilReadyAsync(frozen);
+        }
+    }
+
     /// <summary>
     /// Does it to the leader, then to a follower, under load; then nothing may be lost and all members be alike.
     /// </summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using Synod.Engine;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting;
+using Synod.Node.Checkup;
 using Synod.Node.Strength;
 
 namespace Synod.Api.Console.Status;
@@ -17,6 +18,8 @@ internal sealed record NodeReport(
     public IReadOnlyList<StoreSize> Stores { get; init; } = [];
 
     public IReadOnlyList<Weakness> Weaknesses { get; init; } = [];
+
+    public IReadOnlyList<Finding> Findings { get; init; } = [];
 
     public ContentReport? Content { get; init; }
 
@@ -43,6 +46,7 @@ internal sealed record NodeReport(
             state.PhaseText, state.Problem)
         {
             Weaknesses = hosted.Weaknesses,
+            Findings = hosted.Findings,
             Content = hosted.Content,
         };
     }

@@ -6,8 +6,8 @@ using Synod.Protocol.Etcd;
 namespace Synod.Client.Commands;
 
 /// <summary>
-/// The commands <c>synod put|get|del|watch|status</c>. Each returns an <see cref="ExitCode"/> and writes data to the
-/// output and one line per failure to the error writer.
+/// The commands <c>synod put|get|del|watch|status|check</c>. Each returns an <see cref="ExitCode"/> and writes data to
+/// the output and one line per failure to the error writer.
 /// </summary>
 /// <param name="endpoints">The servers, in order of preference.</param>
 /// <param name="timeout">The time limit for one request to one endpoint.</param>
@@ -167,6 +167,21 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
     /// <summary>Prints the status of all members. Fails if a member or an endpoint does not answer.</summary>
     public Task<int> StatusAsync(bool json, CancellationToken cancellation) =>
         new StatusTable(endpoints, timeout, Credentials, output, error).PrintAsync(json, cancellation);
+
+    /// <summary>Prints what would hurt later. Fails if there is such a finding, or no member answers.</summary>
+    public async Task<int> CheckAsync(bool json, IReadOnlyCollection<string> ignored, CancellationToken cancellation)
+    {
+        try
+        {
+            return await new CheckList(endpoints, timeout, Credentials, output, error)
+                .PrintAsync(json, ignored, cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            await error.WriteLineAsync("synod: interrupted").ConfigureAwait(false);
+            return ExitCode.Failed;
+        }
+    }
 
     /// <summary>Runs one of the commands <c>synod member</c>.</summary>
     public Task<int> MemberAsync(Func<MemberActions, Task> action, bool isChange, CancellationToken cancellation) =>

@@ -17,6 +17,12 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
     /// <summary>One line for each of the <see cref="Weaknesses"/>.</summary>
     public IReadOnlyList<string?> WeaknessTexts { get; private init; } = [];
 
+    /// <summary>The wrong clocks and slow disks of the cluster; null if its release does not report them.</summary>
+    public JsonElement? Warnings { get; private init; }
+
+    /// <summary>One line for each of the <see cref="Warnings"/>.</summary>
+    public IReadOnlyList<string?> WarningTexts { get; private init; } = [];
+
     /// <summary>The shares of the S3 content, or null.</summary>
     public ContentState? Content { get; private init; }
 
@@ -37,7 +43,11 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
         Connected = page.TryGetProperty("connected", out var ids)
             ? [.. ids.EnumerateArray().Select(static id => id.GetString())] : null,
         Weaknesses = page.TryGetProperty("weaknesses", out var weak) ? weak.Clone() : null,
-        WeaknessTexts = weak.ValueKind != JsonValueKind.Array ? []
-            : [.. weak.EnumerateArray().Select(static each => each.GetProperty("text").GetString())],
+        WeaknessTexts = TextsOf(weak),
+        Warnings = page.TryGetProperty("warnings", out var warnings) ? warnings.Clone() : null,
+        WarningTexts = TextsOf(warnings),
     };
+
+    private static List<string?> TextsOf(JsonElement list) => list.ValueKind != JsonValueKind.Array ? []
+        : [.. list.EnumerateArray().Select(static each => each.GetProperty("text").GetString())];
 }

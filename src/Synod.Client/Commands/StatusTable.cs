@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
 
@@ -28,7 +29,7 @@ internal sealed class StatusTable(
                 await output.WriteLineAsync(Json(row)).ConfigureAwait(false);
             }
         }
-        else if (rows.Any(row => row.Status is not null))
+        else if (rows.Any(row => row.Status is not null || row.State is not null))
         {
             await PrintTableAsync(rows).ConfigureAwait(false);
         }
@@ -100,17 +101,25 @@ internal sealed class StatusTable(
     {
         try
         {
-            var status = await client.StatusAsync(endpoint, cancellation).ConfigureAwait(false);
-            return new Row(endpoint, status, null)
+            // The status needs the apply thread. The page still answers when a disk blocks that thread.
+            var state = client.ReadPageAsync(endpoint, "/state", MemberState.Read, cancellation);
+            try
             {
-                Version = await client.ProductVersionAsync(endpoint, cancellation).ConfigureAwait(false) ?? "",
-                State = await client.ReadPageAsync(endpoint, "/state", MemberState.Read, cancellation)
-                    .ConfigureAwait(false),
-            };
-        }
-        catch (EtcdException exception)
-        {
-            return new Row(endpoint, null, FailureText.Of(exception));
+                var status = await client.StatusAsync(endpoint, cancellation).ConfigureAwait(false);
+                return new Row(endpoint, status, null)
+                {
+                    Version = await client.ProductVersionAsync(endpoint, cancellation).ConfigureAwait(false) ?? "",
+                    State = await state.ConfigureAwait(false),
+                };
+            }
+            catch (EtcdException exception)
+            {
+                var page = await state.ConfigureAwait(false);
+                return new Row(endpoint, null, FailureText.Of(exception))
+                {
+                    State = exception.Status == Grpc.Core.StatusCode.DeadlineExceeded ? page : null,
+                };
+            }
         }
         catch (OperationCanceledException)
         {
@@ -125,6 +134,7 @@ internal sealed class StatusTable(
         {
             lines.Add(row.Status is { } status ? Cells(row, status)
                 : row.Heard is var (id, role) ? [row.Address, id, row.Name, "-", "-", role, "-", "-", "-", Connected]
+                : row.State is { } state ? [row.Address, "", row.Name, "-", "-", "stalled", "-", "-", "-", state.Phase]
                 : JudgeOf(rows)?.CauseOf(row.Name) is { } cause
                     ? [row.Address, "", row.Name, "-", "-", "starting", "-", "-", "-", cause]
                 : [row.Address, "", row.Name, "", "", "unreachable"]);
@@ -153,7 +163,7 @@ internal sealed class StatusTable(
         }
         foreach (var row in rows.Where(static row => row.State is { Problem.Length: > 0 }))
         {
-            yield return $"{row.Name} is not ready: {row.State!.Problem}";
+            yield return $"{(row.Name == "?" ? row.Address : row.Name)} is not ready: {row.State!.Problem}";
         }
         foreach (var row in rows.Where(static row => row.Heard is not null))
         {
@@ -162,6 +172,11 @@ internal sealed class StatusTable(
         foreach (var weakness in JudgeOf(rows)?.WeaknessTexts ?? [])
         {
             yield return $"Below full strength: {weakness}";
+        }
+        // A member of release 0.3.0 has no warnings, also if it leads.
+        foreach (var warning in StatesOf(rows).FirstOrDefault(static s => s.Warnings is not null)?.WarningTexts ?? [])
+        {
+            yield return $"Warning: {warning}";
         }
         if (LeaderOf(rows) is { FailuresTolerated: var failures } best)
         {
@@ -175,9 +190,12 @@ internal sealed class StatusTable(
     private static MemberState? LeaderOf(Row[] rows) =>
         Array.Find(rows, static row => row.Status is { } status && RoleOf(status) == "leader")?.State;
 
-    /// <summary>A member that is cut off knows less than the leader.</summary>
-    private static MemberState? JudgeOf(Row[] rows) => rows.Select(static row => row.State).Prepend(LeaderOf(rows))
-        .FirstOrDefault(static state => state?.Weaknesses is not null);
+    /// <summary>The leader comes first, because a member that is cut off knows less.</summary>
+    private static IEnumerable<MemberState> StatesOf(Row[] rows) =>
+        rows.Select(static row => row.State).Prepend(LeaderOf(rows)).OfType<MemberState>();
+
+    private static MemberState? JudgeOf(Row[] rows) =>
+        StatesOf(rows).FirstOrDefault(static state => state.Weaknesses is not null);
 
     /// <summary>The API has etcd's text for an alarm, with a decimal id. The table has hexadecimal ones.</summary>
     private static string WithMemberName(string text, Row[] rows)
@@ -233,6 +251,7 @@ internal sealed class StatusTable(
         if (row.Status is not { } status)
         {
             json.WriteString("failure", row.Failure);
+            WriteState(json, row.State);
             return;
         }
         json.WriteString("id", (status.Header?.MemberId ?? 0).ToString("x", CultureInfo.InvariantCulture));
@@ -243,23 +262,31 @@ internal sealed class StatusTable(
         json.WriteNumber("index", status.RaftIndex);
         json.WriteNumber("revision", status.Header?.Revision ?? 0);
         json.WriteNumber("dbSize", status.DbSize);
-        if (row.State is { } state)
-        {
-            json.WriteString("state", state.Phase);
-            json.WriteString("problem", state.Problem);
-            json.WriteNumber("failuresTolerated", state.FailuresTolerated);
-        }
-        if (row.State?.Weaknesses is { } weaknesses)
-        {
-            json.WritePropertyName("weaknesses");
-            weaknesses.WriteTo(json);
-        }
-        if (row.State?.Content is { } content)
-        {
-            json.WritePropertyName("content");
-            content.Json.WriteTo(json);
-        }
+        WriteState(json, row.State);
     });
+
+    private static void WriteState(Utf8JsonWriter json, MemberState? state)
+    {
+        if (state is null)
+        {
+            return;
+        }
+        json.WriteString("state", state.Phase);
+        json.WriteString("problem", state.Problem);
+        json.WriteNumber("failuresTolerated", state.FailuresTolerated);
+        WriteIfKnown("weaknesses", state.Weaknesses);
+        WriteIfKnown("warnings", state.Warnings);
+        WriteIfKnown("content", state.Content?.Json);
+
+        void WriteIfKnown(string name, JsonElement? value)
+        {
+            if (value is { } known)
+            {
+                json.WritePropertyName(name);
+                known.WriteTo(json);
+            }
+        }
+    }
 
     private sealed record Row(Uri? Endpoint, StatusResponse? Status, string? Failure)
     {

@@ -17,13 +17,17 @@ internal sealed class ClientConnections(int connectionsMax, TimeProvider time, I
     private long? _lastLine;
     private int _open;
 
+    public int Open => Volatile.Read(ref _open);
+
+    public int OpenMax => connectionsMax;
+
     /// <summary>Creates the instruments for these counts.</summary>
     /// <param name="scope">See <see cref="HttpHost.MeterScope"/>.</param>
     public Meter CreateMeter(object scope)
     {
         var meter = new Meter(new MeterOptions("Synod.Hosting") { Scope = scope });
         meter.CreateObservableGauge(
-            "synod.api.connections", () => Volatile.Read(ref _open), description: "Open client connections.");
+            "synod.api.connections", () => Open, description: "Open client connections.");
         meter.CreateObservableGauge(
             "synod.api.connections.limit", () => connectionsMax, description: "The most client connections.");
         meter.CreateObservableCounter(

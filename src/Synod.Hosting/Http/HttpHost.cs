@@ -64,17 +64,17 @@ public sealed class HttpHost : IAsyncDisposable
             LevelOf = static (id, level) => id.Name == "Http2DisabledWithHttp1AndNoTls" ? LogLevel.Debug : level,
         };
         var kestrel = KestrelSetup.OptionsFor(options, _apis, out _addresses);
-        var clients = new ClientConnections(options.ConnectionsMax, Time, _log);
+        Connections = new ClientConnections(options.ConnectionsMax, Time, _log);
         _sockets = new SocketConnectionContextFactory(
             new SocketConnectionFactoryOptions
             {
                 MaxReadBufferSize = Math.Min(KestrelSetup.UnreadBytesPerConnection(options), ReadBufferBytesMax),
             },
             _kestrelLoggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
-        _listeners = new ClientListenerFactory(clients, _sockets);
+        _listeners = new ClientListenerFactory(Connections, _sockets);
         _server = new KestrelServer(Options.Create(kestrel), _listeners, _kestrelLoggers);
         _process = new ProcessMetrics(MeterScope);
-        _meter = clients.CreateMeter(MeterScope);
+        _meter = Connections.CreateMeter(MeterScope);
         _requests = new ApiRequests(_meter);
     }
 
@@ -98,6 +98,11 @@ public sealed class HttpHost : IAsyncDisposable
     /// </summary>
     public IReadOnlyList<string> MetricsAddresses { get; private set; } = [];
 
+    internal ClientConnections Connections { get; }
+
+    /// <summary>The addresses of all APIs, without those for monitoring. It is empty before the start.</summary>
+    internal IReadOnlyList<ListenAddress> Listening { get; private set; } = [];
+
     /// <summary>Reads the clients of APIs that run inline. Set it before adding them.</summary>
     internal SocketPoller? Poller { get; set; }
 
@@ -116,8 +121,7 @@ public sealed class HttpHost : IAsyncDisposable
     {
         _dedicated.Add(api);
         var tls = api.WaivesCertificates && _options.Tls is { } mutual
-            ? _tlsWithoutAuthority ??= new TlsEndpoint(
-                mutual.Settings with { AuthorityFile = null, RevocationFile = null }, TimeProvider.System, _log)
+            ? _tlsWithoutAuthority ??= mutual.WithoutAuthority()
             : _options.Tls;
         _dedicatedAddresses.AddRange(api.ListenUrls.Select(url => KestrelSetup.Listen(
             _server.Options, url, Uri.UriSchemeHttp, tls, listen => listen.Use(next => connection =>
@@ -178,8 +182,8 @@ public sealed class HttpHost : IAsyncDisposable
         {
             throw ListenProblem.OfAny(use, urls, e);
         }
-        foreach (var address in _addresses.Concat(_dedicatedAddresses)
-            .Concat(_endpoints.SelectMany(static endpoint => endpoint.Listening)))
+        Listening = [.. _addresses, .. _dedicatedAddresses, .. _endpoints.SelectMany(static each => each.Listening)];
+        foreach (var address in Listening)
         {
             _log.Serving(address.Url);
             if (!address.IsTls)

@@ -4,12 +4,13 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http;
 using Synod.Node;
+using Synod.Node.Checkup;
 using Synod.Node.Strength;
 
 namespace Synod.Hosting.Http;
 
 /// <summary><c>/state</c>: the state of the node and of each store, as JSON. Its status is always 200.</summary>
-internal sealed class StatePage(NodeHealth health) : PlainPage
+internal sealed class StatePage(NodeHealth health, NodeCheckup checkup) : PlainPage
 {
     /// <inheritdoc/>
     public override bool IsForMonitoring => true;
@@ -41,6 +42,8 @@ internal sealed class StatePage(NodeHealth health) : PlainPage
                 Write(json, weakness);
             }
             json.WriteEndArray();
+            json.WritePropertyName("warnings");
+            JsonSerializer.Serialize(json, [.. checkup.Warnings], StateJson.Default.IReadOnlyListFinding);
             if (health.Content is { } content)
             {
                 json.WritePropertyName("content");
@@ -75,6 +78,9 @@ internal sealed class StatePage(NodeHealth health) : PlainPage
     }
 }
 
+internal sealed record CheckAnswer(IReadOnlyList<Finding> Findings);
+
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(ContentReport))]
+[JsonSerializable(typeof(CheckAnswer))]
 internal sealed partial class StateJson : JsonSerializerContext;

@@ -13,10 +13,16 @@ internal sealed class NodeTls : IDisposable
 
     public TlsEndpoint? Peers { get; private set; }
 
+    public IEnumerable<TlsEndpoint> Endpoints => new[] { Peers, Clients }.OfType<TlsEndpoint>();
+
+    /// <summary>Whether other machines can reach an address.</summary>
+    public static bool IsExposed(string url) =>
+        Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri is { Port: > 0, IsLoopback: false };
+
     /// <summary>Warns if other machines can reach an address whose traffic is not encrypted.</summary>
     public static void WarnIfExposed(string plainUrl, ILogger log)
     {
-        if (Uri.TryCreate(plainUrl, UriKind.Absolute, out var uri) && uri is { Port: > 0, IsLoopback: false })
+        if (IsExposed(plainUrl))
         {
             log.Unencrypted(plainUrl);
         }
@@ -28,7 +34,7 @@ internal sealed class NodeTls : IDisposable
         try
         {
             Clients = clients is null ? null : new TlsEndpoint(clients, TimeProvider.System, log);
-            Peers = peers is null ? null : new TlsEndpoint(peers, TimeProvider.System, log);
+            Peers = peers is null ? null : new TlsEndpoint(peers, TimeProvider.System, log, isForMembers: true);
         }
         catch (TlsFileException e)
         {
@@ -45,7 +51,7 @@ internal sealed class NodeTls : IDisposable
         _meter.CreateObservableCounter(
             "synod.auth.logins.failed.total", () => logins.FailedLogins,
             description: "Logins with a wrong name or password.");
-        var endpoints = new[] { Clients, Peers }.OfType<TlsEndpoint>().ToArray();
+        var endpoints = Endpoints.ToArray();
         if (endpoints.Length > 0)
         {
             _meter.CreateObservableCounter(
@@ -53,7 +59,10 @@ internal sealed class NodeTls : IDisposable
                 description: "Incoming TLS handshakes that have failed.");
             _meter.CreateObservableGauge(
                 "synod.tls.certificate.expiry.seconds", () => endpoints.Min(each => each.Expiry).ToUnixTimeSeconds(),
-                description: "When the first certificate of this node expires, in seconds since 1970.");
+                description: "The first end among this node's certificates and their chains, in seconds since 1970.");
+            _meter.CreateObservableGauge(
+                "synod.tls.files.refused", () => endpoints.Any(static each => each.RefusedChange is not null) ? 1 : 0,
+                description: "1 while changed TLS files are not in use, because they are unusable.");
         }
     }
 

@@ -11,6 +11,9 @@ internal static partial class SecurityLog
         + "See docs/security.md, or keep the port in a private network.")]
     public static partial void Unencrypted(this ILogger log, string address);
 
+    [LoggerMessage(LogLevel.Warning, "The TLS files in use need correction: {Problem}")]
+    public static partial void CertificateInUseIsRefused(this ILogger log, string problem);
+
     [LoggerMessage(LogLevel.Warning, "A login as {User} from {Address} has failed: wrong name or password.")]
     public static partial void LoginFailed(this ILogger log, string user, IPAddress? address);
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
+using Synod.Engine.Requests;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Security;
 
@@ -34,4 +35,11 @@ public sealed class ClientContext(string api)
     /// <summary>Creates the login of an HTTP request.</summary>
     public ClientLogin LoginOf(HttpContext http) =>
         new(Authenticator, api, http.Features, http.Connection.RemoteIpAddress);
+
+    /// <summary>The caller of a page that must work without a quorum: by its token, or by its certificate.</summary>
+    internal async ValueTask<Caller> CallerOfPageAsync(HttpContext http) =>
+        Authenticator is { Access.IsEnabled: true } users
+        && (string?)http.Request.Headers.Authorization is { Length: > 0 } header
+            ? await users.IdentifyEvenWithoutLeaderAsync(ClientLogin.TokenIn(header)).ConfigureAwait(false)
+            : ClientLogin.CallerOf(http.Features);
 }

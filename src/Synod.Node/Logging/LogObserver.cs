@@ -107,6 +107,13 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
     private bool IsNew(in ReplicaEvent e) => _logged.Add((e.Node, e.Kind));
 
     /// <inheritdoc/>
+    public void SteppingAside(NodeId successor, string why)
+    {
+        var name = NameOf(successor);
+        log.SteppingAside(name, why);
+    }
+
+    /// <inheritdoc/>
     public void CompactedForQuota(long revision) => log.CompactedForQuota(revision);
 
     /// <inheritdoc/>

@@ -49,6 +49,9 @@ internal sealed record NodeSettings(string Name, string DataDirectory, IReadOnly
 
     public TimeSpan JoinTimeout => ElectionTimeout * JoinElectionTimeouts;
 
+    /// <summary>Whether a start with an empty directory would found a cluster, if no peer had one.</summary>
+    public bool CouldFoundCluster => !ExpectsExistingCluster && Discovery?.Founders != 0;
+
     /// <summary>The id of the cluster: an FNV-1a hash of the token and all members.</summary>
     public ulong ClusterId
     {

@@ -47,7 +47,9 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
 
     /// <summary>The status of this node's copy of every store of the cluster, the keys first.</summary>
     public IEnumerable<StoreStatus> Statuses =>
-        NodeStores.Statuses(context.Board, context.Keys.Status, Held(), _absent);
+        NodeStores.Statuses(context.Board, Stalls.AddTo(context.Keys.Status), Held(), _absent);
+
+    public StallWatch Stalls { get; } = new(context);
 
     /// <summary>The open store with this name; null if there is none.</summary>
     public IHostedStore? Find(StoreName name) => Array.Find(_open, entry => entry.Name == name)?.Store;
@@ -90,6 +92,7 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
         _loops.Repeat(context.Settings.HeartbeatInterval / 2, () =>
         {
             _ = context.Keys.Status; // This begins its read, so that the first probe need not wait for it.
+            Stalls.Look(_open);
             Report();
         });
         _loops.Repeat(context.Settings.HeartbeatInterval / 2, FollowCatalogueAsync);
@@ -128,7 +131,7 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
     /// </summary>
     private List<StoreStatus> Held()
     {
-        var running = All.Skip(1).Select(static store => store.Status);
+        var running = All.Skip(1).Select(store => Stalls.AddTo(store.Status));
         return [.. running.UnionBy(_onDisk.Select(StoreStatus.Unsupported), static status => status.Store)];
     }
 

@@ -12,6 +12,9 @@ internal interface IHostedStore : IAsyncDisposable
     /// <summary>What this node's copy lacks. Any thread may read it.</summary>
     StoreStatus Status { get; }
 
+    /// <summary>What shows that a part of the store has stalled. Any thread may read it.</summary>
+    StoreWork Work { get; }
+
     /// <summary>Starts the threads.</summary>
     void Start();
 

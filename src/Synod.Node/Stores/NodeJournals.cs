@@ -19,6 +19,9 @@ internal sealed class NodeJournals(Machine machine, ProgressLinks progress, ILog
 
     public ILogger Log => log;
 
+    /// <summary>The damaged files that the running node has found.</summary>
+    public long DamageFound => Volatile.Read(ref _damageFound);
+
     public void CountDamage() => Interlocked.Increment(ref _damageFound);
 
     public void SetDamaged(StoreName store, bool isDamaged)
@@ -31,7 +34,7 @@ internal sealed class NodeJournals(Machine machine, ProgressLinks progress, ILog
     {
         var meter = meters.Create("Synod.Hosting");
         meter.CreateObservableCounter(
-            "synod_damaged_files_total", () => Volatile.Read(ref _damageFound),
+            "synod_damaged_files_total", () => DamageFound,
             description: "Damaged journal, snapshot and identity files that the running node has found.");
         meter.CreateObservableGauge(
             "synod_journals_damaged", () => (long)ulong.PopCount(Volatile.Read(ref _damaged)),

@@ -1,7 +1,5 @@
-using Synod.Contracts.Messages;
-using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
-using Synod.Engine.Membership;
+using Synod.Node.Stores;
 
 namespace Synod.Node.Strength;
 
@@ -30,49 +28,15 @@ internal interface IStoreShortage
 internal sealed record CopyReport(
     string Store, StoreCondition Condition, string Problem = "", bool IsDiskFull = false, long MissingChunks = 0)
 {
-    /// <summary>The packet is this version of <see cref="PacketKind.Membership"/>.</summary>
-    private const byte Version = 8;
-
     /// <summary>Stands for the reports of a member that is one of the <see cref="WaitingCopies"/>.</summary>
     public static IReadOnlyList<CopyReport> OfWaitingCopy { get; } = [new("", StoreCondition.Incomplete)];
+
+    /// <summary>Always none in the report of release 0.3.0.</summary>
+    public StalledPart Stalled { get; init; }
 
     public bool IsSound => this is { Condition: StoreCondition.Ready, IsDiskFull: false, MissingChunks: 0 };
 
     public static CopyReport Of(StoreStatus status, IStoreShortage? shortage = null) => new(
         status.Store.Text, status.Condition, status.Problem, shortage?.IsDiskFull ?? false,
         shortage?.MissingChunks ?? 0);
-
-    public static bool IsPacket(ReadOnlySpan<byte> frame) => frame is [(byte)PacketKind.Membership, Version, ..];
-
-    public static ReadOnlyMemory<byte> Write(IReadOnlyList<CopyReport> reports)
-    {
-        var writer = new ByteWriter(256);
-        writer.U8((byte)PacketKind.Membership);
-        writer.U8(Version);
-        foreach (var report in reports)
-        {
-            writer.Text(OneLine(report.Store));
-            writer.U8((byte)report.Condition);
-            writer.Text(OneLine(report.Problem));
-            writer.Flag(report.IsDiskFull);
-            writer.I64(report.MissingChunks);
-        }
-        return writer.Memory;
-
-        static string OneLine(string text) => new(
-            [.. text.Take(MemberEntry.TextCharactersMax).Select(static each => char.IsControl(each) ? ' ' : each)]);
-    }
-
-    /// <summary>Returns null if the packet is malformed.</summary>
-    public static List<CopyReport>? Read(ReadOnlyMemory<byte> packet)
-    {
-        var r = new ByteReader(packet);
-        r.Skip(2);
-        List<CopyReport> reports = [];
-        while (!r.IsAtEnd && !r.IsBad && reports.Count < SharedLinks.GroupsMax)
-        {
-            reports.Add(new CopyReport(r.Text(), (StoreCondition)r.U8(), r.Text(), r.Flag(), r.I64()));
-        }
-        return r.IsBad || !r.IsAtEnd ? null : reports;
-    }
 }

@@ -2,49 +2,81 @@ using System.Collections.Concurrent;
 using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Engine.Lifecycle;
+using Synod.Node.Checkup;
 using Synod.Node.Machines;
 using Synod.Paxos;
 
 namespace Synod.Node.Strength;
 
 /// <summary>
-/// Tells the peers which copies of this node are not sound, and takes their reports out of the links. While all copies
-/// are sound, it sends nothing. Any thread may use it.
+/// Sends the <see cref="ReportPacket"/> of this node to the peers, and takes their reports out of the links. Any thread
+/// may use it.
 /// </summary>
 internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault) : IPeers, IAsyncDisposable
 {
     /// <summary>The first level that knows the packet.</summary>
     private const uint Level = LinkLevel.LockExpiry;
 
-    private static readonly TimeSpan SendEvery = TimeSpan.FromMilliseconds(500);
+    /// <summary>While all copies are sound, only one round in so many sends a report, for its facts.</summary>
+    private const int RoundsPerSoundReport = 4;
+
+    private static readonly TimeSpan RoundEvery = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A report is repeated while it holds. The packet that ends it can be lost.</summary>
     private static readonly TimeSpan HoldsFor = TimeSpan.FromSeconds(5);
 
-    private sealed record Peer(bool SendsReports, IReadOnlyList<CopyReport> Reports, Instant Until);
+    /// <param name="Level">The level of its link.</param>
+    /// <param name="Last">Its last report.</param>
+    /// <param name="TakenAt">When that arrived.</param>
+    /// <param name="ClockOrigin">See <see cref="ClockReading.OriginAfter"/>.</param>
+    private sealed record Peer(uint Level, ReportPacket Last, Instant TakenAt = default, TimeSpan? ClockOrigin = null);
 
     private readonly ConcurrentDictionary<NodeId, Peer> _peers = new();
     private readonly Loops _loops = new(machine, e => fault.ThreadFailed("reports", e));
 
+    /// <summary>What the wall clock of this node showed when its monotonic clock was zero.</summary>
+    private TimeSpan OwnClockOrigin => machine.Time.GetUtcNow() - DateTimeOffset.UnixEpoch - Running(machine.Now);
+
     /// <summary>The last reports of a peer that still hold.</summary>
     public IReadOnlyList<CopyReport> ReportsOf(NodeId member) =>
-        _peers.TryGetValue(member, out var peer) && machine.Now < peer.Until ? peer.Reports : [];
+        _peers.TryGetValue(member, out var peer) && machine.Now - peer.TakenAt < HoldsFor ? peer.Last.Copies : [];
 
-    public void Start(Func<IEnumerable<CopyReport>> own)
+    /// <summary>The last facts of a connected peer; null if it has sent none.</summary>
+    public MemberFacts? FactsOf(NodeId member) => _peers.GetValueOrDefault(member)?.Last.Facts;
+
+    /// <summary>Whether a connected peer runs a release that sends no facts.</summary>
+    public bool IsOlder(NodeId member) => _peers.GetValueOrDefault(member)?.Level < LinkLevel.Facts;
+
+    /// <summary>How far the wall clock of a peer is ahead of this node's; null if that is not known now.</summary>
+    public TimeSpan? ClockOffsetOf(NodeId member) =>
+        _peers.TryGetValue(member, out var peer) && machine.Now - peer.TakenAt < HoldsFor
+            ? peer.ClockOrigin - OwnClockOrigin
+            : null;
+
+    /// <param name="copies">Returns the reports of all copies of this node.</param>
+    /// <param name="facts">Returns its facts.</param>
+    /// <param name="afterRound">Is called twice a second.</param>
+    public void Start(Func<IEnumerable<CopyReport>> copies, Func<MemberFacts> facts, Action afterRound)
     {
-        var wasSound = true;
-        _loops.Repeat(SendEvery, () =>
+        var (wasSound, round) = (true, 0L);
+        _loops.Repeat(RoundEvery, () =>
         {
-            var reports = own().Where(static report => !report.IsSound).ToList();
-            if (reports.Count > 0 || !wasSound)
+            var unsound = copies().Where(static report => !report.IsSound).ToList();
+            var (hasNews, areFactsDue) = (unsound.Count > 0 || !wasSound, round++ % RoundsPerSoundReport == 0);
+            MemberFacts? own = null;
+            foreach (var (id, peer) in _peers.ToArray().OrderBy(static each => each.Key))
             {
-                var packet = CopyReport.Write(reports);
-                foreach (var peer in _peers.Where(static p => p.Value.SendsReports).Select(static p => p.Key).Order())
+                if (peer.Level >= LinkLevel.Facts && (hasNews || areFactsDue || peer.ClockOrigin is null))
                 {
-                    links.TrySend(peer, PeerLane.Control, packet.Span);
+                    Send(id, new ReportPacket(unsound, own ??= facts(), ReadClockFor(peer)));
+                }
+                else if (peer.Level >= Level && hasNews)
+                {
+                    Send(id, new ReportPacket(unsound));
                 }
             }
-            wasSound = reports.Count == 0;
+            wasSound = unsound.Count == 0;
+            afterRound();
         });
     }
 
@@ -72,29 +104,41 @@ internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault
 
     public ValueTask DisposeAsync() => _loops.DisposeAsync();
 
+    private static TimeSpan Running(Instant now) => now - default(Instant);
+
+    private void Send(NodeId to, ReportPacket report) => links.TrySend(to, PeerLane.Control, report.Write().Span);
+
+    /// <summary>The wall clock is read last, so a pause between the readings counts as delay of the link.</summary>
+    private ClockReading ReadClockFor(Peer peer)
+    {
+        var now = machine.Now;
+        var wall = machine.Time.GetUtcNow() - DateTimeOffset.UnixEpoch;
+        return new ClockReading(wall, Running(now), peer.Last.Clock.SentAt, now - peer.TakenAt);
+    }
+
     /// <returns>Whether the event is for no store.</returns>
     private bool TryKeep(in PeerEvent e)
     {
         if (e.Kind == PeerEventKind.LinkUp)
         {
-            _peers[e.From] = new Peer(e.FeatureLevel >= Level, [], default);
+            _peers[e.From] = new Peer(e.FeatureLevel, new ReportPacket([]));
         }
         else if (e.Kind == PeerEventKind.LinkDown)
         {
             _peers.TryRemove(e.From, out _);
         }
-        else if (e.Frame.Span is [(byte)PacketKind.Membership, ..] && _peers.TryGetValue(e.From, out var peer))
+        else if (e.Frame.Span is [(byte)PacketKind.Membership, ..] && _peers.TryGetValue(e.From, out var peer)
+            && (peer.Level >= Level ? ReportPacket.Read(e.Frame) : ReadCatalogue(e.Frame)) is { } report)
         {
-            // An earlier release reports only the conditions of the stores beside the keys, for the catalogue.
-            var reports = !peer.SendsReports
-                ? StoreReportPacket.Read(e.Frame)?.Select(static status => CopyReport.Of(status)).ToList()
-                : CopyReport.IsPacket(e.Frame.Span) ? CopyReport.Read(e.Frame) : null;
-            if (reports is not null)
-            {
-                _peers[e.From] = peer with { Reports = reports, Until = machine.Now + HoldsFor };
-                return peer.SendsReports;
-            }
+            var now = machine.Now;
+            var origin = report.Clock.OriginAfter(Running(now), peer.ClockOrigin ?? OwnClockOrigin);
+            _peers[e.From] = new Peer(peer.Level, report, now, origin ?? peer.ClockOrigin);
+            return peer.Level >= Level;
         }
         return false;
     }
+
+    /// <summary>An earlier release reports only the conditions of the stores beside the keys.</summary>
+    private static ReportPacket? ReadCatalogue(ReadOnlyMemory<byte> packet) =>
+        StoreReportPacket.Read(packet) is { } stores ? new([.. stores.Select(static s => CopyReport.Of(s))]) : null;
 }

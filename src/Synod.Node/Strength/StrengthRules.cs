@@ -2,6 +2,7 @@ using System.Globalization;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting;
+using Synod.Node.Stores;
 
 namespace Synod.Node.Strength;
 
@@ -97,6 +98,12 @@ internal static class StrengthRules
             { Condition: StoreCondition.Absent } => (
                 "absent", ProblemOr("does not run"),
                 "Start this member with a program that has the store. Its log says why it does not run."),
+            { Stalled: StalledPart.Disk } => (
+                "disk_stalled", ProblemOr("the disk hangs"),
+                "Check the disk and the mount of this member. If the disk does not recover, replace it."),
+            { Stalled: StalledPart.Apply } => (
+                "apply_stalled", ProblemOr("the apply thread is blocked"),
+                "Check the disk and the load of this member, and the code of an application's state machine."),
             { MissingChunks: > 0 } => (
                 "chunks_missing", chunks,
                 "Start all members, and after a recovery add those that hold shares. If the next pass still lacks "

@@ -116,7 +116,7 @@ internal static class SynodCommandLine
         foreach (var client in new[]
         {
             ClientCommands.Put(), ClientCommands.Get(), ClientCommands.Delete(), ClientCommands.Watch(),
-            ClientCommands.Status(), BenchCommand.Create(),
+            ClientCommands.Status(), ClientCommands.Check(), BenchCommand.Create(),
         })
         {
             HelpWithExamples.MoveFromDescription(client);

@@ -7,7 +7,7 @@ using Synod.Server.CommandLine;
 namespace Synod.Server.Commands;
 
 /// <summary>
-/// The commands for clients: put, get, del, watch and status. <see cref="ClientActions"/> implements them.
+/// The commands for clients: put, get, del, watch, status and check. <see cref="ClientActions"/> implements them.
 /// </summary>
 internal static class ClientCommands
 {
@@ -137,6 +137,32 @@ internal static class ClientCommands
         Bind(
             command, (parsed, actions, cancellation) => actions.StatusAsync(parsed.GetValue(json), cancellation),
             "Client addresses, comma-separated. The first node that answers lists the other members.");
+        return command;
+    }
+
+    /// <summary>`synod check`.</summary>
+    public static Command Check()
+    {
+        var json = Json();
+        var ignore = new Option<string[]>("--ignore")
+        {
+            Description = "Checks whose findings you accept, comma-separated. Each finding begins with its check.",
+            HelpName = "check,...",
+        };
+        var command = new Command(
+            "check",
+            "List what would hurt a running cluster later, each with its remedy: flags that could found a second\n" +
+            "cluster, no TLS or users, certificates that end or would be refused, wrong clocks, slow disks, limits\n" +
+            "that are nearly reached, mixed versions, and members that do not answer. The exit code is 0 if nothing\n" +
+            "was found, and 1 after a finding or if the cluster could not be checked.\n\n" +
+            "  synod check --endpoints 10.0.0.1:2379\n  synod check --json --ignore no_tls,no_users") { json, ignore };
+        Bind(
+            command,
+            (parsed, actions, cancellation) => actions.CheckAsync(
+                parsed.GetValue(json),
+                string.Join(',', parsed.GetValue(ignore) ?? []).Split(',', StringSplitOptions.TrimEntries),
+                cancellation),
+            "Client addresses, comma-separated. The first node that answers reports for all members.");
         return command;
     }
 

@@ -286,6 +286,37 @@ public sealed class ClientActionsTests : IDisposable
     }
 
     [Fact]
+    public async Task Status_shows_the_warnings_about_clocks_and_disks()
+    {
+        await using var server = await TestServer.StartAsync(page: """
+            {"state":"ready","problem":"","failuresTolerated":1,"warnings":[{"text":"n3: its clock is wrong."}]}
+            """);
+        Assert.Equal(0, await Actions(server.Endpoint).StatusAsync(json: false, default));
+        Assert.StartsWith("Warning: n3: its clock is wrong.\n", Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Check_asks_the_next_endpoint_and_prints_each_remedy_once_and_no_control_character()
+    {
+        await using var server = await TestServer.StartAsync(page: """
+            {"findings":[{"check":"a","member":"n1","problem":"x\u001b[2J","remedy":"Do."},
+            {"check":"a","member":"n2","problem":"y","remedy":"Do."},
+            {"check":"bb","member":"","problem":"z","remedy":"Undo."},
+            {"check":"c","member":"","problem":"accepted","remedy":"None."}]}
+            """);
+        Assert.Equal(1, await Actions(TestServer.Closed(), server.Endpoint).CheckAsync(json: false, ["c"], default));
+        Assert.Equal("a   n1: x [2J.\na   n2: y.\n    Remedy: Do.\nbb  z.\n    Remedy: Undo.\n", Output);
+    }
+
+    [Fact]
+    public async Task Check_fails_if_the_answer_is_no_list_of_findings()
+    {
+        await using var server = await TestServer.StartAsync(page: "{}");
+        Assert.Equal(1, await Actions(server.Endpoint).CheckAsync(json: true, [], default));
+        Assert.EndsWith("synod: the cluster was not checked\n", Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_saved_snapshot_replaces_a_file_only_with_force_and_leaves_no_incomplete_file()
     {
         await using var server = await TestServer.StartAsync(async context =>

@@ -5,7 +5,7 @@ import { logIn, logOut, reports, token } from './api.js';
 import { cluster, healthOf, take } from './cluster.js';
 import { action, hasUnsavedText, heading, mayDiscardText } from './widgets.js';
 import { overview } from './pages/overview.js';
-import { alarms, groups, members } from './pages/tables.js';
+import { alarms, check, groups, members } from './pages/tables.js';
 import { keys } from './pages/keys.js';
 import { buckets, objects, registers, tree } from './pages/stores.js';
 import { tables } from './pages/rows.js';
@@ -15,7 +15,7 @@ const RECONNECT_MS = 1000;
 const POLLING_MS = 300000;
 const STORE_PAGES = ['tables', 'registers', 'objects', 'buckets', 'tree'];
 const pages = {
-  overview, members, groups, alarms, keys, tables, registers, objects, buckets, tree, leases, locks, elections,
+  overview, members, groups, alarms, check, keys, tables, registers, objects, buckets, tree, leases, locks, elections,
 };
 let page, leaving;
 

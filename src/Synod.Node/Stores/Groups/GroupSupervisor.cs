@@ -42,6 +42,9 @@ internal sealed class GroupSupervisor(GroupHost first, GroupOptions options, Sto
     public StoreStatus Status => _current.Copy.Check();
 
     /// <inheritdoc/>
+    public StoreWork Work => StoreWork.Of(_current.Node);
+
+    /// <inheritdoc/>
     public bool IsDiskFull => _current.Node.Status.NoSpace is not null;
 
     /// <inheritdoc/>

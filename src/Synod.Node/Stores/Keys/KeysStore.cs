@@ -53,6 +53,8 @@ internal sealed class KeysStore : IHostedStore, IStoreShortage
 
     public StoreStatus Status => _copy.Check();
 
+    public StoreWork Work => StoreWork.Of(Node);
+
     public bool IsDiskFull => Node.Status.NoSpace is not null;
 
     /// <summary>Whether clients of all stores must be users.</summary>

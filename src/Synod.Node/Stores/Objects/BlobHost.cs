@@ -67,6 +67,8 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
     public StoreStatus Status =>
         _copy.Check(_registers.Status, Node.Counters.HasCaughtUp, Node.Counters.Missing, Node.Counters.Repaired);
 
+    public StoreWork Work => _registers.Work;
+
     public bool IsDiskFull => _registers.IsDiskFull || !_chunks!.HasRoom || Node.Counters.WasDiskFull;
 
     public long MissingChunks => Node.Counters.Missing;

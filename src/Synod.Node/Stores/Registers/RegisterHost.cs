@@ -59,6 +59,9 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
         Copy.Check(_hasFailed || Node.Fault is not null, Node.Counters.CatchUps, Node.Counters.CaughtUp);
 
     /// <inheritdoc/>
+    public StoreWork Work => new(Node.Records, HasError: IsDiskFull || _hasFailed || Node.Fault is not null);
+
+    /// <inheritdoc/>
     public bool IsDiskFull => Volatile.Read(ref _diskTrouble) is not null;
 
     /// <summary>Decides when the registers vote, and whether they are ready.</summary>

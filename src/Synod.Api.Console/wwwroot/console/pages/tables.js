@@ -48,3 +48,10 @@ export const alarms = tablePage(
     badge(alarm.kind, 'bad'), nameOf(report.members.find(m => m.id === alarm.member) ?? { id: alarm.member }),
     EFFECTS[alarm.kind], button('Disarm', action(() => disarm(alarm)), { class: 'small' }),
   ]), 'No alarm is raised.');
+
+export const check = tablePage(
+  'Check', 'What would hurt later, from the reports of all members. The command synod check prints the same list.',
+  ['Check', 'Member', 'Problem', 'Remedy'],
+  report => (report.findings ?? []).map(finding => [
+    code(finding.check), h('b', {}, finding.member || 'all'), finding.problem, finding.remedy,
+  ]), 'Nothing was found.');

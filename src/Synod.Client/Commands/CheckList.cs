@@ -1,0 +1,156 @@
+using System.Net;
+using System.Text.Json;
+using Grpc.Core;
+using Synod.Client.Etcd;
+
+namespace Synod.Client.Commands;
+
+/// <summary>
+/// The output of <c>synod check</c>. Each member has the reports of all others and applies the rules, so one answer is
+/// enough. That also covers embedded members without a client address.
+/// </summary>
+internal sealed class CheckList(
+    IReadOnlyList<Uri> endpoints, TimeSpan timeout, ClientCredentials credentials, TextWriter output, TextWriter error)
+{
+    private readonly List<string> _failures = [];
+
+    /// <summary>An endpoint that answers but lacks the page. Its cluster can have members of a later release.</summary>
+    private Uri? _older;
+
+    /// <param name="json">Whether each finding is a line of JSON.</param>
+    /// <param name="ignored">The checks whose findings are left out.</param>
+    /// <param name="cancellation">Ends the command.</param>
+    /// <returns><see cref="ExitCode.Ok"/> only if the cluster was checked, and nothing was found.</returns>
+    public async Task<int> PrintAsync(bool json, IReadOnlyCollection<string> ignored, CancellationToken cancellation)
+    {
+        var all = await AskAsync(endpoints, cancellation).ConfigureAwait(false);
+        if (all is null && _older is not null)
+        {
+            var others = await OtherMembersAsync(_older, cancellation).ConfigureAwait(false);
+            all = await AskAsync(others, cancellation).ConfigureAwait(false);
+        }
+        if (all is null)
+        {
+            foreach (var failure in _failures.Append("the cluster was not checked").Distinct())
+            {
+                await error.WriteLineAsync($"synod: {failure}").ConfigureAwait(false);
+            }
+            return ExitCode.Failed;
+        }
+        var findings = all.FindAll(finding => !ignored.Contains(finding.Check));
+        foreach (var line in json ? findings.Select(Json) : Lines(findings))
+        {
+            await output.WriteLineAsync(line).ConfigureAwait(false);
+        }
+        return findings.Count == 0 ? ExitCode.Ok : ExitCode.Failed;
+    }
+
+    /// <summary>Findings that follow each other share the line with their remedy.</summary>
+    private static IEnumerable<string> Lines(List<Finding> findings)
+    {
+        List<string[]> rows = [];
+        for (var i = 0; i < findings.Count; i++)
+        {
+            var (check, member, problem, remedy) = findings[i];
+            rows.Add([check, member.Length > 0 ? $"{member}: {problem}." : $"{problem}."]);
+            if (i + 1 == findings.Count || findings[i + 1].Remedy != remedy)
+            {
+                rows.Add(["", $"Remedy: {remedy}"]);
+            }
+        }
+        // The subject of a certificate could otherwise control the terminal.
+        return rows.Count == 0 ? ["Nothing was found."] : Columns.Align(rows)
+            .Select(static line => string.Concat(line.Select(static each => char.IsControl(each) ? ' ' : each)));
+    }
+
+    private static string Json(Finding finding) => JsonText.Write(json =>
+    {
+        json.WriteString("check", finding.Check);
+        json.WriteString("member", finding.Member);
+        json.WriteString("problem", finding.Problem);
+        json.WriteString("remedy", finding.Remedy);
+    });
+
+    private static List<Finding> Read(byte[] page)
+    {
+        using var document = JsonDocument.Parse(page);
+        return
+        [
+            .. document.RootElement.GetProperty("findings").EnumerateArray().Select(static each => new Finding(
+                Text(each, "check"), Text(each, "member"), Text(each, "problem"), Text(each, "remedy"))),
+        ];
+
+        static string Text(JsonElement finding, string name) => finding.GetProperty(name).GetString() ?? "";
+    }
+
+    /// <summary>The findings of the first endpoint that has them; null if none has.</summary>
+    private async Task<List<Finding>?> AskAsync(IEnumerable<Uri> asked, CancellationToken cancellation)
+    {
+        foreach (var endpoint in asked)
+        {
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            deadline.CancelAfter(timeout);
+            try
+            {
+                return await AskAsync(endpoint, deadline.Token).ConfigureAwait(false);
+            }
+            catch (EtcdException failure)
+            {
+                _failures.Add(FailureText.Of(failure));
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                _failures.Add(FormattableString.Invariant(
+                    $"{endpoint.Authority}: no answer within {timeout.TotalSeconds:0.###} s"));
+            }
+            catch (Exception e) when (
+                e is HttpRequestException or JsonException or InvalidOperationException or KeyNotFoundException)
+            {
+                _failures.Add($"{endpoint.Authority}: its answer cannot be read: {e.Message}");
+            }
+        }
+        return null;
+    }
+
+    private async Task<List<Finding>> AskAsync(Uri endpoint, CancellationToken cancellation)
+    {
+        using var client = new EtcdClient([endpoint], timeout, credentials: credentials);
+        using var answer = await client.GetAsync("/check", cancellation).ConfigureAwait(false);
+        if (answer.IsSuccessStatusCode)
+        {
+            return Read(await answer.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false));
+        }
+        _older ??= answer.StatusCode == HttpStatusCode.NotFound ? endpoint : null;
+        var why = answer.StatusCode switch
+        {
+            HttpStatusCode.NotFound =>
+                "it cannot check its cluster, because it runs release 0.3.0, an earlier one, or etcd; upgrade it",
+            HttpStatusCode.Unauthorized => FailureText.NeedsUser,
+            HttpStatusCode.ServiceUnavailable => "it is not part of a cluster now, or it is busy; see synod status",
+            var status => $"it answers with the HTTP status {(int)status}",
+        };
+        throw new EtcdException(StatusCode.Unavailable, RequestOutcome.NotDone, $"{endpoint.Authority}: {why}");
+    }
+
+    private async Task<List<Uri>> OtherMembersAsync(Uri asked, CancellationToken cancellation)
+    {
+        using var client = new EtcdClient([asked], timeout, credentials: credentials);
+        try
+        {
+            var list = await client.MemberListAsync(cancellation).ConfigureAwait(false);
+            return
+            [
+                .. list.Members.SelectMany(static member => member.ClientURLs)
+                    .Select(static url => Uri.TryCreate(url, UriKind.Absolute, out var endpoint) ? endpoint : null)
+                    .OfType<Uri>().Where(static url => url.Scheme is "http" or "https").Except(endpoints),
+            ];
+        }
+        catch (EtcdException failure)
+        {
+            _failures.Add($"cannot list the members: {FailureText.Of(failure)}");
+            return [];
+        }
+    }
+
+    private sealed record Finding(string Check, string Member, string Problem, string Remedy);
+}

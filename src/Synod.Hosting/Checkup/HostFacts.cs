@@ -1,0 +1,143 @@
+using Synod.Hosting.Cluster;
+using Synod.Hosting.Http;
+using Synod.Hosting.Metrics;
+using Synod.Hosting.Security;
+using Synod.Node;
+using Synod.Node.Checkup;
+using Synod.Storage.Disks;
+
+namespace Synod.Hosting.Checkup;
+
+/// <summary>
+/// The facts of a member that only its host knows: addresses, certificates and limits. A timer samples those that cost
+/// time or need the disk, so that a disk that hangs blocks no report. Any thread may read them.
+/// </summary>
+internal sealed class HostFacts : IDisposable
+{
+    private static readonly TimeSpan SampleEvery = TimeSpan.FromSeconds(5);
+
+    private readonly NodeLife _life;
+    private readonly HttpHost _http;
+    private readonly NodeTls _tls;
+    private readonly string? _plainPeerUrl;
+    private readonly ITimer _timer;
+    private volatile LimitUse[] _sampled = [];
+    private volatile string? _refusal;
+    private int _isSampling;
+
+    /// <param name="life">The node.</param>
+    /// <param name="http">Its server.</param>
+    /// <param name="tls">Its certificates, which learn here which hosts they must name.</param>
+    /// <param name="plainPeerUrl">Its address for peers, if that has no encryption.</param>
+    public HostFacts(NodeLife life, HttpHost http, NodeTls tls, string? plainPeerUrl)
+    {
+        (_life, _http, _tls, _plainPeerUrl) = (life, http, tls, plainPeerUrl);
+        tls.Peers?.ExpectHosts(PeerHosts);
+        tls.Clients?.ExpectHosts(ClientHosts);
+        _timer = http.Time.CreateTimer(_ => Sample(), null, TimeSpan.Zero, SampleEvery);
+    }
+
+    public MemberFacts Read()
+    {
+        var first = _tls.Endpoints.MinBy(static endpoint => endpoint.Expiry);
+        var refusedChange = _tls.Endpoints.Select(static each => each.RefusedChange).OfType<string>().FirstOrDefault();
+        return new MemberFacts
+        {
+            PlainUrls = [.. PlainClientUrls(), .. PlainPeerUrls()],
+            CertificateEnd = first?.Expiry ?? DateTimeOffset.MaxValue,
+            CertificateName = first?.FirstToEnd ?? "",
+            CertificateProblem = refusedChange ?? _refusal ?? "",
+            Limits = [.. CountedLimits(), .. _sampled],
+        };
+    }
+
+    public void Dispose() => _timer.Dispose();
+
+    private IEnumerable<string> PeerHosts() =>
+        _life.Keys.Node.Membership.List?.Find(_life.Keys.Node.Status.Self) is { } own
+        && NodeUrl.TryParsePeer(own.PeerUrl, out var url, out _) && url.IsTls
+            ? [url.Host]
+            : [];
+
+    private IEnumerable<string> ClientHosts() =>
+    [
+        .. _life.Context.Settings.AdvertiseClientUrls.Where(static url => url.IsTls).Select(static url => url.Host),
+        .. _http.Listening.Where(static address => address.IsTls)
+            .Select(static address => address.Listen.IPEndPoint?.Address.ToString()).OfType<string>(),
+    ];
+
+    /// <summary>A plain port on loopback beside ports with TLS is a choice, and no omission.</summary>
+    private IEnumerable<string> PlainClientUrls() =>
+        from address in _http.Listening
+        where address is { IsTls: false, Listen.SocketPath: null }
+            && (NodeTls.IsExposed(address.Url) || !_http.Listening.Any(static other => other.IsTls))
+        select address.Url;
+
+    /// <summary>A lone member on loopback sends nothing to a peer.</summary>
+    private IEnumerable<string> PlainPeerUrls() =>
+        _plainPeerUrl is { } url && (NodeTls.IsExposed(url) || _life.Keys.Node.Members.Count > 1) ? [url] : [];
+
+    private IEnumerable<LimitUse> CountedLimits()
+    {
+        var (limits, keys) = (_life.Context.Limits, _life.Keys.Service.Figures.Used);
+        yield return new(LimitKind.Quota, keys.TotalUsedBytes, limits.TotalQuota.BytesMax);
+        if (limits.Quota.BytesMax < limits.TotalQuota.BytesMax)
+        {
+            yield return new(LimitKind.StoreMemory, keys.UsedBytes, limits.Quota.BytesMax, "keys");
+        }
+        foreach (var entry in limits.Ledger.Entries.Where(static entry => entry.IsData && entry.Share.Used is not null))
+        {
+            yield return new(LimitKind.StoreMemory, entry.Share.Used!(), entry.Share.BytesMax, entry.Part);
+        }
+        yield return new(LimitKind.Connections, _http.Connections.Open, _http.Connections.OpenMax);
+    }
+
+    /// <summary>A sample that waits for the disk holds only one thread, because the later ones are skipped.</summary>
+    private void Sample()
+    {
+        if (Interlocked.Exchange(ref _isSampling, 1) == 1)
+        {
+            return;
+        }
+        var refusal = _tls.Endpoints.Select(static endpoint => endpoint.Review()).OfType<string>().FirstOrDefault();
+        if (refusal is not null && refusal != _refusal)
+        {
+            _life.Context.Setup.Log.CertificateInUseIsRefused(refusal);
+        }
+        _refusal = refusal;
+        _sampled = [.. MeasureHeap(), .. MeasureFiles()];
+        Volatile.Write(ref _isSampling, 0);
+    }
+
+    /// <summary>Only a full collection shows what is in use.</summary>
+    private static LimitUse[] MeasureHeap()
+    {
+        var last = new[] { GCKind.FullBlocking, GCKind.Background }.Select(GC.GetGCMemoryInfo).MaxBy(gc => gc.Index);
+        return [new(LimitKind.Heap, last.HeapSizeBytes - last.FragmentedBytes, last.TotalAvailableMemoryBytes)];
+    }
+
+    private List<LimitUse> MeasureFiles()
+    {
+        var (files, directory) = (_life.Context.Machine.Files, _life.Context.Settings.DataDirectory);
+        List<LimitUse> uses = [];
+        try
+        {
+            if (!files.IsInMemory)
+            {
+                var (space, capacity) = (files.SpaceOf(directory), files.CapacityOf(directory));
+                uses.Add(new(LimitKind.Disk, capacity - space.FreeBytes, capacity));
+                uses.Add(new(LimitKind.Inodes, (long)(space.Inodes - space.FreeInodes), (long)space.Inodes));
+            }
+            if (FileDescriptors.Read() is { Limit: < int.MaxValue } descriptors)
+            {
+                uses.Add(new(LimitKind.OpenFiles, descriptors.Open, (long)descriptors.Limit));
+            }
+            return uses;
+        }
+        catch (Exception e) when (DiskErrors.IsFailure(e))
+        {
+            // The process has no free descriptor, or its directory is gone. The journal and the listener report both.
+            return [.. _sampled.Where(static use => use.Kind != LimitKind.Heap)];
+        }
+    }
+}

@@ -1,0 +1,159 @@
+using static System.FormattableString;
+
+namespace Synod.Node.Checkup;
+
+/// <summary>
+/// Decides from the reports of all members what would hurt later. <c>synod check</c> and the console only show it.
+/// </summary>
+internal static class CheckRules
+{
+    /// <summary>An election needs two writes within its timeout, and fails on disks that are twice as slow.</summary>
+    private static readonly TimeSpan SlowWrite = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>As in the alert for Prometheus.</summary>
+    private static readonly TimeSpan RenewBefore = TimeSpan.FromDays(30);
+
+    public static bool IsSlow(TimeSpan writeTime) => writeTime >= SlowWrite;
+
+    /// <summary>What hurts already comes first. Findings of the same check follow each other.</summary>
+    public static List<Finding> Findings(ClusterFacts cluster)
+    {
+        var reported = cluster.Members.Where(static member => member.Facts is not null).ToList();
+        IEnumerable<Finding> all =
+        [
+            .. OfWeaknesses(cluster), .. OfAlarms(cluster), .. Warnings(cluster.Members),
+            .. reported.SelectMany(member => OfCertificates(member.Name, member.Facts!, cluster.Now)),
+            .. reported.SelectMany(static member => OfMachine(member.Name, member.Facts!)),
+            .. reported.SelectMany(static member => OfSettings(member.Name, member.Facts!)),
+            .. OfUsers(cluster), .. OfVersions(cluster.Members), .. OfMissingFacts(cluster.Members),
+        ];
+        return [.. all.GroupBy(static finding => finding.Check).SelectMany(static same => same)];
+    }
+
+    /// <summary>The findings that the status shows too: wrong clocks and slow disks.</summary>
+    public static IEnumerable<Finding> Warnings(IReadOnlyList<CheckedMember> members)
+    {
+        var differences = ClockRules.Differences(members);
+        foreach (var (member, ahead) in differences)
+        {
+            if (ClockRules.IsWrong(ahead))
+            {
+                yield return new(
+                    "clock", member, $"its clock is {ClockRules.Describe(member, differences)}",
+                    "Synchronize the clocks of all machines, for example with NTP.");
+            }
+        }
+        foreach (var member in members)
+        {
+            if (member.Facts?.WriteTime is { } time && IsSlow(time))
+            {
+                yield return new(
+                    "disk_slow", member.Name,
+                    Invariant($"its disk is slow: a write of a journal takes {time.TotalMilliseconds:f0} ms or more"),
+                    "Move the data directory to a faster disk, or move other programs away from it.");
+            }
+        }
+    }
+
+    /// <summary>A silent learner weakens no store, so it gets a finding of its own.</summary>
+    private static IEnumerable<Finding> OfWeaknesses(ClusterFacts cluster) =>
+    [
+        .. from weakness in cluster.Weaknesses
+           let stores = weakness.Cause == "down" ? "" : $"{string.Join(", ", weakness.Stores)}: "
+           select new Finding(weakness.Cause, weakness.Member, stores + weakness.Problem, weakness.Remedy),
+        .. from member in cluster.Members
+           where member.IsSilent && cluster.Weaknesses.All(weakness => weakness.Member != member.Name)
+           select new Finding(
+               "down", member.Name, "the member does not answer",
+               "Start it, and check its log and the network. If it is lost, run synod member remove."),
+    ];
+
+    private static IEnumerable<Finding> OfAlarms(ClusterFacts cluster) =>
+        from kind in cluster.Alarms
+        select new Finding(
+            "alarm", "", $"the alarm {kind} is raised, so writes are refused",
+            "Remove the cause that the log names, and run etcdctl alarm disarm if the alarm stays.");
+
+    private static IEnumerable<Finding> OfCertificates(string member, MemberFacts facts, DateTimeOffset now)
+    {
+        if (facts.CertificateEnd - now < RenewBefore)
+        {
+            var verb = facts.CertificateEnd < now ? "has ended" : "ends";
+            yield return new(
+                "certificate_ends", member,
+                Invariant($"the certificate {facts.CertificateName} {verb} on {facts.CertificateEnd.UtcDateTime:u}"),
+                "Renew it, or replace the authority if it is that one. A member loads new files without a restart.");
+        }
+        if (facts.CertificateProblem.Length > 0)
+        {
+            yield return new(
+                "certificate_refused", member, facts.CertificateProblem.TrimEnd('.'),
+                "Correct the TLS files before this member or another one restarts.");
+        }
+    }
+
+    private static IEnumerable<Finding> OfMachine(string member, MemberFacts facts)
+    {
+        if (facts.DamagedFiles > 0)
+        {
+            yield return new(
+                "disk_damaged", member, Invariant($"damaged files found since its start: {facts.DamagedFiles}"),
+                "Replace its disk.");
+        }
+        foreach (var finding in facts.Limits.Select(use => LimitRules.Judge(member, use)).OfType<Finding>())
+        {
+            yield return finding;
+        }
+    }
+
+    private static IEnumerable<Finding> OfSettings(string member, MemberFacts facts)
+    {
+        if (facts.CouldFoundCluster)
+        {
+            yield return new(
+                "founding", member, "its flags could found a second cluster after the loss of its disk",
+                "Set --initial-cluster-state existing, or Join in an application, and restart the member.");
+        }
+        if (facts.PlainUrls.Count > 0)
+        {
+            yield return new(
+                "no_tls", member, $"it listens without TLS on {string.Join(", ", facts.PlainUrls)}",
+                "Turn on TLS with synod certs and --certs, or keep these ports in a private network.");
+        }
+    }
+
+    /// <summary>An application that has no port for clients needs no users.</summary>
+    private static IEnumerable<Finding> OfUsers(ClusterFacts cluster) =>
+        cluster.NeedsLogin || !cluster.Members.Any(static member => member.HasClientAddress) ? [] :
+        [
+            new Finding(
+                "no_users", "", "authentication is off, so every client that can connect may change all data",
+                "Add the user root and the users of your clients, and run etcdctl auth enable."),
+        ];
+
+    private static IEnumerable<Finding> OfVersions(IReadOnlyList<CheckedMember> members)
+    {
+        var versions = members.Where(static member => member.Version.Length > 0)
+            .GroupBy(static member => member.Version, static member => member.Name)
+            .Select(static same => $"{same.Key} on {string.Join(", ", same)}").ToList();
+        return versions.Count < 2 ? [] :
+        [
+            new Finding(
+                "versions", "", $"the members run different versions: {string.Join("; ", versions)}",
+                "Finish the upgrade, or roll it back."),
+        ];
+    }
+
+    /// <summary>Otherwise a short list would pass for a good result.</summary>
+    private static IEnumerable<Finding> OfMissingFacts(IReadOnlyList<CheckedMember> members) =>
+        from member in members
+        where member is { Facts: null, IsSilent: false }
+        select member.IsOlder
+            ? new Finding(
+                "unchecked", member.Name,
+                "it runs release 0.3.0 or an earlier one, which cannot report its flags, TLS, clock, disk and limits",
+                "Upgrade it, and check again.")
+            : new Finding(
+                "unchecked", member.Name, "it has not yet reported its flags, TLS, clock, disk and limits",
+                "Check again in a few seconds.");
+}

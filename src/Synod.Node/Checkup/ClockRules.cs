@@ -1,0 +1,45 @@
+using System.Globalization;
+
+namespace Synod.Node.Checkup;
+
+/// <summary>Decides whose wall clock is wrong.</summary>
+internal static class ClockRules
+{
+    /// <summary>The limit of etcd.</summary>
+    public static readonly TimeSpan DifferenceMax = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// How far each known clock is ahead of the median. So all members name the same one, also the member whose own
+    /// clock is wrong. Of two medians, the one nearer to the own clock counts.
+    /// </summary>
+    public static List<(string Member, TimeSpan Ahead)> Differences(IReadOnlyList<CheckedMember> members)
+    {
+        var known = members.Where(static member => member.ClockOffset is not null)
+            .Select(static member => (member.Name, Offset: member.ClockOffset!.Value)).ToList();
+        if (known.Count == 0)
+        {
+            return [];
+        }
+        var sorted = known.Select(static each => each.Offset).Order().ToList();
+        var (lower, upper) = (sorted[(sorted.Count - 1) / 2], sorted[sorted.Count / 2]);
+        var median = lower.Duration() < upper.Duration() ? lower : upper;
+        return known.ConvertAll(each => (each.Name, each.Offset - median));
+    }
+
+    public static bool IsWrong(TimeSpan ahead) => ahead.Duration() > DifferenceMax;
+
+    /// <summary>
+    /// A phrase such as "2.5 s ahead of the clocks of the other members". Of only two clocks either can be wrong, so it
+    /// then names the other one.
+    /// </summary>
+    public static string Describe(string member, List<(string Member, TimeSpan Ahead)> differences)
+    {
+        var ahead = differences.Find(each => each.Member == member).Ahead;
+        var others = differences.FindAll(each => each.Member != member) is [var only]
+            ? $"the clock of {only.Member}"
+            : "the clocks of the other members";
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{ahead.Duration().TotalSeconds:f1} s {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} {others}");
+    }
+}

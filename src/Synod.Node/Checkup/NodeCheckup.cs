@@ -1,0 +1,99 @@
+using System.Diagnostics.Metrics;
+using Synod.Engine;
+using Synod.Node.Logging;
+using Synod.Node.Stores;
+
+namespace Synod.Node.Checkup;
+
+/// <summary>
+/// Collects the facts of this node and of its peers, so that <see cref="CheckRules"/> can decide. It needs no leader,
+/// no disk and no turn of an actor. Any thread may read it.
+/// </summary>
+internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeHealth health)
+{
+    private readonly StateMachineNode _keys = context.Keys.Node;
+
+    /// <summary>The members whose clocks the log has named. Only <see cref="LogClocks"/> uses it.</summary>
+    private readonly HashSet<string> _wrongClocks = [];
+
+    /// <summary>Returns the facts of the host: addresses, certificates and limits. It must not block.</summary>
+    public Func<MemberFacts> HostFacts { get; set; } = static () => new MemberFacts();
+
+    public IReadOnlyList<Finding> Findings => CheckRules.Findings(
+        new ClusterFacts(context.Machine.Time.GetUtcNow(), Members(OwnFacts()))
+        {
+            NeedsLogin = context.Keys.NeedsLogin,
+            Weaknesses = health.Weaknesses,
+            Alarms =
+            [
+                .. context.Keys.Observer.AlarmsRaised.Select(static alarm => alarm.Kind.ToString().ToUpperInvariant())
+                    .Distinct(),
+            ],
+        });
+
+    /// <inheritdoc cref="CheckRules.Warnings"/>
+    public IEnumerable<Finding> Warnings => CheckRules.Warnings(Members(OwnFacts()));
+
+    public MemberFacts OwnFacts() => HostFacts() with
+    {
+        CouldFoundCluster = context.Settings.CouldFoundCluster,
+        WriteTime = stalls.WriteTime,
+        DamagedFiles = context.Journals.DamageFound,
+    };
+
+    /// <summary>Logs each clock that has become wrong, or right again. One thread at a time may call it.</summary>
+    public void LogClocks()
+    {
+        var differences = ClockRules.Differences(Members(own: null));
+        if (differences.Count < 2)
+        {
+            return; // A clock alone agrees with nothing.
+        }
+        foreach (var (member, ahead) in differences)
+        {
+            if (ClockRules.IsWrong(ahead) && _wrongClocks.Add(member))
+            {
+                var difference = ClockRules.Describe(member, differences);
+                context.Setup.Log.ClockDiffers(member, difference);
+            }
+            else if (ahead.Duration() < ClockRules.DifferenceMax / 2 && _wrongClocks.Remove(member))
+            {
+                context.Setup.Log.ClockAgrees(member); // A clock near the limit would otherwise fill the log.
+            }
+        }
+    }
+
+    public void Measure(Meters meters)
+    {
+        var meter = meters.Create("Synod.Hosting");
+        meter.CreateObservableGauge(
+            "synod_disk_slow", () => CheckRules.IsSlow(stalls.WriteTime) ? 1L : 0,
+            description: "1 while most writes of a journal take 200 ms or more.");
+        meter.CreateObservableGauge(
+            "synod_clock_offset_seconds",
+            () => ClockRules.Differences(Members(own: null)).Select(static each => new Measurement<double>(
+                each.Ahead.TotalSeconds, new KeyValuePair<string, object?>("member", each.Member))),
+            description: "How far the clock of each member is ahead of the median of all members.");
+    }
+
+    private List<CheckedMember> Members(MemberFacts? own)
+    {
+        var (self, reports) = (_keys.Status.Self, context.Links.Reports);
+        return
+        [
+            .. from member in _keys.Members
+               let isSelf = member.Id == self
+               let isSilent = !isSelf && health.ReportsOf(member.Id) is null
+               select new CheckedMember(
+                   _keys.Membership.List?.Find(member.Id)?.ToString() ?? member.Name,
+                   isSelf ? own : isSilent ? null : reports.FactsOf(member.Id))
+               {
+                   Version = member.ProductVersion,
+                   HasClientAddress = member.ClientUrls.Count > 0,
+                   IsSilent = isSilent,
+                   IsOlder = reports.IsOlder(member.Id),
+                   ClockOffset = isSelf ? TimeSpan.Zero : reports.ClockOffsetOf(member.Id),
+               },
+        ];
+    }
+}

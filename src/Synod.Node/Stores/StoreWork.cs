@@ -1,0 +1,27 @@
+using Synod.Engine;
+
+namespace Synod.Node.Stores;
+
+/// <summary>A sample of the work of one store, for the <see cref="StallWatch"/>.</summary>
+/// <param name="Records">The last record of its journal, and the last durable one.</param>
+/// <param name="HasError">Whether a full disk or a fault explains why records wait.</param>
+/// <param name="IsApplyStalled">See <see cref="NodeStatus.IsApplyStalled"/>.</param>
+internal readonly record struct StoreWork(
+    (ulong Asked, ulong Durable) Records, bool HasError, bool IsApplyStalled = false)
+{
+    public static StoreWork Of(StateMachineNode log)
+    {
+        var status = log.Status;
+        return status.Fault is null
+            ? new(log.Records, HasError: status.NoSpace is not null, status.IsApplyStalled)
+            : new(log.Records, HasError: true);
+    }
+}
+
+/// <summary>The part of a store that makes no progress. The numbers are on the wire.</summary>
+internal enum StalledPart : byte
+{
+    None = 0,
+    Disk = 1,
+    Apply = 2,
+}

@@ -1,0 +1,139 @@
+using Synod.Contracts.Messages;
+using Synod.Engine.Groups;
+using Synod.Engine.Lifecycle;
+using Synod.Engine.Membership;
+using Synod.Node.Checkup;
+using Synod.Node.Stores;
+
+namespace Synod.Node.Strength;
+
+/// <summary>What a member tells its peers about itself, as a version of <see cref="PacketKind.Membership"/>.</summary>
+/// <param name="Copies">Its copies that are not sound.</param>
+/// <param name="Facts">Null between this node and a peer below <see cref="Contracts.LinkLevel.Facts"/>.</param>
+/// <param name="Clock">It has a meaning only beside facts.</param>
+internal sealed record ReportPacket(
+    IReadOnlyList<CopyReport> Copies, MemberFacts? Facts = null, ClockReading Clock = default)
+{
+    /// <summary>The version of release 0.3.0, which would count the other one as malformed.</summary>
+    private const byte OnlyCopies = 8;
+    private const byte WithFacts = 9;
+
+    /// <summary>The most addresses, and the most limits, in a packet.</summary>
+    private const int ListedMax = 64;
+
+    /// <summary>Longer times come from a faulty peer, and their sums could overflow.</summary>
+    private static readonly TimeSpan TimeMax = DateTimeOffset.MaxValue - DateTimeOffset.UnixEpoch;
+
+    /// <summary>Returns null if the bytes are another packet, or malformed.</summary>
+    public static ReportPacket? Read(ReadOnlyMemory<byte> packet)
+    {
+        if (packet.Span is not [(byte)PacketKind.Membership, (OnlyCopies or WithFacts) and var version, ..])
+        {
+            return null;
+        }
+        var r = new ByteReader(packet);
+        r.Skip(2);
+        var clock = version == WithFacts
+            ? new ClockReading(Time(ref r), Time(ref r), Time(ref r), Time(ref r))
+            : default;
+        var facts = version == WithFacts ? ReadFacts(ref r) : null;
+        List<CopyReport> copies = [];
+        while (!r.IsAtEnd && copies.Count < SharedLinks.GroupsMax)
+        {
+            copies.Add(new CopyReport(r.Text(), (StoreCondition)r.U8(), r.Text(), r.Flag(), r.I64())
+            {
+                Stalled = facts is null ? StalledPart.None : (StalledPart)r.U8(),
+            });
+        }
+        return r.IsBad || !r.IsAtEnd ? null : new ReportPacket(copies, facts, clock);
+    }
+
+    public ReadOnlyMemory<byte> Write()
+    {
+        var writer = new ByteWriter(512);
+        writer.U8((byte)PacketKind.Membership);
+        writer.U8(Facts is null ? OnlyCopies : WithFacts);
+        if (Facts is not null)
+        {
+            Array.ForEach([Clock.Wall, Clock.SentAt, Clock.Echo, Clock.EchoHeld], time => Write(writer, time));
+            Write(writer, Facts);
+        }
+        foreach (var copy in Copies)
+        {
+            Write(writer, copy.Store);
+            writer.U8((byte)copy.Condition);
+            Write(writer, copy.Problem);
+            writer.Flag(copy.IsDiskFull);
+            writer.I64(copy.MissingChunks);
+            if (Facts is not null)
+            {
+                writer.U8((byte)copy.Stalled);
+            }
+        }
+        return writer.Memory;
+    }
+
+    private static void Write(ByteWriter writer, MemberFacts facts)
+    {
+        writer.Flag(facts.CouldFoundCluster);
+        Write(writer, facts.WriteTime);
+        writer.I64(facts.DamagedFiles);
+        Write(writer, facts.CertificateEnd - DateTimeOffset.UnixEpoch);
+        Write(writer, facts.CertificateName);
+        Write(writer, facts.CertificateProblem);
+        writer.U8((byte)Math.Min(facts.PlainUrls.Count, ListedMax));
+        foreach (var url in facts.PlainUrls.Take(ListedMax))
+        {
+            Write(writer, url);
+        }
+        writer.U8((byte)Math.Min(facts.Limits.Count, ListedMax));
+        foreach (var limit in facts.Limits.Take(ListedMax))
+        {
+            writer.U8((byte)limit.Kind);
+            writer.I64(limit.Used);
+            writer.I64(limit.Max);
+            Write(writer, limit.Store);
+        }
+    }
+
+    private static MemberFacts ReadFacts(ref ByteReader r)
+    {
+        var facts = new MemberFacts
+        {
+            CouldFoundCluster = r.Flag(),
+            WriteTime = Time(ref r),
+            DamagedFiles = r.I64(),
+            CertificateEnd = DateTimeOffset.UnixEpoch + Time(ref r),
+            CertificateName = r.Text(),
+            CertificateProblem = r.Text(),
+        };
+        List<string> urls = [];
+        for (var left = r.U8(); left > 0; left--)
+        {
+            urls.Add(r.Text());
+        }
+        List<LimitUse> limits = [];
+        for (var left = r.U8(); left > 0; left--)
+        {
+            limits.Add(new LimitUse((LimitKind)r.U8(), r.I64(), r.I64(), r.Text()));
+        }
+        return facts with { PlainUrls = urls, Limits = limits };
+    }
+
+    private static void Write(ByteWriter writer, string text) => writer.Text(new string(
+        [.. text.Take(MemberEntry.TextCharactersMax).Select(static each => char.IsControl(each) ? ' ' : each)]));
+
+    /// <summary>A clock before 1970 is sent as that year, so that the rest of the report still arrives.</summary>
+    private static void Write(ByteWriter writer, TimeSpan time) => writer.I64(Math.Max(0, time.Ticks));
+
+    private static TimeSpan Time(ref ByteReader r)
+    {
+        var ticks = r.I64();
+        if (ticks < 0 || ticks > TimeMax.Ticks)
+        {
+            r.Bad();
+            return TimeSpan.Zero;
+        }
+        return TimeSpan.FromTicks(ticks);
+    }
+}

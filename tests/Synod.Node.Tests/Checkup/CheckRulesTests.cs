@@ -1,0 +1,96 @@
+using Synod.Hosting;
+using Synod.Node.Checkup;
+
+namespace Synod.Node.Tests.Checkup;
+
+public sealed class CheckRulesTests
+{
+    private static readonly DateTimeOffset Now = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    private static readonly MemberFacts SoundFacts = new()
+    {
+        WriteTime = TimeSpan.FromMilliseconds(150),
+        CertificateEnd = Now.AddDays(31),
+        CertificateName = "CN=root",
+        Limits = [new(LimitKind.Quota, 79, 100), new(LimitKind.Inodes, 0, 0), new((LimitKind)200, 100, 100)],
+    };
+
+    private static readonly CheckedMember Sound =
+        new("n1", SoundFacts) { Version = "1", HasClientAddress = true, ClockOffset = TimeSpan.Zero };
+
+    [Fact]
+    public void A_sound_cluster_has_no_finding() => Assert.Empty(CheckRules.Findings(ClusterWith(Sound)));
+
+    [Theory]
+    [InlineData("founding", "second cluster")]
+    [InlineData("no_tls", "on http://10.0.0.3:2379, redis://10.0.0.3:6379")]
+    [InlineData("certificate_ends", "CN=root ends on 2030-01-30")]
+    [InlineData("certificate_refused", "n3.crt is wrong")]
+    [InlineData("disk_slow", "250 ms")]
+    [InlineData("disk_damaged", ": 2")]
+    [InlineData("quota", "80 % of the quota of the keys (8.0 of 10.0 MiB)")]
+    [InlineData("disk_space", "95 % of the inodes")]
+    [InlineData("memory", "the store registers")]
+    [InlineData("connections", "(90 of 100)")]
+    [InlineData("open_files", "(1000 of 1024)")]
+    public void A_fact_that_would_hurt_is_listed_with_its_member(string check, string words)
+    {
+        var facts = check switch
+        {
+            "founding" => SoundFacts with { CouldFoundCluster = true },
+            "no_tls" => SoundFacts with { PlainUrls = ["http://10.0.0.3:2379", "redis://10.0.0.3:6379"] },
+            "certificate_ends" => SoundFacts with { CertificateEnd = Now.AddDays(29) },
+            "certificate_refused" => SoundFacts with { CertificateProblem = "n3.crt is wrong." },
+            "disk_slow" => SoundFacts with { WriteTime = TimeSpan.FromMilliseconds(250) },
+            "disk_damaged" => SoundFacts with { DamagedFiles = 2 },
+            "quota" => SoundFacts with { Limits = [new(LimitKind.Quota, 8 << 20, 10 << 20)] },
+            "disk_space" => SoundFacts with { Limits = [new(LimitKind.Inodes, 95, 100)] },
+            "memory" => SoundFacts with { Limits = [new(LimitKind.StoreMemory, 9, 10, "registers")] },
+            "connections" => SoundFacts with { Limits = [new(LimitKind.Connections, 90, 100)] },
+            _ => SoundFacts with { Limits = [new(LimitKind.OpenFiles, 1000, 1024)] },
+        };
+        AssertOnly(ClusterWith(Sound with { Facts = facts }), check, "n3", words);
+    }
+
+    [Fact]
+    public void A_cluster_needs_users_only_if_clients_can_connect()
+    {
+        AssertOnly(ClusterWith(Sound) with { NeedsLogin = false }, "no_users", "", "authentication is off");
+        Assert.Empty(CheckRules.Findings(new ClusterFacts(Now, [Sound with { HasClientAddress = false }])));
+    }
+
+    [Fact]
+    public void Mixed_versions_are_listed_with_their_members() =>
+        AssertOnly(ClusterWith(Sound with { Version = "2" }), "versions", "", "1 on n1, n2; 2 on n3");
+
+    [Fact]
+    public void An_alarm_is_listed() =>
+        AssertOnly(ClusterWith(Sound) with { Alarms = ["NOSPACE"] }, "alarm", "", "NOSPACE");
+
+    [Theory]
+    [InlineData(true, "release 0.3.0")]
+    [InlineData(false, "not yet reported")]
+    public void A_member_without_facts_does_not_pass_for_sound(bool isOlder, string words) =>
+        AssertOnly(ClusterWith(Sound with { Facts = null, IsOlder = isOlder }), "unchecked", "n3", words);
+
+    [Fact]
+    public void A_silent_member_is_listed_once_whether_it_weakens_a_store_or_not()
+    {
+        var cluster = ClusterWith(Sound with { Facts = null, IsSilent = true });
+        AssertOnly(cluster, "down", "n3", "does not answer");
+        AssertOnly(
+            cluster with { Weaknesses = [new Weakness(["keys"], "n3", "down", "it is silent", "Start it.")] },
+            "down", "n3", "it is silent");
+    }
+
+    private static ClusterFacts ClusterWith(CheckedMember third) =>
+        new(Now, [Sound, Sound with { Name = "n2" }, third with { Name = "n3" }]) { NeedsLogin = true };
+
+    private static void AssertOnly(ClusterFacts cluster, string check, string member, string words)
+    {
+        var finding = Assert.Single(CheckRules.Findings(cluster));
+        Assert.Equal((check, member), (finding.Check, finding.Member));
+        Assert.Contains(words, finding.Problem, StringComparison.Ordinal);
+        Assert.EndsWith(".", finding.Remedy, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,54 @@
+using Synod.Engine.Lifecycle;
+using Synod.Node.Checkup;
+using Synod.Node.Stores;
+using Synod.Node.Strength;
+
+namespace Synod.Node.Tests.Strength;
+
+public sealed class ReportPacketTests
+{
+    private static readonly CopyReport Copy = new("k", StoreCondition.Unavailable, "p") { Stalled = StalledPart.Disk };
+
+    private static readonly ReportPacket Whole = new(
+        [Copy],
+        new MemberFacts
+        {
+            CouldFoundCluster = true,
+            WriteTime = TimeSpan.FromSeconds(1),
+            DamagedFiles = 2,
+            PlainUrls = ["http://a:1"],
+            CertificateName = "CN=a",
+            CertificateProblem = "b",
+            Limits = [new(LimitKind.StoreMemory, 3, 4, "keys")],
+        },
+        new ClockReading(TimeSpan.FromDays(20_000), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(6), default));
+
+    [Fact]
+    public void A_report_without_facts_has_the_bytes_of_the_release() => Assert.Equal(
+        "0208" + "010000006B" + "04" + "0100000070" + "00" + "0000000000000000",
+        Convert.ToHexString(new ReportPacket([Copy]).Write().Span));
+
+    [Fact]
+    public void A_report_with_facts_arrives_as_it_was_sent() =>
+        Assert.Equivalent(Whole, ReportPacket.Read(Whole.Write()), strict: true);
+
+    /// <summary>An exception would stop the thread of the links, or that of the reports.</summary>
+    [Fact]
+    public void No_changed_byte_makes_the_reader_or_the_rules_throw()
+    {
+        var (sound, refused) = (Whole.Write().ToArray(), 0);
+        int[] values = [0, 0x2B, 0x7F, 0xFF];
+        foreach (var (at, value) in sound.SelectMany((_, at) => values.Select(value => (at, value))))
+        {
+            byte[] bytes = [.. sound[..at], (byte)value, .. sound[(at + 1)..]];
+            if (ReportPacket.Read(bytes) is not { } report)
+            {
+                refused++;
+                continue;
+            }
+            var offset = report.Clock.OriginAfter(TimeSpan.FromSeconds(10), estimate: TimeSpan.Zero);
+            CheckRules.Findings(new(DateTimeOffset.UnixEpoch, [new("n1", report.Facts) { ClockOffset = offset }]));
+        }
+        Assert.InRange(refused, 1, (4 * sound.Length) - 1);
+    }
+}
