@@ -24,6 +24,9 @@ internal sealed class DiskConditions
     /// <summary>Nothing completes before this instant.</summary>
     public Instant StalledUntil { get; set; }
 
+    /// <summary>A write without a sync blocks its thread as long as a sync, as on a frozen file system.</summary>
+    public bool BlocksWrites { get; set; }
+
     /// <summary>The next sync fails.</summary>
     public DiskFault NextFault { get; set; }
 
@@ -58,6 +61,7 @@ internal sealed class DiskConditions
         SyncMost = TimeSpan.FromMilliseconds(1);
         Spikes = 0;
         StalledUntil = default;
+        BlocksWrites = false;
         NextFault = DiskFault.None;
     }
 }

@@ -52,6 +52,12 @@ internal sealed class NodeMachine
     /// <summary>Whether each change of a file of chunks fails.</summary>
     public bool FailsChunkWrites { get; set; }
 
+    /// <summary>The apply actors have no turn before this instant, as during a command that takes long.</summary>
+    public Paxos.Instant AppliesFrom { get; set; }
+
+    /// <summary>How far the wall clock is ahead of the truth.</summary>
+    public TimeSpan ClockError { get; set; }
+
     /// <summary>The actor that gets an exception when it next sends a frame or changes a file, or null.</summary>
     public string? FailingActor { get; set; }
 

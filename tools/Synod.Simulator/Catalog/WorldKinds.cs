@@ -21,6 +21,7 @@ internal static class WorldKinds
         NodeWorlds.Discovery,
         NodeWorlds.Breakdowns,
         NodeWorlds.Services,
+        SlownessWorlds.Slowness,
         LifeWorlds.Lives,
         LifeWorlds.SlowLives,
         LifeWorlds.ThreeCopies,

@@ -34,7 +34,7 @@ internal sealed class LockedFiles(string path, SimulatedDirectory directory, Nod
         {
             directory[name] = file = new SimulatedUnsyncedFile(new byte[bytes]);
         }
-        return file;
+        return new BlockingFile(file, process);
     }
 
     public void Dispose()
@@ -64,6 +64,21 @@ internal sealed class LockedFiles(string path, SimulatedDirectory directory, Nod
             disk.Sync(directory);
         }
         return grows == 0 || disk.HasRoomFor(grows) ? DiskFault.None : DiskFault.NoSpace;
+    }
+
+    /// <summary>See <see cref="DiskConditions.BlocksWrites"/>.</summary>
+    private sealed class BlockingFile(IUnsyncedFile file, SimulatedProcess process) : IUnsyncedFile
+    {
+        public int Read(Span<byte> into) => file.Read(into);
+
+        public string? Write(long offset, ReadOnlySpan<byte> bytes)
+        {
+            if (process.Host.Conditions.BlocksWrites && process.CurrentActor is TimedActor actor)
+            {
+                actor.WaitForDisk();
+            }
+            return file.Write(offset, bytes);
+        }
     }
 
     /// <summary>

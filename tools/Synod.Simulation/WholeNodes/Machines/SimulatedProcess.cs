@@ -56,7 +56,8 @@ internal abstract class SimulatedProcess : Machine
 
         public override long GetTimestamp() => process.Now.Nanoseconds;
 
-        public override DateTimeOffset GetUtcNow() => process.Origin + (process.Now - default(Instant));
+        public override DateTimeOffset GetUtcNow() =>
+            process.Origin + (process.Now - default(Instant)) + process.Host.ClockError;
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {

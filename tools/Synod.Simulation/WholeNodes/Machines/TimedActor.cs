@@ -18,6 +18,7 @@ internal sealed class TimedActor : IActor, IActorProcess
     private readonly Action _run;
     private Func<Instant, Instant> _present;
     private Instant _next;
+    private Instant _blockedUntil;
     private bool _isStarted;
     private bool _isTurning;
 
@@ -25,7 +26,7 @@ internal sealed class TimedActor : IActor, IActorProcess
     {
         (_process, Name, _turn, _present) = (process, name, turn, turn);
         WritesChunks = name.StartsWith("chunk-", StringComparison.Ordinal);
-        _actor = new Actor(this, name, _ => Turn(turn));
+        _actor = new Actor(this, name, _ => TurnUnlessBlocked());
         _run = () =>
         {
             try
@@ -94,6 +95,17 @@ internal sealed class TimedActor : IActor, IActorProcess
 
     public void AfterTurn(string actor)
     {
+    }
+
+    /// <summary>A turn is atomic, so the wait of a call that blocks its thread comes after the present turn.</summary>
+    public void WaitForDisk() => _blockedUntil = _process.Host.Conditions.DoneAt(Scheduler.Now, _process.Host.Chance);
+
+    private Instant TurnUnlessBlocked()
+    {
+        var from = Name == "apply" && _process.Host.AppliesFrom > _blockedUntil
+            ? _process.Host.AppliesFrom
+            : _blockedUntil;
+        return Scheduler.Now < from ? Clock.Read(from) : Turn(_turn);
     }
 
     private Instant Turn(Func<Instant, Instant> turn)
