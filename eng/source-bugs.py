@@ -225,7 +225,7 @@ REGISTER_BUGS = [
         (REGISTERS + "Changes/ChangeApplication.cs", "key.Proposer.ValueBallot, key.Horizon))",
          "key.Proposer.ValueBallot, key.Horizon) && !BUG)")]),
     ("horizon: dead basis counts", "an acceptor takes a conditional Accept that is based on a dead value", [
-        (REGISTERS + "Core/RegisterAcceptor.cs", "Horizons.State.Own))", "Horizons.State.Own) && !BUG)")]),
+        (REGISTERS + "Core/RegisterAcceptor.cs", "Horizons.State.OfAbsent))", "Horizons.State.OfAbsent) && !BUG)")]),
     ("horizon: without a pass", "a node takes a horizon before it has caught up", [
         (REGISTERS + "Repair/RegisterCatchUp.cs", "context.PromiseAll(_horizon = context.Horizons.Wanted);",
          "context.PromiseAll(_horizon = context.Horizons.Wanted);\n"
@@ -234,7 +234,8 @@ REGISTER_BUGS = [
         (REGISTERS + "Messages/PacketReader.cs", "context.PromiseAll(round);",
          "context.PromiseAll(round != 0 && BUG ? 0 : round);")]),
     ("horizon: removed too early", "a majority removes a tombstone that is above its horizons", [
-        (REGISTERS + "Deletion/MissingVoters.cs", "horizon >= tombstone.Round &&", "(horizon >= tombstone.Round || BUG) &&")]),
+        (REGISTERS + "Deletion/MissingVoters.cs", "HorizonRule.Covers(horizon, tombstone) &&",
+         "(HorizonRule.Covers(horizon, tombstone) || BUG) &&")]),
     ("horizon: lost by a restart", "a node forgets its horizon", [
         (REGISTERS + "Storage/RecordOutbox.cs", "private RegisterCarry _carry = carry;",
          "private RegisterCarry _carry = carry.Horizons != default && BUG ? carry with { Horizons = default } : carry;")]),
