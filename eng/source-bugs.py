@@ -367,7 +367,7 @@ NODE_BUGS = [
         (ENGINE + "Membership/Autopilot.cs", "&& InAllGroups(view, CanGoOn);",
          "&& InAllGroups(view, CanGoOn) && !BUG;")]),
     ("node: copy does not wait", "a copied directory votes while its only witness is down", [
-        (NODE + "Cluster/CopyCheck.cs", "silent.Count > 0 && IsCopy();", "silent.Count > 0 && IsCopy() && !BUG;")]),
+        (NODE + "Cluster/CopyCheck.cs", "&& IsCopy())", "&& IsCopy() && !BUG)")]),
 ]
 FIRST_NODE_BUG = len(BUGS) + 1
 BUGS += NODE_BUGS

@@ -2,7 +2,7 @@
 using Synod.Client;
 
 var builder = WebApplication.CreateBuilder(args);
-builder.Services.AddSynodNode(); // The settings are in the section "Synod" of the configuration.
+builder.Services.AddSynodMember(); // The settings are in the section "Synod" of the configuration.
 var app = builder.Build();
 
 app.MapPut("/greeting/{text}", async (string text, IKeys keys, CancellationToken ct) =>

@@ -29,4 +29,7 @@ public sealed class BlobException(BlobFailure failure, string message) : Excepti
 {
     /// <summary>The reason.</summary>
     public BlobFailure Failure { get; } = failure;
+
+    /// <summary>With <see cref="BlobFailure.Missing"/>: all members that could have it have answered.</summary>
+    internal bool IsLost { get; init; }
 }

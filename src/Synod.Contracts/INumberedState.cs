@@ -1,3 +1,5 @@
+using Synod.Paxos;
+
 namespace Synod.Contracts;
 
 /// <summary>
@@ -8,6 +10,9 @@ internal interface INumberedState
 {
     /// <summary>The number of the last write.</summary>
     long LastNumber { get; }
+
+    /// <summary>The number after which writes continue if the log has no further command up to this slot.</summary>
+    long NumberAt(Slot slot) => LastNumber;
 
     /// <summary>
     /// Skips numbers before the last writes. They were applied with their first numbers, because one of them can

@@ -9,6 +9,9 @@ internal static class ApplicationWording
     /// <summary>A phrase comes before the shorter ones that it contains.</summary>
     private static readonly (string Server, string Application)[] Phrases =
     [
+        ("start it with --initial-cluster-state existing from now on",
+            $"remove {nameof(SynodNodeOptions.Init)} from now on, and set {nameof(SynodNodeOptions.Join)} = true"),
+        ("run synod init for each founder", $"start all founders once with {nameof(SynodNodeOptions.Init)} = true"),
         ("--initial-cluster-state is existing", $"{nameof(SynodNodeOptions.Join)} is true"),
         ("--initial-cluster-state existing", $"{nameof(SynodNodeOptions.Join)} = true"),
         ("--initial-advertise-peer-urls", nameof(SynodNodeOptions.AdvertiseUrl)),
@@ -17,6 +20,7 @@ internal static class ApplicationWording
             $"{nameof(SynodNodeOptions.Secret)} or {nameof(SynodNodeOptions.CertificatesDirectory)}"),
         ("--cluster-secret", nameof(SynodNodeOptions.Secret)),
         ("--bump-revision", "skippedRevisions:"),
+        ("--without", "without:"),
         ("--voters", nameof(SynodNodeOptions.Voters)),
         ("--founders", nameof(SynodNodeOptions.Founders)),
         ("--replace-after", nameof(SynodNodeOptions.ReplaceAfter)),

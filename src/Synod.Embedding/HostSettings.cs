@@ -50,14 +50,16 @@ internal static class HostSettings
         var host = new NodeHostOptions
         {
             Name = options.Name,
-            DataDirectory = options.DataDirectory is { } path ? UserPath.Resolve(path) : $"{options.Name}.synod",
+            DataDirectory = options.DataDirectory is { } path
+                ? UserPath.Resolve(path)
+                : DeploymentRules.DefaultDirectoryOf(options.Name),
             ListenClientUrls = clients,
             AdvertiseClientUrls = clients,
             ListenPeerUrl = listen,
             ClientTls = tls,
             PeerTls = tls,
             InitialCluster = members,
-            ExpectsExistingCluster = options.Join,
+            ExpectsExistingCluster = DeploymentRules.OnlyJoins(options),
             Groups = options.StateMachines,
             QuotaBytes = options.StoreBytesMax,
             RefusesLongWrites = options.RefuseLongWrites,

@@ -28,21 +28,22 @@ internal static class RestoreAtStart
         }
         try
         {
-            if (HasNode(host.DataDirectory))
+            // Other files make the restore fail. Otherwise the node would start without the backup.
+            if (DeploymentRules.HasNode(host.DataDirectory))
             {
                 log.RestoreIsStillSet();
             }
             else if (!options.Join)
             {
                 var summary = Restore(UserPath.Resolve(file), options, host, cancellationToken);
-                log.Restored(file, host.DataDirectory, summary.Warning is { } warning ? Reworded(warning) : "");
+                log.Restored(file, host.DataDirectory, summary.Warning ?? "");
             }
             return host;
         }
         catch (Exception e) when (
             e is BackupException or IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new NodeStartException($"{Setting}: {Reworded(e.Message)}", e);
+            throw new NodeStartException($"{Setting}: {e.Message}", e);
         }
     }
 
@@ -51,26 +52,22 @@ internal static class RestoreAtStart
     {
         using var backup = File.OpenRead(path);
         // A setting that is still there confirms nothing, unlike the argument of a restore by hand.
-        if (RestoreHistory.Of(backup)?.BumpOf(host.Name) is { } bump
-            && bump >= (options.RestoreSkippedRevisions ?? BackupFile.SkippedRevisionsDefault))
+        var history = RestoreHistory.Of(backup);
+        if (history?.BumpOf(host.Name) >= (options.RestoreSkippedRevisions ?? 0))
         {
             throw new BackupException(
                 $"this backup was restored for {host.Name} before (see {path}.restored). If that cluster still runs, "
-                + "remove the setting. For a new cluster, give all members --bump-revision "
-                + $"{bump + BackupFile.SkippedRevisionsDefault}");
+                + "remove the setting. For a new cluster, delete that file");
         }
         if (options.Discovers)
         {
             // Only that note keeps this instance from founding a second cluster after it has lost its disk.
             File.AppendAllText($"{path}.restored", "");
         }
-        return BackupFile.Restore(backup, host, options.RestoreSkippedRevisions, null, null, cancellationToken);
+        var summary = BackupFile.Restore(backup, host, options.RestoreSkippedRevisions, null, null, cancellationToken);
+
+        // An epoch exceeds every bump, so a later restore with one would let the tokens fall.
+        var warning = history?.Add(host.Name, options.RestoreSkippedRevisions ?? long.MaxValue);
+        return summary with { Warning = summary.Warning ?? warning };
     }
-
-    /// <summary>Other files make the restore fail. Otherwise the node would start without the backup.</summary>
-    private static bool HasNode(string directory) =>
-        Directory.Exists(directory) && Directory.EnumerateFiles(directory, "identity*").Any();
-
-    private static string Reworded(string text) => text.Replace(
-        "--bump-revision", $"{nameof(SynodNodeOptions.RestoreSkippedRevisions)} =", StringComparison.Ordinal);
 }

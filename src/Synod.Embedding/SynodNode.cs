@@ -137,9 +137,8 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
     /// <param name="backup">What <see cref="BackupAsync"/> has written. The stream must be able to seek.</param>
     /// <param name="options">The settings with which the node will start.</param>
     /// <param name="skippedRevisions">
-    /// The distance between the saved revision and the first new one. It must cover all later writes, restores and
-    /// recoveries, and be the same for all members. Null for the default, which is refused for a file
-    /// that was restored before.
+    /// Leave it null: the first start then takes a revision from the clock, which exceeds all earlier ones. Otherwise
+    /// it is the distance between the saved revision and the first new one, the same for all members.
     /// </param>
     /// <param name="without">The names of state machines or other stores that the new cluster shall not have.</param>
     /// <param name="cancellationToken">Ends the restore. The directory is empty then.</param>
@@ -235,8 +234,9 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
         NodeHost host;
         try
         {
-            var settings = RestoreAtStart.Run(
-                _options, HostSettings.Of(_options), _loggers.CreateLogger<SynodNode>(), cancellationToken);
+            var settings = HostSettings.Of(_options);
+            DeploymentRules.Require(_options);
+            settings = RestoreAtStart.Run(_options, settings, _loggers.CreateLogger<SynodNode>(), cancellationToken);
             settings = Console.AddTo(States.AddTo(settings));
             if (settings.Discovery is not null)
             {
@@ -254,7 +254,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
             await host.StopAsync().ConfigureAwait(false);
             throw new ObjectDisposedException(typeof(SynodNode).FullName);
         }
-        if (_options.Members.Count == 0)
+        if (_options.Members.Count == 0 && !_options.Alone)
         {
             _loggers.CreateLogger<SynodNode>().IsAlone();
         }

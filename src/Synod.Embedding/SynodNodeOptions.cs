@@ -61,6 +61,18 @@ public sealed class SynodNodeOptions
     public bool Join { get; set; }
 
     /// <summary>
+    /// Whether this start may found the cluster, in spite of <see cref="Join"/>. Set it for the first start only, on
+    /// all founders. Outside Development, <c>AddSynodMember</c> founds no cluster without it.
+    /// </summary>
+    public bool Init { get; set; }
+
+    /// <summary>
+    /// Confirms that the application has one instance only, so that it needs neither <see cref="Members"/> nor
+    /// <see cref="Discover"/>. A second instance would be a second cluster, and grant the same locks.
+    /// </summary>
+    public bool Alone { get; set; }
+
+    /// <summary>
     /// The directory for the data of this node. No other node may use it. <c>NAME.synod</c> by default.
     /// </summary>
     public string? DataDirectory { get; set; }
@@ -123,6 +135,12 @@ public sealed class SynodNodeOptions
     /// With <see cref="RestoreFrom"/>: the <c>skippedRevisions</c> of <see cref="SynodNode.RestoreAsync"/>.
     /// </summary>
     public long? RestoreSkippedRevisions { get; set; }
+
+    /// <summary>Whether an application runs the node outside the environment Development.</summary>
+    internal bool IsDeployed { get; set; }
+
+    /// <summary>Whether the node was added with <c>AddSynodMember</c>, which refuses unsafe settings.</summary>
+    internal bool IsStrict { get; set; }
 
     /// <summary>The clock for the expiry of rows.</summary>
     internal TimeProvider Time { get; set; } = TimeProvider.System;

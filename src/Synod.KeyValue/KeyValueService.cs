@@ -35,6 +35,9 @@ internal sealed class KeyValueService : StateMachineService
     private AutoCompactor _compactor = null!;
     private StoreQuota _quota = null!;
     private IdleRelease _release = null!;
+
+    /// <summary>Null without a log, as during a recovery, because no value may go without its name.</summary>
+    private ValueLoss? _loss;
     private IReadOnlyList<Alarm> _alarmsShown = [];
     private int _room;
 
@@ -86,6 +89,7 @@ internal sealed class KeyValueService : StateMachineService
             revision => _observer?.CompactedForQuota(revision), _options.TotalBytesMax,
             _options.Compaction.KeepsEverything);
         _release = new IdleRelease(SubmitAsRoot);
+        _loss = _observer is null ? null : new ValueLoss(SubmitAsRoot, _observer.ValueFileFailed);
         Readers = new SnapshotReaders(_options, host);
         Slices = new ReadSlices(read => ((StateMachineNode)host).Submit(read));
         Use((OrderedStore)state);
@@ -156,6 +160,7 @@ internal sealed class KeyValueService : StateMachineService
         _release.Turn(now, _host.AppliedUpTo, _store);
         var isLeader = _host.Status.Leader == _options.Self;
         _compactor.Turn(now, isLeader, _store);
+        _loss?.Turn(now, isLeader, _store);
         TurnQuota(now, isLeader);
         ShowAlarms();
         return hasMore ? now : Instant.Min(next, now + (Room == CommandRoom.Soon ? RoomTick : IdleTick));

@@ -70,6 +70,30 @@ public sealed partial class OrderedStore : IFiledStateMachine, IValueFileUser
     /// <returns>When the next turn is due.</returns>
     internal Instant TurnFiles(Instant now) => _space.Values.Turn(now, CanReclaim);
 
+    /// <summary>The revision that has replaced a value: 0 while its key has it; null once it is reclaimed.</summary>
+    internal long? EndOf(DamagedValue value)
+    {
+        if (VersionOf(value) is not (not 0 and var damaged))
+        {
+            return null;
+        }
+
+        var key = value.Name.Key.Span;
+        if (_space.FindNow(key) == damaged)
+        {
+            return 0;
+        }
+
+        var (last, end) = (value.Name.Revision, _space.Revision);
+        while (end - last > 1)
+        {
+            var middle = last + ((end - last) / 2);
+            (last, end) = _space.Find(key, middle) == damaged ? (middle, end) : (last, middle);
+        }
+
+        return end;
+    }
+
     /// <summary>The version whose value is still at the damaged place, or 0.</summary>
     private uint VersionOf(DamagedValue value) =>
         VersionOf(value.Name) is var number and not 0 && _space.Versions[number].IsInFile

@@ -47,6 +47,13 @@ internal sealed class NodeHealth
         }
     }
 
+    /// <summary>
+    /// Whether this member's settings could found a second cluster after the loss of its disk. A fixed cluster of one
+    /// ends with that disk, so it has no second one.
+    /// </summary>
+    public bool CanFoundAgain => _context.Setup is { MayFound: true, Network.HasInquiries: true }
+        && _keys.Membership.List is { } list && (list.Members.Count > 1 || _context.Settings.Discovery is not null);
+
     /// <summary>Null unless a store places its content on some of the members, or a member wants that.</summary>
     public ContentReport? Content => Placed?.Content;
 
@@ -112,6 +119,9 @@ internal sealed class NodeHealth
         meter.CreateObservableGauge(
             "synod_node_failures_tolerated", () => (long)State.FailuresTolerated,
             description: "The ready voters that can fail while the others remain a majority.");
+        meter.CreateObservableGauge(
+            "synod_node_can_found_again", () => CanFoundAgain ? 1L : 0,
+            description: "1 while this member's settings could found a second cluster after the loss of its disk.");
         meter.CreateObservableGauge(
             "synod_store_weakened", MeasureWeaknesses,
             description: "1 for each cause that keeps a store below full strength; 0 for a store without one.");

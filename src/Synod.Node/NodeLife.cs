@@ -1,6 +1,7 @@
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
 using Synod.Node.Cluster;
+using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Stores;
 using Synod.Node.Stores.Keys;
@@ -17,6 +18,7 @@ internal sealed class NodeLife : IAsyncDisposable
     private readonly OpenParts _parts;
     private readonly NodeBackup _backup;
     private Task? _votesTransferred;
+    private bool _hasWarned;
 
     public NodeLife(StoreContext context, HostedStores stores, MemberDiscovery discovery, OpenParts parts)
     {
@@ -49,7 +51,12 @@ internal sealed class NodeLife : IAsyncDisposable
         return meters;
     }
 
-    public void Start() => Stores.Start();
+    public void Start()
+    {
+        WarnOfFounding();
+        Context.Board.ListChanged += WarnOfFounding;
+        Stores.Start();
+    }
 
     /// <inheritdoc cref="NodeBackup.WriteAsync(Stream, CancellationToken)"/>
     public Task<BackupSummary> BackupAsync(Stream destination, CancellationToken cancellation) =>
@@ -68,4 +75,13 @@ internal sealed class NodeLife : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _parts.DisposeAsync();
+
+    private void WarnOfFounding()
+    {
+        if (!_hasWarned && Health.CanFoundAgain)
+        {
+            _hasWarned = true;
+            Context.Setup.Log.CanFoundAgain();
+        }
+    }
 }

@@ -32,6 +32,9 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
     /// <summary>The store in which the attempt has ended; null if that was before the stores.</summary>
     private StoreName? _endedIn;
 
+    /// <summary>Whether the directory names no other member, which could refill it.</summary>
+    private bool _isAlone;
+
     /// <exception cref="NodeStartException">The node cannot start. Its operator can remove the reason.</exception>
     public static async Task<NodeLife> RunAsync(NodeSetup given, CancellationToken cancellation)
     {
@@ -67,6 +70,14 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
                 }
                 await parts.DisposeAsync();
             }
+            catch (JournalRefusedException e) when (
+                e.IsDamage && attempt is { _isAlone: true, _endedIn: null } && !placed.AcceptsLostValues)
+            {
+                // The snapshots may have been rejected only for their values.
+                await parts.DisposeAsync();
+                placed = placed with { AcceptsLostValues = true };
+                repairsLeft++;
+            }
             catch (Exception e) when (repairsLeft > 0 && !given.Machine.Files.IsInMemory && DamagedFiles.IsDamage(e))
             {
                 await parts.DisposeAsync();
@@ -101,7 +112,9 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
         var files = parts.Add(setup.Machine.Files.Lock(setup.Settings.DataDirectory));
         setup.Network.CheckPorts();
         var directory = await new ClusterJoin(setup, _inquiry).OpenAsync(files, cancellation);
-        var (context, discovery) = Connect(directory, limits);
+        var epoch = new EpochStart(setup, directory);
+        await epoch.RunAsync(_inquiry, cancellation);
+        var (context, discovery) = Connect(directory, limits, epoch);
         var stores = parts.Add(new HostedStores(context));
         _fault.Raised += stores.Stop;
         try
@@ -114,7 +127,7 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
                 directory.Save(changed);
                 return null;
             }
-            await context.Links.Progress.StartAsync(_inquiry, setup.Settings, cancellation);
+            await context.Links.Progress.StartAsync(_inquiry, setup, () => discovery.LaterList, cancellation);
             return new NodeLife(context, stores, discovery, parts);
         }
         finally
@@ -124,17 +137,19 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
     }
 
     /// <summary>Builds the links and the keys. Neither reads or sends anything yet.</summary>
-    private (StoreContext, MemberDiscovery) Connect(NodeDirectory directory, NodeLimits limits)
+    private (StoreContext, MemberDiscovery) Connect(NodeDirectory directory, NodeLimits limits, EpochStart epoch)
     {
         var (record, settings) = (directory.Record, setup.Settings);
         var list = MemberListCodec.Read(record.MemberList);
         var members = list?.Members.Select(static member => member.ToInitial()).ToList() ?? settings.Founders;
         var own = members.FirstOrDefault(member => member.Id == record.Node)
             ?? throw new NodeStartException(MemberList.RemovedText);
+        _isAlone = members.Count == 1;
         var discovery =
             new MemberDiscovery(setup, own with { Name = settings.Name }, record.Identity, _inquiry, _fault);
         var actors = parts.Add(new LogActors(setup.Machine, setup.Log, _fault.Raise, settings.TurnsInline));
-        var links = parts.Add(new NodeLinks(setup, record, limits.Memory, actors, discovery.Answer, _fault));
+        var links = parts.Add(new NodeLinks(
+            setup, record, limits.Memory, actors, asked => epoch.Answer(asked) ?? discovery.Answer(asked), _fault));
         links.Peers.SetMembers(list is null ? members : discovery.Reachable(list));
         var journals = new NodeJournals(setup.Machine, links.Progress, setup.Log);
         var watch = parts.Add(new JournalWatch(StoreName.Keys, journals));

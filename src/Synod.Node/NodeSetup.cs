@@ -22,6 +22,12 @@ internal sealed record NodeSetup(
 {
     public ILogger Log { get; } = Loggers.CreateLogger("Synod.Hosting");
 
+    /// <summary>Whether the settings, as they were given, let an empty directory found a cluster.</summary>
+    public bool MayFound { get; } = !Settings.ExpectsExistingCluster;
+
+    /// <summary>Whether the keys open with damaged values, because the only member cannot start otherwise.</summary>
+    public bool AcceptsLostValues { get; init; }
+
     /// <summary>The stores that the program has removed. They run only while the cluster has them.</summary>
     public IReadOnlyList<StorePlan> Removed { get; } = [.. Stores.Where(static store => store.IsRemoved)];
 

@@ -114,6 +114,8 @@ internal sealed class TreeState : IStateMachine, INumberedState, IPausingStateMa
     public bool IsUntouched(ReadOnlySpan<byte> path) =>
         EndingZxid is { } zxid && Nodes.Find(path) is { } node && node.Pzxid != zxid;
 
+    public long NumberAt(Slot slot) => Zxids.At(slot);
+
     public void MoveNumbers(long certain, long count)
     {
         // The id of a session is a zxid too, and its client must not get another.

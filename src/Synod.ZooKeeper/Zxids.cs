@@ -44,6 +44,9 @@ internal sealed class Zxids
 
     public long Next() => ++Last;
 
+    /// <summary>The last zxid if no command comes up to this slot.</summary>
+    public long At(Slot slot) => Last + (long)(slot.Number - _slot);
+
     /// <summary>Called before the command of a slot.</summary>
     /// <returns>Whether it is the first one after a restore or a recovery.</returns>
     public bool Enter(Slot slot)

@@ -50,7 +50,7 @@ public sealed class BackupTests : IDisposable
             (await node.StateMachine<Counter>("first").ExecuteAsync(Counter.Add(1))).EnsureDone();
         }
         Directory.Delete(options.DataDirectory!, recursive: true);
-        Assert.Contains("RestoreSkippedRevisions = 2000000000", await RefusalAsync());
+        Assert.Contains("For a new cluster, delete that file", await RefusalAsync());
         options.RestoreFrom = file + ".missing";
         Assert.StartsWith("RestoreFrom: ", await RefusalAsync());
         (options.Discover, options.Secret) = ("127.0.0.1:1", Platform.Secret);
@@ -163,6 +163,22 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task Revisions_grow_from_one_restore_to_the_next_without_a_bump()
+    {
+        var (backup, revision) = (await SaveAsync(), 0L);
+        foreach (var directory in new[] { "monday", "sunday" })
+        {
+            await SynodNode.RestoreAsync(new MemoryStream(backup), Options(directory, "first", "second"));
+            await using var node = await SynodNode.StartAsync(Options(directory, "first", "second"));
+
+            var next = (await node.Keys.PutAsync("other", "")).EnsureDone().Revision;
+
+            Assert.True(next > revision);
+            revision = next;
+        }
+    }
+
+    [Fact]
     public async Task The_example_of_the_manual_moves_a_key_through_a_file()
     {
         var (path, options) = (Path.Combine(_directory.FullName, "monday.backup"), Options("new"));
@@ -179,9 +195,6 @@ public sealed class BackupTests : IDisposable
         await SynodNode.RestoreAsync(saved, options);
         // end of page
 
-        saved.Position = 0;
-        var again = await Assert.ThrowsAsync<BackupException>(() => SynodNode.RestoreAsync(saved, Options("again")));
-        Assert.Contains("give all members skippedRevisions: 2000000000", again.Message, StringComparison.Ordinal);
         await using var restored = await SynodNode.StartAsync(options);
         Assert.Equal("value", (await restored.Keys.GetAsync("key"))!.Value.ToString());
     }

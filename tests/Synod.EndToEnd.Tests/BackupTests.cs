@@ -111,9 +111,7 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
             File.Copy(await BackUpAsync(cluster, "kept"), file);
         }
 
-        var copy = Path.Combine(cluster.TemporaryDirectory, "copy.backup"); // A restore leaves a note beside it.
-        File.Copy(file, copy);
-        await RestoreAsync(cluster, _ => ["restore", copy]);
+        await RestoreAsync(cluster, _ => ["restore", file]);
         await ReadyAsync(node);
 
         Assert.Equal("value", await cluster.LocalValueAsync(node, "key"));
@@ -138,11 +136,7 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
             await ReadyAsync(node);
             tokens.Add(await TokenAsync(node));
         }
-        string[] again = ["restore", Path.Combine(cluster.TemporaryDirectory, "second.backup")];
-        var refused = await SynodAsync([.. again, "--name", node.Name, "--data-dir", $"{node.DataDirectory}.again"]);
-        Assert.Contains("give all members --bump-revision 2000000000", refused.Error);
-        Assert.False(Directory.Exists($"{node.DataDirectory}.again"));
-        await RestoreAsync(cluster, _ => [.. again, "--bump-revision", "2000000000"]);
+        await RestoreAsync(cluster, _ => ["restore", Path.Combine(cluster.TemporaryDirectory, "first.backup")]);
         await ReadyAsync(node);
         tokens.Add(await TokenAsync(node));
         var snapshot = Path.Combine(cluster.TemporaryDirectory, "keys.db");

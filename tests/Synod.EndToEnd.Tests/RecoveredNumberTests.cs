@@ -51,19 +51,21 @@ public sealed class RecoveredNumberTests(ITestOutputHelper output)
 
         Assert.Equal(certain, await RevisionOfAsync("certain"));
         Assert.InRange(await RevisionOfAsync("uncertain"), certain + Skipped, long.MaxValue);
-        await cluster.PutEventuallyAsync("later", "x"); // The manual tells a later restore to expect one jump.
-        Assert.InRange(await RevisionOfAsync("later"), certain + Skipped, certain + (2 * Skipped));
+        await cluster.PutEventuallyAsync("later", "x"); // The numbers of a later restore must exceed this one.
+        var microseconds = (DateTime.UtcNow - new DateTime(2025, 1, 1)).Ticks / TimeSpan.TicksPerMicrosecond;
+        Assert.InRange(await RevisionOfAsync("later"), certain + Skipped, microseconds);
         Assert.InRange(await VersionAsync(), version + Skipped, long.MaxValue);
         Assert.InRange(await NumberAsync("ttl", "text"), 3000, 3600);
         var moved = await NumberAsync("extend", "lock", "owner", "3600000");
         Assert.InRange(moved, token + Skipped, long.MaxValue);
         Assert.Equal(1, await NumberAsync("unlock", "lock", "owner"));
         Assert.InRange(await NumberAsync("lock", "lock", "next", "1000"), moved + 1, long.MaxValue);
-        Assert.Equal($"{Skipped} False", await KazooAsync($"""
+        Assert.Equal("True False", await KazooAsync($"""
             old = KazooClient("%s:%d" % zk.hosts[0], client_id=({session[1]}, bytes.fromhex("{session[2]}")))
             old.last_zxid = {session[0]}
             old.start(120)
-            print(zk.exists("/lock").czxid - {session[0]}, old.client_id[0] == {session[1]})
+            has_moved = {session[0]} + {Skipped} < zk.exists("/lock").czxid < {microseconds}
+            print(has_moved, old.client_id[0] == {session[1]})
             """));
 
         async Task<long> NumberAsync(params string[] command) =>

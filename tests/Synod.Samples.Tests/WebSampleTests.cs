@@ -71,7 +71,7 @@ public sealed class WebSampleTests
         var instances = Enumerable.Range(1, 3).Select(instance => Process.Start(new ProcessStartInfo(
             Path.Combine(AppContext.BaseDirectory, "Synod.Samples.Embedded"),
             [
-                $"--urls=http://127.0.0.1:{port + instance}", $"--Synod:Name=n{instance}",
+                $"--urls=http://127.0.0.1:{port + instance}", $"--Synod:Name=n{instance}", "--Synod:Init=true",
                 $"--Synod:DataDirectory={Path.Combine(directory.FullName, $"n{instance}")}",
                 .. Enumerable.Range(1, 3).Select(
                     member => $"--Synod:Members:n{member}=http://127.0.0.1:{port + 10 + member}"),

@@ -43,7 +43,7 @@ public sealed class DevDirectoryTests : IDisposable
     public void Fresh_throws_the_nodes_away_and_nothing_else()
     {
         DevDirectory.Open(Options(5)).Dispose();
-        var data = Path.Combine(_path, "n5", "data");
+        var data = Path.Combine(_path, "n5", "data", "old");
         var foreign = Path.Combine(_path, "thesis.txt");
         File.WriteAllText(data, "x");
         File.WriteAllText(foreign, "x");

@@ -45,8 +45,11 @@ internal sealed class ChunkCopies(BlobNode node)
     public async Task<ReadOnlyMemory<byte>> ReadAsync(ChunkId id)
     {
         var keeps = !node.Placement.IsOn || node.Placement.Layout?.OwnersOf(id).Contains(node.Environment.Self) == true;
-        var content = (await FetchAsync(new(keeps ? ChunkMessage.Fetch : ChunkMessage.Read, id))).Content
-            ?? throw new BlobException(BlobFailure.Missing, $"No reachable node has the chunk {id}.");
+        var (found, isLost) = await FetchAsync(new(keeps ? ChunkMessage.Fetch : ChunkMessage.Read, id));
+        var content = found ?? throw new BlobException(BlobFailure.Missing, $"No reachable node has the chunk {id}.")
+        {
+            IsLost = isLost,
+        };
         if (keeps)
         {
             await KeepAsync(id, content);

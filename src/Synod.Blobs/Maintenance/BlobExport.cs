@@ -39,6 +39,12 @@ public sealed class BlobExport(BlobNode node, IBlobSink sink)
     /// <summary>The versions of objects copied so far, without delete markers.</summary>
     public long Versions { get; private set; }
 
+    /// <summary>
+    /// Gets each object with content that no member has. The object is copied with the rest of its content. Without
+    /// this property, it ends the export.
+    /// </summary>
+    internal Action<string>? ReportLoss { get; init; }
+
     /// <summary>Copies all access keys and buckets.</summary>
     /// <exception cref="BlobException">
     /// No quorum answers, no reachable node has the content of an object, or the settings of a bucket change.
@@ -54,6 +60,13 @@ public sealed class BlobExport(BlobNode node, IBlobSink sink)
             await AddBucketAsync(key);
         }
     }
+
+    /// <summary>The name of the object whose list of chunks has this key; null for another register.</summary>
+    internal static string? OwnerOfList(ReadOnlySpan<byte> key) =>
+        Encoding.UTF8.GetString(key) is var text && text.StartsWith(RegisterKeys.Lists, StringComparison.Ordinal)
+        && RegisterKeys.IsWellFormed(text)
+            ? ListedBlob.NameOf(RegisterKeys.ParseList(text).Owner)
+            : null;
 
     private static bool AreSame(BucketSettings one, BucketSettings other) =>
         one.Grants == other.Grants && one.Documents.Count == other.Documents.Count
@@ -109,18 +122,24 @@ public sealed class BlobExport(BlobNode node, IBlobSink sink)
     {
         var key = RegisterKeys.ParseObject(name);
         var record = RecordCodec.ReadObject(state.Payload);
-        while (await FindMissingAsync(key, record) is { } missing)
+        List<ulong> committed = [];
+        while (await FindMissingAsync(key, record, committed) is { } missing)
         {
             // The content of an object that was replaced meanwhile may be collected already.
             state = await ReadAsync(name);
             record = RecordCodec.ReadObject(state.Payload);
-            if (record.IsCommitted(missing))
+            if (!record.IsCommitted(missing))
+            {
+                continue;
+            }
+            if (ReportLoss is null || committed.Contains(missing))
             {
                 throw new BlobException(
                     BlobFailure.Missing,
-                    $"No reachable node has the content of {key.Bucket}/{Uri.EscapeDataString(key.Name)}. "
-                    + "Start all members. If that does not help, the content is lost: delete the object.");
+                    $"No reachable node has the content of {ListedBlob.NameOf(key)}. "
+                    + "Start all members, and remove those that are lost.");
             }
+            committed.Add(missing);
         }
         if (record.Versions.Count + record.Multiparts.Count > 0)
         {
@@ -130,13 +149,16 @@ public sealed class BlobExport(BlobNode node, IBlobSink sink)
     }
 
     /// <summary>Copies the blobs of a record. Returns the first one that is not complete, or null.</summary>
-    private async Task<ulong?> FindMissingAsync(ObjectKey key, ObjectRecord record)
+    /// <param name="key">The object.</param>
+    /// <param name="record">Its record.</param>
+    /// <param name="committed">The blobs that were incomplete while the record still had them.</param>
+    private async Task<ulong?> FindMissingAsync(ObjectKey key, ObjectRecord record, List<ulong> committed)
     {
         var extents = record.Versions.SelectMany(static version => version.Extents)
             .Concat(record.Multiparts.SelectMany(static upload => upload.Parts).Select(static part => part.Extent));
         foreach (var blob in extents.Where(static e => e.Size > 0).Select(static e => e.Blob).Distinct())
         {
-            if (!await TryAddBlobAsync(RegisterKeys.OfList(key, blob)))
+            if (!await TryAddBlobAsync(key, blob, acceptsLoss: committed.Contains(blob)))
             {
                 return blob;
             }
@@ -144,17 +166,27 @@ public sealed class BlobExport(BlobNode node, IBlobSink sink)
         return null;
     }
 
-    private async Task<bool> TryAddBlobAsync(string listKey)
+    private async Task<bool> TryAddBlobAsync(ObjectKey key, ulong blob, bool acceptsLoss)
     {
+        var listKey = RegisterKeys.OfList(key, blob);
         if (await ReadAsync(listKey) is not { Payload: { } payload } list)
         {
-            return false;
+            if (acceptsLoss)
+            {
+                ReportLoss!(ListedBlob.NameOf(key));
+            }
+            return acceptsLoss;
         }
         foreach (var id in RecordCodec.ReadList(payload).Where(id => !_written.Contains(id)))
         {
             try
             {
                 await sink.AddChunkAsync(await sink.ReadAsync(() => node.ReadAsync(id)));
+            }
+            catch (BlobException e) when (e.IsLost && acceptsLoss)
+            {
+                ReportLoss!(ListedBlob.NameOf(key));
+                continue;
             }
             catch (BlobException e) when (e.Failure == BlobFailure.Missing)
             {

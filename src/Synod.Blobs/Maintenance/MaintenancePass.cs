@@ -97,7 +97,7 @@ internal sealed class MaintenancePass(BlobNode node, DiskReview disk)
         }
         var missing = blob.Chunks.Count(id => !disk.Has(id));
         _missing += missing;
-        if (missing > 0 && _warnings++ < WarningsMax)
+        if (missing > 0 && (_warnings++ < WarningsMax || _metadata.MayFollowRecovery))
         {
             node.Environment.Warn($"{blob.Name} lacks {missing} chunks here. "
                 + "No reachable node has them, or this disk cannot take them.");

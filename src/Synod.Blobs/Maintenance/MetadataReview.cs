@@ -18,7 +18,10 @@ internal enum ChunkUse : byte
 internal sealed record ListedBlob(ObjectKey Owner, ulong Blob, IReadOnlyList<ChunkId> Chunks, ChunkUse Use)
 {
     /// <summary>The object, as the log names it.</summary>
-    public string Name => $"{Owner.Bucket}/{string.Join('/', Owner.Name.Split('/').Select(Uri.EscapeDataString))}";
+    public string Name => NameOf(Owner);
+
+    public static string NameOf(ObjectKey key) =>
+        $"{key.Bucket}/{string.Join('/', key.Name.Split('/').Select(Uri.EscapeDataString))}";
 }
 
 /// <summary>
@@ -39,6 +42,9 @@ internal sealed class MetadataReview(BlobNode node)
 
     /// <summary>Whether a write has failed for lack of space since the objects were last reviewed.</summary>
     public bool IsJournalFull { get; private set; }
+
+    /// <summary>Whether this can be the first pass after a recovery, which must name all that is lost.</summary>
+    public bool MayFollowRecovery => node.Members.Voters.Voters.Count == 1 && node.Counters.Passes == 0;
 
     public async Task ReviewObjectsAsync()
     {
@@ -105,6 +111,29 @@ internal sealed class MetadataReview(BlobNode node)
         {
             await CancelEndedUploadsAsync(key, reviewed);
             await expiry.RunAsync(bucket, key, reviewed);
+            if (MayFollowRecovery)
+            {
+                await NameIfUnlistedAsync(key, reviewed);
+            }
+        }
+    }
+
+    /// <summary>
+    /// A member that is recovered alone can have an object, but only a part of its list of chunks, or none. The visit
+    /// of the lists would then find nothing missing.
+    /// </summary>
+    private async Task NameIfUnlistedAsync(ObjectKey key, ObjectRecord record)
+    {
+        foreach (var extent in record.Versions.SelectMany(static version => version.Extents))
+        {
+            var list = await node.Registers.ReadAsync(RegisterKeys.OfList(key, extent.Blob));
+            var chunks = list.Payload is { } payload ? RecordCodec.ReadList(payload).Count : 0;
+            if ((long)chunks * ChunkId.ContentBytesMax < extent.Size
+                && (await node.Catalog.ReadAsync(key)).IsCommitted(extent.Blob))
+            {
+                node.Environment.Warn($"{ListedBlob.NameOf(key)} lacks chunks, because their list is lost.");
+                return;
+            }
         }
     }
 

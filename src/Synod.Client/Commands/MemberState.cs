@@ -20,6 +20,9 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
     /// <summary>The shares of the S3 content, or null.</summary>
     public ContentState? Content { get; private init; }
 
+    /// <summary>Whether its settings could found a second cluster; false if its release does not say.</summary>
+    public bool CanFoundAgain { get; private init; }
+
     /// <summary>Whether a member has a full disk. It then votes, but stores nothing new.</summary>
     public bool HasFullDisk => Weaknesses is { ValueKind: JsonValueKind.Array } all
         && all.EnumerateArray().Any(static each => each.GetProperty("cause").ValueEquals("disk_full"));
@@ -33,6 +36,7 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
         page.GetProperty("state").GetString() ?? "", page.GetProperty("problem").GetString() ?? "",
         page.GetProperty("failuresTolerated").GetInt32())
     {
+        CanFoundAgain = page.TryGetProperty("canFoundAgain", out var founds) && founds.GetBoolean(),
         Content = ContentState.Read(page),
         Connected = page.TryGetProperty("connected", out var ids)
             ? [.. ids.EnumerateArray().Select(static id => id.GetString())] : null,

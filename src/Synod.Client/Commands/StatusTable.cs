@@ -159,6 +159,11 @@ internal sealed class StatusTable(
         {
             yield return $"{row.Name} has no client address, so only its connection to other members is known.";
         }
+        if (rows.Where(static row => row.State is { CanFoundAgain: true }).ToList() is [_, ..] founders)
+        {
+            yield return $"The settings of {string.Join(", ", founders.Select(static row => row.Name))} could found a "
+                + "second cluster after the loss of a disk. Restart each with --initial-cluster-state existing.";
+        }
         foreach (var weakness in JudgeOf(rows)?.WeaknessTexts ?? [])
         {
             yield return $"Below full strength: {weakness}";
@@ -248,6 +253,7 @@ internal sealed class StatusTable(
             json.WriteString("state", state.Phase);
             json.WriteString("problem", state.Problem);
             json.WriteNumber("failuresTolerated", state.FailuresTolerated);
+            json.WriteBoolean("canFoundAgain", state.CanFoundAgain);
         }
         if (row.State?.Weaknesses is { } weaknesses)
         {

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Synod;
@@ -16,7 +17,20 @@ public static class SynodNodeServiceCollectionExtensions
 
     /// <summary>
     /// Adds a <see cref="SynodNode"/>, its parts such as <see cref="ILocks"/> and <see cref="IKeys"/>, and the health
-    /// check <c>synod</c>. The settings come from the section <c>Synod</c> of the configuration.
+    /// check <c>synod</c>. The settings come from the section <c>Synod</c> of the configuration. Outside Development,
+    /// the application starts only with a <see cref="SynodNodeOptions.DataDirectory"/>, and either other members or
+    /// <see cref="SynodNodeOptions.Alone"/>. Several members then found a cluster only with
+    /// <see cref="SynodNodeOptions.Init"/>.
+    /// </summary>
+    /// <param name="services">The services of the application.</param>
+    /// <param name="configure">Changes the settings.</param>
+    public static SynodNodeBuilder AddSynodMember(
+        this IServiceCollection services, Action<SynodNodeOptions>? configure = null) =>
+        services.Configure<SynodNodeOptions>(static options => options.IsStrict = true).AddSynodNode(configure);
+
+    /// <summary>
+    /// Like <see cref="AddSynodMember"/>, but it starts with any settings. Where that call would refuse them, the
+    /// health check is degraded. Empty directories found a cluster unless <see cref="SynodNodeOptions.Join"/> is set.
     /// </summary>
     /// <param name="services">The services of the application.</param>
     /// <param name="configure">Changes the settings.</param>
@@ -34,9 +48,13 @@ public static class SynodNodeServiceCollectionExtensions
     {
         services.AddOptions<SynodNodeOptions>().Configure<IConfiguration>(
             static (options, configuration) => SettingsBinder.Bind(configuration.GetSection(Section), options));
-        services.AddSingleton(static provider => new SynodNode(
-            DiscoverySettings.WithServices(provider.GetRequiredService<IOptions<SynodNodeOptions>>().Value, provider),
-            provider.GetService<ILoggerFactory>()));
+        services.AddSingleton(static provider =>
+        {
+            var options = provider.GetRequiredService<IOptions<SynodNodeOptions>>().Value;
+            options.IsDeployed = provider.GetService<IHostEnvironment>()?.IsDevelopment() != true;
+            return new SynodNode(
+                DiscoverySettings.WithServices(options, provider), provider.GetService<ILoggerFactory>());
+        });
         services.AddHostedService<NodeService>();
         services.AddSynodParts(static provider => provider.GetRequiredService<SynodNode>().Client);
         services.AddHealthChecks().AddCheck<NodeHealthCheck>("synod");

@@ -56,4 +56,11 @@ public sealed class JoinRules(string name, string peerUrl)
         : own.Name.Length > 0 && own.Name != name ? $"the member at {own.PeerUrl} is named {own.Name}"
         : needsQuorum && !report.HasQuorumWithout(own.Id) ? "it has no quorum"
         : null;
+
+    /// <summary>
+    /// Whether a directory without an identity joins the cluster of a caller. With another id than the settings give,
+    /// the caller needs a quorum, because it could be the last member of a cluster that was given up.
+    /// </summary>
+    internal bool Follows(ClusterReport caller, ulong clusterId, bool needsQuorum) =>
+        Objection(caller, OwnEntry(caller.List, null), needsQuorum || caller.List.ClusterId != clusterId) is null;
 }

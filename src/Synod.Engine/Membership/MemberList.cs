@@ -53,6 +53,9 @@ public sealed record MemberList
     /// <summary>The <see cref="Voters"/> before that change; null if they have never changed.</summary>
     public Configuration? PreviousVoters { get; init; }
 
+    /// <summary>The part of the origin that a recovery keeps. A founding or a restore begins a new one.</summary>
+    internal uint Lineage => (uint)Origin;
+
     /// <summary>In a group other than 0: the number of the last list of group 0 that this group has followed.</summary>
     internal ulong Followed { get; init; }
 

@@ -30,9 +30,7 @@ public static class QuorumRecovery
     public static DirectoryRecord Prepare(DirectoryRecord record, string peerUrl, ulong origin)
     {
         Check.That(record.Active);
-        var old = MemberListCodec.Read(record.MemberList) ?? MemberList.Of(
-            record.ClusterId, [.. record.Members.Select(m => new InitialMember(m.Node, record.Name, []))],
-            [.. record.Members.Select(static m => m.Identity)]);
+        var old = ListOf(record);
         var publicId = old.Find(record.Node)?.PublicId ?? Member.PublicIdOf(origin, record.Name);
         var self = new MemberEntry(record.Node, publicId, record.Name, peerUrl, MemberRole.Voter)
         {
@@ -62,6 +60,10 @@ public static class QuorumRecovery
             .WriteAll(new SnapshotOptions().SliceBytes, write);
     }
 
+    /// <summary>An origin for <see cref="Prepare"/> that keeps the <see cref="MemberList.Lineage"/>.</summary>
+    internal static ulong OriginAfter(DirectoryRecord record, ulong random) =>
+        ((random >> 1) & ~(ulong)uint.MaxValue) | ListOf(record).Lineage;
+
     /// <summary>
     /// The list that a node adopts when its log enters a configuration. The log can be ahead of the stored list, for
     /// example after a full disk. A forced list then moves above it; otherwise it would never take effect.
@@ -81,6 +83,11 @@ public static class QuorumRecovery
             host.ForceConfiguration(now, next, durableUpTo);
         }
     }
+
+    private static MemberList ListOf(DirectoryRecord record) =>
+        MemberListCodec.Read(record.MemberList) ?? MemberList.Of(
+            record.ClusterId, [.. record.Members.Select(m => new InitialMember(m.Node, record.Name, []))],
+            [.. record.Members.Select(static m => m.Identity)]);
 
     private static MemberList Force(MemberList old, MemberEntry self, ulong origin) => old with
     {

@@ -1,5 +1,5 @@
-using System.Text;
 using Synod.Contracts;
+using Synod.Engine.Membership;
 using Synod.Engine.Snapshots;
 using Synod.Paxos;
 using Synod.Storage.Values;
@@ -12,11 +12,12 @@ namespace Synod.Engine.Values;
 /// </summary>
 internal sealed class ValueRepair(NodeContext node)
 {
-    private const int LoggedKeyBytesMax = 128;
-
     /// <summary>After this time without a piece, and the delay of the links, the next value has its turn.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportEvery = TimeSpan.FromMinutes(1);
+
+    /// <summary>A new member that has a value sends it in less time.</summary>
+    private static readonly TimeSpan JoinerPatience = TimeSpan.FromSeconds(30);
 
     /// <summary>The value of the open request, or null.</summary>
     private DamagedValue? _asked;
@@ -26,6 +27,13 @@ internal sealed class ValueRepair(NodeContext node)
     private NodeId _source;
     private Instant? _reportAt;
 
+    /// <summary>Since when requests have brought no piece; null while none is open.</summary>
+    private Instant? _silentSince;
+
+    /// <summary>New members wait for a snapshot, and none can be sent while it needs a damaged value.</summary>
+    private bool HasOnlyJoiners => node.Members.List?.Members.All(
+        member => member.Id == node.Options.Self || member.Role == MemberRole.Joining) == true;
+
     private bool IsAlone => (node.Members.List?.Members.Count ?? node.Options.Members.Count) == 1;
 
     /// <summary>Until then, the open request or its answer can be in the queue of a slow link.</summary>
@@ -33,7 +41,7 @@ internal sealed class ValueRepair(NodeContext node)
         .Select(member => node.Peers.DelayOf(member.Id, PeerLane.Bulk).BeforeReplace).DefaultIfEmpty().Max();
 
     /// <returns>When the next turn is due.</returns>
-    /// <exception cref="StateStorageException">A value is damaged, and the cluster has no other member.</exception>
+    /// <exception cref="StateStorageException">No peer has a damaged value, but the next start restores it.</exception>
     public Instant Turn(Instant now)
     {
         while (node.Queues.ValuesIn.TryTake(out var message))
@@ -74,7 +82,7 @@ internal sealed class ValueRepair(NodeContext node)
 
         if (files.Damaged.Count == 0)
         {
-            (_asked, _source) = (null, NodeId.None);
+            (_asked, _source, _silentSince) = (null, NodeId.None, null);
             if (_reportAt is not null)
             {
                 files.Report?.Invoke("no damaged value is left");
@@ -84,9 +92,12 @@ internal sealed class ValueRepair(NodeContext node)
             return;
         }
 
-        if (IsAlone)
+        _silentSince ??= now;
+        if (IsAlone || (HasOnlyJoiners && now - _silentSince >= JoinerPatience))
         {
-            throw files.GiveUp();
+            (_asked, _source, _silentSince, _reportAt) = (null, NodeId.None, null, null);
+            files.GiveUp();
+            return;
         }
 
         var value = awaited ?? files.Damaged[0];
@@ -97,10 +108,8 @@ internal sealed class ValueRepair(NodeContext node)
         if (_reportAt is null || now >= _reportAt.Value)
         {
             _reportAt = now + ReportEvery;
-            var key = value.Name.Key.Span[..Math.Min(value.Name.Key.Length, LoggedKeyBytesMax)];
             files.Report?.Invoke(
-                $"{value.Damage}; the other members are asked for the key "
-                + $"{Uri.EscapeDataString(Encoding.UTF8.GetString(key))} at revision {value.Name.Revision}"
+                $"{value.Damage}; the other members are asked for the key {value.Name}"
                 + (awaited is null ? "" : ", and this member applies no write until it has the value"));
         }
     }
@@ -121,7 +130,7 @@ internal sealed class ValueRepair(NodeContext node)
             return;
         }
 
-        _source = from;
+        (_source, _silentSince) = (from, null);
         if (value.Add(packet.Piece.Span) is { } bytes)
         {
             state.Restore(value, bytes);

@@ -10,7 +10,7 @@ namespace Synod.Hosting.Backup;
 public static class BackupFile
 {
     /// <summary>More than the writes that a cluster can have taken since a backup.</summary>
-    public const long SkippedRevisionsDefault = 1_000_000_000;
+    public const long SkippedRevisionsDefault = Epoch.SkippedWithoutClock;
 
     /// <summary>The most revisions that a restore can skip.</summary>
     public const long SkippedRevisionsMax = long.MaxValue / 4;
@@ -38,8 +38,8 @@ public static class BackupFile
     /// <param name="backup">The backup. The stream must be able to seek.</param>
     /// <param name="options">Name, directory and members of the new cluster.</param>
     /// <param name="skippedRevisions">
-    /// The distance between the last saved revision and the first new one. Null for the default, which is refused for a
-    /// file that was restored before. FILE.restored records that.
+    /// The distance between the last saved revision and the first new one. With null, the first start takes a
+    /// revision from the clock, which exceeds those of all earlier restores and recoveries.
     /// </param>
     /// <param name="progress">Called after each record of both passes.</param>
     /// <param name="without">The names of stores that the new cluster shall not have.</param>
@@ -50,44 +50,47 @@ public static class BackupFile
     public static BackupSummary Restore(
         Stream backup, NodeHostOptions options, long? skippedRevisions = null,
         Action<BackupProgress>? progress = null, IReadOnlyCollection<string>? without = null,
-        CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(backup);
-        ArgumentNullException.ThrowIfNull(options);
-        var skipped = skippedRevisions ?? SkippedRevisionsDefault;
-        ArgumentOutOfRangeException.ThrowIfNegative(skipped, nameof(skippedRevisions));
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(skipped, SkippedRevisionsMax, nameof(skippedRevisions));
-        if (!backup.CanSeek)
-        {
-            throw new BackupException("a restore reads the backup twice, so it needs a file and not a pipe");
-        }
-        var machine = new LocalMachine();
-        NewDirectory.RequireEmpty(machine.Files, options.DataDirectory);
-        var (start, history) = (backup.Position, RestoreHistory.Of(backup));
-        if (skippedRevisions is null)
-        {
-            history?.RefuseRepetition(options.Name);
-        }
-        var summary =
-            Restoration.Run(machine, options.ToSettings(), Open, skipped, without ?? [], options.Standby.Find);
-        return summary with { Warning = history?.Add(options.Name, skipped) };
-
-        ArchiveReader Open()
-        {
-            backup.Position = start;
-            return new ArchiveReader(backup, progress, cancellationToken);
-        }
-    }
+        CancellationToken cancellationToken = default) =>
+        RestoreWith(new RestoreChoices(skippedRevisions, without ?? []), backup, options, progress, cancellationToken);
 
     /// <summary>Creates such a directory from a saved snapshot, which has only the keys.</summary>
     /// <param name="keys">The state in the snapshot.</param>
     /// <param name="options">Name, directory and members of the new cluster.</param>
     /// <param name="skippedRevisions">The distance between the last saved revision and the first new one.</param>
     /// <exception cref="BackupException">The directory is not empty or not writable.</exception>
-    public static void RestoreSnapshot(RestorableState keys, NodeHostOptions options, long skippedRevisions)
+    public static void RestoreSnapshot(RestorableState keys, NodeHostOptions options, long skippedRevisions) =>
+        RestoreKeys(keys, options, skippedRevisions);
+
+    /// <summary>Like <see cref="RestoreSnapshot"/>. Without a bump, the first start takes an epoch.</summary>
+    internal static void RestoreKeys(RestorableState keys, NodeHostOptions options, long? bump)
     {
         ArgumentNullException.ThrowIfNull(options);
-        NewDirectory.Create(
-            new LocalMachine(), options.ToSettings(), skippedRevisions, directory => KeysKind.Add(directory, keys));
+        NewDirectory.Create(new LocalMachine(), options.ToSettings(), bump, directory => KeysKind.Add(directory, keys));
+    }
+
+    /// <summary>Like <see cref="Restore"/>, with all choices.</summary>
+    internal static BackupSummary RestoreWith(
+        RestoreChoices choices, Stream backup, NodeHostOptions options, Action<BackupProgress>? progress,
+        CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(backup);
+        ArgumentNullException.ThrowIfNull(options);
+        var skippedRevisions = choices.Bump ?? 0;
+        ArgumentOutOfRangeException.ThrowIfNegative(skippedRevisions);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(skippedRevisions, SkippedRevisionsMax);
+        if (!backup.CanSeek)
+        {
+            throw new BackupException("a restore reads the backup twice, so it needs a file and not a pipe");
+        }
+        var machine = new LocalMachine();
+        NewDirectory.RequireEmpty(machine.Files, options.DataDirectory);
+        var start = backup.Position;
+        return Restoration.Run(machine, options.ToSettings(), Open, choices, options.Standby.Find);
+
+        ArchiveReader Open()
+        {
+            backup.Position = start;
+            return new ArchiveReader(backup, progress, cancellationToken);
+        }
     }
 }

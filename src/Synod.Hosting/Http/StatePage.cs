@@ -25,6 +25,7 @@ internal sealed class StatePage(NodeHealth health) : PlainPage
             json.WriteString("state", state.PhaseText);
             json.WriteString("problem", state.Problem ?? "");
             json.WriteNumber("failuresTolerated", state.FailuresTolerated);
+            json.WriteBoolean("canFoundAgain", health.CanFoundAgain);
             json.WriteStartArray("stores");
             foreach (var store in state.Stores)
             {

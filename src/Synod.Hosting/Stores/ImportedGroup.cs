@@ -37,7 +37,7 @@ public static class ImportedGroup
         {
             throw new BackupException($"a log cannot skip {skippedSlots} slots");
         }
-        NewDirectory.Create(new LocalMachine(), options.ToSettings(), skippedRevisions: 0, directory =>
+        NewDirectory.Create(new LocalMachine(), options.ToSettings(), bump: 0, directory =>
         {
             var keys = new RestorableState(new Slot(1 + (state.EffectSum % SlotsOfSumMax)), new OrderedStore());
             KeysKind.Add(directory, keys);

@@ -1,6 +1,8 @@
+using Synod.Contracts;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Versions;
+using Synod.Storage.Values;
 
 namespace Synod.KeyValue.Apply;
 
@@ -56,7 +58,7 @@ internal static class ComparisonEvaluator
             ComparisonTarget.CreateRevision => numbers.CreateRevision.CompareTo(comparison.Number),
             ComparisonTarget.ModRevision => numbers.ModRevision.CompareTo(comparison.Number),
             ComparisonTarget.Lease => numbers.Lease.CompareTo(comparison.Number),
-            _ => space.Values.Of(in record).SequenceCompareTo(comparison.Value),
+            _ => CompareValue(space, in comparison, in record),
         };
         return comparison.Result switch
         {
@@ -65,5 +67,23 @@ internal static class ComparisonEvaluator
             ComparisonResult.Greater => order > 0,
             _ => order < 0,
         };
+    }
+
+    /// <summary>
+    /// Length and checksum tell whether a lost value is equal, as they tell for the bytes from a peer. So a command has
+    /// the same effect after a start as it had before the damage.
+    /// </summary>
+    private static int CompareValue(KeySpace space, in Comparison comparison, in VersionRecord record)
+    {
+        var asksEquality = comparison.Result is ComparisonResult.Equal or ComparisonResult.NotEqual;
+        try
+        {
+            return space.Values.Of(in record).SequenceCompareTo(comparison.Value);
+        }
+        catch (DamagedValueException damage) when (damage.Value.IsLost && asksEquality)
+        {
+            var lost = damage.Value.Name;
+            return lost.Length == comparison.Value.Length && lost.Checksum == Crc32C.Of(comparison.Value) ? 0 : 1;
+        }
     }
 }

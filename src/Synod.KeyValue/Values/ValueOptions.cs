@@ -25,6 +25,9 @@ public sealed record ValueOptions
     /// </summary>
     public long SnapshotBytesMin { get; init; } = 128 << 20;
 
+    /// <inheritdoc cref="Storage.Values.ValueFiles.AcceptsLoss"/>
+    internal bool AcceptsLoss { get; init; }
+
     internal int FileBytes => Math.Max(MemoryBytes / 2, 1);
 
     internal int CacheBytes => MemoryBytes / 4;

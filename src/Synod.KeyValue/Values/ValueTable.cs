@@ -52,6 +52,7 @@ internal sealed class ValueTable(ByteSlabs bytes, VersionTable versions)
         Check.That(Files is null && versions.UsedBytes == 0);
         (Files, _filedMin) = (files, Math.Max(options.ValueBytesMin, 1));
         files.Cache.BytesMax = options.CacheBytes;
+        files.AcceptsLoss = options.AcceptsLoss;
         bytes.SpareSlabsMax = options.MemoryBytes / ByteSlabs.SlabBytesMax;
         _writer = new ValueWriter(this, versions, files, options);
         _collector = new ValueCollector(this, versions, _writer, options);

@@ -12,6 +12,9 @@ namespace Synod.Node.Backup;
 /// </summary>
 internal enum RecordKind : byte
 {
+    /// <summary>In no file. A reader has skipped a record that does not match its checksum.</summary>
+    Skipped = 0,
+
     /// <summary>The <see cref="ArchiveHeader"/>.</summary>
     Header = 1,
 
@@ -23,6 +26,9 @@ internal enum RecordKind : byte
 
     /// <summary>Why the member has given up. Nothing follows.</summary>
     Failure = 4,
+
+    /// <summary>The name of an object whose content no member had. Earlier releases pass over it.</summary>
+    Loss = 11,
 }
 
 /// <summary>The first record of a backup.</summary>

@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting.Backup;
@@ -17,6 +18,17 @@ internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progr
     private readonly List<SavedStore> _stores = [];
     private uint _chain = SnapshotChunk.FirstChain;
     private long _bytes;
+    private RestoreChoices? _choices;
+
+    /// <summary>After a skipped record: the chain if the damage was in its checksum, and not in its content.</summary>
+    private uint? _otherChain;
+    private bool _hasSkipped;
+
+    /// <summary>Whether damaged content of objects comes as <see cref="RecordKind.Skipped"/>.</summary>
+    public bool SkipsDamage => _choices?.SkipsDamage == true;
+
+    /// <summary>The objects that the summary names.</summary>
+    public LostContent Lost { get; } = new();
 
     public ArchiveHeader Header { get; private set; } = null!;
 
@@ -28,23 +40,34 @@ internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progr
 
     /// <summary>Reads a whole backup.</summary>
     /// <param name="readStore">Begins at the first record of a store, and may stop anywhere up to its end.</param>
-    public BackupSummary ReadAll(Action<StoreName> readStore)
+    /// <param name="choices">The stores and the damage that a restore passes over.</param>
+    public BackupSummary ReadAll(Action<StoreName> readStore, RestoreChoices? choices = null)
     {
+        _choices = choices;
         ReadHeader();
         foreach (var store in Header.Stores)
         {
+            // A skipped record can have been the end of a store. Only the end of the file shows that it was not.
+            if (!_hasSkipped && Header.Stores.Skip(_stores.Count).All(IsLeftOut))
+            {
+                return Summarize();
+            }
             var began = _bytes;
             Next();
-            readStore(store);
-            while (Kind != RecordKind.StoreEnd)
+            if (!IsLeftOut(store))
             {
-                Next();
+                readStore(store);
+            }
+            for (; Kind != RecordKind.StoreEnd; Next())
+            {
+                if (Kind == RecordKind.Loss && !IsLeftOut(store))
+                {
+                    Lost.Add(ArchiveHeader.Text(Record));
+                }
             }
             _stores.Add(new SavedStore(store.Text, ArchiveHeader.Text(Record), _bytes - began));
         }
-        return source.ReadByte() < 0
-            ? new BackupSummary(Header.Began, Header.Member, _stores)
-            : throw Damage("other data follows its end");
+        return source.ReadByte() < 0 ? Summarize() : throw Damage("other data follows its end");
     }
 
     /// <summary>Moves to the next record.</summary>
@@ -79,7 +102,50 @@ internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progr
         }
     }
 
-    private static BackupException Damage(string what) => new($"the backup is damaged: {what}. Take another copy");
+    private static BackupException Damage(string what, string orElse = "") =>
+        new($"the backup is damaged: {what}. Take another copy{orElse}");
+
+    private bool IsLeftOut(StoreName store) => _choices?.LeavesOut(store) == true;
+
+    private BackupSummary Summarize() =>
+        new(Header.Began, Header.Member, [.. _stores.Where((_, place) => !IsLeftOut(Header.Stores[place]))])
+        {
+            Warning = Lost.Warning,
+        };
+
+    private bool IsIntact()
+    {
+        var other = _otherChain;
+        _otherChain = null;
+        if (SnapshotChunk.IsIntact(_chunk.Span, ref _chain))
+        {
+            return true;
+        }
+        if (other is not { } chain || !SnapshotChunk.IsIntact(_chunk.Span, ref chain))
+        {
+            return false;
+        }
+        _chain = chain;
+        return true;
+    }
+
+    /// <summary>Passes over the present chunk, which is damaged, or refuses the backup.</summary>
+    private void Skip(bool hasLength)
+    {
+        var store = Header?.Stores[_stores.Count] ?? StoreName.Keys;
+        var isContent = hasLength && StoreKinds.Of(store)!.CanLose((RecordKind)_chunk.Span[4]);
+        if (!(hasLength && IsLeftOut(store)) && !(isContent && SkipsDamage))
+        {
+            throw Damage(
+                $"the record at byte {_bytes} does not match its checksum",
+                store == StoreName.Keys || IsLeftOut(store) ? ""
+                : isContent ? ", or restore all but this content of an S3 object with --skip-damaged"
+                : $", or restore the other stores with --without {store}");
+        }
+        var header = SnapshotChunk.BeginSum(_chunk.Span, _chain, out var stored);
+        (_chain, _otherChain) = (stored, Crc32C.Of(_chunk.Span[SnapshotChunk.HeaderBytes..], header));
+        (Kind, _bytes, _hasSkipped) = (RecordKind.Skipped, _bytes + _chunk.Length, true);
+    }
 
     private void ReadHeader()
     {
@@ -110,9 +176,10 @@ internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progr
         {
             Read(length - _chunk.Length);
         }
-        if (length != _chunk.Length || !SnapshotChunk.IsIntact(_chunk.Span, ref _chain))
+        if (length != _chunk.Length || !IsIntact())
         {
-            throw Damage($"the record at byte {_bytes} does not match its checksum");
+            Skip(hasLength: length == _chunk.Length);
+            return default;
         }
         if (_chunk.Span[5] != ArchiveHeader.FormatVersion)
         {

@@ -31,6 +31,9 @@ internal sealed class ArchiveWriter(Machine machine, Stream destination, Cancell
     /// <summary>The free space beside the data directory when the backup began.</summary>
     public long FreeDiskBytes { get; init; } = long.MaxValue;
 
+    /// <summary>The objects that the summary names.</summary>
+    public LostContent Lost { get; } = new();
+
     public Task WriteAsync(RecordKind kind, string text) => WriteAsync(kind, Encoding.UTF8.GetBytes(text));
 
     /// <exception cref="IOException">The destination has failed or stalls.</exception>

@@ -8,7 +8,7 @@ namespace Synod.Hosting.Backup;
 /// <param name="Stores">All stores of the cluster, the keys first.</param>
 public sealed record BackupSummary(DateTimeOffset Began, string Member, IReadOnlyList<SavedStore> Stores)
 {
-    /// <summary>After a restore: what the operator must still know; usually null.</summary>
+    /// <summary>What the operator must still know, such as the objects that lack content; usually null.</summary>
     public string? Warning { get; init; }
 
     /// <summary>The backup and its stores in one line.</summary>

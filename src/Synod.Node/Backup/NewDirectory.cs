@@ -19,7 +19,7 @@ namespace Synod.Node.Backup;
 internal sealed class NewDirectory
 {
     /// <summary>Exists until the directory is complete, so that no node starts with a part of the stores.</summary>
-    private const string UnfinishedName = "restoring";
+    public const string UnfinishedName = "restoring";
 
     /// <summary>A file system that is mounted for the node has this directory.</summary>
     private const string MountMark = "lost+found";
@@ -35,8 +35,14 @@ internal sealed class NewDirectory
     /// <summary>Writes the bytes of a first snapshot for a node. The flag is true for the last ones.</summary>
     public delegate void SnapshotSource(NodeOptions options, Action<ReadOnlyMemory<byte>, bool> write);
 
-    /// <summary>The distance between the last old revision and the first new one.</summary>
-    public long SkippedRevisions { get; private init; }
+    /// <summary>The distance between the last old revision and the first new one; null for an epoch.</summary>
+    public long? Bump { get; private init; }
+
+    /// <summary>The revisions and slots that are skipped now. An epoch comes at the first start.</summary>
+    public long SkippedRevisions => Bump ?? 0;
+
+    /// <summary>The epoch by this machine's clock, for numbers in which the founders may differ.</summary>
+    public Epoch OwnEpoch => Epoch.At(Machine.Time.GetUtcNow());
 
     /// <summary>Founders with different contents must refuse each other.</summary>
     public ulong ContentId { get; set; }
@@ -57,13 +63,13 @@ internal sealed class NewDirectory
 
     /// <summary>Creates the directory. After an exception it is empty again.</summary>
     /// <exception cref="BackupException">The directory is in use, or a disk operation has failed.</exception>
-    public static void Create(Machine machine, NodeSettings settings, long skippedRevisions, Action<NewDirectory> fill)
+    public static void Create(Machine machine, NodeSettings settings, long? bump, Action<NewDirectory> fill)
     {
         try
         {
             RequireEmpty(machine.Files, settings.DataDirectory);
             using var files = machine.Files.Lock(settings.DataDirectory);
-            new NewDirectory(machine, settings, files) { SkippedRevisions = skippedRevisions }.Fill(fill);
+            new NewDirectory(machine, settings, files) { Bump = bump }.Fill(fill);
         }
         catch (Exception e) when (OfflineFiles.IsFailure(e))
         {
@@ -71,10 +77,15 @@ internal sealed class NewDirectory
         }
     }
 
+    /// <summary>Creates the directory of a founder with empty stores. It founds whatever its settings say.</summary>
+    /// <inheritdoc cref="Create"/>
+    public static void Init(Machine machine, NodeSettings settings) => Create(machine, settings, 0, static _ => { });
+
     /// <exception cref="BackupException">The directory has files.</exception>
     public static void RequireEmpty(IFileSystem files, string path)
     {
-        if (files.FilesIn(path).Concat(files.DirectoriesIn(path)).Any(static name => name != MountMark))
+        // A start that has found no cluster to join leaves the file of the lock.
+        if (files.FilesIn(path).Concat(files.DirectoriesIn(path)).Except([MountMark, FileDisk.LockFile]).Any())
         {
             throw new BackupException($"the directory {path} is not empty; name a new or empty one");
         }
@@ -87,7 +98,7 @@ internal sealed class NewDirectory
         {
             return;
         }
-        if (files.FileExists(Path.Combine(path, UnfinishedName)))
+        if (IsUnfinished(files, path) && !files.FileExists(Path.Combine(path, EpochStart.FileName)))
         {
             throw new NodeStartException(
                 $"the restore into {path} has not ended. If it no longer runs, empty the directory, and restore it "
@@ -97,6 +108,16 @@ internal sealed class NewDirectory
         {
             throw new NodeStartException($"the recovery of {path} has not ended. Run synod recover again");
         }
+    }
+
+    /// <summary>Also while it waits for its epoch, because the release 0.3.0 would start without one.</summary>
+    public static bool IsUnfinished(IFileSystem files, string path) =>
+        files.FileExists(Path.Combine(path, UnfinishedName));
+
+    public static void Finish(IFileSystem files, string path)
+    {
+        files.Delete(Path.Combine(path, UnfinishedName));
+        files.SyncDirectory(path);
     }
 
     public IDataFiles OpenBelow(string name) => Machine.Files.Lock(Path.Combine(Files.Path, name));
@@ -128,6 +149,10 @@ internal sealed class NewDirectory
             Offline.Write(Files, UnfinishedName, []);
             fill(this);
             new NodeDirectory(Machine, Files).Save(Record);
+            if (Bump is null)
+            {
+                Offline.Write(Files, EpochStart.FileName, []);
+            }
             isComplete = true;
         }
         finally
@@ -137,8 +162,10 @@ internal sealed class NewDirectory
                 Files.Dispose();
                 DeleteStores(Machine.Files, Files.Path);
             }
-            Machine.Files.Delete(Path.Combine(Files.Path, UnfinishedName));
-            Machine.Files.SyncDirectory(Files.Path);
+            if (!isComplete || Bump is not null)
+            {
+                Finish(Machine.Files, Files.Path);
+            }
         }
     }
 

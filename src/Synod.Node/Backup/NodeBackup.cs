@@ -63,7 +63,11 @@ internal sealed class NodeBackup(StoreContext context, HostedStores stores, Node
             await archive.WriteAsync(RecordKind.StoreEnd, content);
             saved.Add(new SavedStore(name.Text, content, archive.Bytes - began));
         }
-        return new BackupSummary(header.Began, header.Member, saved);
+        if (archive.Lost.Warning is { } warning)
+        {
+            context.Setup.Log.BackupLacksContent(warning);
+        }
+        return new BackupSummary(header.Began, header.Member, saved) { Warning = archive.Lost.Warning };
     }
 
     private async Task<string> SaveAsync(ArchiveWriter archive, StoreName name)

@@ -13,21 +13,26 @@ namespace Synod.Node.Backup;
 /// <param name="Directory">The data directory, which is a cluster of one already.</param>
 /// <param name="Offline">Writes its files.</param>
 /// <param name="Note">Marks the directory until the end.</param>
-/// <param name="SkippedRevisions">The number of revisions to skip.</param>
-internal sealed record Recovery(NodeDirectory Directory, OfflineFiles Offline, RecoveryNote Note, long SkippedRevisions)
+/// <param name="Bump">The number of revisions to skip; null for an <see cref="Epoch"/>.</param>
+internal sealed record Recovery(NodeDirectory Directory, OfflineFiles Offline, RecoveryNote Note, long? Bump)
 {
+    public Epoch Epoch { get; } = Epoch.At(Offline.Machine.Time.GetUtcNow());
+
     /// <summary>The revision of the keys afterwards.</summary>
     public long Revision { get; set; }
+
+    /// <summary>How many numbers a log skips after its last one.</summary>
+    public long SkipAfter(long last) => Bump ?? Epoch.SkipAfter(last);
 
     /// <param name="machine">Has the directory.</param>
     /// <param name="files">The data directory.</param>
     /// <param name="prepare">Makes each of its logs a cluster of one.</param>
-    /// <param name="revisions">The number of revisions to skip.</param>
+    /// <param name="revisions">See <see cref="Bump"/>.</param>
     /// <param name="code">The code of stores, with the locked directory that has the identity of each.</param>
     /// <returns>The new revision.</returns>
     /// <exception cref="BackupException">The files are damaged, or cannot be written.</exception>
     public static async Task<long> RunAsync(
-        Machine machine, IDataFiles files, Action prepare, long revisions,
+        Machine machine, IDataFiles files, Action prepare, long? revisions,
         IReadOnlyList<(StorePlan Plan, IDataFiles Files)> code)
     {
         try

@@ -7,6 +7,15 @@ using Synod.Node.Stores;
 
 namespace Synod.Node.Backup;
 
+/// <summary>What an operator has chosen for a restore. All founders need the same.</summary>
+/// <param name="Bump">The distance between the last saved revision and the first new one; null for an epoch.</param>
+/// <param name="Without">The names of stores that the new cluster shall not have. They can be damaged.</param>
+/// <param name="SkipsDamage">Whether damaged content of objects is left out, and named.</param>
+internal sealed record RestoreChoices(long? Bump, IReadOnlyCollection<string> Without, bool SkipsDamage = false)
+{
+    public bool LeavesOut(StoreName store) => store != StoreName.Keys && Without.Contains(store.Text);
+}
+
 /// <summary>Creates the data directory of one member of a new cluster from a backup.</summary>
 internal static class Restoration
 {
@@ -14,36 +23,32 @@ internal static class Restoration
     /// <param name="machine">Has the directory.</param>
     /// <param name="settings">Name, directory and members of the new cluster.</param>
     /// <param name="open">Returns a reader at the beginning of the backup.</param>
-    /// <param name="skippedRevisions">The distance between the last saved revision and the first new one.</param>
-    /// <param name="without">The names of stores that the new cluster shall not have.</param>
+    /// <param name="choices">What to restore.</param>
     /// <param name="planOf">See <see cref="NewDirectory.PlanOf"/>.</param>
     /// <exception cref="BackupException">The backup is damaged, or the directory is not usable.</exception>
     public static BackupSummary Run(
-        Machine machine, NodeSettings settings, Func<ArchiveReader> open, long skippedRevisions,
-        IReadOnlyCollection<string> without, Func<StoreName, StorePlan?> planOf)
+        Machine machine, NodeSettings settings, Func<ArchiveReader> open, RestoreChoices choices,
+        Func<StoreName, StorePlan?> planOf)
     {
-        var summary = open().ReadAll(static _ => { });
-        var optional = summary.Stores.Skip(1).Select(static store => store.Name).ToList();
-        if (without.Except(optional).FirstOrDefault() is { } other)
+        var archive = open();
+        var summary = archive.ReadAll(static _ => { }, choices);
+        var optional = archive.Header.Stores.Skip(1).Select(static store => store.Text).ToList();
+        if (choices.Without.Except(optional).FirstOrDefault() is { } other)
         {
             throw new BackupException($"{other} cannot be left out; beside the keys, the backup has "
                 + (optional.Count == 0 ? "no store" : string.Join(", ", optional)));
         }
-        var archive = open();
-        NewDirectory.Create(machine, settings, skippedRevisions, directory => archive.ReadAll(store =>
-        {
-            // Founders that leave out different stores must refuse each other, like those of different backups.
-            directory.ContentId = archive.Header.Stores.Where(left => without.Contains(left.Text))
-                .Aggregate(archive.Header.Id, static (id, left) => SplitMix64.Mix(id + left.Number));
-            directory.PlanOf = planOf;
-            if (store == archive.Header.Stores[0] || !without.Contains(store.Text))
+        archive = open();
+        NewDirectory.Create(machine, settings, choices.Bump, directory => summary = archive.ReadAll(
+            store =>
             {
+                // Founders that leave out different stores must refuse each other, like those of different backups.
+                directory.ContentId = archive.Header.Stores.Where(left => choices.Without.Contains(left.Text))
+                    .Aggregate(archive.Header.Id, static (id, left) => SplitMix64.Mix(id + left.Number));
+                directory.PlanOf = planOf;
                 StoreKinds.Of(store)!.Restore(store, archive, directory);
-            }
-        }));
-        return summary with
-        {
-            Stores = [summary.Stores[0], .. summary.Stores.Skip(1).Where(store => !without.Contains(store.Name))],
-        };
+            },
+            choices));
+        return summary;
     }
 }

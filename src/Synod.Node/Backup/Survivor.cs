@@ -40,10 +40,10 @@ internal sealed class Survivor : IDisposable
     public bool HasOnlyShare => MemberListCodec.Read(Record.MemberList) is { ContentCopies: not 0 };
 
     /// <param name="peerUrl">Where new members will reach it.</param>
-    /// <param name="revisions">The number of revisions to skip.</param>
+    /// <param name="revisions">See <see cref="Recovery.Bump"/>.</param>
     /// <param name="code">The stores whose numbers this program can move. The directory may lack some.</param>
     /// <inheritdoc cref="Recovery.RunAsync"/>
-    public Task<long> RecoverAsync(string peerUrl, long revisions, IEnumerable<StorePlan> code)
+    public Task<long> RecoverAsync(string peerUrl, long? revisions, IEnumerable<StorePlan> code)
     {
         var root = _locks[0];
         var held = from plan in code
@@ -52,8 +52,15 @@ internal sealed class Survivor : IDisposable
                    select (plan, files);
         return Recovery.RunAsync(_machine, root, Prepare, revisions, [.. held]);
 
-        void Prepare() =>
-            _logs.ForEach(log => log.Save(QuorumRecovery.Prepare(log.Record, peerUrl, _machine.NextRandom() >> 1)));
+        void Prepare()
+        {
+            foreach (var log in _logs)
+            {
+                var origin = QuorumRecovery.OriginAfter(log.Record, _machine.NextRandom());
+                log.Save(QuorumRecovery.Prepare(log.Record, peerUrl, origin));
+            }
+            BirthFile.Confirm(_machine.Files, root.Path); // A recovery may begin with a copy.
+        }
     }
 
     public void Dispose() => _locks.ForEach(static files => files.Dispose());

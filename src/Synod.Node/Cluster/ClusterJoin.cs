@@ -42,17 +42,23 @@ internal sealed class ClusterJoin(NodeSetup setup, ClusterInquiry inquiry)
             directory.Save(record with { MemberList = MemberListCodec.Write(list) });
             return directory;
         }
+        if (record is null && NodeDirectory.HasRemains(_machine.Files, files.Path))
+        {
+            return await JoinAsync(
+                files,
+                problem => $"{files.Path} has files of a member, but no identity, so it founds no cluster. And no "
+                    + $"cluster admits this node: {problem}. To found a new cluster, move these files away",
+                cancellation);
+        }
         if (_settings.ExpectsExistingCluster && record is not { Active: true }
             && (record?.ClusterId != founder.ClusterId
                 || await IsFounderByMistakeAsync(files, founder, cancellation)))
         {
-            NodeDirectory.RefuseEtcdData(_machine, files);
-            var joiner = await AwaitPlaceAsync(null, needsQuorum: false, cancellation);
-            if (record is not null)
-            {
-                MoveAllAside(files); // It was started as a founder by mistake.
-            }
-            return NodeDirectory.Open(_machine, files, joiner);
+            return await JoinAsync(
+                files,
+                static problem => $"--initial-cluster-state is existing, but no cluster admits this node: {problem}. "
+                    + "Only if the cluster has never run, run synod init for each founder",
+                cancellation);
         }
         return NodeDirectory.Open(_machine, files, founder);
     }
@@ -73,7 +79,7 @@ internal sealed class ClusterJoin(NodeSetup setup, ClusterInquiry inquiry)
         DirectoryRecord joiner;
         try
         {
-            joiner = await AwaitPlaceAsync(record, needsQuorum: true, cancellation);
+            joiner = await AwaitPlaceAsync(record, needsQuorum: true, static problem => problem, cancellation);
         }
         catch (NodeStartException e)
         {
@@ -102,6 +108,18 @@ internal sealed class ClusterJoin(NodeSetup setup, ClusterInquiry inquiry)
         {
             return null; // This is the damage that is being repaired. The settings identify the node instead.
         }
+    }
+
+    private async Task<NodeDirectory> JoinAsync(
+        IDataFiles files, Func<string, string> refusal, CancellationToken cancellation)
+    {
+        NodeDirectory.RefuseEtcdData(_machine, files);
+        var joiner = await AwaitPlaceAsync(null, needsQuorum: false, refusal, cancellation);
+        if (!_machine.Files.IsInMemory && DamagedFiles.AreIn(_machine.Files, files.Path))
+        {
+            MoveAllAside(files); // It was started as a founder by mistake, or has lost its identity.
+        }
+        return NodeDirectory.Open(_machine, files, joiner);
     }
 
     /// <summary>Whether a cluster with another id expects this node. A restored snapshot founds its own.</summary>
@@ -134,29 +152,35 @@ internal sealed class ClusterJoin(NodeSetup setup, ClusterInquiry inquiry)
 
     /// <summary>Asks until a member confirms this node's place, and returns the record of an empty directory.</summary>
     private async Task<DirectoryRecord> AwaitPlaceAsync(
-        DirectoryRecord? former, bool needsQuorum, CancellationToken cancellation)
+        DirectoryRecord? former, bool needsQuorum, Func<string, string> refusal, CancellationToken cancellation)
     {
         var stored = MemberListCodec.Read(former?.MemberList ?? default);
         var known = stored?.Members.Where(m => m.Id != former!.Node);
         var peers = ClusterInquiry.AddressesOf(known ?? []).Concat(inquiry.InitialPeersBeside(stored)).ToList();
+        var takesCalls = former is null && setup.Network.HasInquiries && _settings.Discovery is null;
+        var patience = peers.Count > 0 ? _settings.JoinTimeout : takesCalls ? _settings.CallTimeout : TimeSpan.Zero;
         var problem = "--initial-cluster names no other member";
-        for (var end = _machine.Now + _settings.JoinTimeout; peers.Count > 0 && _machine.Now < end;)
+        await using var calls = new CallPort(setup, report => Rules.Follows(report, _settings.ClusterId, needsQuorum));
+        for (var end = _machine.Now + patience; _machine.Now < end;)
         {
             var problems = new SortedSet<string>(StringComparer.Ordinal);
             var found = await inquiry.FindAsync(peers, answer => HasPlace(answer, problems), cancellation);
-            if (found?.Report?.List is { } list)
+            if ((found?.Report ?? calls.Report)?.List is { } list)
             {
                 var own = Rules.OwnEntry(list, former)!.Id;
                 return JoinRules.AsJoiner(NodeDirectory.NewRecord(_machine, list.ClusterId, own, _settings.Name), list);
             }
-            if (string.Join("; ", problems) is var current && current != problem)
+            if (problems.Count > 0 && string.Join("; ", problems) is var current && current != problem)
             {
                 setup.Log.WaitingForCluster(problem = current);
             }
+            if (takesCalls)
+            {
+                calls.Open();
+            }
             await _machine.DelayAsync(RetryAfter, cancellation);
         }
-        throw new NodeStartException(
-            needsQuorum ? problem : $"--initial-cluster-state is existing, but no cluster admits this node: {problem}");
+        throw new NodeStartException(refusal(problem));
 
         bool HasPlace(InquiryAnswer answer, SortedSet<string> problems)
         {

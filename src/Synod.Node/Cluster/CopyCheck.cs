@@ -1,10 +1,10 @@
-using Microsoft.Extensions.Logging;
+using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
-using Synod.Node.Machines;
 using Synod.Storage.Disks;
+using Synod.Storage.Identity;
 
 namespace Synod.Node.Cluster;
 
@@ -12,33 +12,54 @@ namespace Synod.Node.Cluster;
 /// Keeps a copied data directory from voting until every voter has said how far it has seen this node. The one that is
 /// silent may be the only one that knows of promises which the copy lacks.
 /// </summary>
-internal sealed class CopyCheck(Machine machine, BirthFile birth, ILogger log)
+internal sealed class CopyCheck(NodeSetup setup, BirthFile birth)
 {
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan WarnEvery = TimeSpan.FromSeconds(30);
 
-    /// <param name="silent">The members that have not answered yet.</param>
+    /// <param name="roll">Has the answers so far.</param>
     /// <param name="ask">
-    /// Asks all members, and returns the silent ones. It throws if the directory is old. The repeated question tells
-    /// the others why this node waits (<see cref="Strength.WaitingCopies"/>).
+    /// Asks all members again. It throws if the directory is old. The repeated question tells the others why this node
+    /// waits (<see cref="Strength.WaitingCopies"/>).
     /// </param>
     /// <param name="cancellation">Ends the start.</param>
     /// <exception cref="NodeStartException">The file cannot be read.</exception>
-    public async Task RunAsync(
-        List<MemberEntry> silent, Func<Task<List<MemberEntry>>> ask, CancellationToken cancellation)
+    /// <exception cref="DirectoryRefusedException">The cluster has given up the original.</exception>
+    public async Task RunAsync(RollCall roll, Func<Task> ask, CancellationToken cancellation)
     {
-        silent = silent.FindAll(static member => member.Role is MemberRole.Voter or MemberRole.Joining);
-        for (var warnAt = machine.Now; silent.Count > 0 && IsCopy(); silent = [.. silent.Intersect(await ask())])
+        var warnAt = setup.Machine.Now;
+        while (roll.IsInDoubt(trustsSilence: setup.MayFound) && IsCopy())
         {
-            if (machine.Now >= warnAt)
+            if (roll.IsSuperseded)
             {
-                warnAt = machine.Now + WarnEvery;
-                log.CopyWaits(string.Join(", ", silent), birth.FullName);
+                throw new DirectoryRefusedException("The data directory is a copy of one that the cluster has dropped.")
+                {
+                    IsDamage = true,
+                    IsOldCopy = true,
+                };
             }
-            await machine.DelayAsync(AskEvery, cancellation);
+            if (setup.Machine.Now >= warnAt)
+            {
+                warnAt = setup.Machine.Now + WarnEvery;
+                Warn([.. roll.Missing]);
+            }
+            await setup.Machine.DelayAsync(AskEvery, cancellation);
+            await ask();
         }
         Change(birth.Renew);
         Change(birth.DeleteIfOutdated); // From now on these files are the original, and a restart must not wait.
+    }
+
+    private void Warn(List<MemberEntry> missing)
+    {
+        if (missing.Count > 0)
+        {
+            setup.Log.CopyWaits(string.Join(", ", missing), birth.FullName);
+        }
+        else
+        {
+            setup.Log.LoneCopyWaits(birth.FullName);
+        }
     }
 
     private void Change(Action change)
@@ -49,7 +70,7 @@ internal sealed class CopyCheck(Machine machine, BirthFile birth, ILogger log)
         }
         catch (Exception e) when (DiskErrors.IsFailure(e))
         {
-            log.BirthNotKept(e.Message); // A node with a full disk must start.
+            setup.Log.BirthNotKept(e.Message); // A node with a full disk must start.
         }
     }
 

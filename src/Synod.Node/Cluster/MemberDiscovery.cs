@@ -20,9 +20,6 @@ internal sealed class MemberDiscovery(
     NodeSetup setup, InitialMember self, DataIdentity identity, ClusterInquiry inquiry, NodeFault fault)
     : IAsyncDisposable
 {
-    /// <summary>By default this is longer than a round of inquiries in which a member is silent.</summary>
-    private const int FoundingWaitElectionTimeouts = 5;
-
     /// <summary>A quorum admits an empty directory in less time, even if it must elect a leader.</summary>
     private const int AdmissionWaitElectionTimeouts = 5;
 
@@ -42,12 +39,17 @@ internal sealed class MemberDiscovery(
         new(setup.Machine, e => fault.Raise($"the links cannot follow the member list: {e}"));
     private readonly Call _former = new();
     private readonly Call _later = new();
+    private readonly Lock _hearing = new();
     private volatile MemberBoard? _board;
+    private volatile MemberList? _laterList;
     private volatile string? _linkProblem;
 
     /// <summary>Replaces the inquiries in a cluster whose instances find each other; otherwise null.</summary>
     public InstanceWatch? Instances { get; } =
         setup.Settings.Discovery is null ? null : new InstanceWatch(setup, identity, fault);
+
+    /// <summary>The newest list of this cluster that another node has shown beyond the own one, or null.</summary>
+    public MemberList? LaterList => _laterList;
 
     /// <summary>The member list has changed. Any thread may call it.</summary>
     public void Wake() => _changes.Set();
@@ -117,7 +119,7 @@ internal sealed class MemberDiscovery(
         }
         var wait = setup.Settings.InitialCluster.All(static founder => IsLocal(founder.PeerUrl))
             ? LocalFoundingWait
-            : setup.Settings.ElectionTimeout * FoundingWaitElectionTimeouts;
+            : setup.Settings.CallTimeout;
         if (wait > LocalFoundingWait)
         {
             setup.Log.WaitingForCall(wait.TotalSeconds);
@@ -138,6 +140,13 @@ internal sealed class MemberDiscovery(
         if (JoinRules.IsLater(list, _board?.List))
         {
             _later.Offer(list);
+            lock (_hearing)
+            {
+                if (_laterList is null || JoinRules.IsLater(list, _laterList))
+                {
+                    _laterList = list;
+                }
+            }
         }
     }
 

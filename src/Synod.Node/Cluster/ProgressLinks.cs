@@ -5,7 +5,6 @@ using Synod.Engine.Membership;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
-using Synod.Node.Settings;
 using Synod.Paxos;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
@@ -129,36 +128,46 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
     /// A directory that is a copy waits for all answers.
     /// </summary>
     /// <param name="inquiry">Asks the members.</param>
-    /// <param name="options">A silent member delays the start by one election timeout.</param>
+    /// <param name="setup">A silent member delays the start by one election timeout.</param>
+    /// <param name="heard">Returns the newest list that a caller has brought, or null.</param>
     /// <param name="cancellation">Ends the start.</param>
     /// <exception cref="DirectoryRefusedException">A store went back in time.</exception>
-    public async Task StartAsync(ClusterInquiry inquiry, NodeSettings options, CancellationToken cancellation)
+    public async Task StartAsync(
+        ClusterInquiry inquiry, NodeSetup setup, Func<MemberList?> heard, CancellationToken cancellation)
     {
-        var members = _members()?.Members.Where(member => member.Id != _self && member.Incarnation != 0).ToList() ?? [];
-        var silent = await AskAllAsync();
+        var (keys, identity) = _places[StoreName.Keys.Number];
+        var roll = new RollCall(_self, identity, _members());
+        await AskAllAsync();
         if (!_machine.Files.IsInMemory)
         {
-            var (keys, identity) = _places[StoreName.Keys.Number];
             var birth = new BirthFile(_machine.Files, Path.GetDirectoryName(keys)!, identity, [.. _places.Values]);
-            await new CopyCheck(_machine, birth, _log).RunAsync(silent, AskAllAsync, cancellation);
+            await new CopyCheck(setup, birth).RunAsync(roll, AskAllAsync, cancellation);
         }
         lock (_deciding)
         {
             (_isStarted, _fault) = (true, _nodeFault.Raise);
         }
-        _loops.Repeat(options.HeartbeatInterval, () => Send());
+        _loops.Repeat(setup.Settings.HeartbeatInterval, () => Send());
         _loops.Start(SaveAsync);
 
-        async Task<List<MemberEntry>> AskAllAsync()
+        async Task AskAllAsync()
         {
-            using var patience = new Deadline(_machine, options.ElectionTimeout, cancellation);
-            var answered = await Task.WhenAll(members.Select(member => AskAsync(inquiry, member, patience.Token)));
-            cancellation.ThrowIfCancellationRequested();
-            lock (_deciding)
+            roll.Hear(heard());
+            List<MemberEntry> asked = [];
+            do
             {
-                _ledger.Judge();
-                return _ledger.Refusal is { } refusal ? throw refusal : [.. members.Where((_, i) => !answered[i])];
+                var members = roll.Others.Except(asked).ToList();
+                asked.AddRange(members);
+                using var patience = new Deadline(_machine, setup.Settings.ElectionTimeout, cancellation);
+                var answers = await Task.WhenAll(members.Select(member => AskAsync(inquiry, member, patience.Token)));
+                cancellation.ThrowIfCancellationRequested();
+                foreach (var (witness, list) in answers.Where(static answer => answer.List is not null))
+                {
+                    roll.Take(witness, list!);
+                }
+                RefuseIfBehind();
             }
+            while (roll.Others.Except(asked).Any());
         }
     }
 
@@ -198,8 +207,21 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
 
     public ValueTask DisposeAsync() => _loops.DisposeAsync();
 
-    /// <returns>Whether that member has answered, and not another node at its address.</returns>
-    private async Task<bool> AskAsync(ClusterInquiry inquiry, MemberEntry member, CancellationToken cancellation)
+    private void RefuseIfBehind()
+    {
+        lock (_deciding)
+        {
+            _ledger.Judge();
+            if (_ledger.Refusal is { } refusal)
+            {
+                throw refusal;
+            }
+        }
+    }
+
+    /// <returns>The directory and the list of the node at the member's address, as far as it has answered.</returns>
+    private async Task<(DataIdentity Witness, MemberList? List)> AskAsync(
+        ClusterInquiry inquiry, MemberEntry member, CancellationToken cancellation)
     {
         byte[] own;
         lock (_deciding)
@@ -208,17 +230,19 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
         }
         if (ClusterInquiry.AddressesOf([inquiry.Locate(member)]).FirstOrDefault() is not { } address)
         {
-            return false;
+            return default;
         }
+        var cluster = inquiry.AskAsync(address, [], cancellation);
         var answer = await inquiry.AskAsync(address, own, cancellation);
         lock (_deciding)
         {
             _ledger.Take(member.Id, DataIdentity.None, answer.Bytes.Span);
         }
-        var origin = _members()!.Origin;
-        return JournalProgress.Read(answer.Bytes.Span) is { } journals
-            ? journals.Any(journal => journal.Member == member.Id && journal.Origin == origin)
-            : answer.Report?.List.Origin == origin; // Release 0.1.0 remembers nothing, and answers with its list.
+        // Release 0.1.0 remembers nothing, and answers with its list.
+        var witness = JournalProgress.Read(answer.Bytes.Span) is { } journals
+            ? Array.Find(journals, each => each.Member == member.Id && each.Store == StoreName.Keys.Number).Directory
+            : answer.Report is null ? DataIdentity.None : member.Identity;
+        return (witness, (await cluster).Report?.List);
     }
 
     /// <summary>Sends outside the lock, because the links can run the turn of another actor.</summary>

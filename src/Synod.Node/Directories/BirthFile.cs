@@ -22,6 +22,13 @@ internal sealed class BirthFile(
     /// <summary>The operator deletes it to confirm a copy.</summary>
     public string FullName { get; } = Path.Combine(root, Name);
 
+    /// <summary>Takes the present files for the original, as the operator does by deleting the file.</summary>
+    public static void Confirm(IFileSystem files, string root)
+    {
+        files.Delete(Path.Combine(root, Name));
+        files.SyncDirectory(root);
+    }
+
     /// <summary>False if the file is missing, so the directory of an earlier release starts as usual.</summary>
     public bool IsCopy()
     {
@@ -49,8 +56,7 @@ internal sealed class BirthFile(
     {
         if (IsCopy())
         {
-            files.Delete(FullName);
-            files.SyncDirectory(root);
+            Confirm(files, root);
         }
     }
 

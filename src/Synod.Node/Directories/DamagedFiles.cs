@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.IO.Enumeration;
 using Synod.Hosting;
+using Synod.Node.Backup;
 using Synod.Node.Machines;
 using Synod.Node.Stores;
 using Synod.Storage.Disks;
@@ -20,13 +21,18 @@ internal static class DamagedFiles
     /// </summary>
     private static IEnumerable<string> PatternsInOrder =>
     [
-        .. IdentityNames, "snapshot-*", "values-*", "chosen",
+        .. IdentityNames, "snapshot-*", "values-*", "chosen", NewDirectory.UnfinishedName, EpochStart.FileName,
         .. StoreKinds.All.SelectMany(static kind => kind.Entries), "journal-*",
     ];
 
     /// <summary>Whether an exception of a start says that files are lost, so that the peers must refill them.</summary>
     public static bool IsDamage(Exception e) =>
         e is DirectoryRefusedException { IsDamage: true } or JournalRefusedException { IsDamage: true };
+
+    /// <summary>Whether a directory has files that <see cref="MoveAside"/> would move.</summary>
+    public static bool AreIn(IFileSystem files, string directory) =>
+        files.FilesIn(directory).Concat(files.DirectoriesIn(directory))
+            .Any(name => PatternsInOrder.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, false)));
 
     /// <summary>Returns the new directory with the files. The caller holds the lock of the directory.</summary>
     /// <exception cref="NodeStartException">A file cannot be moved.</exception>

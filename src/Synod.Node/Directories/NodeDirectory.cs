@@ -3,6 +3,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Hosting;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
+using Synod.Node.Stores;
 using Synod.Paxos;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
@@ -50,7 +51,16 @@ internal sealed class NodeDirectory
             RefuseEtcdData(machine, files);
             directory.Save(expected);
         }
-        directory.Identity.Expect(expected.ClusterId, expected.Node, expected.Name);
+        try
+        {
+            directory.Identity.Expect(expected.ClusterId, expected.Node, expected.Name);
+        }
+        catch (DirectoryRefusedException e) when (directory.Record.Name != expected.Name)
+        {
+            // The id of a cluster depends on the names, so the first message would hide the cause.
+            throw new DirectoryRefusedException(
+                $"{e.Message} {files.Path} has the data of the name {directory.Record.Name}, not of {expected.Name}.");
+        }
         if (JoinRules.IsReplaced(directory.Record))
         {
             // No member accepts these files any more. The repair moves them aside, in any group.
@@ -86,6 +96,14 @@ internal sealed class NodeDirectory
                 + "of that etcd with synod snapshot restore, or start with an empty directory");
         }
     }
+
+    /// <summary>
+    /// Whether a directory without an identity has other files of a member. Its cluster can still exist, so it must not
+    /// found one.
+    /// </summary>
+    public static bool HasRemains(IFileSystem files, string path) => !files.IsInMemory
+        && (DamagedFiles.AreIn(files, path) || StoreKinds.All.Any(kind => kind.HasLastingContent(files, path))
+            || StoreKinds.OwnDirectories(files, path).Exists(own => DamagedFiles.AreIn(files, own)));
 
     /// <summary>The record of an empty directory, with a new identity.</summary>
     public static DirectoryRecord NewRecord(Machine machine, ulong clusterId, NodeId self, string name) =>

@@ -71,7 +71,7 @@ internal sealed class DiscoveredStart(NodeSetup setup, DiscoveryOptions discover
                     Discovery = placed,
                 };
         }
-        var founders = _given.ExpectsExistingCluster || directory.WasUsed
+        var founders = _given.ExpectsExistingCluster || directory.WasUsed || directory.HasRemains
             ? 0
             : discovery.Founders ?? discovery.Autopilot.Voters;
         var self = new Instance(NodeDirectory.NewIdentity(_machine), _given.Name, own.ToString());

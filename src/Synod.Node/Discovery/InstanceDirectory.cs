@@ -76,6 +76,9 @@ internal sealed class InstanceDirectory : IDisposable
     /// <summary>Whether the directory has belonged to a cluster, which must not be founded again.</summary>
     public bool WasUsed => _isDamaged || _list is not null;
 
+    /// <summary>Whether it has lost its identity, but not all files of its cluster.</summary>
+    public bool HasRemains => _record is null && NodeDirectory.HasRemains(_machine.Files, _files.Path);
+
     /// <summary>Whether an object store has run here. Its chunks stay when the instance joins again.</summary>
     public bool HasChunks => StoreKinds.All.Any(kind => kind.HasLastingContent(_machine.Files, _files.Path));
 

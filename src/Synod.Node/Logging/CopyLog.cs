@@ -7,12 +7,34 @@ internal static partial class CopyLog
     [LoggerMessage(LogLevel.Warning, "a backup was given up: {Reason}")]
     public static partial void BackupFailed(this ILogger log, string reason);
 
+    [LoggerMessage(LogLevel.Warning, "a backup has all that is sound, but {Warning}")]
+    public static partial void BackupLacksContent(this ILogger log, string warning);
+
     [LoggerMessage(
         LogLevel.Warning,
         "the data directory is a copy, so this node waits until all voters have checked that it is not an old one; no "
         + "answer from {Members}. Start them. If these are the files that this member had last, you can instead delete "
         + "{Path}")]
     public static partial void CopyWaits(this ILogger log, string members, string path);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "the data directory is a copy from a time when this member was the only voter, so no member can check that it "
+        + "is not an old one. If the cluster has grown since, start its other members. If these are the files that "
+        + "this member had last, delete {Path}")]
+    public static partial void LoneCopyWaits(this ILogger log, string path);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "the settings of this member could found a second cluster after the loss of its disk; start it with "
+        + "--initial-cluster-state existing from now on")]
+    public static partial void CanFoundAgain(this ILogger log);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "the restored revision {Revision} is ahead of the clock, so the revisions only skip {Count}. Check the clock. "
+        + "If the cluster was restored or recovered after its backup, restore it again with a higher --bump-revision")]
+    public static partial void EpochIsBehind(this ILogger log, long revision, long count);
 
     [LoggerMessage(
         LogLevel.Warning,

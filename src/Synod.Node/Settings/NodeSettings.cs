@@ -14,6 +14,9 @@ internal sealed record NodeSettings(string Name, string DataDirectory, IReadOnly
 {
     public const int JoinElectionTimeouts = 20;
 
+    /// <summary>By default this is longer than a round of inquiries in which a member is silent.</summary>
+    private const int CallElectionTimeouts = 5;
+
     public required string InitialClusterToken { get; init; }
 
     public required NodeUrl ListenPeerUrl { get; init; }
@@ -48,6 +51,9 @@ internal sealed record NodeSettings(string Name, string DataDirectory, IReadOnly
     public int FurtherApis { get; init; }
 
     public TimeSpan JoinTimeout => ElectionTimeout * JoinElectionTimeouts;
+
+    /// <summary>Within this time, the members of a running cluster call a member that they miss.</summary>
+    public TimeSpan CallTimeout => ElectionTimeout * CallElectionTimeouts;
 
     /// <summary>The id of the cluster: an FNV-1a hash of the token and all members.</summary>
     public ulong ClusterId

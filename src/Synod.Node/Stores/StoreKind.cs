@@ -1,6 +1,7 @@
 using Synod.Engine.Lifecycle;
 using Synod.Hosting.Limits;
 using Synod.Node.Backup;
+using Synod.Node.Directories;
 using Synod.Storage.Disks;
 
 namespace Synod.Node.Stores;
@@ -34,8 +35,16 @@ internal abstract class StoreKind
     {
     }
 
+    /// <summary>Whether its restore can do without a record of this kind, and names what it then lacks.</summary>
+    public virtual bool CanLose(RecordKind record) => false;
+
     /// <summary>Writes a store into a new directory. The archive is at its first record.</summary>
     public abstract void Restore(StoreName store, ArchiveReader archive, NewDirectory directory);
+
+    /// <summary>Writes the restored logs of this kind again, so that their numbers continue at an epoch.</summary>
+    public virtual void BeginEpoch(Epoch epoch, NodeSetup setup, NodeDirectory directory)
+    {
+    }
 
     /// <summary>Moves the numbers that clients have seen, in all stores of this kind.</summary>
     /// <param name="recovery">The member that is recovered alone.</param>

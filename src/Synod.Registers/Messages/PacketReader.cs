@@ -22,11 +22,11 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
     TombstoneRemoval removal, RegisterRescan rescan, RegisterCatchUp catchUp)
 {
     /// <summary>
-    /// How far the round of a peer may lie above all rounds that this node knows. Every change uses two rounds, so
-    /// correct nodes need 45 years for such a distance at 100,000 changes a second. A faulty peer must send 16,384 such
-    /// rounds to exhaust the number space.
+    /// How far the round of a peer may lie above all rounds that this node knows. A restore moves the rounds to at most
+    /// half of that, and correct nodes need centuries for the rest. A faulty peer must send 512 such rounds to exhaust
+    /// the number space.
     /// </summary>
-    private const ulong RoundLeapMax = 1UL << 48;
+    private const ulong RoundLeapMax = 1UL << 53;
 
     private ulong _highestRound = Math.Max(1, context.Acceptor.HighestRound);
 

@@ -26,8 +26,8 @@ internal static class SynodCommandLine
           synod get greeting                  and read it back
           synod learn                         how consensus works, as a diagram
 
-        A cluster on three machines; on the first:
-          synod serve --name n1 --data-dir /var/lib/synod \
+        A cluster on three machines; on the first, once with init in place of serve, and then:
+          synod serve --name n1 --data-dir /var/lib/synod --initial-cluster-state existing \
             --listen-client-urls http://10.0.0.1:2379 --listen-peer-urls http://10.0.0.1:2380 \
             --initial-cluster n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380
 
@@ -99,6 +99,7 @@ internal static class SynodCommandLine
     {
         var root = new RootCommand(
             "Synod: a replicated store for clients of etcd, ZooKeeper, Redis, ZeroMQ, ZODB and S3.");
+        root.Add(InitCommand.Build());
         root.Add(ServeCommand.Build());
         root.Add(DevCommand.Build(ApiDescriptor.All));
         root.Add(MemberCommand.Build());

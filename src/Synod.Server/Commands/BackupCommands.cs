@@ -4,6 +4,7 @@ using Synod.Client.Commands;
 using Synod.Hosting;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Backup;
+using Synod.Node.Backup;
 using Synod.Server.Archives;
 using Synod.Server.CommandLine;
 using Synod.Server.Logging;
@@ -69,7 +70,14 @@ internal static class BackupCommands
             Description = "Give up this store, named as synod backup verify lists it. Repeat it for further stores.",
             HelpName = "store",
         };
-        var command = new Command("restore", "Create one member of a new cluster from a backup.") { file, without };
+        var skipsDamage = new Option<bool>("--skip-damaged")
+        {
+            Description = "Accept a backup with damaged content of S3 objects. The command names these objects.",
+        };
+        var command = new Command("restore", "Create one member of a new cluster from a backup.")
+        {
+            file, without, skipsDamage,
+        };
         var options = new RestoreOptions(command);
         HelpWithExamples.AddTo(command, RestoreExamples);
         command.SetAction(async (parsed, cancellation) =>
@@ -78,9 +86,9 @@ internal static class BackupCommands
             var summary = await ReadAsync(parsed, path, "nothing was restored", (stream, line) =>
             {
                 var (verified, last) = (0L, 0L);
-                var isGiven = parsed.GetResult(options.Skip) is { Implicit: false };
-                long? bump = isGiven ? parsed.GetValue(options.Skip) : null;
-                return BackupFile.Restore(stream, node, bump, Show, parsed.GetValue(without), cancellation);
+                var choices = new RestoreChoices(
+                    options.BumpOf(parsed), parsed.GetValue(without) ?? [], parsed.GetValue(skipsDamage));
+                return BackupFile.RestoreWith(choices, stream, node, Show, cancellation);
 
                 void Show(BackupProgress at)
                 {
@@ -90,14 +98,10 @@ internal static class BackupCommands
                 }
             }).ConfigureAwait(false);
             CommandAudit.Done(parsed, node.Name, "restore", AuditObject.Of("file", path));
-            if (summary.Warning is { } warning)
-            {
-                await parsed.InvocationConfiguration.Error.WriteLineAsync($"synod: {warning}").ConfigureAwait(false);
-            }
             return Print(
                 parsed, summary,
                 $"{node.DataDirectory} is member {node.Name} of a new cluster. Restore all members from the same file, "
-                + "then start them with synod serve and the same settings.");
+                + "then start them with synod serve, the same settings and --initial-cluster-state existing.");
         });
         return command;
     }
@@ -154,6 +158,10 @@ internal static class BackupCommands
             output.WriteLine($"  {store.Name.PadRight(width)}  {ProgressLine.Size(store.Bytes),12}  {store.Content}");
         }
         output.WriteLine(result);
+        if (summary.Warning is { } warning)
+        {
+            parsed.InvocationConfiguration.Error.WriteLine($"synod: {warning}");
+        }
         return SynodCommandLine.ExitCodeDone;
     }
 }

@@ -66,12 +66,12 @@ internal static class RecoverCommand
         HelpWithExamples.AddTo(command, Examples);
         command.SetAction((p, _) => RunAsync(
             UserPath.Resolve(p.GetValue(from)!), p.GetValue(peerUrl), p.GetValue(yes), p.GetValue(incomplete),
-            p.GetValue(skip), p));
+            RestoreOptions.BumpOf(p, skip), p));
         return command;
     }
 
     private static async Task<int> RunAsync(
-        string path, string? peerUrl, bool isConfirmed, bool acceptsIncomplete, long skippedRevisions,
+        string path, string? peerUrl, bool isConfirmed, bool acceptsIncomplete, long? skippedRevisions,
         ParseResult parsed)
     {
         var output = parsed.InvocationConfiguration.Output;

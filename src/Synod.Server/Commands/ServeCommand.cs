@@ -20,8 +20,8 @@ internal static class ServeCommand
           A single node:
             synod serve --data-dir ./one
 
-          Three nodes; this is the second:
-            synod serve --name n2 --data-dir /var/lib/synod \
+          Three nodes; this is the second. Before its first start, run synod init with the same flags:
+            synod serve --name n2 --data-dir /var/lib/synod --initial-cluster-state existing \
               --listen-client-urls http://10.0.0.2:2379 --listen-peer-urls http://10.0.0.2:2380 \
               --initial-cluster n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380
 

@@ -94,32 +94,34 @@ internal static class SnapshotCommand
             file, markCompacted, ignoreHash,
         };
         var options = new RestoreOptions(command);
-        var skip = options.Skip;
         command.SetAction(parsed =>
         {
-            if (parsed.GetValue(markCompacted) && parsed.GetValue(skip) == 0)
+            if (parsed.GetValue(markCompacted) && options.BumpOf(parsed) == 0)
             {
                 throw new UserErrorException(["--mark-compacted needs a --bump-revision above 0"]);
             }
             var node = options.ReadNode(parsed);
             var snapshot = ArchiveFile.Read(
                 parsed.GetRequiredValue(file), parsed.GetValue(ignoreHash) ? HashRule.Ignored : HashRule.Required,
-                state => BackupFile.RestoreSnapshot(state, node, parsed.GetValue(skip)));
+                state => BackupFile.RestoreKeys(state, node, options.BumpOf(parsed)));
             CommandAudit.Done(parsed, node.Name, "restore", AuditObject.Of("file", parsed.GetRequiredValue(file)));
-            var revision = snapshot.State.Revision + parsed.GetValue(skip);
+            var revision = snapshot.State.Revision + options.BumpOf(parsed);
             if (revision > BackupFile.RevisionOfTokensMax)
             {
                 parsed.InvocationConfiguration.Error.WriteLine(
                     $"synod: above revision {BackupFile.RevisionOfTokensMax}, a snapshot cannot keep the tokens of "
                     + "Redis locks growing. If you use them, empty the directory, and use synod restore");
             }
+            var place = revision is null ? "above" : "at";
             parsed.InvocationConfiguration.Output.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{node.DataDirectory} is member {node.Name} of a new cluster, at revision {revision}, ")
+                $"{node.DataDirectory} is member {node.Name} of a new cluster, {place} revision "
+                + $"{revision ?? snapshot.State.Revision}, ")
                 + string.Create(
                     CultureInfo.InvariantCulture,
                     $"with {snapshot.State.Keys} keys and {snapshot.State.Leases} leases. ")
-                + "Restore all members from the same file, then start them with synod serve and the same settings.");
+                + "Restore all members from the same file, then start them with synod serve, the same settings and "
+                + "--initial-cluster-state existing.");
             return SynodCommandLine.ExitCodeDone;
         });
         return command;

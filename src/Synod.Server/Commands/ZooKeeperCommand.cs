@@ -3,6 +3,7 @@ using System.Globalization;
 using Synod.Api.ZooKeeper.Import;
 using Synod.Hosting;
 using Synod.Hosting.Audit;
+using Synod.Hosting.Backup;
 using Synod.Server.CommandLine;
 using Synod.Server.Logging;
 
@@ -40,8 +41,8 @@ internal static class ZooKeeperCommand
         {
             var (node, output) = (options.ReadNode(parsed), parsed.InvocationConfiguration.Output);
             var summary = ZooKeeperFiles.Import(
-                parsed.GetRequiredValue(directories).Select(UserPath.Resolve), node, parsed.GetValue(options.Skip),
-                parsed.GetValue(allowsMissing));
+                parsed.GetRequiredValue(directories).Select(UserPath.Resolve), node,
+                options.BumpOf(parsed) ?? BackupFile.SkippedRevisionsDefault, parsed.GetValue(allowsMissing));
             CommandAudit.Done(
                 parsed, node.Name, "import", AuditObject.Of("directory", parsed.GetRequiredValue(directories)[0]));
             output.WriteLine(string.Create(

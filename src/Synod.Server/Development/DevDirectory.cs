@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Synod.Hosting;
 using Synod.Server.CommandLine;
+using Synod.Server.Commands;
 
 namespace Synod.Server.Development;
 
@@ -97,6 +99,30 @@ internal sealed class DevDirectory : IDisposable
         foreach (var plan in options.Plans)
         {
             PrivateFiles.CreateDirectory(options.DirectoryOf(plan.Name));
+        }
+        if (options.IsPrepared && options.Plans.All(plan => IsEmpty(options.DataOf(plan.Name))))
+        {
+            PrepareFounders(options);
+        }
+    }
+
+    private static bool IsEmpty(string directory) =>
+        !Directory.Exists(directory) || !Directory.EnumerateFileSystemEntries(directory).Any();
+
+    private static void PrepareFounders(DevOptions options)
+    {
+        foreach (var plan in options.Plans)
+        {
+            InitCommand.Prepare(new NodeHostOptions
+            {
+                Name = plan.Name,
+                DataDirectory = options.DataOf(plan.Name),
+                ListenClientUrls = [],
+                AdvertiseClientUrls = [],
+                ListenPeerUrl = plan.PeerUrl,
+                InitialCluster = [.. options.Plans.Select(static each => new ClusterMember(each.Name, each.PeerUrl))],
+                InitialClusterToken = DevOptions.Token,
+            });
         }
     }
 

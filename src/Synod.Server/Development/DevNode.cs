@@ -182,12 +182,13 @@ internal sealed class DevNode : IDisposable
         "serve",
         "--" + ServeSettings.Name, Plan.Name,
         // The full path identifies the process if other clusters run on this machine.
-        "--" + ServeSettings.DataDirectory, Path.GetFullPath(Path.Combine(_options.DirectoryOf(Plan.Name), "data")),
+        "--" + ServeSettings.DataDirectory, Path.GetFullPath(_options.DataOf(Plan.Name)),
         "--" + ServeSettings.ListenClientUrls, Plan.ClientUrl.ToString(),
         "--" + ServeSettings.ListenPeerUrls, Plan.PeerUrl.ToString(),
         "--" + ServeSettings.InitialCluster,
         string.Join(',', _options.Plans.Select(plan => $"{plan.Name}={plan.PeerUrl}")),
-        "--" + ServeSettings.InitialClusterToken, "synod-dev",
+        "--" + ServeSettings.InitialClusterToken, DevOptions.Token,
+        "--" + ServeSettings.InitialClusterState, _options.IsPrepared ? "existing" : "new",
         .. _options.Apis.SelectMany(api => new[] { "--" + api.ListenSetting, api.LocalUrl(Plan.PortOf(api)) }),
         "--stop-with-stdin",
     ];

@@ -17,6 +17,9 @@ internal sealed record DevOptions(int Nodes, bool Fresh, string DataDirectory, b
     /// <summary>etcd's client port.</summary>
     public const int FirstClientPortDefault = 2379;
 
+    /// <summary>The token of the cluster.</summary>
+    public const string Token = "synod-dev";
+
     private const string Host = "127.0.0.1";
     private const int PortStep = 10_000;
 
@@ -34,6 +37,12 @@ internal sealed record DevOptions(int Nodes, bool Fresh, string DataDirectory, b
 
     /// <summary>The names and addresses of the nodes. The ports are those of etcd's examples.</summary>
     public IReadOnlyList<DevNodePlan> Plans => [.. Enumerable.Range(1, Nodes).Select(Plan)];
+
+    /// <summary>Whether the founders are prepared as by <c>synod init</c>. A single node needs no founding.</summary>
+    public bool IsPrepared => Nodes > 1;
+
+    /// <summary>The data directory of a node.</summary>
+    public string DataOf(string node) => Path.Combine(DirectoryOf(node), "data");
 
     /// <summary>The directory of a node, which may not exist yet.</summary>
     public string DirectoryOf(string node) => Path.Combine(DataDirectory, node);

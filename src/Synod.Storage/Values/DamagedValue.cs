@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using Synod.Contracts;
 
 namespace Synod.Storage.Values;
@@ -5,6 +7,8 @@ namespace Synod.Storage.Values;
 /// <summary>Names a value on all replicas. A checksum alone would not do, because two values can share one.</summary>
 internal readonly struct ValueName(ReadOnlyMemory<byte> key, long revision, int length, uint checksum)
 {
+    private const int LoggedKeyBytesMax = 128;
+
     public ReadOnlyMemory<byte> Key => key;
 
     /// <summary>The revision of the put.</summary>
@@ -14,6 +18,12 @@ internal readonly struct ValueName(ReadOnlyMemory<byte> key, long revision, int 
 
     /// <summary>The CRC-32C of the value.</summary>
     public uint Checksum => checksum;
+
+    /// <summary>The key and the revision, for a line of the log.</summary>
+    public override string ToString() => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{Uri.EscapeDataString(Encoding.UTF8.GetString(key.Span[..Math.Min(key.Length, LoggedKeyBytesMax)]))} at "
+        + $"revision {revision}");
 
     public bool Is(in ValueName other) =>
         (revision, length, checksum) == (other.Revision, other.Length, other.Checksum)
@@ -32,6 +42,12 @@ internal sealed class DamagedValue(ValueName name, ValuePlace place, string dama
     /// <summary>The finding, for the operator.</summary>
     public string Damage => damage;
 
+    /// <summary>Whether the node has given the value up. No command waits for it any more.</summary>
+    public bool IsLost { get; set; }
+
+    /// <summary>Whether the log has named the loss.</summary>
+    public bool IsNamed { get; set; }
+
     /// <summary>The offset of the next piece.</summary>
     public int Received { get; private set; }
 
@@ -47,7 +63,10 @@ internal sealed class DamagedValue(ValueName name, ValuePlace place, string dama
 
 /// <summary>A read has met a damaged value. The state is unchanged, and the node continues.</summary>
 internal sealed class DamagedValueException(DamagedValue value)
-    : StateStorageException($"A stored value is damaged: {value.Damage}.", isTemporary: false)
+    : StateStorageException(
+        $"A stored value is damaged: {value.Damage}."
+        + (value.IsLost ? $" A write needs the key {value.Name}, and no member has it. Restore a backup." : ""),
+        isTemporary: false)
 {
     public DamagedValue Value => value;
 }

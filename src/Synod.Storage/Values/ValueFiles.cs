@@ -58,6 +58,9 @@ internal sealed class ValueFiles
     /// <summary>The numbers of all known files.</summary>
     public IEnumerable<uint> Numbers => _files.Keys;
 
+    /// <summary>Whether a snapshot may name damaged values, because a start without them has failed.</summary>
+    public bool AcceptsLoss { get; set; }
+
     /// <summary>Gets one line for the log about a problem that does not stop the node.</summary>
     public Action<string>? Report { get; set; }
 
@@ -66,6 +69,9 @@ internal sealed class ValueFiles
 
     /// <summary>The values that reads have found damaged, the newest first. Their repair removes them.</summary>
     public List<DamagedValue> Damaged { get; } = [];
+
+    /// <summary>The damaged values that were given up, until the state no longer has them.</summary>
+    public List<DamagedValue> Lost { get; } = [];
 
     /// <summary>The bytes of the files that only snapshots need, as of the last second.</summary>
     public long RetainedBytes { get; private set; }
@@ -92,8 +98,10 @@ internal sealed class ValueFiles
             return $"{ValueFile.NameOf(place.File)} is unknown, or too short for its values";
         }
 
-        return file.IsMarked ? _reader.Read(place, new byte[place.Length])
+        var damage = file.IsMarked ? _reader.Read(place, new byte[place.Length])
             : file.Users == 0 ? _reader.Examine(file) : null;
+        file.IsSuspect |= AcceptsLoss && damage is not null;
+        return AcceptsLoss ? null : damage;
     }
 
     /// <summary>Returns a verified value. Its bytes never change.</summary>
@@ -131,25 +139,31 @@ internal sealed class ValueFiles
         return _reader.Read(place.File, place.Offset + offset, into) is null;
     }
 
-    /// <summary>
-    /// Marks the files of the damaged values, because no peer can send them. A start reads no values, so without a
-    /// mark it would accept such a file again.
-    /// </summary>
-    /// <returns>The fault of the node.</returns>
-    public StateStorageException GiveUp()
+    /// <summary>Moves the damaged values to <see cref="Lost"/>, because no peer can send them.</summary>
+    /// <exception cref="StateStorageException">The next start may find such a value again.</exception>
+    public void GiveUp()
     {
-        foreach (var value in Damaged)
+        var recent = AcceptsLoss ? [] : Damaged.FindAll(value => MayReturn(value.Place));
+        if (recent.Count > 0)
         {
-            if (_files.TryGetValue(value.Place.File, out var file) && !file.IsMarked)
+            // A start reads no values, so without a mark it would accept such a file again.
+            foreach (var value in recent)
             {
-                file.IsMarked = true;
-                Submit(DiskOperation.ReplaceWhole, ValueFile.MarkOf(file.Number), default);
+                if (_files.TryGetValue(value.Place.File, out var file) && !file.IsMarked)
+                {
+                    file.IsMarked = true;
+                    Submit(DiskOperation.ReplaceWhole, ValueFile.MarkOf(file.Number), default);
+                }
             }
+
+            throw new StateStorageException(
+                $"A stored value is damaged: {recent[0].Damage}. The cluster has no other member. Start the node "
+                + "again: it restores the value from its journal, or names it as lost.", isTemporary: false);
         }
 
-        return new StateStorageException(
-            $"A stored value is damaged: {Damaged[0].Damage}. The cluster has no other member. Start the node again: "
-            + "it restores a recent value from its journal. An older one needs a backup.", isTemporary: false);
+        Damaged.ForEach(static value => value.IsLost = true);
+        Lost.AddRange(Damaged.Take(DamagedMax - Lost.Count)); // A later read finds the others again.
+        Damaged.Clear();
     }
 
     /// <summary>Reports a file in which another reader has found damage. Any thread may call it.</summary>
@@ -258,6 +272,14 @@ internal sealed class ValueFiles
         return _requests > 0 ? now + PollEvery : Instant.Min(_sweepAt, _scrub.Next);
     }
 
+    /// <summary>Only wrong bytes are lost for sure. An error of the disk can pass.</summary>
+    private bool MayReturn(in ValuePlace place)
+    {
+        var bytes = new byte[place.Length];
+        return Retention.MayStartWithout(place.File) || _reader.Read(place.File, place.Offset, bytes) is not null
+            || Crc32C.Of(bytes) == place.Checksum;
+    }
+
     private void UpdateRetention()
     {
         try
@@ -294,7 +316,7 @@ internal sealed class ValueFiles
     private DamagedValue NoteDamage(ValuePlace place, ReadOnlySpan<byte> key, long revision, string damage)
     {
         _files[place.File].IsSuspect = true;
-        if (Damaged.Find(known => known.Place == place) is not { } value)
+        if (Lost.Concat(Damaged).FirstOrDefault(known => known.Place == place) is not { } value)
         {
             value = new(new ValueName(key.ToArray(), revision, place.Length, place.Checksum), place, damage);
             Damaged.Insert(0, value);

@@ -10,6 +10,9 @@ namespace Synod.Storage.Values;
 /// </summary>
 internal sealed class ValueRetention(IDisk disk)
 {
+    /// <summary>A journal has fewer decrees. A restore or a recovery has skipped such a distance.</summary>
+    private const ulong JournalSlotsMax = 1 << 26;
+
     private readonly List<(Slot Slot, HashSet<uint> Files)> _snapshots = [];
     private HashSet<uint>? _unfinished;
 
@@ -29,6 +32,20 @@ internal sealed class ValueRetention(IDisk disk)
     public void End() => _unfinished = null;
 
     public bool IsNamed(uint file) => _snapshots.Exists(snapshot => snapshot.Files.Contains(file));
+
+    /// <summary>
+    /// Whether the journal probably follows a state that does not need a file. It begins after the older snapshot, or
+    /// at the empty state before there are two.
+    /// </summary>
+    public bool MayStartWithout(uint file)
+    {
+        var slots = disk.List().Select(static name => SnapshotName.TryParse(name, out var slot) ? slot : Slot.Zero)
+            .Where(static slot => slot != Slot.Zero).ToList();
+        var newest = slots.DefaultIfEmpty().Max();
+        return (slots.Count < 2 ? slots.Append(Slot.Zero) : slots).Any(start =>
+            newest.Number - start.Number < JournalSlotsMax
+            && !_snapshots.Exists(snapshot => snapshot.Slot == start && snapshot.Files.Contains(file)));
+    }
 
     /// <summary>Forgets the snapshots that do not exist.</summary>
     /// <exception cref="IOException">The directory cannot be listed.</exception>

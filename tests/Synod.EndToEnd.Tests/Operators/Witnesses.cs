@@ -116,9 +116,10 @@ internal sealed class Witnesses
         Assert.True(token > _token, $"the token {token} follows {_token}");
         Volatile.Write(ref _token, token);
         var second = await _clients.RedisAsync(AnyNode, "lock", "lock", $"second-{number}", time);
-        // A restore or a recovery can lose the lock with the other writes, and then the token jumps.
+        // A restore or a recovery can lose the lock with the other writes. The token then jumps by the microseconds
+        // since the last one.
         Assert.False(
-            long.TryParse(second, out var other) && other < token + 1_000_000_000
+            long.TryParse(second, out var other) && other < token + 1_000_000
                 && Stopwatch.GetElapsedTime(began) < LockTime,
             $"the tokens {token} and {second} hold one lock");
         await _clients.RedisAsync(AnyNode, "unlock", "lock", $"first-{number}");

@@ -18,8 +18,24 @@ namespace Synod.Engine.Tests.Values;
 /// <summary>A damaged file of values gives no wrong answer. A single node repairs or reports it.</summary>
 public sealed class DamagedValueTests
 {
+    [Fact]
+    public void An_old_value_with_wrong_bytes_gets_no_answer_and_stops_nothing()
+    {
+        var node = new FiledNode();
+        node.Fill(0, 1000);
+        Damage(node, node.Files[0], "rot");
+
+        var failure = node.Run(
+            static w => w.Put(new PutOperation { Key = Key(0), Value = [1], WantPrevious = true }));
+
+        Assert.Equal(Failure.AnswerFailed, failure);
+        node.Idle(250);
+        Assert.Null(node.Life.Node.Fault);
+        node.Restart();
+        Assert.Equal(1000, node.Life.Node.State.Store.KeyCount);
+    }
+
     [Theory]
-    [InlineData("rot")]
     [InlineData("cut")]
     [InlineData("gone")]
     public void A_damaged_value_gets_no_answer_and_the_next_start_reports_damage(string damage)

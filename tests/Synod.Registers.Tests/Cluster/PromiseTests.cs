@@ -137,7 +137,7 @@ public sealed class PromiseTests
     {
         _cluster.Change(1, "first", "set a");
         _cluster.Change(1, "second", "set a");
-        Refuse([1UL << 48]);
+        Refuse([1UL << 53]);
         _cluster.Change(1, "third", "set a");
         _cluster.Kill(2);
         _cluster.Restart(2);

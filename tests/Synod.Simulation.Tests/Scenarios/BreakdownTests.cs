@@ -50,16 +50,17 @@ public sealed class BreakdownTests
         });
 
     [Fact]
-    public void A_lone_member_stops_rather_than_answer_with_a_damaged_value() =>
+    public void A_lone_member_gives_up_its_damaged_values_and_is_saved_without_them() =>
         Run(SeedWithFiles, [], founders: 1, script: static async (world, tools) =>
         {
             var member = tools.Members[0];
             await RotAsync(world, tools, "values-0");
-            (member.Disk.IsSuspect, world.Clients.Rest) = (true, false);
+            member.Disk.IsSuspect = true;
 
-            await tools.UntilAsync(static () => "it does not stop", () => member.LastStop is not null);
+            await tools.RetryAsync("no backup", async () => member is { IsReady: true, Process: { } process }
+                && await process.CallAsync(ClusterChanges.BackUpAsync) is not null);
 
-            Assert.Contains("A stored value is damaged", member.LastStop, StringComparison.Ordinal);
+            Assert.True(world.TimesLogged(nameof(NodeLog.ValueFileFailed)) > 0);
         });
 
     [Fact]

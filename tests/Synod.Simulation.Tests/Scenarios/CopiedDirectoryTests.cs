@@ -1,4 +1,6 @@
 using Synod.Engine.Lifecycle;
+using Synod.Node.Logging;
+using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Files;
 using Synod.Simulation.WholeNodes.Operators;
@@ -87,6 +89,53 @@ public sealed class CopiedDirectoryTests
 
             await tools.ReadyAsync(moved);
             await tools.ProgressAsync();
+        });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_copy_from_before_the_cluster_grew_waits_for_the_present_voters(ulong seed) =>
+        Run(seed, [StoreName.Registers], async (world, tools) =>
+        {
+            await new EarlierLists(world, tools, new Chance(seed)).PutBackCopyOfEarlierListAsync();
+
+            Assert.True(world.TimesLogged(nameof(CopyLog.CopyWaits)) > 0);
+            await tools.AuditAsync(tools.Members[0]);
+        });
+
+    [Fact]
+    public void A_copy_of_the_only_voter_waits_unless_its_settings_may_found_a_cluster() =>
+        Run(1, [], founders: 1, script: static async (world, tools) =>
+        {
+            var moved = tools.Members[0];
+            await MoveAsync(tools, moved);
+            await tools.ReadyAsync(moved);
+            moved.Settings = moved.Settings with { IsExisting = true };
+
+            await MoveAsync(tools, moved);
+
+            await world.Routines.DelayAsync(2 * WatchedMilliseconds);
+            Assert.Equal(1, moved.Process!.CountOf(nameof(CopyLog.LoneCopyWaits)));
+            Assert.False(moved.Process.IsServing);
+            moved.Disk.Find(NodeDisk.DataDirectory)!["birth"] = null;
+            await tools.ReadyAsync(moved);
+        });
+
+    [Fact]
+    public void An_empty_disk_does_not_answer_for_the_witness_of_a_copy() =>
+        Run(1, [], static async (world, tools) =>
+        {
+            var (moved, wiped) = (tools.Members[0], tools.Members[1]);
+            await moved.TerminateAsync();
+            wiped.Stop();
+            wiped.Wipe();
+            tools.Start(wiped);
+            await world.Routines.DelayAsync(WatchedMilliseconds);
+
+            await MoveAsync(tools, moved);
+
+            await world.Routines.DelayAsync(WatchedMilliseconds);
+            Assert.False(moved.Process!.IsServing);
         });
 
     [Fact]

@@ -120,7 +120,7 @@ internal sealed class BackupTarget : FuzzTarget
                 RegisterRecords.Read(archive, files);
             }
         }
-        RegisterRecords.Finish(archive, files, BackupFile.SkippedRevisionsDefault);
+        RegisterRecords.Finish(archive, files, bump: null, new Epoch(Epoch.FloorMax));
     }
 
     private static IEnumerable<ReadOnlyMemory<byte>> KeysOf(RegisterTable table)

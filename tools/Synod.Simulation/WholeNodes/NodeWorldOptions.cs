@@ -131,6 +131,7 @@ internal sealed class NodeWorldOptions
                 store == NodeWorld.Tree ? TreeState.Create(machine.NextRandom()) : new SwapMap(machine.Host),
             CreateService =
                 store == NodeWorld.Tree ? () => new TreeService(new TreeOptions(new TreeClock(machine))) : null,
+            SkipNumbers = store == NodeWorld.Tree ? static (tree, count) => ((TreeState)tree).Zxids.Skip(count) : null,
         });
 
     /// <summary>Gives a part of the node the sizes and times of this world.</summary>

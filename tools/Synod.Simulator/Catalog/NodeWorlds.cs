@@ -47,6 +47,9 @@ internal static class NodeWorlds
             new("a node finds its directory damaged or old", world.TimesLogged(nameof(NodeLog.DamageFound))),
             new("a node moves its files aside", world.TimesLogged(nameof(NodeLog.FilesMovedAside))),
             new("an empty node waits for its cluster", world.TimesLogged(nameof(NodeLog.WaitingForCluster))),
+            new("a copy waits for the present voters", world.TimesLogged(nameof(CopyLog.CopyWaits))),
+            new("a member starts with only its chunks", TimesDone(world, "KeepOnlyChunks")),
+            new("a backup is older than a restore or recovery", TimesDone(world, "RestoreOlderBackup")),
             new("a running node repairs its journal", world.TimesLogged(nameof(JournalLog.JournalRepaired))),
             new("a journal has a torn end", world.TimesLogged(nameof(NodeLog.TailCut))),
             new("a peer's snapshot is installed", world.TimesLogged(nameof(NodeLog.SnapshotInstalled))),
@@ -102,6 +105,8 @@ internal static class NodeWorlds
 
     public static SeedResult ResultOf(NodeWorld world, string plan, IReadOnlyList<Situation> situations) =>
         SeedResult.Of(world.Scheduler, world.Violations, situations) with { Plan = plan };
+
+    private static int TimesDone(NodeWorld world, string mistake) => world.Plan.Split(", ").Count(mistake.Equals);
 
     private static bool HasValueFiles(NodeMachine machine) =>
         machine.IsOn && machine.Disk.Record is { HasValueFiles: true };

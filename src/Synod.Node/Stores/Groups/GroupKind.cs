@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
@@ -82,6 +83,27 @@ internal sealed class GroupKind : StoreKind
         var label = LogPart.ReadLabel(archive, directory.SkippedRevisions);
         Add(directory, store, label.Slot,
             (options, write) => FirstSnapshot.Write(options, label, LogPart.SlicesOf(archive), write));
+    }
+
+    /// <summary>The numbers of a group are its slots, or they jump as far as the slots.</summary>
+    public override void BeginEpoch(Epoch epoch, NodeSetup setup, NodeDirectory directory)
+    {
+        var machine = setup.Machine;
+        foreach (var group in FindIn(machine.Files, directory.Files.Path))
+        {
+            using var files = machine.Files.Lock(DirectoryOf(directory.Files.Path, group));
+            var restored = new RestoredSnapshot(new OfflineFiles(machine), files);
+            var slot = restored.Header.Slot;
+            var last = (long)slot.Number;
+            if (setup.Stores.FirstOrDefault(plan => plan.Name == group) is GroupPlan { Options: var options }
+                && options.SkipNumbers is not null)
+            {
+                var empty = options.Create(CreateStateDirectory(machine, files));
+                last = empty is INumberedState ? ((INumberedState)restored.Read(empty)).NumberAt(slot) : last;
+                (empty as IDisposable)?.Dispose();
+            }
+            restored.Move(new Slot(slot.Number + (ulong)Math.Max(1, epoch.SkipAfter(last))));
+        }
     }
 
     /// <summary>A group keeps its numbers if the program lacks its code.</summary>

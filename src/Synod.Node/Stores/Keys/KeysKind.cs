@@ -1,10 +1,13 @@
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
+using Synod.Engine.Snapshots;
 using Synod.Hosting.Backup;
 using Synod.KeyValue;
 using Synod.KeyValue.Archives;
 using Synod.KeyValue.Values;
 using Synod.Node.Backup;
+using Synod.Node.Directories;
+using Synod.Node.Logging;
 using Synod.Node.Stores.Logs;
 using Synod.Paxos;
 using Synod.Storage.Disks;
@@ -40,6 +43,29 @@ internal sealed class KeysKind : StoreKind
         archive.Require(keys?.EffectSum == label.EffectSum);
         var slot = new Slot(label.Slot.Number + (directory.ContentId % LogPart.SlotsOfIdMax));
         Add(directory, new RestorableState(slot, keys!), values);
+    }
+
+    /// <summary>The slot depends on the epoch, so that founders with different ones refuse each other.</summary>
+    public override void BeginEpoch(Epoch epoch, NodeSetup setup, NodeDirectory directory)
+    {
+        var (offline, disk) = (new OfflineFiles(setup.Machine), directory.Files.OpenDisk());
+        var values = new ValueFiles(disk, Timeout.InfiniteTimeSpan);
+        LocalSnapshot.Survey(disk, values);
+        var restored = new RestoredSnapshot(offline, directory.Files);
+
+        // Each value stays where the restore has put it.
+        var limits = offline.Limits.Values with { ValueBytesMin = int.MaxValue };
+        var keys = (OrderedStore)restored.Read(OrderedStore.WithFiles(limits, values));
+        if (epoch.Floor < keys.CurrentRevision)
+        {
+            setup.Log.EpochIsBehind(keys.CurrentRevision, Epoch.SkippedWithoutClock);
+        }
+        keys.SkipRevisions(epoch.SkipAfter(keys.CurrentRevision));
+        foreach (var name in disk.List())
+        {
+            disk.Close(name); // Windows can neither replace nor delete an open file.
+        }
+        restored.Write(new Slot(restored.Header.Slot.Number + 1 + ((ulong)epoch.Floor % LogPart.SlotsOfIdMax)), keys);
     }
 
     public override async Task RecoverAsync(Recovery recovery, IReadOnlyList<(StorePlan Plan, IDataFiles Files)> code)

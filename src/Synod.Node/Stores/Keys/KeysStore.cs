@@ -28,7 +28,10 @@ internal sealed class KeysStore : IHostedStore, IStoreShortage
     {
         (_setup, _directory, _actors) = (setup, directory, actors);
         var record = directory.Record;
-        Options = setup.Machine.Tune(limits.KeysOptions(record, members));
+        var tuned = setup.Machine.Tune(limits.KeysOptions(record, members));
+        Options = tuned is { Values: { } values } && setup.AcceptsLostValues
+            ? tuned with { Values = values with { AcceptsLoss = true } }
+            : tuned;
         Observer = new LogObserver(setup.Loggers.CreateLogger("Synod.Engine"), members, fault.Raise);
         var journal = watch.Attach(directory, limits.Memory.Limit(
             new JournalOptions { Identity = record.Identity, MustExist = record.JournalBegun },

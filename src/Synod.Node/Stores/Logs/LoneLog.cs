@@ -25,6 +25,9 @@ internal static class LoneLog
     /// </summary>
     private const ulong SlotsSkipped = 1_000_000_000;
 
+    /// <summary>A state machine takes so many slots without a command for a restore or a recovery.</summary>
+    private const ulong SlotsSkippedMin = 1 << 16;
+
     /// <summary>A node that is alone leads within a few election timeouts, or its disk is full.</summary>
     private static readonly TimeSpan LeadWithin = TimeSpan.FromSeconds(60);
 
@@ -64,20 +67,29 @@ internal static class LoneLog
         var certain = recovery.Note.Keep(store.Number, numbered?.LastNumber ?? 0);
         ApplyAll(node, new LogCopy(store, node), offline);
 
-        // The numbers jump only once, because an operator adds this jump to the bump of a later restore.
+        var chosen = node.Status.ChosenUpTo.Number;
+        var slot = new Slot(chosen + SlotsAfter(chosen, recovery, store, numbered is not null));
+        var count = recovery.SkipAfter(numbered?.NumberAt(slot) ?? 0);
+
+        // The numbers jump only once, because those of a later epoch must be higher.
         if (numbered is not null && numbered.LastNumber > certain)
         {
-            numbered.MoveNumbers(certain, recovery.SkippedRevisions);
+            numbered.MoveNumbers(certain, count);
         }
         else
         {
-            skip?.Invoke(node.State.Machine, recovery.SkippedRevisions);
+            skip?.Invoke(node.State.Machine, count);
         }
         (node.State.Machine as OrderedStore)?.ForgetLeaseLeader(); // The lost members can have renewed leases.
-        var slot = new Slot(node.Status.ChosenUpTo.Number + SlotsSkipped);
         QuorumRecovery.WriteSnapshot(node, slot, offline.OpenSnapshot(directory.Files, slot));
         return node;
     }
+
+    /// <summary>The slots of a group are its numbers, or count for them. So they must not overtake the epoch.</summary>
+    private static ulong SlotsAfter(ulong chosen, Recovery recovery, StoreName store, bool hasOwnNumbers) =>
+        recovery.Bump is not null || store == StoreName.Keys ? SlotsSkipped
+        : hasOwnNumbers ? SlotsSkippedMin
+        : Math.Clamp((ulong)recovery.SkipAfter((long)chosen), SlotsSkippedMin, SlotsSkipped);
 
     private static void ApplyAll(StateMachineNode node, LogCopy copy, OfflineFiles offline)
     {

@@ -40,6 +40,9 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
     private ChunkFiles? _chunks;
     private long _passesSeen;
 
+    /// <summary>Null when the chunks have the mark of this cluster. That is before the first one is stored.</summary>
+    private ChunkOwner? _unmarked;
+
     /// <summary>The repairs at the last line about a complete pass; null before it, and while chunks lack.</summary>
     private long? _repairsLogged;
 
@@ -150,6 +153,8 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
     private void OpenChunks(BlobOptions options)
     {
         var (record, registers) = (_context.Directory.Record, _registers.Node);
+        _unmarked = new ChunkOwner(_context.Machine, _context.Directory.Files.Path);
+        _unmarked.MoveAsideIfForeign(record.Identity, _context.Board.List, _logger);
         _files = _context.Directory.OpenBelow(ObjectKind.ChunksName);
         options = RestoredShare.Apply(options, _context.Machine.Files, _files.Path, _context.Board.List);
         if (_context.Settings.Discovery is not null)
@@ -187,6 +192,11 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         {
             _context.Fault.Raise("this cluster has had --s3-copies 3, which does not work with discovery. Start the "
                 + "node with --initial-cluster, or restore a backup into a cluster with discovery");
+        }
+        if (_unmarked is not null && _context.Board.List is { } list)
+        {
+            _unmarked.Mark(_context.Directory.Record.Identity, list, _logger);
+            _unmarked = null;
         }
         var next = Node.Turn(now);
         _copy.WrittenUnder = Node.CompleteAt;

@@ -10,6 +10,12 @@ internal static partial class BlobLog
     [LoggerMessage(LogLevel.Warning, "The pack {Path} has lost {Count} chunks; they are copied from other nodes")]
     public static partial void PackDamaged(this ILogger log, string path, int count);
 
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The folder chunks belongs to another cluster, and was moved to {Path}. If that cluster needs it, make it the "
+        + "folder chunks of one of its members; otherwise delete it")]
+    public static partial void ChunksMovedAside(this ILogger log, string path);
+
     [LoggerMessage(LogLevel.Error, "A chunk file cannot be used: {Reason}")]
     public static partial void ChunkFileFailed(this ILogger log, string reason);
 

@@ -18,11 +18,12 @@ internal sealed class ObjectKind : StoreKind
 
     public override bool Includes(StoreName store) => store == Metadata.Store;
 
-    public override bool HasLastingContent(IFileSystem files, string root) =>
-        files.DirectoryExists(Path.Combine(root, ChunksName));
+    public override bool HasLastingContent(IFileSystem files, string root) => ChunkOwner.IsUsed(files, root);
 
     public override IEnumerable<StoreName> FindIn(IFileSystem files, string root) =>
         Metadata.IsIn(files, root) ? [Metadata.Store] : [];
+
+    public override bool CanLose(RecordKind record) => record == ObjectPart.Chunk;
 
     public override void Restore(StoreName store, ArchiveReader archive, NewDirectory directory) =>
         ObjectPart.Restore(archive, directory);

@@ -28,7 +28,7 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
     /// <returns>What the part holds.</returns>
     public async Task<string> SaveAsync(BlobNode node, RegisterNode metadata)
     {
-        var export = new BlobExport(node, this);
+        var export = new BlobExport(node, this) { ReportLoss = archive.Lost.Add };
         try
         {
             await export.RunAsync();
@@ -38,6 +38,10 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
             throw new BackupException(e.Message, e);
         }
         await _records.FinishAsync(metadata);
+        foreach (var name in archive.Lost.Names)
+        {
+            await archive.WriteAsync(RecordKind.Loss, name);
+        }
         return string.Create(CultureInfo.InvariantCulture, $"buckets: {export.Buckets}, objects: {export.Versions}");
     }
 
@@ -50,28 +54,44 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
                 static (_, e) => ExceptionDispatchInfo.Throw(e));
             Queue<Task<ChunkStatus>> writes = [];
             var table = RestoredShare.Begin(directory, locked);
-            for (; archive.Kind is RegisterRecords.Several or Chunk; archive.Next())
+            HashSet<ChunkId>? sound = archive.SkipsDamage ? [] : null;
+            for (; archive.Kind is RegisterRecords.Several or Chunk or RecordKind.Skipped; archive.Next())
             {
                 if (archive.Kind == RegisterRecords.Several)
                 {
-                    RegisterRecords.Read(archive, files, payload =>
-                    {
-                        if (StoredFormat.NeedsFormat5(payload.Span))
-                        {
-                            directory.RequireFormat5();
-                        }
-                    });
-                    continue;
+                    RegisterRecords.Read(archive, files, Inspect);
                 }
-                var id = ChunkId.Of(archive.Record.Span);
+                else if (archive.Kind == Chunk)
+                {
+                    Keep(ChunkId.Of(archive.Record.Span));
+                }
+            }
+            Await(writes, 0, locked.Path);
+            RegisterRecords.Finish(archive, files, directory.Bump, directory.OwnEpoch);
+
+            void Keep(ChunkId id)
+            {
+                sound?.Add(id);
                 if (table?[ChunkTable.PartitionOf(id)].Contains(directory.Record.Node) != false)
                 {
                     writes.Enqueue(chunks.KeepAsync(id, archive.Record.ToArray()));
                     Await(writes, WritesInFlightMax, locked.Path);
                 }
             }
-            Await(writes, 0, locked.Path);
-            RegisterRecords.Finish(archive, files, directory.SkippedRevisions);
+
+            // A list of chunks follows its chunks in the backup.
+            void Inspect(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> payload)
+            {
+                if (StoredFormat.NeedsFormat5(payload.Span))
+                {
+                    directory.RequireFormat5();
+                }
+                if (sound is not null && BlobExport.OwnerOfList(key.Span) is { } owner
+                    && !sound.IsSupersetOf(RecordCodec.ReadList(payload)))
+                {
+                    archive.Lost.Add(owner);
+                }
+            }
         });
 
     Task IBlobSink.AddRegisterAsync(ReadOnlyMemory<byte> key, RegisterView state) => _records.AddAsync(key, state);

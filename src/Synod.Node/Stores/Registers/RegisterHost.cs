@@ -158,7 +158,7 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
             AllowsTransactions = levels.AllowsTransactions,
             AllowsHorizons = levels.AllowsHorizons,
             ConfirmOlderMember = levels.ConfirmOlderMember,
-            RoundMin = () => SkippedRounds.For(context.Keys.CompactedRevision),
+            RoundMin = () => SkippedRounds.After(context.Keys.CompactedRevision),
         }));
         var disk = _files.OpenDisk();
         var opening = Node.OpenJournal(disk, _files.OpenDisk());

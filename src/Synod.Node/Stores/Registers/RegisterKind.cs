@@ -31,7 +31,7 @@ internal sealed class RegisterKind : StoreKind
                     RegisterRecords.Read(archive, files);
                 }
             }
-            RegisterRecords.Finish(archive, files, directory.SkippedRevisions);
+            RegisterRecords.Finish(archive, files, directory.Bump, directory.OwnEpoch);
         });
 
     /// <summary>Without the change function, the versions inside of payloads stay.</summary>

@@ -42,7 +42,8 @@ internal sealed record RegisterPlace(StoreName Store, string Name)
         {
             using var below = recovery.Directory.OpenBelow(Name);
             var files = Open(recovery.Offline, below, recovery.Directory.Record.Identity, mustExist: true);
-            files.Finish(files.MoveVersions(SkippedRounds.For(recovery.SkippedRevisions), function));
+            var count = SkippedRounds.For(recovery.Bump, recovery.Epoch, files.HighestRound);
+            files.Finish(files.MoveVersions(count, function));
         }
     }
 

@@ -26,14 +26,15 @@ internal sealed class RegisterRecords(ArchiveWriter archive)
     public long Count { get; private set; }
 
     /// <summary>Adds the registers of the present record to the files of a new member.</summary>
-    public static void Read(ArchiveReader archive, RegisterFiles files, Action<ReadOnlyMemory<byte>>? inspect = null)
+    public static void Read(
+        ArchiveReader archive, RegisterFiles files, Action<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? inspect = null)
     {
         var reader = new ByteReader(archive.Record);
         while (!reader.IsAtEnd)
         {
             var (key, payload, version, ticks) = (reader.Bytes(), reader.Bytes(), reader.U64(), reader.I64());
             archive.Require(!reader.IsBad);
-            inspect?.Invoke(payload);
+            inspect?.Invoke(key, payload);
             files.Add(
                 key.Span, new RegisterView(payload, version, 0, ticks == NoTimeToLive ? null : new TimeSpan(ticks)));
         }
@@ -85,12 +86,12 @@ internal sealed class RegisterRecords(ArchiveWriter archive)
     }
 
     /// <summary>Reads the last record of the registers, and completes their files.</summary>
-    public static void Finish(ArchiveReader archive, RegisterFiles files, long skippedRevisions)
+    public static void Finish(ArchiveReader archive, RegisterFiles files, long? bump, Epoch epoch)
     {
         var reader = new ByteReader(archive.Record);
         var round = reader.U64();
         archive.Require(archive.Kind == Round && !reader.IsBad && round <= Ballot.RoundMax / 2);
-        files.Finish(round + SkippedRounds.For(skippedRevisions));
+        files.Finish(round + SkippedRounds.For(bump, epoch, round));
     }
 
     private async Task FlushAsync()

@@ -1,3 +1,5 @@
+using Synod.Node.Backup;
+
 namespace Synod.Node.Stores.Registers;
 
 /// <summary>
@@ -9,10 +11,18 @@ internal static class SkippedRounds
     /// <summary>Registers use several rounds for a change, and 65,536 for a restart.</summary>
     private const long PerRevision = 100;
 
-    /// <summary>A new member refuses rounds above 2^48 as implausible.</summary>
+    /// <summary>A new member of the release 0.3.0 refuses rounds above 2^48 as implausible.</summary>
     private const long RoundsMax = 1L << 44;
 
     public const long RevisionsMax = RoundsMax / PerRevision;
 
     public static ulong For(long revisions) => (ulong)(Math.Clamp(revisions, 0, RevisionsMax) * PerRevision);
+
+    /// <summary>The rounds to skip after the last one: those of a bump, or up to an epoch.</summary>
+    public static ulong For(long? bump, Epoch epoch, ulong last) =>
+        bump is null && (ulong)epoch.Floor >= last ? (ulong)epoch.Floor - last : For(bump ?? Epoch.SkippedWithoutClock);
+
+    /// <summary>The lowest round beside keys that are compacted at a revision, which can be an epoch.</summary>
+    public static ulong After(long compacted) =>
+        compacted is > RoundsMax and <= Epoch.FloorMax ? (ulong)compacted : For(compacted);
 }

@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Hosting.Backup;
 using Synod.Node.Backup;
 using Synod.Node.Machines;
 using Synod.Paxos;
@@ -12,10 +13,7 @@ namespace Synod.Simulation.WholeNodes.Machines;
 /// </summary>
 internal sealed class OfflineTool(NodeMachine host) : SimulatedProcess(host)
 {
-    /// <summary>The revisions that a restore or recovery skips.</summary>
-    private const long SkippedRevisions = 1_000_000_000;
-
-    private Instant _now;
+    private Instant _now = host.World.Scheduler.Now;
     private int _changes;
 
     /// <summary>The power fails after so many changes of files. The command then throws.</summary>
@@ -26,9 +24,15 @@ internal sealed class OfflineTool(NodeMachine host) : SimulatedProcess(host)
     public override Instant Now => _now;
 
     /// <summary>Fills the empty disk of a founder, as <c>synod restore</c> does.</summary>
-    public void Restore(byte[] backup, params string[] without) => Restoration.Run(
+    public void Restore(byte[] backup, params string[] without) => Restore(backup, new RestoreChoices(null, without));
+
+    /// <inheritdoc cref="Restore(byte[], string[])"/>
+    public BackupSummary Restore(byte[] backup, RestoreChoices choices) => Restoration.Run(
         this, Host.Settings.ToSettings(Host), () => new ArchiveReader(new MemoryStream(backup), null, default),
-        SkippedRevisions, without, store => Host.World.Options.PlanOf(store, this));
+        choices, store => Host.World.Options.PlanOf(store, this));
+
+    /// <summary>Prepares the empty disk of a founder, as <c>synod init</c> does.</summary>
+    public void Init() => NewDirectory.Init(this, Host.Settings.ToSettings(Host));
 
     /// <summary>Makes a member a cluster of its own, as <c>synod recover</c> does.</summary>
     public void Recover()
@@ -39,7 +43,7 @@ internal sealed class OfflineTool(NodeMachine host) : SimulatedProcess(host)
             Host.World.Verdicts.Add("ready", $"{Host} was ready, but cannot be recovered");
         }
         var recovery = survivor.RecoverAsync(
-            Host.Url.ToString(), SkippedRevisions,
+            Host.Url.ToString(), revisions: null,
             NodeWorld.OtherStores.Append(NodeWorld.Tree).Select(store => Host.World.Options.PlanOf(store, this)));
         Check.That(recovery.IsCompleted);
         recovery.GetAwaiter().GetResult();

@@ -47,9 +47,9 @@ internal sealed class TimedProcess : SimulatedProcess, IActorProcess
 
     public override void Pause() => throw new InvalidOperationException("A running node must not block.");
 
-    /// <summary>Outside of actors, the node replaces small files without a pause.</summary>
-    public override bool Blocks(DiskOperation operation) =>
-        CurrentActor is null && operation == DiskOperation.ReplaceWhole;
+    /// <summary>Outside of actors, the node writes small files and restored snapshots without a pause.</summary>
+    public override bool Blocks(DiskOperation operation) => CurrentActor is null
+        && operation is DiskOperation.ReplaceWhole or DiskOperation.AppendAside or DiskOperation.FinishAside;
 
     public override void MayEnd()
     {

@@ -11,6 +11,9 @@ internal sealed class CarelessOperator
 {
     private const int Mistakes = 3;
 
+    /// <summary>Two of so many seeds have each further mistake.</summary>
+    private const ulong FurtherEvery = 17;
+
     private readonly NodeWorld _world;
     private readonly Chance _chance;
     private readonly OperatorTools _tools;
@@ -39,6 +42,18 @@ internal sealed class CarelessOperator
         {
             _plan.Insert(chance.Between(0, Mistakes - 1), changes.AddStoreAsync);
         }
+
+        // These take long, so only some seeds have one.
+        var lists = new EarlierLists(world, _tools, new Chance(~seed));
+        Func<Task>[] further =
+            [lists.PutBackCopyOfEarlierListAsync, disks.KeepOnlyChunksAsync, changes.RestoreOlderBackupAsync];
+        var choice = (int)(seed % FurtherEvery / 2);
+        if (choice < further.Length)
+        {
+            _plan.Insert(1 + (int)(seed % 2), further[choice]);
+            _tools.Changing += lists.TakeCopy;
+        }
+        _tools.KeepsFirstFlags = seed % 4 < 2;
     }
 
     /// <summary>The mistakes so far.</summary>

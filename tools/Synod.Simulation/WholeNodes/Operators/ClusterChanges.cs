@@ -70,19 +70,15 @@ internal sealed class ClusterChanges(NodeWorld world, OperatorTools tools, LostD
     }
 
     /// <summary>All disks are lost. The new cluster has the first settings, and grows as the old one did.</summary>
-    public async Task RestoreAsync()
+    public async Task RestoreAsync() => await RestoreFromAsync(await TakeBackupAsync());
+
+    /// <summary>The backup cannot know of the restore or the recovery that has followed it.</summary>
+    public async Task RestoreOlderBackupAsync()
     {
-        byte[]? backup = null;
-        var began = world.Scheduler.Now;
-        await tools.RetryAsync("no backup succeeds", async () =>
-            chance.Pick(tools.Members) is { IsReady: true, Process: { } source }
-            && (backup = await source.CallAsync(BackUpAsync)) is not null);
+        var older = await TakeBackupAsync();
+        await (chance.OneIn(2) ? RestoreAsync() : RecoverAsync());
         await tools.ProgressAsync();
-        var (old, disk, settings) = (tools.Members[^1], tools.Members[^1].Disk, tools.Members[^1].Settings);
-        await LoseClusterAsync(began, isRecovery: false);
-        await tools.FoundAsync(founder => new OfflineTool(founder).Restore(backup!));
-        await tools.AuditAsync(tools.Members[0]);
-        await ContinueAsync(old, disk, settings);
+        await RestoreFromAsync(older);
     }
 
     /// <summary>The survivor has missed writes, and all others are lost as soon as it is ready again.</summary>
@@ -115,6 +111,26 @@ internal sealed class ClusterChanges(NodeWorld world, OperatorTools tools, LostD
         {
             return null; // The operator tries again.
         }
+    }
+
+    private async Task<(byte[] File, Instant Began)> TakeBackupAsync()
+    {
+        byte[]? backup = null;
+        var began = world.Scheduler.Now;
+        await tools.RetryAsync("no backup succeeds", async () =>
+            chance.Pick(tools.Members) is { IsReady: true, Process: { } source }
+            && (backup = await source.CallAsync(BackUpAsync)) is not null);
+        await tools.ProgressAsync();
+        return (backup!, began);
+    }
+
+    private async Task RestoreFromAsync((byte[] File, Instant Began) backup)
+    {
+        var (old, disk, settings) = (tools.Members[^1], tools.Members[^1].Disk, tools.Members[^1].Settings);
+        await LoseClusterAsync(backup.Began, isRecovery: false);
+        await tools.FoundAsync(founder => new OfflineTool(founder).Restore(backup.File));
+        await tools.AuditAsync(tools.Members[0]);
+        await ContinueAsync(old, disk, settings);
     }
 
     private async Task LoseClusterAsync(Instant keptBefore, bool isRecovery)

@@ -70,6 +70,42 @@ internal sealed class LostDisks(NodeWorld world, OperatorTools tools, Chance cha
         founders.ForEach(static founder => founder.IsHidden = false);
     }
 
+    /// <summary>
+    /// Members keep only their chunks, as the steps of a recovery say, and start with their usual flags while they are
+    /// cut off. If they are all founders, those flags could found a cluster that needs none of the chunks.
+    /// </summary>
+    public async Task KeepOnlyChunksAsync()
+    {
+        await tools.CalmAsync();
+        var areFew = tools.Founders.Count > 0 && tools.Founders.Count <= tools.Members.Count / 2;
+        var machines = areFew ? tools.Founders : [chance.Pick(tools.Members)];
+        tools.Accidents.Isolate(machines);
+        await Task.WhenAll(machines.Select(static machine => machine.TerminateAsync()));
+        var before = machines.ConvertAll(ChunkFilesOf);
+        foreach (var machine in machines)
+        {
+            machine.Disk.KeepOnlyChunks();
+            machine.Disk.IsSuspect = machine.IsHidden = true;
+            machine.Say("has only its chunks");
+            tools.Start(machine, [.. world.Stores]);
+        }
+        await world.Routines.DelayAsync(chance.Between(8000, 12_000));
+        foreach (var (machine, files) in machines.Zip(before))
+        {
+            if (files.Except(ChunkFilesOf(machine)).Any())
+            {
+                world.Verdicts.Add("files", $"{machine} has deleted chunks without their cluster");
+            }
+        }
+        world.Network.HealAll();
+        await tools.UntilAsync(static () => "a member with chunks does not return", () => machines.TrueForAll(
+            machine => machine.IsReady && machine.Process!.Keys.Node.Membership.List!.Origin == world.Clients.Origin));
+        machines.ForEach(static machine => machine.IsHidden = false);
+
+        static List<string> ChunkFilesOf(NodeMachine machine) =>
+            [.. machine.Disk.Chunks?.Tree.Skip(1).SelectMany(static folder => folder.FileNames) ?? []];
+    }
+
     public async Task WipeAsync(params IReadOnlyList<NodeMachine> machines)
     {
         var couldFound = machines.Count(static m => !m.Settings.IsExisting) == world.Options.Founders;

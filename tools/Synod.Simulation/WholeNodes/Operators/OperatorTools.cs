@@ -19,6 +19,12 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
 
     private int _names;
 
+    /// <summary>The list of members is about to change.</summary>
+    public event Action? Changing;
+
+    /// <summary>Whether added members keep the settings of their first start, however the members change.</summary>
+    public bool KeepsFirstFlags { get; set; }
+
     public Accidents Accidents { get; } = new(world, chance.Fork());
 
     public List<NodeMachine> Members { get; } = [];
@@ -61,7 +67,9 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
     public void Start(NodeMachine machine, IReadOnlyList<StoreName>? flags = null)
     {
         var isAdded = machine.Settings.IsExisting && Members.Contains(machine);
-        var settings = isAdded ? AsExisting(machine) : machine.Settings;
+        var hasStarted = machine.Settings is { InitialCluster.Count: > 0, LacksCodeOf: null };
+        var isUpdated = isAdded && !(KeepsFirstFlags && hasStarted);
+        var settings = isUpdated ? AsExisting(machine) : machine.Settings;
         var forgets = world.Options.ForgetsFlags && chance.OneIn(2);
         machine.Settings = settings with { Flags = flags ?? world.Stores.FindAll(_ => !forgets || chance.OneIn(2)) };
         Accidents.MayCrashEarly(machine);
@@ -137,6 +145,7 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
     /// </summary>
     public async Task<NodeMachine> AddAsync()
     {
+        Changing?.Invoke();
         var (machine, name, isLearner) = (FreeMachine, $"n{++_names}", chance.OneIn(6));
         var added = await ChangeAsync(
             new AddMember(machine.Url.ToString(), isLearner, name), list => EntryOf(name, list) is not null);
@@ -184,6 +193,7 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
     /// <summary>Like <c>synod member remove</c>, it returns while the stores may still need the member.</summary>
     public async Task RemoveAsync(NodeMachine machine)
     {
+        Changing?.Invoke();
         var name = machine.Settings.Name;
         await UntilAsync(() => $"no member knows {name}", () => EntryOf(name, List) is not null);
         var removal = new RemoveMember(EntryOf(name, List)!.PublicId);

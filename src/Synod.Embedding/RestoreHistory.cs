@@ -1,11 +1,12 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using Synod.Hosting.Backup;
 
-namespace Synod.Hosting.Backup;
+namespace Synod;
 
 /// <summary>
-/// The restores of a backup, in a file beside it. Two clusters from one backup with the same bump use the same fencing
-/// tokens, and the backup itself cannot know that. Each line has the backup's fingerprint, the bump and the member.
+/// The starts that have restored a backup, in a file beside it. A setting that stays would otherwise found a second
+/// cluster after the loss of a disk. Each line has the backup's fingerprint, the bump and the member.
 /// </summary>
 internal sealed class RestoreHistory
 {
@@ -31,21 +32,6 @@ internal sealed class RestoreHistory
     public long? BumpOf(string member) =>
         Read().Where(restore => restore.Member == member).Max(static restore => (long?)restore.Bump);
 
-    /// <exception cref="BackupException">The default bump could repeat the numbers of another restore.</exception>
-    public void RefuseRepetition(string member)
-    {
-        const long Default = BackupFile.SkippedRevisionsDefault;
-        var restores = Read();
-        if (restores.Exists(restore => restore.Member == member || restore.Bump != Default))
-        {
-            var bump = restores.Max(static restore => restore.Bump);
-            throw new BackupException(
-                $"this backup was restored before, with a bump of {bump} (see {_path}). If that cluster has served "
-                + $"clients, give all members --bump-revision {bump + Default}; otherwise fencing tokens repeat. If it "
-                + $"has not, or this member belongs to it, confirm with --bump-revision {bump}");
-        }
-    }
-
     /// <returns>A warning if the file cannot be written, or null.</returns>
     public string? Add(string member, long bump)
     {
@@ -56,8 +42,8 @@ internal sealed class RestoreHistory
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"cannot note this restore in {_path}. If you restore the backup again after the new cluster has "
-                + $"served clients, give all members --bump-revision {bump + BackupFile.SkippedRevisionsDefault}";
+            return $"cannot note this restore in {_path}. Remove the setting now; otherwise an empty "
+                + "directory gets the backup again";
         }
     }
 
