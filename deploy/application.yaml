@@ -41,7 +41,8 @@ spec:
           env:
             - {name: Synod__Discover, value: "shop-peers:2380"}
             - {name: Synod__DataDirectory, value: /data/synod}
-            - {name: Synod__Join, value: "false"} # Set "true" after the first start.
+            - {name: Synod__Join, value: "true"}
+            - {name: Synod__Init, value: "false"} # It is on only for the first rollout.
             - name: Synod__Secret
               valueFrom: {secretKeyRef: {name: shop-synod, key: secret}}
           ports: [{name: http, containerPort: 8080}, {name: peer, containerPort: 2380}]

@@ -1,4 +1,5 @@
 # Three members on one machine, without TLS. The ports are published on loopback only.
+# Before the first start: for n in n1 n2 n3; do docker compose run --rm $n init --name $n; done
 name: synod
 
 x-member: &member
@@ -12,6 +13,7 @@ x-member: &member
     SYNOD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
     SYNOD_LISTEN_PEER_URLS: http://0.0.0.0:2380
     SYNOD_INITIAL_CLUSTER: n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
+    SYNOD_INITIAL_CLUSTER_STATE: existing
   healthcheck:
     test: [CMD, curl, --fail, --silent, "http://127.0.0.1:2379/readyz"]
     interval: 5s

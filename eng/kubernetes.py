@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import secrets
+import shlex
 import shutil
 import socket
 import subprocess
@@ -87,27 +88,33 @@ def validate(path: str) -> None:
     run("kubectl", "create", "--dry-run=server", "--validate=strict", "--warnings-as-errors", "-f", path)
 
 
-def container() -> Any:
-    return json.loads(run("kubectl", "get", "statefulset", "synod", "-o", "json"))["spec"]["template"]["spec"][
-        "containers"][0]
+def template() -> Any:
+    return json.loads(run("kubectl", "get", "statefulset", "synod", "-o", "json"))["spec"]["template"]["spec"]
 
 
 def address_of(member: int) -> str:
     return f"127.0.35.{member + 1}"
 
 
-def pod(synod: str, spec: Any, member: int) -> contextlib.AbstractContextManager[None]:
-    """Runs the arguments of the container. Names become loopback addresses, and volumes become directories."""
-    arguments = "\n".join(spec["args"]).replace("$(POD_NAME)", f"synod-{member}").replace("0.0.0.0", address_of(member))
+def on_loopback(words: list[str], member: int) -> list[str]:
+    """Names become loopback addresses, and volumes become directories."""
+    arguments = "\n".join(words).replace("$(POD_NAME)", f"synod-{member}").replace("0.0.0.0", address_of(member))
     for other in range(MEMBERS):
         arguments = arguments.replace(f"synod-{other}.synod-peers.default.svc.cluster.local", address_of(other))
-    arguments = arguments.replace("/var/lib/synod", f"volumes/{member}").replace("/etc/synod/tls", "tls")
-    return running(f"synod-{member}", synod, *arguments.split("\n"))
+    return arguments.replace("/var/lib/synod", f"volumes/{member}").replace("/etc/synod/tls", "tls").split("\n")
+
+
+def pod(synod: str, spec: Any, member: int) -> contextlib.AbstractContextManager[None]:
+    for init in spec.get("initContainers", []):
+        words = on_loopback(init["command"] + init["args"], member)
+        run(*(word.replace("exec synod", f"exec {shlex.quote(synod)}") for word in words))
+    return running(f"synod-{member}", synod, *on_loopback(spec["containers"][0]["args"], member))
 
 
 def passes(spec: Any, probe: str, member: int) -> bool:
-    get = spec[probe]["httpGet"]
-    port = next(each["containerPort"] for each in spec["ports"] if each["name"] == get["port"])
+    container = spec["containers"][0]
+    get = container[probe]["httpGet"]
+    port = next(each["containerPort"] for each in container["ports"] if each["name"] == get["port"])
     try:
         with HTTP.open(f"http://{address_of(member)}:{port}{get['path']}", timeout=10):
             return True
@@ -153,10 +160,11 @@ def check(synod: str) -> None:
         pathlib.Path("chart.yaml").write_text(run("helm", "template", *release))
         validate("chart.yaml")
         run("helm", "install", *release)
-        founding = container()
-        run("helm", "upgrade", "synod", CHART, "--reuse-values", "--set=founded=true")
-        assert "--initial-cluster-state=existing" in container()["args"]
-        check_pods(synod, founding, container(), client)
+        founding = template()
+        assert "--initial-cluster-state=existing" in founding["containers"][0]["args"]
+        run("helm", "upgrade", "synod", CHART, "--reuse-values")
+        assert "initContainers" not in template(), "an upgrade ends the founding"
+        check_pods(synod, founding, template(), client)
         run("helm", "uninstall", "synod")
         print(f"passed: {values}")
 

@@ -1,16 +1,18 @@
 #!/bin/sh
-# Creates the user. A first installation starts nothing, because a start founds a cluster from the settings.
+# Creates the user. A first installation starts nothing, because the settings are only an example.
 set -e
 
 [ "$1" = configure ] || exit 0
 if ! getent passwd synod >/dev/null; then
   adduser --quiet --system --group --home /var/lib/synod --no-create-home synod
 fi
-# synod restore needs the directory before the first start.
+# synod init and synod restore need the directory before the first start.
 [ -d /var/lib/synod ] || install -d -o synod -g synod -m 0700 /var/lib/synod
 
 if [ -z "${2:-}" ]; then
-  echo "Edit /etc/synod/synod.yaml, then run: systemctl enable --now synod"
+  echo "Edit /etc/synod/synod.yaml. For a founder of a new cluster, run this once:"
+  echo "  runuser -u synod -- synod init --config-file /etc/synod/synod.yaml"
+  echo "Then run: systemctl enable --now synod"
 fi
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload

@@ -5,7 +5,8 @@ imagePullSecrets: []
 # The number of members. In a running cluster, add or remove the member first: see docs/kubernetes.md.
 members: 3
 
-# Set this after the first start. Then members with empty disks never found another cluster.
+# An installation founds the cluster during its first hour. Set this if the cluster exists, and after the first start
+# if a tool renders the chart for every change, because each rendering counts as an installation.
 founded: false
 
 # A secret with tls.crt, tls.key and ca.crt. With it, members and clients need a certificate of that authority.

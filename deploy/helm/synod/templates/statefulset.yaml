@@ -44,6 +44,38 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "synod.labels" . | nindent 14 }}
+      {{- if and .Release.IsInstall (not .Values.founded) }}
+      # The founding ends an hour after the installation, or with the first upgrade. An empty volume then only joins.
+      initContainers:
+        - name: init
+          image: {{ .Values.image | quote }}
+          command:
+            - sh
+            - -c
+            - >-
+              [ `date +%s` -gt {{ now | dateModify "1h" | unixEpoch }} ] || [ -e /var/lib/synod/data/identity ]
+              || exec synod init "$@"
+            - init
+          args:
+            - --name=$(POD_NAME)
+            - --data-dir=/var/lib/synod/data
+            - --initial-advertise-peer-urls={{ $scheme }}://{{ $host }}:2380
+            - --initial-cluster={{ include "synod.initialCluster" . }}
+            {{- range .Values.extraArgs }}
+            - {{ . | quote }}
+            {{- end }}
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/synod}
+            - {name: tmp, mountPath: /tmp}
+      {{- end }}
       containers:
         - name: synod
           image: {{ required "Set image to your build of deploy/Containerfile." .Values.image | quote }}
@@ -57,7 +89,7 @@ spec:
             - --advertise-client-urls={{ $scheme }}://{{ $host }}:2379
             - --initial-advertise-peer-urls={{ $scheme }}://{{ $host }}:2380
             - --initial-cluster={{ include "synod.initialCluster" . }}
-            - --initial-cluster-state={{ ternary "existing" "new" .Values.founded }}
+            - --initial-cluster-state=existing
             {{- if .Values.tlsSecret }}
             {{- range list "" "peer-" }}
             - --{{ . }}cert-file=/etc/synod/tls/tls.crt
