@@ -29,7 +29,8 @@ public sealed class DamagedValueTests
             static w => w.Put(new PutOperation { Key = Key(0), Value = [1], WantPrevious = true }));
 
         Assert.Equal(Failure.AnswerFailed, failure);
-        node.Idle(250);
+        var files = node.Life.Node.State.Store.Files!;
+        node.Life.RunUntil("the value is given up", () => files.Lost.Count == 1);
         Assert.Null(node.Life.Node.Fault);
         node.Restart();
         Assert.Equal(1000, node.Life.Node.State.Store.KeyCount);
