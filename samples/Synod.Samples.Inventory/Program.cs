@@ -8,7 +8,7 @@
 using Synod;
 
 var builder = WebApplication.CreateSlimBuilder(args);
-builder.Services.AddSynodMember().AddStateMachine<Inventory>("inventory");
+builder.Services.AddSynodNode().AddStateMachine<Inventory>("inventory");
 builder.Configuration.AddSynod();
 builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Add(AnswerJson.Default));
 var app = builder.Build();
