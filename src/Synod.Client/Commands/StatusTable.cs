@@ -169,6 +169,11 @@ internal sealed class StatusTable(
         {
             yield return $"{row.Name} has no client address, so only its connection to other members is known.";
         }
+        if (rows.Where(static row => row.State is { CanFoundAgain: true }).ToList() is [_, ..] founders)
+        {
+            yield return $"The settings of {string.Join(", ", founders.Select(static row => row.Name))} could found a "
+                + "second cluster after the loss of a disk. Restart each with --initial-cluster-state existing.";
+        }
         foreach (var weakness in JudgeOf(rows)?.WeaknessTexts ?? [])
         {
             yield return $"Below full strength: {weakness}";
@@ -274,6 +279,7 @@ internal sealed class StatusTable(
         json.WriteString("state", state.Phase);
         json.WriteString("problem", state.Problem);
         json.WriteNumber("failuresTolerated", state.FailuresTolerated);
+        json.WriteBoolean("canFoundAgain", state.CanFoundAgain);
         WriteIfKnown("weaknesses", state.Weaknesses);
         WriteIfKnown("warnings", state.Warnings);
         WriteIfKnown("content", state.Content?.Json);

@@ -112,7 +112,8 @@ internal static class CheckRules
         {
             yield return new(
                 "founding", member, "its flags could found a second cluster after the loss of its disk",
-                "Set --initial-cluster-state existing, or Join in an application, and restart the member.");
+                "Set --initial-cluster-state existing, and restart the member. In an application, remove Init, and "
+                + "set Join.");
         }
         if (facts.PlainUrls.Count > 0)
         {

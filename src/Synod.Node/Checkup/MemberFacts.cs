@@ -3,7 +3,7 @@ namespace Synod.Node.Checkup;
 /// <summary>What a member says about its settings and its machine. <see cref="CheckRules"/> judges it.</summary>
 internal sealed record MemberFacts
 {
-    /// <inheritdoc cref="Settings.NodeSettings.CouldFoundCluster"/>
+    /// <inheritdoc cref="NodeHealth.CanFoundAgain"/>
     public bool CouldFoundCluster { get; init; }
 
     /// <inheritdoc cref="Stores.StallWatch.WriteTime"/>

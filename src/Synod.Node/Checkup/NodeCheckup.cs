@@ -36,7 +36,7 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
 
     public MemberFacts OwnFacts() => HostFacts() with
     {
-        CouldFoundCluster = context.Settings.CouldFoundCluster,
+        CouldFoundCluster = health.CanFoundAgain,
         WriteTime = stalls.WriteTime,
         DamagedFiles = context.Journals.DamageFound,
     };

@@ -20,6 +20,7 @@ internal sealed class Witnesses
     private volatile bool _isOver;
     private long _token;
     private long _revision;
+    private long _lostAt;
 
     public Witnesses(TestCluster cluster, AllStores clients)
     {
@@ -34,7 +35,11 @@ internal sealed class Witnesses
     private NodeUnderTest AnyNode => Random.Shared.GetItems([.. _cluster.Nodes], 1)[0];
 
     /// <summary>The operator has chosen to lose the writes since a moment, by a restore or a recovery.</summary>
-    public void AcceptLossSince(long timestamp) => _losses.Add((timestamp, Stopwatch.GetTimestamp()));
+    public void AcceptLossSince(long timestamp)
+    {
+        Volatile.Write(ref _lostAt, Stopwatch.GetTimestamp());
+        _losses.Add((timestamp, _lostAt));
+    }
 
     /// <summary>Waits until every client has had a further success.</summary>
     public async Task WaitForProgressAsync()
@@ -116,9 +121,9 @@ internal sealed class Witnesses
         Assert.True(token > _token, $"the token {token} follows {_token}");
         Volatile.Write(ref _token, token);
         var second = await _clients.RedisAsync(AnyNode, "lock", "lock", $"second-{number}", time);
-        // A restore or a recovery can lose the lock with the other writes, and then the token jumps.
+        // A restore or a recovery between the two requests can lose the lock with the other writes.
         Assert.False(
-            long.TryParse(second, out var other) && other < token + 1_000_000_000
+            long.TryParse(second, out _) && Volatile.Read(ref _lostAt) < began
                 && Stopwatch.GetElapsedTime(began) < LockTime,
             $"the tokens {token} and {second} hold one lock");
         await _clients.RedisAsync(AnyNode, "unlock", "lock", $"first-{number}");
