@@ -198,14 +198,16 @@ def measure_tests(server: TestServer, again: str | None) -> list[Run]:
     return [run for group in groups for run in known[group] if not run.failure]
 
 
-def order_tests(tests: list[Run], killers: set[str]) -> list[Run]:
-    """Cheap tests come first. Further cases of a group wait, and groups that have killed in this file do not."""
+def order_tests(mutant: Mutant, tests: list[Run], killers: set[str]) -> list[Run]:
+    """Cheap tests come first. Worlds, the project's own tests and those that have killed in the file seem cheaper."""
+    own_tests = mutant.file.split("/")[1] + ".Tests."
     spent: dict[str, float] = collections.defaultdict(float)
     ranked = []
     for test in sorted(tests, key=lambda each: each.seconds):
         spent[test.group] += test.seconds
         is_likely = test.group in killers or test.group.startswith("world.")
-        ranked.append((spent[test.group] / (10 if is_likely else 1), test))
+        discount = 50 if test.group.startswith(own_tests) else 10 if is_likely else 1
+        ranked.append((spent[test.group] / discount, test))
     return [test for _, test in sorted(ranked, key=lambda each: each[0])]
 
 
@@ -257,7 +259,7 @@ def try_sample(server: TestServer, drawn: list[Mutant], sample: list[Mutant], op
         if mutant.is_static:
             tests = list({id(test): test for other in neighbours for test in covering[other.number]}.values())
         killers = {results[other.key].killer.split(" ")[0] for other in neighbours if other.key in results}
-        result = try_mutant(server, mutant, order_tests(tests, killers), options.budget)
+        result = try_mutant(server, mutant, order_tests(mutant, tests, killers), options.budget)
         if result.killer or earlier is None:
             results[mutant.key] = result
             append_line(server.folder / "results.jsonl", dataclasses.asdict(result))

@@ -47,7 +47,8 @@ internal sealed class TestCatalog
     private static bool Calls(MethodInfo caller, MethodInfo called) =>
         caller.GetMethodBody()!.GetILAsByteArray().AsSpan().IndexOf(BitConverter.GetBytes(called.MetadataToken)) >= 0;
 
-    private static object Read(object owner, string property) => owner.GetType().GetProperty(property)!.GetValue(owner)!;
+    private static object Read(object owner, string property) =>
+        owner.GetType().GetProperty(property)!.GetValue(owner)!;
 
     private static List<Action> SeedsOf(object kind, Type seedRun) =>
     [

@@ -74,9 +74,9 @@ internal static class TestServer
         }
     }
 
-    private static bool Wait(Thread thread, double untilProcessorSeconds)
+    private static bool Wait(Thread thread, double untilSeconds)
     {
-        for (var waited = TimeSpan.Zero; waited < BlockedMax && ProcessorSeconds < untilProcessorSeconds; waited += Poll)
+        for (var waited = TimeSpan.Zero; waited < BlockedMax && ProcessorSeconds < untilSeconds; waited += Poll)
         {
             if (thread.Join(Poll))
             {
