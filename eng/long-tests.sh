@@ -10,6 +10,7 @@ long_parts=(
   'bugs-stores  The same for registers, transactions, ZODB and the APIs'
   'bugs-nodes   The same for whole nodes and their lives'
   'bugs-disks   The same for the code of real disks, which a trace of system calls judges'
+  'mutants      200 random mutants of the code that decides about safety'
   'libraries    The slow tests of the APIs, the embedded node and the samples'
   'processes    Real processes under overload, with little memory, and with a careless operator'
   'releases     Rolling upgrades with builds of all releases'
@@ -116,6 +117,11 @@ long_bugs_nodes() {
 long_bugs_disks() {
   need_test_tools
   build_projects "$end_to_end" && find_planted_bugs bugs-disks real-disks --tests
+}
+
+# A slow machine needs more time for the same tests, so the budget is larger than by default.
+long_mutants() {
+  run_job check mutants eng/mutants.py --count 20 --budget 20
 }
 
 long_libraries() {

@@ -64,7 +64,8 @@ internal sealed class TestCatalog
         var rows = method.IsDefined(typeof(TheoryAttribute))
             ? method.GetCustomAttributes<DataAttribute>().SelectMany(data => data.GetData(method))
             : [[]];
-        return [.. rows.Select(row => (Action)(() => Run(type, method, row)))];
+        // InlineData(null) has no array.
+        return [.. rows.Select(row => (Action)(() => Run(type, method, row ?? [null!])))];
     }
 
     private static void Run(Type type, MethodInfo method, object[] row)

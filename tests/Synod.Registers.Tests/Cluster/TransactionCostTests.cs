@@ -69,7 +69,7 @@ public sealed class TransactionCostTests
         cluster[1].Submit(new Pause());
         cluster.Pass(20);
         cluster[1].Submit(request);
-        cluster.Pass(20);
+        cluster.Pass(1950); // The pause ends after two seconds, and no other timer is due until then.
 
         var due = cluster[1].Turn(cluster.Now);
         Assert.False(request.HasEnded);
