@@ -115,15 +115,11 @@ internal sealed class TransactionBoard
     }
 
     /// <summary>
-    /// Returns the transactions that wait, the oldest first, if one of them may be able to continue. The others must
-    /// claim their objects again.
+    /// Returns the transactions that wait, the oldest first. Those that cannot continue must claim their objects
+    /// again.
     /// </summary>
     public IReadOnlyList<OpenTransaction> TakeWaiting()
     {
-        if (!MayContinue)
-        {
-            return [];
-        }
         MayContinue = false;
         _locks.ClearClaims();
         return [.. _open.Values.Where(static open => open.State == OpenState.Waiting)
