@@ -60,7 +60,7 @@ internal sealed class ScriptRun : LibraryState
 
     public static new ScriptRun Of(LuaState lua) => (ScriptRun)lua.Host;
 
-    /// <summary>Whether the script has looked in vain for a function of Lua 5.4 that Redis lacks.</summary>
+    /// <summary>Whether the script has found a function of Lua 5.4 missing, as it is in Redis.</summary>
     public bool HasAskedForLua54 { get; set; }
 
     /// <summary>Runs the script and writes its answer, unless it must run again with Lua 5.4.</summary>
