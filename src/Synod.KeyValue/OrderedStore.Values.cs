@@ -94,6 +94,9 @@ public sealed partial class OrderedStore : IFiledStateMachine, IValueFileUser
         return end;
     }
 
+    /// <summary>The lease of a key that exists.</summary>
+    internal long LeaseOf(ReadOnlySpan<byte> key) => KeyOf(_space.FindNow(key), withoutValue: true).Lease;
+
     /// <summary>The version whose value is still at the damaged place, or 0.</summary>
     private uint VersionOf(DamagedValue value) =>
         VersionOf(value.Name) is var number and not 0 && _space.Versions[number].IsInFile

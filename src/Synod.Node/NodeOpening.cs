@@ -32,7 +32,7 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
     /// <summary>The store in which the attempt has ended; null if that was before the stores.</summary>
     private StoreName? _endedIn;
 
-    /// <summary>Whether the directory names no other member, which could refill it.</summary>
+    /// <summary>Whether the directory names no other member that could refill it. A joining one cannot.</summary>
     private bool _isAlone;
 
     /// <exception cref="NodeStartException">The node cannot start. Its operator can remove the reason.</exception>
@@ -144,7 +144,7 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
         var members = list?.Members.Select(static member => member.ToInitial()).ToList() ?? settings.Founders;
         var own = members.FirstOrDefault(member => member.Id == record.Node)
             ?? throw new NodeStartException(MemberList.RemovedText);
-        _isAlone = members.Count == 1;
+        _isAlone = list?.HasOnlyJoinersBeside(record.Node) ?? members.Count == 1;
         var discovery =
             new MemberDiscovery(setup, own with { Name = settings.Name }, record.Identity, _inquiry, _fault);
         var actors = parts.Add(new LogActors(setup.Machine, setup.Log, _fault.Raise, settings.TurnsInline));

@@ -154,6 +154,10 @@ public sealed record MemberList
         number, members.Select(static m => new ConfigurationMember(m.Id, m.Incarnation, m.IsVoter)),
         QuorumSystem.Majority(members.Count(static m => m.IsVoter)), attachment);
 
+    /// <summary>Whether each other member still waits for its data. It also holds without other members.</summary>
+    internal bool HasOnlyJoinersBeside(NodeId self) =>
+        Members.All(member => member.Id == self || member.Role == MemberRole.Joining);
+
     private MemberList Next(MemberEntry[] members)
     {
         var voters = ConfigurationOf(Number + 1, Array.FindAll(members, static m => m.IsVoter), default);

@@ -1,5 +1,4 @@
 using Synod.Contracts;
-using Synod.Engine.Membership;
 using Synod.Engine.Snapshots;
 using Synod.Paxos;
 using Synod.Storage.Values;
@@ -31,8 +30,7 @@ internal sealed class ValueRepair(NodeContext node)
     private Instant? _silentSince;
 
     /// <summary>New members wait for a snapshot, and none can be sent while it needs a damaged value.</summary>
-    private bool HasOnlyJoiners => node.Members.List?.Members.All(
-        member => member.Id == node.Options.Self || member.Role == MemberRole.Joining) == true;
+    private bool HasOnlyJoiners => node.Members.List?.HasOnlyJoinersBeside(node.Options.Self) == true;
 
     private bool IsAlone => (node.Members.List?.Members.Count ?? node.Options.Members.Count) == 1;
 

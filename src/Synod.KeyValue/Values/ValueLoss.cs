@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Coordination;
 using Synod.Engine.Requests;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
@@ -56,7 +57,7 @@ internal sealed class ValueLoss(Action<WriteRequest> submit, Action<string> repo
         var end = store.EndOf(value)!.Value;
         if (end == 0)
         {
-            return DeletionOf(value.Name);
+            return RemovalOf(value.Name, store.LeaseOf(value.Name.Key.Span));
         }
 
         if (store.Contains(BriefKey))
@@ -73,7 +74,7 @@ internal sealed class ValueLoss(Action<WriteRequest> submit, Action<string> repo
     }
 
     /// <summary>A client can have overwritten the key meanwhile.</summary>
-    private static byte[] DeletionOf(ValueName name) => CommandWriter.Create(writer =>
+    private static byte[] RemovalOf(ValueName name, long lease) => CommandWriter.Create(writer =>
     {
         writer.Txn(new TxnShape(1, 1, 0));
         writer.Compare(new Comparison
@@ -83,7 +84,16 @@ internal sealed class ValueLoss(Action<WriteRequest> submit, Action<string> repo
             Result = ComparisonResult.Equal,
             Number = name.Revision,
         });
-        writer.DeleteRange(new DeleteOperation { Key = name.Key.Span });
+        var key = name.Key.Span;
+        if (key.LastIndexOf((byte)'/') is >= 0 and var end && QueueKeys.IsCandidate(key[(end + 1)..], lease))
+        {
+            // Only the value goes. Otherwise the next candidate would own the name while this one has its lease.
+            writer.Put(new PutOperation { Key = key, KeepLease = true });
+        }
+        else
+        {
+            writer.DeleteRange(new DeleteOperation { Key = key });
+        }
     });
 
     private sealed class Removal(byte[] command, ValueLoss owner) : WriteRequest(command)

@@ -4,6 +4,7 @@ namespace Synod.Storage.Disks;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class DiskErrors
 {
+    private const int UnixNoSuchFile = 2;
     private const int UnixFileTableFull = 23;
     private const int UnixTooManyOpenFiles = 24;
     private const int LinuxNoSpace = 28;
@@ -15,6 +16,9 @@ public static class DiskErrors
     /// <summary>Whether the process or the system had no free file descriptor. The file itself is intact.</summary>
     public static bool IsOutOfDescriptors(Exception e) =>
         !OperatingSystem.IsWindows() && e.HResult is UnixFileTableFull or UnixTooManyOpenFiles;
+
+    internal static bool IsMissing(Exception e) =>
+        e is FileNotFoundException || (!OperatingSystem.IsWindows() && e.HResult == UnixNoSuchFile);
 
     internal static bool IsOutOfSpace(Exception e) => OperatingSystem.IsWindows()
         ? e.HResult is WindowsDiskFull or WindowsHandleDiskFull

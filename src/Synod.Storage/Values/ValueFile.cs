@@ -35,6 +35,9 @@ internal sealed class ValueFile(uint number)
     /// <summary>Whether an empty file beside this one makes a start verify its values.</summary>
     public bool IsMarked { get; set; }
 
+    /// <summary>Whether the start has taken a snapshot in spite of damage in this file.</summary>
+    public bool WasDamagedAtStart { get; set; }
+
     public static string NameOf(uint number) => NumberedName.Of(Prefix, number);
 
     public static string MarkOf(uint number) => NumberedName.Of(MarkPrefix, number);

@@ -90,6 +90,7 @@ internal sealed class ValueFiles
 
     /// <summary>Checks a value that a snapshot names. It is read only if its file is marked.</summary>
     /// <returns>The damage, or null.</returns>
+    /// <exception cref="StateStorageException">The file cannot be read, and no peer can replace it.</exception>
     public string? Examine(in ValuePlace place, out ValueFile? file)
     {
         if (!_files.TryGetValue(place.File, out file)
@@ -100,8 +101,21 @@ internal sealed class ValueFiles
 
         var damage = file.IsMarked ? _reader.Read(place, new byte[place.Length])
             : file.Users == 0 ? _reader.Examine(file) : null;
-        file.IsSuspect |= AcceptsLoss && damage is not null;
-        return AcceptsLoss ? null : damage;
+        if (damage is null || !AcceptsLoss)
+        {
+            return damage;
+        }
+
+        if (_reader.Has(place) is null)
+        {
+            // Otherwise wrong permissions would delete all keys of an intact file.
+            throw new StateStorageException(
+                $"{damage}. Make the file readable, or delete it to give up its values.", isTemporary: false);
+        }
+
+        file.IsSuspect = true;
+        file.WasDamagedAtStart = true;
+        return null;
     }
 
     /// <summary>Returns a verified value. Its bytes never change.</summary>
@@ -143,7 +157,7 @@ internal sealed class ValueFiles
     /// <exception cref="StateStorageException">The next start may find such a value again.</exception>
     public void GiveUp()
     {
-        var recent = AcceptsLoss ? [] : Damaged.FindAll(value => MayReturn(value.Place));
+        var recent = Damaged.FindAll(value => MayReturn(value.Place));
         if (recent.Count > 0)
         {
             // A start reads no values, so without a mark it would accept such a file again.
@@ -272,12 +286,18 @@ internal sealed class ValueFiles
         return _requests > 0 ? now + PollEvery : Instant.Min(_sweepAt, _scrub.Next);
     }
 
-    /// <summary>Only wrong bytes are lost for sure. An error of the disk can pass.</summary>
+    /// <summary>Only wrong or missing bytes are lost for sure. An error of the disk can pass.</summary>
     private bool MayReturn(in ValuePlace place)
     {
-        var bytes = new byte[place.Length];
-        return Retention.MayStartWithout(place.File) || _reader.Read(place.File, place.Offset, bytes) is not null
-            || Crc32C.Of(bytes) == place.Checksum;
+        if (_reader.Has(place) != false)
+        {
+            return true;
+        }
+
+        // Another start would only repeat what this one has tried.
+        return _files.GetValueOrDefault(place.File) is not { WasDamagedAtStart: true }
+            && (Retention.MayStartWithout(place.File)
+                || _reader.Read(place.File, place.Offset, new byte[place.Length]) is not null);
     }
 
     private void UpdateRetention()

@@ -43,6 +43,21 @@ internal sealed class ValueReader(IDisk disk)
         }
     }
 
+    /// <summary>Whether the disk has the bytes of a value; null if it reports an error, which can pass.</summary>
+    public bool? Has(in ValuePlace place)
+    {
+        var bytes = new byte[place.Length];
+        try
+        {
+            return disk.Read(Use(place.File), place.Offset, bytes) == bytes.Length
+                && Crc32C.Of(bytes) == place.Checksum;
+        }
+        catch (IOException e)
+        {
+            return DiskErrors.IsMissing(e) ? false : null;
+        }
+    }
+
     /// <summary>Checks that a file exists and has its length.</summary>
     public string? Examine(ValueFile file)
     {
