@@ -8,7 +8,7 @@ internal static class LuaNumbers
     public const string Spaces = " \t\n\v\f\r";
 
     /// <summary>Up to here, a double holds every whole number.</summary>
-    private const long ExactMax = 1L << 53;
+    public const long ExactMax = 1L << 53;
 
     /// <summary>No double has more significant decimal digits.</summary>
     private const int DigitsMax = 767;

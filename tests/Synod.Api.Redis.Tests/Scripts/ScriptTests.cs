@@ -92,6 +92,19 @@ public sealed class ScriptTests(RedisUnderTest server) : IClassFixture<RedisUnde
         Assert.Equal("\"lcd\"", client.Ask("EVAL", Script, "1", "l", """["c", "d"]"""));
     }
 
+    /// <summary>After a restore, tokens count the microseconds since 2025, and get their 15th digit in 2028.</summary>
+    [Theory]
+    [InlineData("99999999999999", "99999999999999")]
+    [InlineData("100000000000001", "100000000000001")]
+    [InlineData("-1000000000000010", "-1000000000000010")]
+    [InlineData("100000000000010", "1.0000000000001e+14")]
+    [InlineData("9007199254740994", "9.007199254741e+15")]
+    public void Json_does_not_round_an_exact_whole_number(string number, string json)
+    {
+        using var client = new RespClient(server.Port);
+        Assert.Equal($"\"{json}\"", client.Ask("EVAL", "return cjson.encode(tonumber(ARGV[1]))", "0", number));
+    }
+
     [Fact]
     public void Scripts_are_known_by_their_hash()
     {

@@ -160,10 +160,22 @@ internal sealed class JsonEncoder(LuaCall call)
     private string TextOf(LuaValue number, int depth) =>
         !double.IsFinite(number.Number) && _settings.EncodesInvalid[0] != 1
             ? _settings.EncodesInvalid[0] == 2 ? "null" : throw Error(" number: must not be NaN or Inf", depth)
-        : number.TryGetWhole(out var whole) && _settings.Precision[0] == 14 && Math.Abs(number.Number) < 1e14
+        : number.TryGetWhole(out var whole) && _settings.Precision[0] == 14 && ShowsAllDigits(whole)
             && (whole != 0 || !double.IsNegative(number.Number))
             ? whole.ToString(CultureInfo.InvariantCulture)
         : LuaNumbers.Format(_lua, number.Number, 'g', (int)_settings.Precision[0]);
+
+    /// <summary>
+    /// Redis rounds to 14 digits, and then writes an exponent. An exact number that would change keeps all its digits,
+    /// because two fencing tokens could otherwise become equal.
+    /// </summary>
+    private static bool ShowsAllDigits(long whole) => Math.Abs((double)whole) switch
+    {
+        < 1e14 => true,
+        < 1e15 => whole % 10 != 0,
+        < LuaNumbers.ExactMax => whole % 100 != 0,
+        _ => false,
+    };
 
     private void WriteTable(LuaTable table, int depth)
     {
