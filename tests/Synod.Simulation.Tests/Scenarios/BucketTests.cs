@@ -98,7 +98,7 @@ public sealed class BucketTests
         });
 
     [Fact]
-    public void A_backup_names_an_object_whose_content_is_lost() =>
+    public void A_backup_fails_while_a_member_that_could_have_the_lost_content_is_down() =>
         Run(1, [StoreName.Objects], static async (_, tools) =>
         {
             await tools.RestClientsAsync();
@@ -106,6 +106,7 @@ public sealed class BucketTests
             {
                 medium.Names.ToList().ForEach(medium.Lose);
             }
+            await tools.Members[2].TerminateAsync();
 
             var failure = await BackupTests.FailureOfAsync(tools.Members[0], Stream.Null);
 

@@ -14,14 +14,21 @@ public sealed class SteppingAsideTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(10);
 
-    /// <summary>The holders renew once a second, so two seconds of this time are their own.</summary>
+    /// <summary>
+    /// The holders renew once a second, so two seconds of this time are their own. In some seeds no renewal meets the
+    /// stalled leader.
+    /// </summary>
     [Fact]
     public void A_disk_that_hangs_delays_renewals_for_about_two_seconds()
     {
-        var slowness = new SlownessWorld(seed: 1);
-        slowness.Run([Ailment.LeaderDiskHangs]);
-        Assert.Empty(slowness.World.Violations);
-        Assert.InRange(slowness.Holders.LongestSilence.TotalSeconds, 1.5, 4);
+        var longest = Enumerable.Range(1, 4).Max(static seed =>
+        {
+            var slowness = new SlownessWorld((ulong)seed);
+            slowness.Run([Ailment.LeaderDiskHangs]);
+            Assert.Empty(slowness.World.Violations);
+            return slowness.Holders.LongestSilence;
+        });
+        Assert.InRange(longest.TotalSeconds, 1.5, 4);
     }
 
     [Checklist("31")]
