@@ -26,18 +26,23 @@ public sealed class FoundingTests(ITestOutputHelper output)
                 "--initial-cluster", cluster.InitialCluster,
             ];
             Assert.Equal(0, (await SynodAsync(init)).ExitCode);
-            Assert.Contains("is not empty", (await SynodAsync(init)).Error);
+            Assert.Contains("belongs to a member already", (await SynodAsync(init)).Error);
             node.Start(Existing);
         }
 
         await cluster.PutEventuallyAsync("key", "value");
         Assert.DoesNotContain(Warning, (await SynodAsync("status", "--endpoints", cluster.Endpoints)).Everything);
         await WipeAsync();
+        var mistyped = await SynodAsync(
+            "init", "--name", cluster.Nodes[1].Name, "--data-dir", cluster.Nodes[1].DataDirectory,
+            "--initial-cluster", $"{cluster.InitialCluster},n9=http://127.0.0.1:9");
+        Assert.Equal(0, mistyped.ExitCode);
         foreach (var node in cluster.Nodes)
         {
             node.Start(Existing);
         }
-        await cluster.Nodes[0].WaitForLineAsync("no cluster admits this node", "synod init");
+        await cluster.Nodes[0].WaitForLineAsync("no cluster admits this node", "run synod init for each founder");
+        await cluster.Nodes[1].WaitForLineAsync("no cluster admits this node", "prepared with another");
 
         async Task WipeAsync()
         {

@@ -57,6 +57,12 @@ public sealed class JoinRules(string name, string peerUrl)
         : needsQuorum && !report.HasQuorumWithout(own.Id) ? "it has no quorum"
         : null;
 
+    /// <summary>Why a founder stops. It cannot tell whether its own directory is the wrong one.</summary>
+    internal static string UnknownDirectoryText(string peer) =>
+        $"member {peer} has another data directory on record for this member: this one was restored, or comes from "
+        + $"another cluster. If you are restoring the cluster, stop {peer}, restore it too, and start this node again. "
+        + $"Only if the cluster of {peer} is the right one, empty this directory, and its members refill it";
+
     /// <summary>
     /// Whether a directory without an identity joins the cluster of a caller. With another id than the settings give,
     /// the caller needs a quorum, because it could be the last member of a cluster that was given up.

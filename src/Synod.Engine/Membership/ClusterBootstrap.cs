@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Contracts.Messages;
+using Synod.Engine.Lifecycle;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
 
@@ -133,9 +134,7 @@ internal sealed class ClusterBootstrap(
         {
             return false;
         }
-        Fault ??= $"member {options.Members[place].Name} has another data directory on record for this member: this "
-            + "one was restored from a snapshot, or comes from another cluster. Start the node with an empty data "
-            + "directory, and the other members refill it";
+        Fault ??= JoinRules.UnknownDirectoryText(options.Members[place].Name);
         return true;
     }
 

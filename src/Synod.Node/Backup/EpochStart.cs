@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Synod.Engine.Lifecycle;
 using Synod.Hosting;
 using Synod.Node.Cluster;
 using Synod.Node.Directories;
@@ -96,10 +97,7 @@ internal sealed class EpochStart
             cancellation.ThrowIfCancellationRequested();
             if (Array.Find(answers, each => each.Report?.List.ClusterId == _directory.Record.ClusterId) is { } running)
             {
-                throw new NodeStartException(
-                    $"member {running.From.Name} has another data directory on record for this member: this one was "
-                    + "restored. If that member belongs to the old cluster, stop it. Otherwise start this node with an "
-                    + "empty data directory, and the other members refill it");
+                throw new NodeStartException(JoinRules.UnknownDirectoryText(running.From.Name));
             }
             if (answers.Select(EpochIn).FirstOrDefault(static epoch => epoch is not null) is { } chosen)
             {

@@ -79,7 +79,17 @@ internal sealed class NewDirectory
 
     /// <summary>Creates the directory of a founder with empty stores. It founds whatever its settings say.</summary>
     /// <inheritdoc cref="Create"/>
-    public static void Init(Machine machine, NodeSettings settings) => Create(machine, settings, 0, static _ => { });
+    public static void Init(Machine machine, NodeSettings settings)
+    {
+        var path = settings.DataDirectory;
+        if (DamagedFiles.IdentityNames.Any(name => machine.Files.FileExists(Path.Combine(path, name))))
+        {
+            throw new BackupException(
+                $"the directory {path} is not empty: it belongs to a member already, so start that with synod serve. "
+                + "Only if its cluster has never run, you may empty it and prepare it with other settings");
+        }
+        Create(machine, settings, 0, static _ => { });
+    }
 
     /// <exception cref="BackupException">The directory has files.</exception>
     public static void RequireEmpty(IFileSystem files, string path)

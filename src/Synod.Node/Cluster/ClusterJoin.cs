@@ -54,10 +54,13 @@ internal sealed class ClusterJoin(NodeSetup setup, ClusterInquiry inquiry)
             && (record?.ClusterId != founder.ClusterId
                 || await IsFounderByMistakeAsync(files, founder, cancellation)))
         {
+            var remedy = record is null
+                ? "Only if the cluster has never run, run synod init for each founder"
+                : $"{files.Path} was prepared with another --initial-cluster or token than this start has. Correct "
+                    + "the settings. Or, only if the cluster has never run, empty it and run synod init again";
             return await JoinAsync(
                 files,
-                static problem => $"--initial-cluster-state is existing, but no cluster admits this node: {problem}. "
-                    + "Only if the cluster has never run, run synod init for each founder",
+                problem => $"--initial-cluster-state is existing, but no cluster admits this node: {problem}. {remedy}",
                 cancellation);
         }
         return NodeDirectory.Open(_machine, files, founder);

@@ -46,7 +46,14 @@ internal sealed class CopyCheck(NodeSetup setup, BirthFile birth)
             await setup.Machine.DelayAsync(AskEvery, cancellation);
             await ask();
         }
-        Change(birth.Renew);
+        Change(() =>
+        {
+            if (birth.IsCopy())
+            {
+                setup.Log.CopyStarts(); // A move of all members looks like old copies of all members.
+            }
+            birth.Renew();
+        });
         Change(birth.DeleteIfOutdated); // From now on these files are the original, and a restart must not wait.
     }
 

@@ -26,6 +26,13 @@ internal static partial class CopyLog
 
     [LoggerMessage(
         LogLevel.Warning,
+        "this node starts from copied files, because no voter has seen it in a later state. That is right after a "
+        + "move. If you have put back older copies on all members, their later writes are lost, and tokens can repeat: "
+        + "make a backup now, and restore it")]
+    public static partial void CopyStarts(this ILogger log);
+
+    [LoggerMessage(
+        LogLevel.Warning,
         "the settings of this member could found a second cluster after the loss of its disk; start it with "
         + "--initial-cluster-state existing from now on")]
     public static partial void CanFoundAgain(this ILogger log);

@@ -109,7 +109,9 @@ internal static class StrengthRules
                 "Start all members, and after a recovery add those that hold shares. If the next pass still lacks "
                 + "them, replace or delete the objects in the log."),
             { Condition: StoreCondition.Unavailable } => (
-                "unavailable", ProblemOr("cannot serve"), "Start the other members, and check the network to them."),
+                "unavailable", ProblemOr("cannot serve"),
+                "Start the other members, and check the network to them. If a majority has lost its disks, only synod "
+                + "recover or synod restore helps."),
             _ => (
                 "incomplete", ProblemOr("lacks data or its vote"),
                 "Wait, and stop no other member meanwhile. If it makes no progress, remove the other causes."),

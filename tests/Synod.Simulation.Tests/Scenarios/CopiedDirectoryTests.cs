@@ -65,10 +65,12 @@ public sealed class CopiedDirectoryTests
             }
             await tools.ReadyAsync(tools.Members);
             Assert.True(before.SetEquals(identities));
+            Assert.All(tools.Members, each => Assert.Equal(1, each.Process!.CountOf(nameof(CopyLog.CopyStarts))));
 
             tools.Members.ForEach(static member => member.Stop());
             tools.Members[..2].ForEach(member => tools.Start(member));
             await tools.ProgressAsync();
+            Assert.Equal(0, tools.Members[0].Process!.CountOf(nameof(CopyLog.CopyStarts)));
         });
 
     [Fact]
