@@ -29,10 +29,18 @@ internal static class DamagedFiles
     public static bool IsDamage(Exception e) =>
         e is DirectoryRefusedException { IsDamage: true } or JournalRefusedException { IsDamage: true };
 
-    /// <summary>Whether a directory has files that <see cref="MoveAside"/> would move.</summary>
-    public static bool AreIn(IFileSystem files, string directory) =>
-        files.FilesIn(directory).Concat(files.DirectoriesIn(directory))
-            .Any(name => PatternsInOrder.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, false)));
+    /// <summary>
+    /// Whether a directory has files that <see cref="MoveAside"/> would move. A folder without files does not count,
+    /// because an operator can mount a disk for a store before the first start.
+    /// </summary>
+    public static bool AreIn(IFileSystem files, string directory)
+    {
+        return files.FilesIn(directory).Any(IsMoved) || files.DirectoriesIn(directory).Where(IsMoved)
+            .Any(name => files.FilesIn(Path.Combine(directory, name)).Any());
+
+        static bool IsMoved(string name) =>
+            PatternsInOrder.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, false));
+    }
 
     /// <summary>Returns the new directory with the files. The caller holds the lock of the directory.</summary>
     /// <exception cref="NodeStartException">A file cannot be moved.</exception>
