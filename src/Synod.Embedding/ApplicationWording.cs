@@ -12,6 +12,7 @@ internal static class ApplicationWording
         ("start it with --initial-cluster-state existing from now on",
             $"remove {nameof(SynodNodeOptions.Init)} from now on, and set {nameof(SynodNodeOptions.Join)} = true"),
         ("run synod init for each founder", $"start all founders once with {nameof(SynodNodeOptions.Init)} = true"),
+        ("run synod init again", $"start once with {nameof(SynodNodeOptions.Init)} = true"),
         ("--initial-cluster-state is existing", $"{nameof(SynodNodeOptions.Join)} is true"),
         ("--initial-cluster-state existing", $"{nameof(SynodNodeOptions.Join)} = true"),
         ("--initial-advertise-peer-urls", nameof(SynodNodeOptions.AdvertiseUrl)),

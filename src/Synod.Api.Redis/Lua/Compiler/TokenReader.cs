@@ -22,9 +22,9 @@ internal sealed class TokenReader
             AddSize(1);
             _tokens.Add(lexer.Read());
             HasLua54Symbols |= _tokens is [.., { Kind: "//" or "&" or "|" or "~" or "<<" or ">>" or "::" }];
-            namesLua54 |= _tokens is [.., { Text: "math" }, { Kind: "." },
-                { Text: "tointeger" or "maxinteger" or "mininteger" or "type" or "ult" }]
-                or [.., { Text: "string" }, { Kind: "." }, { Text: "pack" or "unpack" }];
+            namesLua54 |= _tokens is [.., var library, { Kind: "." }, var member] && (library.Text, member.Text)
+                is ("math", "tointeger" or "maxinteger" or "mininteger" or "type" or "ult")
+                or ("string", "pack" or "unpack");
         }
         _name = name;
         HasIntegers = hasIntegers ?? (HasLua54Symbols || namesLua54);
