@@ -30,13 +30,13 @@ internal static class DamagedFiles
         e is DirectoryRefusedException { IsDamage: true } or JournalRefusedException { IsDamage: true };
 
     /// <summary>
-    /// Whether a directory has files that <see cref="MoveAside"/> would move. A folder without files does not count,
+    /// Whether a directory has files that <see cref="MoveAside"/> would move. A folder counts only with such files,
     /// because an operator can mount a disk for a store before the first start.
     /// </summary>
     public static bool AreIn(IFileSystem files, string directory)
     {
         return files.FilesIn(directory).Any(IsMoved) || files.DirectoriesIn(directory).Where(IsMoved)
-            .Any(name => files.FilesIn(Path.Combine(directory, name)).Any());
+            .Any(name => AreIn(files, Path.Combine(directory, name)));
 
         static bool IsMoved(string name) =>
             PatternsInOrder.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, false));

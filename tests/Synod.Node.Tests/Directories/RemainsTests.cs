@@ -12,11 +12,12 @@ public sealed class RemainsTests : IDisposable
 
     [Theory]
     [InlineData("registers")]
-    [InlineData("chunks/00")]
-    public void A_folder_of_a_store_counts_only_with_files(string folder)
+    [InlineData("state")]
+    public void A_folder_of_a_store_counts_only_with_files_of_a_member(string folder)
     {
         var store = _root.CreateSubdirectory(folder);
         store.CreateSubdirectory("lost+found");
+        File.WriteAllText(Path.Combine(store.FullName, "notes.txt"), "");
         Assert.False(NodeDirectory.HasRemains(new LocalFileSystem(), _root.FullName));
 
         File.WriteAllText(Path.Combine(store.FullName, "journal-1"), "");
