@@ -68,10 +68,14 @@ public sealed class DiskFaultTests(ITestOutputHelper output)
                 "another member leads", async () => await cluster.MetricAsync(frozen, "synod_is_leader") == 0);
             foreach (var asked in new[] { sound, frozen })
             {
-                var status = await RunningCommand.RunAsync(
-                    await SynodExecutable.PathAsync(), "status", "--endpoints", asked.ClientUrl);
-                Assert.Matches(" stalled [- ]+ degraded", status.Output);
-                Assert.Contains("keys on n1: the disk hangs", status.Error, StringComparison.Ordinal);
+                // The new leader learns of the stall with the next report of the frozen member.
+                await TestCluster.WaitAsync($"the status of {asked.Name} names the disk", async () =>
+                {
+                    var status = await RunningCommand.RunAsync(
+                        await SynodExecutable.PathAsync(), "status", "--endpoints", asked.ClientUrl);
+                    Assert.Matches(" stalled [- ]+ degraded", status.Output);
+                    return status.Error.Contains("keys on n1: the disk hangs", StringComparison.Ordinal);
+                });
             }
 
             await disk.ThawAsync();

@@ -17,9 +17,8 @@ public sealed class RedisSentinelTests(ITestOutputHelper output)
                 print("listening", flush=True)
             elif event["data"].startswith(b"shop "):
                 host, port = event["data"].decode().split()[3:]
-                assert redis.Redis(host, port).incr("n") == 1
-                print(f"{host}:{port}")
-                break
+                redis.Redis(host, port).incr("n")
+                print(f"{host}:{port}", flush=True)
         """;
 
     private readonly int _port = TestPorts.Take();
@@ -30,12 +29,16 @@ public sealed class RedisSentinelTests(ITestOutputHelper output)
     {
         RunningCommand.Need("redis-cli", "redis-tools");
         await using var cluster = await TestCluster.StartAsync(output, 3, FlagsOf(TestCluster.NodeNumber));
+        await Task.WhenAll(cluster.Nodes.Select(cluster.WaitUntilReadyAsync));
         List<string> sentinels = [AddressOf("1"), AddressOf("2"), AddressOf("3")];
         var first = sentinels.IndexOf(await AgreedMasterAsync(sentinels));
         await using var listener = SampleProgram.Start("-c", Listener, sentinels[first], sentinels[(first + 1) % 3]);
         await listener.WaitForLinesAsync(1);
         await cluster.Nodes[first].KillAsync();
-        var next = (await listener.EndAsync())[^1];
+        await listener.WaitForLinesAsync(2);
+        // A sentinel that has not yet heard that an older member serves announces a younger one first.
+        var next = await AgreedMasterAsync(sentinels.FindAll(sentinel => sentinel != sentinels[first]));
+        await TestCluster.WaitAsync("the listener has that master", () => Task.FromResult(listener.Lines[^1] == next));
         cluster.Nodes[first].Start(FlagsOf($"{first + 1}"));
         await cluster.WaitUntilReadyAsync(cluster.Nodes[first]);
         Assert.Equal(next, await AgreedMasterAsync(sentinels));
