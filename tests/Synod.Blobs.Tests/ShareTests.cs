@@ -2,6 +2,7 @@ using Synod.Blobs.Chunks;
 using Synod.Blobs.Maintenance;
 using Synod.Blobs.Metadata;
 using Synod.Contracts;
+using Synod.Registers.Requests;
 
 namespace Synod.Blobs.Tests;
 
@@ -138,6 +139,30 @@ public sealed class ShareTests
         Assert.True(request.IsContentOf(request.AnswerWith(content)));
         Assert.False(request.IsContentOf(request.AnswerWith(content) with { Content = other }));
         Assert.False(request.IsContentOf((request with { Id = ChunkId.Of(other) }).AnswerWith(other)));
+    }
+
+    [Fact]
+    public void A_handover_does_not_wait_again_for_an_owner_that_restarts_after_it_has_fetched_its_share()
+    {
+        var (cluster, disk) = (new PlacedNodes(4), new TaskCompletionSource());
+        var (late, removed) = (cluster.Members[0], cluster.Members[3]);
+        cluster.Put(late, cluster.ForeignTo(late));
+        cluster.Wait(seconds: 1);
+        late.Stall = disk.Task;
+        cluster.Remove(removed);
+        cluster.Wait(seconds: 8);
+        Assert.Single(removed.Disk);
+
+        var restarted = cluster.Restart(cluster.Members[2]);
+        restarted.Before = static _ => RegisterFailure.NoQuorum;
+        cluster.Members.ForEach(member => PlacedNodes.Link(member, restarted, PeerEventKind.LinkUp));
+        cluster.Wait(seconds: 1);
+        disk.SetResult();
+        cluster.Wait(seconds: 5);
+
+        Assert.Equal(0, restarted.Node.Counters.Passes);
+        Assert.Empty(removed.Disk);
+        Assert.Single(late.Disk);
     }
 
     [Fact]

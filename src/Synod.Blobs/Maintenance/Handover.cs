@@ -11,19 +11,25 @@ namespace Synod.Blobs.Maintenance;
 /// </summary>
 internal sealed class Handover(BlobNode node)
 {
+    /// <summary>The holders that have ended a pass under the layout, also if they have restarted since.</summary>
+    private readonly HashSet<NodeId> _passed = [];
     private HashSet<ChunkId> _surplus = [];
     private Layout? _layout;
     private bool _isLast;
-    private int _takersTried;
+    private HashSet<NodeId> _takersTried = [];
 
-    /// <summary>Whether further owners have fetched their shares since the last attempt.</summary>
-    public bool IsDue => _surplus.Count > 0 && node.Placement.Layout == _layout && Takers().Count > _takersTried;
+    /// <summary>Whether an owner can take chunks now that could not at the last attempt.</summary>
+    public bool IsDue => _surplus.Count > 0 && node.Placement.Layout == _layout && !Takers().IsSubsetOf(_takersTried);
 
     /// <param name="layout">It was read after the chunks were listed.</param>
     /// <param name="isLast">Whether the listing was complete, and the member has taken no chunk since.</param>
     /// <param name="surplus">The chunks.</param>
     public void Begin(Layout layout, bool isLast, IEnumerable<ChunkId> surplus)
     {
+        if (layout.Number != _layout?.Number)
+        {
+            _passed.Clear();
+        }
         (_layout, _isLast, _surplus) = (layout, isLast, [.. surplus]);
         Report();
     }
@@ -33,7 +39,7 @@ internal sealed class Handover(BlobNode node)
     {
         var (layout, takers) = (_layout!, Takers());
         var chunks = _surplus.Where(id => layout.OwnersOf(id).All(takers.Contains)).ToList();
-        _takersTried = takers.Count;
+        _takersTried = takers;
         node.Local.BeginPass(chunks);
         try
         {
@@ -53,12 +59,15 @@ internal sealed class Handover(BlobNode node)
 
     /// <summary>
     /// An owner fetches its share by itself. Until it is done, a chunk that is sent to it could travel twice.
+    /// One pass is enough. If each restart of an owner needed another, frequent restarts would never let a drain end.
     /// </summary>
-    private HashSet<NodeId> Takers() =>
-    [
-        .. _layout!.Holders.Select(static holder => holder.Id)
-            .Where(holder => node.Placement.Reports.Of(holder)?.Progress.PassedUnder == _layout.Number),
-    ];
+    private HashSet<NodeId> Takers()
+    {
+        var reports = node.Placement.Reports;
+        _passed.UnionWith(_layout!.Holders.Select(static holder => holder.Id)
+            .Where(holder => reports.Of(holder)?.Progress.PassedUnder == _layout.Number));
+        return [.. _passed.Where(holder => reports.Of(holder) is not null)];
+    }
 
     private bool IsFull(NodeId owner) => node.Placement.Reports.Of(owner)?.IsFull != false;
 
