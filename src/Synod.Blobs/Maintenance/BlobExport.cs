@@ -68,6 +68,13 @@ public sealed class BlobExport(BlobNode node, IBlobSink sink)
             ? ListedBlob.NameOf(RegisterKeys.ParseList(text).Owner)
             : null;
 
+    /// <summary>The name of the object whose record has this key; null for another register.</summary>
+    internal static string? NameOfObject(ReadOnlySpan<byte> key) =>
+        Encoding.UTF8.GetString(key) is var text && text.StartsWith(RegisterKeys.Objects, StringComparison.Ordinal)
+        && RegisterKeys.IsWellFormed(text)
+            ? ListedBlob.NameOf(RegisterKeys.ParseObject(text))
+            : null;
+
     private static bool AreSame(BucketSettings one, BucketSettings other) =>
         one.Grants == other.Grants && one.Documents.Count == other.Documents.Count
         && one.Documents.All(other.Documents.Contains);

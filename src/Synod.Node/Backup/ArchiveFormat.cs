@@ -8,7 +8,7 @@ namespace Synod.Node.Backup;
 
 /// <summary>
 /// The records of a backup, in the chunks of <see cref="SnapshotChunk"/>. The numbers are on disk.
-/// docs/decisions/0040 describes their order and content. The stores define the kinds from 5 to 10 themselves.
+/// docs/decisions/0040 describes their order and content. The stores define the kinds 5 to 10 and 12 themselves.
 /// </summary>
 internal enum RecordKind : byte
 {

@@ -13,6 +13,9 @@ namespace Synod.Node.Backup;
 /// </summary>
 internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progress, CancellationToken cancellation)
 {
+    private const int KindAt = 4;
+    private const int FormatAt = 5;
+
     private readonly ByteWriter _chunk = new();
     private readonly ByteWriter _joined = new();
     private readonly List<SavedStore> _stores = [];
@@ -35,7 +38,10 @@ internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progr
     /// <summary>The kind of the present record.</summary>
     public RecordKind Kind { get; private set; }
 
-    /// <summary>The present record. Its memory is used again for the next one.</summary>
+    /// <summary>The kind that the present record has in the file, also if it is skipped.</summary>
+    public RecordKind StatedKind => (RecordKind)_chunk.Span[KindAt];
+
+    /// <summary>The present record, even if it is damaged. Its memory is used again for the next one.</summary>
     public ReadOnlyMemory<byte> Record { get; private set; }
 
     /// <summary>Reads a whole backup.</summary>
@@ -102,6 +108,19 @@ internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progr
         }
     }
 
+    /// <summary>Refuses a store whose skipped records have held more than the content of objects.</summary>
+    public void RequireDespiteDamage(bool isRestorable)
+    {
+        if (!isRestorable)
+        {
+            var store = Header.Stores[_stores.Count];
+            throw Damage($"the metadata of the store {store} does not match its checksums", AdviceToLeaveOut([store]));
+        }
+    }
+
+    private static string AdviceToLeaveOut(IEnumerable<StoreName> stores) =>
+        $", or restore the other stores with {string.Join(' ', stores.Select(static store => $"--without {store}"))}";
+
     private static BackupException Damage(string what, string orElse = "") =>
         new($"the backup is damaged: {what}. Take another copy{orElse}");
 
@@ -133,18 +152,35 @@ internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progr
     private void Skip(bool hasLength)
     {
         var store = Header?.Stores[_stores.Count] ?? StoreName.Keys;
-        var isContent = hasLength && StoreKinds.Of(store)!.CanLose((RecordKind)_chunk.Span[4]);
+        var isContent = hasLength && StoreKinds.Of(store)!.CanLose(StatedKind) && HasItsKind();
         if (!(hasLength && IsLeftOut(store)) && !(isContent && SkipsDamage))
         {
             throw Damage(
                 $"the record at byte {_bytes} does not match its checksum",
-                store == StoreName.Keys || IsLeftOut(store) ? ""
+                store == StoreName.Keys ? ""
                 : isContent ? ", or restore all but this content of an S3 object with --skip-damaged"
-                : $", or restore the other stores with --without {store}");
+                : hasLength && StatedKind != RecordKind.StoreEnd && HasItsKind() ? AdviceToLeaveOut([store])
+                : AdviceToLeaveOut(Header!.Stores.Skip(_stores.Count)));
         }
         var header = SnapshotChunk.BeginSum(_chunk.Span, _chain, out var stored);
         (_chain, _otherChain) = (stored, Crc32C.Of(_chunk.Span[SnapshotChunk.HeaderBytes..], header));
         (Kind, _bytes, _hasSkipped) = (RecordKind.Skipped, _bytes + _chunk.Length, true);
+    }
+
+    /// <summary>Whether the damage of the present chunk has spared its kind, as far as that can be told.</summary>
+    private bool HasItsKind()
+    {
+        var chunk = _chunk.Span.ToArray();
+        for (var kind = 0; kind <= byte.MaxValue; kind++)
+        {
+            var chain = _chain;
+            chunk[KindAt] = (byte)kind;
+            if (SnapshotChunk.IsIntact(chunk, ref chain))
+            {
+                return false;
+            }
+        }
+        return chunk[FormatAt] == ArchiveHeader.FormatVersion;
     }
 
     private void ReadHeader()
@@ -179,13 +215,13 @@ internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progr
         if (length != _chunk.Length || !IsIntact())
         {
             Skip(hasLength: length == _chunk.Length);
-            return default;
+            return _chunk.Memory[SnapshotChunk.HeaderBytes..];
         }
-        if (_chunk.Span[5] != ArchiveHeader.FormatVersion)
+        if (_chunk.Span[FormatAt] is not ArchiveHeader.FormatVersion and var format)
         {
-            throw new BackupException($"the backup has format {_chunk.Span[5]}, which needs a newer version of Synod");
+            throw new BackupException($"the backup has format {format}, which needs a newer version of Synod");
         }
-        (Kind, _bytes) = ((RecordKind)_chunk.Span[4], _bytes + length);
+        (Kind, _bytes) = (StatedKind, _bytes + length);
         if (Header is not null)
         {
             progress?.Invoke(new BackupProgress(Header.Stores[_stores.Count].Text, _bytes, Header.BytesEstimated));

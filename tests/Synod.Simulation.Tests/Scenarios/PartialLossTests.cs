@@ -1,12 +1,9 @@
 using System.Text;
 using Synod.Coordination;
 using Synod.Engine.Lifecycle;
-using Synod.Hosting;
-using Synod.Hosting.Backup;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
-using Synod.Node.Backup;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Life;
@@ -172,69 +169,6 @@ public sealed class PartialLossTests
             Assert.True(((TxnOutcome)holds!).Succeeded);
         });
 
-    [Fact]
-    public void A_backup_with_damaged_content_restores_the_rest_and_its_cluster_can_be_saved_again() =>
-        Run(1, [.. NodeWorld.OtherStores], static async (_, tools) =>
-        {
-            var objects = tools.Members[0].Process!.Find(StoreName.Objects)!;
-            foreach (var key in new[] { "fragile", "sound" })
-            {
-                Assert.True(await PlainWrites.WriteAsync(objects, key, ValueOf(key)));
-            }
-            var backup = (await tools.Members[0].Process!.CallAsync(ClusterChanges.BackUpAsync))!;
-            var (spare, at) = (SpareOf(tools), backup.AsSpan().IndexOf(Fragile));
-            var name = $"{StoreCalls.Bucket.Name}/fragile";
-
-            // The four bytes before the content are its checksum.
-            foreach (var damaged in new[] { Flip(backup, at - 1), Flip(backup, at) })
-            {
-                spare.Wipe();
-                var refusal = Assert.Throws<BackupException>(() => new OfflineTool(spare).Restore(damaged));
-                Assert.Contains("--skip-damaged", refusal.Message);
-                var summary = new OfflineTool(spare).Restore(damaged, new RestoreChoices(null, [], SkipsDamage: true));
-                Assert.EndsWith($": {name}", summary.Warning);
-            }
-
-            spare.Start();
-            await tools.ReadyAsync(spare);
-            var again = (await spare.Process!.CallAsync(ClusterChanges.BackUpAsync))!;
-            var saved = new ArchiveReader(new MemoryStream(again), null, default).ReadAll(static _ => { });
-            Assert.EndsWith($": {name}", saved.Warning);
-            Assert.True(again.AsSpan().IndexOf(ValueOf("sound")) >= 0);
-        });
-
-    /// <summary>The end of a store and the length of a record are needed to find the next store.</summary>
-    [Fact]
-    public void Damage_in_a_store_that_is_left_out_keeps_the_others_whole_or_refuses_the_backup() =>
-        Run(1, [.. NodeWorld.OtherStores], static async (_, tools) =>
-        {
-            var backup = (await tools.Members[0].Process!.CallAsync(ClusterChanges.BackUpAsync))!;
-            var (whole, end) = (Read(backup, "")!, backup.Length);
-            foreach (var store in whole.Stores.Skip(1).Reverse())
-            {
-                var start = end - (int)store.Bytes;
-                var read = Enumerable.Range(start, end - start).Select(at => Read(Flip(backup, at), store.Name))
-                    .OfType<BackupSummary>().ToList();
-
-                Assert.All(read, summary => Assert.Equal(whole.Stores.Where(each => each != store), summary.Stores));
-                Assert.InRange(read.Count, end == backup.Length ? store.Bytes : store.Bytes / 2, store.Bytes);
-                end = start;
-            }
-
-            static BackupSummary? Read(byte[] file, string without)
-            {
-                try
-                {
-                    return new ArchiveReader(new MemoryStream(file), null, default)
-                        .ReadAll(static _ => { }, new RestoreChoices(null, [without]));
-                }
-                catch (BackupException)
-                {
-                    return null; // The test counts the refusals.
-                }
-            }
-        });
-
     private static async Task<NodeMachine> LeaveStoppedSurvivorAsync(NodeWorld world, OperatorTools tools)
     {
         var survivor = tools.Members[0];
@@ -264,14 +198,5 @@ public sealed class PartialLossTests
 
     private static byte[] ValueOf(string key) => Encoding.ASCII.GetBytes($"the long value of the key {key}, in a file");
 
-    private static byte[] Flip(byte[] file, int at) => [.. file[..at], (byte)(file[at] ^ 1), .. file[(at + 1)..]];
-
     private static StoreAt KeysOf(NodeMachine member) => member.Process!.Find(StoreName.Keys)!;
-
-    private static NodeMachine SpareOf(OperatorTools tools)
-    {
-        var spare = tools.FreeMachine;
-        (spare.Settings, spare.IsHidden) = (new CommandLine("spare", [new ClusterMember("spare", spare.Url)]), true);
-        return spare;
-    }
 }

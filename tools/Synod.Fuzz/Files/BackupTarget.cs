@@ -117,10 +117,10 @@ internal sealed class BackupTarget : FuzzTarget
         {
             if (archive.Kind == RegisterRecords.Several)
             {
-                RegisterRecords.Read(archive, files);
+                RegisterRecords.Read(archive, register => files.Add(register.Key.Span, register.State));
             }
         }
-        RegisterRecords.Finish(archive, files, bump: null, new Epoch(Epoch.FloorMax));
+        files.Finish(RegisterRecords.ReadRound(archive, bump: null, new Epoch(Epoch.FloorMax)));
     }
 
     private static IEnumerable<ReadOnlyMemory<byte>> KeysOf(RegisterTable table)

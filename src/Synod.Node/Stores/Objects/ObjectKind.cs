@@ -23,7 +23,8 @@ internal sealed class ObjectKind : StoreKind
     public override IEnumerable<StoreName> FindIn(IFileSystem files, string root) =>
         Metadata.IsIn(files, root) ? [Metadata.Store] : [];
 
-    public override bool CanLose(RecordKind record) => record == ObjectPart.Chunk;
+    public override bool CanLose(RecordKind record) =>
+        record is ObjectPart.Chunk or RegisterRecords.Several or RegisterRecords.Sums;
 
     public override void Restore(StoreName store, ArchiveReader archive, NewDirectory directory) =>
         ObjectPart.Restore(archive, directory);

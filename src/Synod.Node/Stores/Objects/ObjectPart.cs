@@ -23,7 +23,7 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
     /// <summary>A chunk of an object.</summary>
     public const RecordKind Chunk = (RecordKind)9;
 
-    private readonly RegisterRecords _records = new(archive);
+    private readonly RegisterRecords _records = new(archive, writesSums: true);
 
     /// <returns>What the part holds.</returns>
     public async Task<string> SaveAsync(BlobNode node, RegisterNode metadata)
@@ -55,11 +55,16 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
             Queue<Task<ChunkStatus>> writes = [];
             var table = RestoredShare.Begin(directory, locked);
             HashSet<ChunkId>? sound = archive.SkipsDamage ? [] : null;
-            for (; archive.Kind is RegisterRecords.Several or Chunk or RecordKind.Skipped; archive.Next())
+            var damaged = new DamagedMetadata(archive);
+            for (; archive.StatedKind is RegisterRecords.Several or Chunk; archive.Next())
             {
+                if (archive.StatedKind == RegisterRecords.Several)
+                {
+                    damaged.Note();
+                }
                 if (archive.Kind == RegisterRecords.Several)
                 {
-                    RegisterRecords.Read(archive, files, Inspect);
+                    RegisterRecords.Read(archive, Add);
                 }
                 else if (archive.Kind == Chunk)
                 {
@@ -67,7 +72,10 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
                 }
             }
             Await(writes, 0, locked.Path);
-            RegisterRecords.Finish(archive, files, directory.Bump, directory.OwnEpoch);
+            var round = RegisterRecords.ReadRound(archive, directory.Bump, directory.OwnEpoch);
+            archive.Next();
+            damaged.Salvage(Add);
+            files.Finish(round);
 
             void Keep(ChunkId id)
             {
@@ -80,17 +88,18 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
             }
 
             // A list of chunks follows its chunks in the backup.
-            void Inspect(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> payload)
+            void Add(SavedRegister register)
             {
-                if (StoredFormat.NeedsFormat5(payload.Span))
+                if (StoredFormat.NeedsFormat5(register.Payload.Span))
                 {
                     directory.RequireFormat5();
                 }
-                if (sound is not null && BlobExport.OwnerOfList(key.Span) is { } owner
-                    && !sound.IsSupersetOf(RecordCodec.ReadList(payload)))
+                if (sound is not null && BlobExport.OwnerOfList(register.Key.Span) is { } owner
+                    && !sound.IsSupersetOf(RecordCodec.ReadList(register.Payload)))
                 {
                     archive.Lost.Add(owner);
                 }
+                files.Add(register.Key.Span, register.State);
             }
         });
 

@@ -28,10 +28,10 @@ internal sealed class RegisterKind : StoreKind
                 }
                 else
                 {
-                    RegisterRecords.Read(archive, files);
+                    RegisterRecords.Read(archive, register => files.Add(register.Key.Span, register.State));
                 }
             }
-            RegisterRecords.Finish(archive, files, directory.Bump, directory.OwnEpoch);
+            files.Finish(RegisterRecords.ReadRound(archive, directory.Bump, directory.OwnEpoch));
         });
 
     /// <summary>Without the change function, the versions inside of payloads stay.</summary>

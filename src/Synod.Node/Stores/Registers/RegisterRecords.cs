@@ -8,7 +8,9 @@ using RegisterView = Synod.Registers.RegisterView;
 namespace Synod.Node.Stores.Registers;
 
 /// <summary>Collects registers in the records of a backup, and reads them from there.</summary>
-internal sealed class RegisterRecords(ArchiveWriter archive)
+/// <param name="archive">The backup.</param>
+/// <param name="writesSums">Whether each register gets checksums of its own.</param>
+internal sealed class RegisterRecords(ArchiveWriter archive, bool writesSums = false)
 {
     /// <summary>Several registers.</summary>
     public const RecordKind Several = (RecordKind)7;
@@ -19,24 +21,27 @@ internal sealed class RegisterRecords(ArchiveWriter archive)
     /// <summary>The highest round of the registers.</summary>
     public const RecordKind Round = (RecordKind)8;
 
-    private const long NoTimeToLive = -1;
+    /// <summary>
+    /// The checksums of each register in one record. They follow the round, because earlier releases pass over records
+    /// only there.
+    /// </summary>
+    public const RecordKind Sums = (RecordKind)12;
 
     private readonly ByteWriter _record = new(ArchiveWriter.RecordBytes);
+    private readonly ByteWriter _sumsOfRecord = new();
+    private readonly List<byte[]> _sums = [];
 
     public long Count { get; private set; }
 
-    /// <summary>Adds the registers of the present record to the files of a new member.</summary>
-    public static void Read(
-        ArchiveReader archive, RegisterFiles files, Action<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? inspect = null)
+    /// <summary>Passes on the registers of the present record.</summary>
+    public static void Read(ArchiveReader archive, Action<SavedRegister> take)
     {
         var reader = new ByteReader(archive.Record);
         while (!reader.IsAtEnd)
         {
-            var (key, payload, version, ticks) = (reader.Bytes(), reader.Bytes(), reader.U64(), reader.I64());
+            var register = SavedRegister.Read(ref reader);
             archive.Require(!reader.IsBad);
-            inspect?.Invoke(key, payload);
-            files.Add(
-                key.Span, new RegisterView(payload, version, 0, ticks == NoTimeToLive ? null : new TimeSpan(ticks)));
+            take(register);
         }
     }
 
@@ -66,10 +71,14 @@ internal sealed class RegisterRecords(ArchiveWriter archive)
     {
         if (state.Payload is { } payload)
         {
-            _record.Bytes(key.Span);
-            _record.Bytes(payload.Span);
-            _record.U64(state.Version);
-            _record.I64(state.TimeToLive is { } remaining ? Math.Max(0, remaining.Ticks) : NoTimeToLive);
+            var ticks = state.TimeToLive is { } remaining ? Math.Max(0, remaining.Ticks) : SavedRegister.NoTimeToLive;
+            var register = new SavedRegister(key, payload, state.Version, ticks);
+            register.Write(_record);
+            if (writesSums)
+            {
+                _sumsOfRecord.U32(register.KeySum);
+                _sumsOfRecord.U32(register.WholeSum);
+            }
             Count++;
         }
         return _record.Length >= ArchiveWriter.RecordBytes ? FlushAsync() : Task.CompletedTask;
@@ -83,20 +92,29 @@ internal sealed class RegisterRecords(ArchiveWriter archive)
         await FlushAsync();
         _record.U64(node.HighestRound);
         await archive.WriteAsync(Round, _record.Memory);
+        foreach (var sums in _sums)
+        {
+            await archive.WriteAsync(Sums, sums);
+        }
     }
 
-    /// <summary>Reads the last record of the registers, and completes their files.</summary>
-    public static void Finish(ArchiveReader archive, RegisterFiles files, long? bump, Epoch epoch)
+    /// <summary>Reads the highest round, and returns the one with which the restored files begin.</summary>
+    public static ulong ReadRound(ArchiveReader archive, long? bump, Epoch epoch)
     {
         var reader = new ByteReader(archive.Record);
         var round = reader.U64();
         archive.Require(archive.Kind == Round && !reader.IsBad && round <= Ballot.RoundMax / 2);
-        files.Finish(round + SkippedRounds.For(bump, epoch, round));
+        return round + SkippedRounds.For(bump, epoch, round);
     }
 
     private async Task FlushAsync()
     {
         await archive.WriteAsync(Several, _record.Memory);
         _record.Clear();
+        if (writesSums)
+        {
+            _sums.Add(_sumsOfRecord.Span.ToArray());
+            _sumsOfRecord.Clear();
+        }
     }
 }
