@@ -23,11 +23,15 @@ public sealed class SeenDomainTests(RunningStore store) : IClassFixture<RunningS
     [Theory]
     [InlineData("missing.s3.example.test")]
     [InlineData("with.dots.s3-eu.example.test:9000")]
-    public async Task A_missing_bucket_before_an_unused_endpoint_of_S3_reaches_no_object(string host)
+    [InlineData("svc.s3.example.test")]
+    public async Task A_missing_bucket_before_an_unused_endpoint_of_S3_changes_nothing(string host)
     {
         var logs = await store.NewBucketAsync();
         await store.SendAsync($"PUT /{logs}/report", "kept");
-        foreach (var line in new[] { $"PUT /{logs}/report", $"DELETE /{logs}/report", $"GET /{logs}/report" })
+        var check = await store.SendAsync("HEAD /", "", $"Host: {host}", "Authorization: AWS key:signature");
+        Assert.StartsWith("400", check.Outcome, StringComparison.Ordinal);
+        Assert.Equal("200", (await store.SendAsync($"GET /{logs}/report", "", $"Host: {host}")).Outcome);
+        foreach (var line in new[] { $"PUT /{logs}/report", $"DELETE /{logs}/report", $"PUT /{logs}?acl", "PUT /new/" })
         {
             Assert.Equal("400 InvalidRequest", (await store.SendAsync(line, "", $"Host: {host}")).Outcome);
         }
@@ -41,6 +45,7 @@ public sealed class SeenDomainTests(RunningStore store) : IClassFixture<RunningS
         Assert.Equal("200", (await store.SendAsync($"HEAD /{logs}", "", "Host: east.s3.first.test")).Outcome);
         Assert.Equal("200", await PutAsync(logs, "east.s3.first.test"));
         Assert.Equal("200", await PutAsync(logs, "store.s3.svc.cluster.local"));
+        Assert.Equal("200", await PutAsync(logs, "store.s3-namespace"));
     }
 
     [Fact]

@@ -101,17 +101,19 @@ internal sealed class BucketHosts(IEnumerable<string> names, ILogger log, bool a
             throw S3Exception.Request($"Clients use the endpoint {endpoint}, and the host name can be a bucket before "
                 + $"it. So it is not clear whether the path names a bucket. {Remedy}");
         }
-        if (CanReachObject(call) && hosts.Select(S3NameBehindBucket).OfType<string>().FirstOrDefault() is { } usual)
+        var usual = hosts.Select(S3NameBehindBucket).OfType<string>().FirstOrDefault();
+        if (usual is not null && NeedsKnownHost(call))
         {
             throw S3Exception.Request($"The host name can be a bucket before the endpoint {usual}. So it is not clear "
                 + $"whether the path names a bucket. {Remedy}");
         }
         // Scanners and health checks send any host, so only a request of a user's S3 client counts.
         var isOfClient = target.Bucket.Length == 0
-            ? ShowsPathStyle(call) || call.Header("authorization") is not null
+            ? ShowsPathStyle(call) || (call.Method == "GET" && call.Header("authorization") is not null)
             : BucketOperations.IsValidName(target.Bucket)
                 && await call.Catalog.ReadBucketAsync(target.Bucket) is not null;
-        if (!isOfClient || !call.IsUser)
+        // A read of an object does not show where its bucket is, so the change that follows is still refused.
+        if (!isOfClient || !call.IsUser || (target.Key.Length > 0 && usual is not null))
         {
             return;
         }
@@ -132,11 +134,15 @@ internal sealed class BucketHosts(IEnumerable<string> names, ILogger log, bool a
     /// An endpoint such as <c>s3.example.com</c> is known by its name, also before any client has used it. The names of
     /// services in Kubernetes have no wildcard, so no bucket can stand before them.
     /// </summary>
-    private string? S3NameBehindBucket(string host) => host.Split('.').Contains("svc") ? null
-        : NamesBehindBucket(host).FirstOrDefault(static name => name is ['s', '3', '.' or '-', ..]);
+    private string? S3NameBehindBucket(string host) => host.Split('.').Skip(2).Contains("svc") ? null
+        : NamesBehindBucket(host).FirstOrDefault(
+            static name => name is ['s', '3', '.' or '-', ..] && name.Contains('.', StringComparison.Ordinal));
 
-    /// <summary>Clients with the bucket in the path usually begin with one of the other requests.</summary>
-    private static bool CanReachObject(S3Call call) => call.Target.Key.Length > 0 || call.Method is "DELETE" or "POST";
+    /// <summary>
+    /// A change could reach another bucket. A signed <c>HEAD /</c> asks for the bucket in the host, which is missing.
+    /// </summary>
+    private static bool NeedsKnownHost(S3Call call) => call.Method is "PUT" or "POST" or "DELETE"
+        || (call is { Method: "HEAD", Target.Path: "/" } && call.Header("authorization") is not null);
 
     /// <summary>
     /// A host that begins like a name of the node is the node itself, such as a pod below its service.
