@@ -94,6 +94,24 @@ public sealed class RenewalTests : IDisposable
         AssertTaken(certificates);
     }
 
+    [Theory]
+    [InlineData(true, "outside its dates")]
+    [InlineData(false, "lacks its intermediate authority")]
+    public void A_chain_whose_root_only_the_clients_have_must_stay_sound(bool sendsExpired, string reason)
+    {
+        var other = Authority("other", null);
+        var (intermediate, expired) = (Authority("intermediate", other), Authority("expired", other, days: -1));
+        Write("own", Leaf(intermediate), intermediate);
+        var certificates = Load(isForMembers: false);
+        Write("own", sendsExpired ? [Leaf(expired), expired] : [Leaf(intermediate)]);
+
+        certificates.Reload(Now);
+
+        Assert.Contains(reason, certificates.RefusedChange, StringComparison.Ordinal);
+        Write("own", Leaf(intermediate), intermediate);
+        AssertTaken(certificates);
+    }
+
     [Fact]
     public void A_certificate_that_arrives_before_its_authority_is_taken_with_it()
     {

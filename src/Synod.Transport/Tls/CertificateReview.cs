@@ -66,6 +66,10 @@ internal sealed class CertificateReview(TlsSettings settings, bool isForMembers)
         {
             return Describe(flaw);
         }
+        if (HasLostItsIssuer(next, inUse, now))
+        {
+            return Describe(new(next.Inbound.File, "lacks its intermediate authority", FlawWeight.Certain));
+        }
         // Only the library knows which keys are too weak, and which fit the cipher suites.
         return TrialHandshake.FailureOf(next, settings, isForMembers) is { } failure
             ? Describe(new(next.Inbound.File, $"fails in a handshake: {failure}", FlawWeight.Certain))
@@ -89,6 +93,11 @@ internal sealed class CertificateReview(TlsSettings settings, bool isForMembers)
             TrustedAuthorities.RemainingErrors(files.Authorities, chain, SslPolicyErrors.RemoteCertificateChainErrors)
                 == SslPolicyErrors.None);
     }
+
+    /// <summary>Without the root, the library cannot tell this from a chain that is complete for the clients.</summary>
+    private static bool HasLostItsIssuer(TlsFiles next, TlsFiles inUse, DateTimeOffset now) =>
+        ChainOf(next, next.Inbound, CertificateRules.ServerUsage, now).Links is [var alone]
+        && inUse.Inbound.Chain.Skip(1).Any(sent => sent.Subject == alone.Issuer && sent.Subject != sent.Issuer);
 
     private string Describe(CertificateFlaw flaw) =>
         $"{flaw.File} cannot be used for TLS: {(isForMembers ? "members" : "clients")} would refuse its certificate, "
@@ -120,7 +129,9 @@ internal sealed class CertificateReview(TlsSettings settings, bool isForMembers)
     private IEnumerable<CertificateFlaw> OfChain(TlsFiles files, TlsIdentity own, string usage, DateTimeOffset now)
     {
         var (links, status, isTrusted) = ChainOf(files, own, usage, now);
-        if (status.HasFlag(X509ChainStatusFlags.NotTimeValid))
+        // The library does not judge the dates of the last link in a chain that lacks its root.
+        if (status.HasFlag(X509ChainStatusFlags.NotTimeValid)
+            || EndOf(links[^1]) < now || now < links[^1].NotBefore.ToUniversalTime())
         {
             yield return new(own.File, "or an authority in its chain is outside its dates", FlawWeight.Final);
         }
