@@ -48,10 +48,15 @@ internal static class ScriptChange
         var before = edits.ConvertAll(static edit => edit.Copy());
         // A script that Redis can run gets Redis's result. Only a run tells that, because a script can
         // test for functions.
+        var spentBefore = register.Work.Spent;
         var end = script.ChunkOfRedis is null ? ScriptEnd.NeedsLua54 : Run(arguments, hasLua54: false);
         if (end == ScriptEnd.NeedsLua54)
         {
+            // Only the longer run counts. So each has the whole budget, and the real work is at most twice that.
+            var spentAfterFirst = register.Work.Spent;
+            register.Work.Refund(spentAfterFirst - spentBefore);
             Run(arguments, hasLua54: true);
+            register.Work.Spend(Math.Max(0, spentAfterFirst - register.Work.Spent));
         }
 
         ScriptEnd Run(Arguments change, bool hasLua54)

@@ -10,6 +10,7 @@ public sealed class VersionTests(RedisUnderTest synod) : IClassFixture<RedisUnde
     [InlineData("local kind = math.type if kind then return 'new' end return 'old:' .. ARGV[1] / 2", "old:5")]
     [InlineData("if ARGV[1] == '' then return string.pack('b', 1) end return 'n:' .. ARGV[1] / 2", "n:5")]
     [InlineData("return math.type(1) .. ':' .. ARGV[1] / 2", "integer:5.0")]
+    [InlineData("local s = 0 for i = 1, 1000000 do s = s + i end return math.type(s)", "integer")]
     [InlineData("return ('b'):pack(65)", "A")]
     public void A_script_that_runs_in_Redis_has_its_result(string script, string text)
     {
