@@ -76,7 +76,7 @@ public sealed class RedisApi : IConnectionApi
         _handlers = new(
             new(members, _subscriptions), new(members, _subscriptions, _publisher, _troubles),
             new(members, addresses, names), new(addresses), new(_sessions),
-            new(options, _time, () => _sessions.Count, node, scans), scans, new(node),
+            new(options, _time, () => _sessions.Count, node, scans, members), scans, new(node),
             new(registers, scripts, _publisher), scripts);
         var urls = options.AdvertiseUrls.Count > 0 ? options.AdvertiseUrls : options.ListenUrls;
         relay.Attach(members, NodeAddresses.NoteOf(urls, options.OwnHost, _time.GetUtcNow()));

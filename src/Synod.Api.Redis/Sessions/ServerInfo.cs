@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Keys;
+using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Protocol;
 using Synod.Hosting;
 using Synod.Registers;
@@ -10,7 +11,8 @@ namespace Synod.Api.Redis.Sessions;
 
 /// <summary>INFO, CONFIG and other commands by which clients find out what the server can do.</summary>
 internal sealed class ServerInfo(
-    RedisApiOptions options, TimeProvider time, Func<int> clients, IRegisterNode node, ScanCommands scans)
+    RedisApiOptions options, TimeProvider time, Func<int> clients, IRegisterNode node, ScanCommands scans,
+    MemberMessages members)
 {
     /// <summary>The version of Redis whose commands and errors this API follows.</summary>
     public const string RedisVersion = "7.0.15";
@@ -109,12 +111,13 @@ internal sealed class ServerInfo(
         return names;
     }
 
-    /// <summary>A request for all sections gets the others even without a majority or the right to list.</summary>
+    /// <summary>A request for all sections gets the others at once without a majority or the right to list.</summary>
     private async ValueTask InfoAsync(ClientSession session, Command command, ReplyWriter reply)
     {
         var isNeeded = AsksForKeyspace(command.Arguments);
         var isWanted = (Names(command.Arguments, "ALL"u8) || Names(command.Arguments, "EVERYTHING"u8))
-            && !session.Login.MustCatchUp && session.Login.Rights.MayReadAll;
+            && !session.Login.MustCatchUp && session.Login.Rights.MayReadAll
+            && members.View is not { Voters: > 0, HasMajority: false };
         var (counts, error) = isNeeded || isWanted
             ? await scans.CountAsync(database: null).ConfigureAwait(false) : (null, null);
         if (isNeeded && error is not null)

@@ -124,6 +124,16 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public void Information_on_all_sections_does_not_wait_for_a_majority()
+    {
+        var monitor = Connect(0);
+        monitor.Ask("SET a 1");
+        Assert.Contains("db0:keys=1", monitor.Ask("INFO all"), StringComparison.Ordinal);
+        Change(() => _network.Isolate(0));
+        Assert.DoesNotContain("db0:", monitor.Ask("INFO all"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Sentinel_and_cluster_name_only_nodes_that_serve()
     {
         var (first, second) = (Connect(0), Connect(1));
