@@ -118,10 +118,7 @@ public sealed class S3Api : IDedicatedHttpApi
         catch (Exception e) when (S3Exception.From(e) is { } error)
         {
             result = error.Status is < 500 or 501 ? RequestResult.ClientError : RequestResult.ServerError;
-            if (error.IsAtLimit || e is BlobException { Failure: BlobFailure.TooLarge })
-            {
-                _clients.Requests.Refusals.Add($"{error.Code}: {error.Message}");
-            }
+            error.ReportTo(_clients.Requests);
             await SendErrorAsync(http, error);
         }
         finally

@@ -8,7 +8,7 @@ public sealed class AclAuditTests(RunningStore store) : IClassFixture<RunningSto
     public async Task Each_way_to_upload_a_public_object_has_a_line()
     {
         var bucket = await store.NewBucketAsync();
-        await store.SendAsync($"PUT /{bucket}/private", "x");
+        await store.SendAsync($"PUT /{bucket}/private", "x", "x-amz-acl: bucket-owner-full-control");
         await store.SendAsync($"PUT /{bucket}/put", "x", Public);
         await store.SendAsync($"PUT /{bucket}/copy", "", Public, $"x-amz-copy-source: {bucket}/private");
         await store.SendAsync($"POST /{bucket}/parts?uploads", "", Public);

@@ -34,6 +34,7 @@ public sealed class LimitTests(ServerUnderTest server) : IClassFixture<ServerUnd
         Assert.Equal(data, (await reader.RunAsync(new(OpCode.Sync, "/"), Call.Get("/long"))).Text);
         await reader.Stream.WriteAsync(Call.Set("/long", data).ToFrame(9).AsMemory(0, 100));
         await strict.WaitForLineAsync("7340032 bytes, and the limit is 1048575 (--zookeeper-max-request-bytes)");
+        Assert.Equal(1, strict.Api.Clients.Requests.Refusals.Count);
     }
 
     [Fact]

@@ -90,7 +90,7 @@ public sealed class ServedClientTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task A_refusal_at_a_limit_is_logged_and_counted()
     {
-        await AskRedisAsync("SETRANGE k 2000000 x\r\nINCR");
+        await AskRedisAsync("SETRANGE k 2000000 x\r\nINCR\r\nEVAL \"return {err='a user can have one'}\" 0");
         await PostAsync("lease/grant", """{"TTL":9000000001}""");
 
         await UntilAsync(() => Task.FromResult(_log.CountOf("A request is refused at a limit") == 2));

@@ -29,7 +29,9 @@ internal static class ErrorKinds
             return null;
         }
         var text = Encoding.UTF8.GetString(error).TrimEnd();
-        return IsOfFullServer(error) || text.AsSpan().ContainsAny(LimitPhrases) ? text : null;
+        // An error without a code comes from a script, and can have the application's values.
+        var hasCode = error.StartsWith("ERR "u8) || error.StartsWith("EXECABORT "u8);
+        return IsOfFullServer(error) || (hasCode && text.AsSpan().ContainsAny(LimitPhrases)) ? text : null;
     }
 
     private static bool IsOfFullServer(ReadOnlySpan<byte> error) =>

@@ -61,6 +61,7 @@ internal static class DeleteOperations
         {
             _ = error.Status == 403
                 && call.Client.Denied("DELETE", AuditObject.Of("bucket", bucket.Name).And("key", name));
+            error.ReportTo(call.Metrics);
             result.Name = "Error";
             result.Add(Xml.Of("Code", error.Code), Xml.Of("Message", error.Message));
         }

@@ -39,7 +39,8 @@ internal static class CallAudit
             ? Acls.NameOf(grants)
             : call.Header(Acls.Header);
 
-    private static bool Opens(S3Call call) => AclOf(call) is not (null or "" or "private");
+    private static bool Opens(S3Call call) =>
+        call.Acl is { } grants ? grants != Grants.None : call.Header(Acls.Header) is not (null or "" or "private");
 
     private static string? ChangeOf(S3Call call) => call switch
     {

@@ -46,6 +46,8 @@ internal sealed class S3Call(
     private CancellationTokenRegistration _abort;
     private int _bytesSinceRestart;
 
+    public RequestMetrics Metrics => metrics;
+
     public HttpContext Http => http;
 
     public BlobNode Store => store;

@@ -1,6 +1,7 @@
 using System.Xml;
 using System.Xml.Linq;
 using Synod.Blobs;
+using Synod.Hosting.Serving;
 
 namespace Synod.Api.S3.Protocol;
 
@@ -12,13 +13,22 @@ internal sealed class S3Exception(int status, string code, string message) : Exc
     public string Code => code;
 
     /// <summary>Whether a limit of size, memory or disk has caused the error.</summary>
-    public bool IsAtLimit =>
-        code is "SlowDown" or "InsufficientStorage" or "EntityTooLarge" or "KeyTooLongError" or "LimitExceeded";
+    public bool IsAtLimit { get; private init; } = code is "SlowDown" or "InsufficientStorage" or "EntityTooLarge"
+        or "KeyTooLongError" or "LimitExceeded" or "MetadataTooLarge" or "InvalidTag";
 
     /// <summary>Further elements of the answer.</summary>
     public IReadOnlyList<XElement> Details { get; init; } = [];
 
     public string? ContentRange { get; init; }
+
+    /// <summary>Counts and logs the error if a limit has caused it.</summary>
+    public void ReportTo(RequestMetrics metrics)
+    {
+        if (IsAtLimit)
+        {
+            metrics.Refusals.Add($"{Code}: {Message}");
+        }
+    }
 
     public static S3Exception NoSuchBucket(string advice = "") =>
         new(404, "NoSuchBucket", "The bucket does not exist." + advice);
@@ -55,7 +65,7 @@ internal sealed class S3Exception(int status, string code, string message) : Exc
         BlobException { Failure: BlobFailure.Unknown } => new(500, "InternalError", e.Message),
         BlobException { Failure: BlobFailure.Busy } => new(503, "SlowDown", e.Message),
         BlobException { Failure: BlobFailure.NoSpace } => new(507, "InsufficientStorage", e.Message),
-        BlobException { Failure: BlobFailure.TooLarge } => Request(e.Message),
+        BlobException { Failure: BlobFailure.TooLarge } => new(400, "InvalidRequest", e.Message) { IsAtLimit = true },
         BlobException => Unavailable(e.Message),
         XmlException => MalformedXml(),
         IOException => IncompleteBody(),

@@ -255,6 +255,10 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
         _channel.Input.AdvanceTo(end, run.Count == 0 && !isLong ? read.Buffer.End : end);
         if (run.Count == 0 && (run.NextBytes < Request.HeaderBytes || run.NextBytes > RequestBytesMax))
         {
+            if (run.NextBytes > RequestBytesMax)
+            {
+                _api.Clients.Requests.Refusals.Add($"a request can have {RequestBytesMax} bytes");
+            }
             Close($"its request has {run.NextBytes} bytes, and the limit is {RequestBytesMax} "
                 + "(--zookeeper-max-request-bytes)");
             return false;
