@@ -185,8 +185,9 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
     private async Task CopyAsync(BlobNode node, int source, int key)
     {
         using var upload = node.NewUpload(KeyOf(key));
-        await upload.ShareAsync([.. _objects[source]!.Select(IdOf)]);
-        await ChangeAsync(key, _objects[source]!, () => upload.CommitAsync(record => WithBlob(record, upload)));
+        var chunks = _objects[source]!;
+        await upload.ShareAsync([.. chunks.Select(IdOf)]);
+        await ChangeAsync(key, chunks, () => upload.CommitAsync(record => WithBlob(record, upload)));
     }
 
     private Task DeleteAsync(BlobNode node, int key) => ChangeAsync(
@@ -194,6 +195,8 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
 
     private async Task ReadAsync(BlobNode node, int key)
     {
+        // A put of a crashed member can still wake from its pause and mark the key, but it never commits.
+        var expected = _objects[key]!;
         List<ChunkId> found = [];
         if ((await node.Catalog.ReadAsync(KeyOf(key))).Current is { } version)
         {
@@ -202,7 +205,7 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
                 found.Add(ChunkId.Of((await node.ReadAsync(id)).Span));
             }
         }
-        if (!found.SequenceEqual(_objects[key]!.Select(IdOf)))
+        if (!found.SequenceEqual(expected.Select(IdOf)))
         {
             world.Verdicts.Add("acknowledged writes", $"object {key} has other content than was put");
         }
