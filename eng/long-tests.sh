@@ -140,7 +140,9 @@ long_processes() {
 }
 
 long_releases() {
-  build_projects "$end_to_end" && need_executable && run_long_tests releases "$end_to_end" 'FullyQualifiedName~.Releases.'
+  # The tests of the samples build the sample whose members are upgraded.
+  build_projects "$end_to_end" Synod.Samples.Tests && need_executable || return
+  run_long_tests releases "$end_to_end" 'FullyQualifiedName~.Releases.'
 }
 
 long_packages() {
