@@ -39,11 +39,13 @@ internal sealed class NodeHealth
             var state = NodeState.Of(
                 _keys.Status.Self, _keys.Membership, [.. _stores.Statuses],
                 _context.Fault.Reason is { IsCompleted: true } fault ? fault.Result : null);
-            return Content?.FailuresTolerated is { } failures && failures < state.FailuresTolerated
-                ? state with { FailuresTolerated = failures }
-                : state;
+            // Two voters without a link are no majority together, so one of them does not count.
+            var connected = Math.Max(0, state.FailuresTolerated - MissingLinks.Count);
+            return state with { FailuresTolerated = Math.Min(connected, Content?.FailuresTolerated ?? connected) };
         }
     }
+
+    public UnheardVoters Unheard { get; } = new();
 
     /// <summary>
     /// Whether this member's settings could found a second cluster after the loss of its disk. A fixed cluster of one
@@ -58,6 +60,10 @@ internal sealed class NodeHealth
     /// <summary>The page <c>/readyz</c> fails for this alarm, although the copies are complete.</summary>
     private bool HasCorruptionAlarm =>
         _context.Keys.Observer.AlarmsRaised.Any(static alarm => alarm.Kind == AlarmKind.Corrupt);
+
+    private List<(MemberEntry One, MemberEntry Other)> MissingLinks => StrengthRules.MissingLinks(
+        _keys.Membership.List?.Members ?? [],
+        member => _keys.LastHeartbeatOf(member) is null ? null : _context.Links.Reports.FactsOf(member)?.Unheard);
 
     private (string Store, ContentReport Content)? Placed
     {
@@ -80,11 +86,13 @@ internal sealed class NodeHealth
         get
         {
             var own = OwnReports();
+            var stores = own.ConvertAll(static report => report.Store);
             return _keys.Membership.List is not { } list ? [] :
             [
                 .. StrengthRules.Weaknesses(
-                    list.Members, _context.Settings.Discovery?.Autopilot.Voters ?? 0,
-                    own.ConvertAll(static report => report.Store), Reports, _keys.Membership.DelaysChanges?.Text),
+                    list.Members, _context.Settings.Discovery?.Autopilot.Voters ?? 0, stores, Reports,
+                    _keys.Membership.DelaysChanges?.Text),
+                .. MissingLinks.Select(link => StrengthRules.OfMissingLink(link.One, link.Other, stores)),
                 .. Placed is var (store, content) ? StrengthRules.OfShares(list.Members, store, content, Reports) : [],
             ];
 
@@ -111,6 +119,14 @@ internal sealed class NodeHealth
         }
         return state;
     }
+
+    /// <summary>Takes a sample for <see cref="Unheard"/>.</summary>
+    public void LookAtLinks() => Unheard.Take(
+        _context.Machine.Now,
+        [
+            .. (_keys.Membership.List?.Voters.Voters ?? [])
+                .Where(voter => voter != _keys.Status.Self && _keys.LastHeartbeatOf(voter) is null),
+        ]);
 
     public void Measure(Meters meters)
     {

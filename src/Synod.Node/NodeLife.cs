@@ -26,7 +26,11 @@ internal sealed class NodeLife : IAsyncDisposable
         (Context, Stores, _discovery, _parts) = (context, stores, discovery, parts);
         Health = new NodeHealth(context, stores);
         Checkup = new NodeCheckup(context, stores.Stalls, Health);
-        context.Links.Reports.Start(Health.OwnReports, Checkup.OwnFacts, Checkup.LogClocks);
+        context.Links.Reports.Start(Health.OwnReports, Checkup.OwnFacts, () =>
+        {
+            Health.LookAtLinks();
+            Checkup.LogClocks();
+        });
         _backup = new NodeBackup(context, stores, Health);
     }
 

@@ -1,3 +1,5 @@
+using Synod.Paxos;
+
 namespace Synod.Node.Checkup;
 
 /// <summary>What a member says about its settings and its machine. <see cref="CheckRules"/> judges it.</summary>
@@ -25,6 +27,9 @@ internal sealed record MemberFacts
     public string CertificateProblem { get; init; } = "";
 
     public IReadOnlyList<LimitUse> Limits { get; init; } = [];
+
+    /// <inheritdoc cref="Strength.UnheardVoters"/>
+    public IReadOnlyList<NodeId> Unheard { get; init; } = [];
 }
 
 /// <summary>How much of a limit a member uses.</summary>

@@ -39,6 +39,7 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
         CouldFoundCluster = health.CanFoundAgain,
         WriteTime = stalls.WriteTime,
         DamagedFiles = context.Journals.DamageFound,
+        Unheard = health.Unheard.Lasting,
     };
 
     /// <summary>Logs each clock that has become wrong, or right again. One thread at a time may call it.</summary>

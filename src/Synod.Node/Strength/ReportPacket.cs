@@ -4,6 +4,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Node.Checkup;
 using Synod.Node.Stores;
+using Synod.Paxos;
 
 namespace Synod.Node.Strength;
 
@@ -94,6 +95,11 @@ internal sealed record ReportPacket(
             writer.I64(limit.Max);
             Write(writer, limit.Store);
         }
+        writer.U8(checked((byte)facts.Unheard.Count));
+        foreach (var voter in facts.Unheard)
+        {
+            writer.U32(voter.Number);
+        }
     }
 
     private static MemberFacts ReadFacts(ref ByteReader r)
@@ -117,7 +123,12 @@ internal sealed record ReportPacket(
         {
             limits.Add(new LimitUse((LimitKind)r.U8(), r.I64(), r.I64(), r.Text()));
         }
-        return facts with { PlainUrls = urls, Limits = limits };
+        List<NodeId> unheard = [];
+        for (var left = r.U8(); left > 0; left--)
+        {
+            unheard.Add(new NodeId(r.U32()));
+        }
+        return facts with { PlainUrls = urls, Limits = limits, Unheard = unheard };
     }
 
     private static void Write(ByteWriter writer, string text) => writer.Text(new string(

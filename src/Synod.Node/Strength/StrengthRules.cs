@@ -3,6 +3,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Node.Stores;
+using Synod.Paxos;
 
 namespace Synod.Node.Strength;
 
@@ -47,6 +48,31 @@ internal static class StrengthRules
         where reports?.TrueForAll(static report => report.IsSound) != true
         from weakness in OfMember(member, [store], reports, "run synod member remove")
         select weakness;
+
+    /// <summary>
+    /// The pairs of voters that answer this node, but not each other. Both must say so, because the report of one can
+    /// be from the time when the other was down.
+    /// </summary>
+    /// <param name="members">The members of the cluster.</param>
+    /// <param name="unheardOf">Returns the voters that a peer does not hear; null unless it answers this node.</param>
+    public static List<(MemberEntry One, MemberEntry Other)> MissingLinks(
+        IReadOnlyList<MemberEntry> members, Func<NodeId, IReadOnlyList<NodeId>?> unheardOf)
+    {
+        var voters = members.Where(member => member.IsVoter && unheardOf(member.Id) is [_, ..]).ToList();
+        return
+        [
+            .. from one in voters
+               from other in voters
+               where one.Id < other.Id && Misses(one, other) && Misses(other, one)
+               select (one, other),
+        ];
+
+        bool Misses(MemberEntry listener, MemberEntry peer) => unheardOf(listener.Id)?.Contains(peer.Id) == true;
+    }
+
+    public static Weakness OfMissingLink(MemberEntry one, MemberEntry other, IReadOnlyList<string> stores) => new(
+        stores, one.ToString(), "no_link", $"it has no connection to {other}, although both run",
+        "Check the network and the certificates between these two members. Their logs have the reason.");
 
     private static IEnumerable<Weakness> OfMember(
         MemberEntry member, IReadOnlyList<string> stores, IReadOnlyList<CopyReport>? reports, string ifLost)

@@ -17,6 +17,7 @@ public sealed class ReportPacketTests
             WriteTime = TimeSpan.FromSeconds(1),
             DamagedFiles = 2,
             PlainUrls = ["http://a:1"],
+            Unheard = [new(3)],
             CertificateName = "CN=a",
             CertificateProblem = "b",
             Limits = [new(LimitKind.StoreMemory, 3, 4, "keys")],

@@ -24,6 +24,28 @@ public sealed class StrengthTests
         });
 
     [Fact]
+    public void Two_voters_without_a_link_leave_no_failure_to_take() =>
+        Run(1, [], static async (world, tools) =>
+        {
+            var leader =
+                tools.Members.Single(static each => each.Process!.Keys.Node.Status is var s && s.Leader == s.Self);
+            var followers = tools.Members.FindAll(member => member != leader);
+            var (one, other) = (followers[0].Index, followers[1].Index);
+            var asked = leader.Process!.Life.Health;
+            await tools.UntilAsync(static () => "no failure is allowed", () => asked.State.FailuresTolerated == 1);
+
+            world.Network[one, other].IsCut = world.Network[other, one].IsCut = true;
+            await world.Routines.DelayAsync(7000);
+
+            Assert.Equal(0, asked.State.FailuresTolerated);
+            Assert.StartsWith(
+                $"keys on n{one + 1}: it has no connection to n{other + 1}", Assert.Single(asked.Weaknesses).Text);
+            world.Network.HealAll();
+            await AllSayAsync(tools, "");
+            Assert.Equal(1, asked.State.FailuresTolerated);
+        });
+
+    [Fact]
     public void A_stopped_store_is_named_with_the_words_of_its_member() =>
         Run(1, [NodeWorld.Group], static async (_, tools) =>
         {
