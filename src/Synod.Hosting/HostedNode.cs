@@ -14,6 +14,7 @@ using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
 using Synod.Node;
 using Synod.Node.Checkup;
+using Synod.Node.Stores;
 using Synod.Node.Strength;
 using Synod.Paxos;
 using Synod.Registers;
@@ -89,6 +90,8 @@ public sealed class HostedNode
 
     /// <summary>What would hurt later, as <c>synod check</c> lists it.</summary>
     internal IReadOnlyList<Finding> Findings => _life.Checkup.Findings;
+
+    internal bool AreKeysStalled => _life.Stores.Stalls.PartOf(StoreName.Keys) != StalledPart.None;
 
     /// <inheritdoc cref="NodeHealth.Content"/>
     internal ContentReport? Content => _life.Health.Content;

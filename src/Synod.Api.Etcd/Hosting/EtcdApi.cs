@@ -92,6 +92,7 @@ public sealed class EtcdApi : IHttpApi
             AnswersBytesMax = node.Memory.AnswersBytesMax,
             WatchBacklogsBytesMax = node.Memory.WatchBacklogsBytesMax,
             Origin = () => node.Node.Node.Membership.List?.Origin ?? 0,
+            IsStalled = () => node.AreKeysStalled,
             FaultElsewhere = () => node.State.Stores.FirstOrDefault(
                 static status => status.Condition == StoreCondition.Stopped) switch
             {

@@ -11,15 +11,18 @@ internal sealed class StreamEnd : IDisposable
     private readonly CancellationToken _aborted;
     private readonly CancellationToken _closing;
     private readonly CancellationToken _lost;
+    private readonly CancellationToken _stalled;
     private readonly CancellationToken _deadline;
     private readonly CancellationTokenSource _any;
     private object? _reason;
 
-    public StreamEnd(HttpContext http, ApiContext context, GrpcService service)
+    public StreamEnd(HttpContext http, ApiContext context, GrpcService service, GrpcMethod method)
     {
         (_aborted, _closing) = (http.RequestAborted, service.Closing);
         (_lost, _deadline) = (service.Leader.LossFor(http.Request), context.Deadline);
-        _any = CancellationTokenSource.CreateLinkedTokenSource(_aborted, _closing, _lost, _deadline, _ended.Token);
+        _stalled = service.Leader.StallFor(method);
+        _any = CancellationTokenSource.CreateLinkedTokenSource(
+            _aborted, _closing, _lost, _stalled, _deadline, _ended.Token);
     }
 
     /// <summary>Cancelled for these reasons, and when the client disconnects.</summary>
@@ -30,6 +33,7 @@ internal sealed class StreamEnd : IDisposable
         _reason is GrpcStatus given ? given
         : _deadline.IsCancellationRequested ? GrpcTimeout.Exceeded
         : _lost.IsCancellationRequested ? LeaderRequirement.Refusal
+        : _stalled.IsCancellationRequested ? LeaderRequirement.Stalled
         : _closing.IsCancellationRequested ? EtcdErrors.ServerStopped
         : GrpcStatus.Ok;
 

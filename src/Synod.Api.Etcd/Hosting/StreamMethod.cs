@@ -17,7 +17,7 @@ internal abstract class StreamMethod(GrpcService service, string name, string ty
         {
             return Refuse(http, LeaderRequirement.Refusal);
         }
-        using var ends = new StreamEnd(http, context, Service);
+        using var ends = new StreamEnd(http, context, Service, this);
         GrpcResponse.Begin(http.Response);
         GrpcStatus status;
         try

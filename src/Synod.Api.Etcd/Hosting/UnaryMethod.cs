@@ -21,6 +21,11 @@ internal sealed class UnaryMethod(GrpcService service, string name, ParseRequest
         {
             return Refuse(http, LeaderRequirement.Refusal);
         }
+        var stall = leader.StallFor(this);
+        if (stall.IsCancellationRequested)
+        {
+            return Refuse(http, LeaderRequirement.Stalled);
+        }
         var (call, status) = await ReadRequestAsync(http, context, begin, context.Deadline).ConfigureAwait(false);
         if (context.IsDenied)
         {
@@ -43,6 +48,7 @@ internal sealed class UnaryMethod(GrpcService service, string name, ParseRequest
         await using var lost = AbandonAt(
             call, WaitsForOthers ? LeaderRequirement.Refusal : EtcdErrors.TimedOut,
             call.MayWaitLong ? leader.LossFor(http.Request) : default);
+        await using var stalled = AbandonAt(call, LeaderRequirement.Stalled, stall);
         await using var late = AbandonAt(call, GrpcTimeout.Exceeded, context.Deadline);
         status = await running.ConfigureAwait(false);
         context.Subject = CallAudit.IsDenied(status) ? call.Subject : default;

@@ -61,14 +61,17 @@ internal sealed class ProbePage(INode node, IReadOnlyList<ProbeCheck> checks) : 
     {
         var text = new StringBuilder();
         var isHealthy = true;
+        // On a stalled member each check waits for its timeout, so they run side by side.
+        var running = checks.Where(check => !HealthChecks.IsExcluded(http.Request, check.Name))
+            .ToDictionary(static check => check, RunAsync);
         foreach (var check in checks)
         {
-            if (HealthChecks.IsExcluded(http.Request, check.Name))
+            if (!running.TryGetValue(check, out var result))
             {
                 text.Append(null, $"[+]{check.Name} excluded: ok\n");
                 continue;
             }
-            var problem = node.Status.Fault ?? await check.CheckAsync().ConfigureAwait(false);
+            var problem = await result.ConfigureAwait(false);
             text.Append(problem is null ? $"[+]{check.Name} ok\n" : $"[-]{check.Name} failed: {problem}\n");
             isHealthy &= problem is null;
         }
@@ -80,4 +83,7 @@ internal sealed class ProbePage(INode node, IReadOnlyList<ProbeCheck> checks) : 
         var status = isHealthy ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         await Write(http, status, "text/plain; charset=utf-8", text.ToString()).ConfigureAwait(false);
     }
+
+    private Task<string?> RunAsync(ProbeCheck check) =>
+        node.Status.Fault is { } fault ? Task.FromResult<string?>(fault) : check.CheckAsync();
 }

@@ -15,10 +15,12 @@ public sealed class LeaderRequirementTests : IAsyncLifetime
     private static readonly (string, string) s_hasLeader = ("hasleader", "true");
 
     private RunningApi _api = null!;
+    private volatile bool _isStalled;
 
     public async Task InitializeAsync() => _api = await RunningApi.OpenAsync(() => new EtcdApiOptions
     {
         LeaderLossGrace = TimeSpan.FromMilliseconds(1),
+        IsStalled = () => _isStalled,
     });
 
     public async Task DisposeAsync() => await _api.DisposeAsync();
@@ -81,6 +83,30 @@ public sealed class LeaderRequirementTests : IAsyncLifetime
             "/etcdserverpb.KV/Range",
             new RangeRequest { Key = ByteString.CopyFromUtf8("l/"), RangeEnd = ByteString.CopyFromUtf8("l0") },
             RangeResponse.Parser)).Count == 1);
+    }
+
+    [Fact]
+    public async Task A_stalled_follower_ends_watches_and_waiting_locks_but_still_renews()
+    {
+        var request = new LockRequest { Name = ByteString.CopyFromUtf8("l") };
+        await _api.Client.CallAsync(LockPath, request, LockResponse.Parser);
+        var waiting = _api.Client.FailAsync(LockPath, request);
+        await Eventually.HoldsAsync(() => Task.FromResult(_api.Node.Hub.Watchers > 0));
+        using var watch = await _api.Client.OpenAsync("/etcdserverpb.Watch/Watch");
+        await watch.SendAsync(WatchStreamTests.CreateOf("a"));
+        Assert.True((await watch.NextAsync()).Created);
+        using var renewals = await _api.Client.OpenAsync("/etcdserverpb.Lease/LeaseKeepAlive");
+
+        _api.Node.TransferLeadership(new(2));
+        _isStalled = true;
+
+        var ending = new GrpcEnding(14, LeaderRequirement.Stalled.Message, true);
+        Assert.Equal(ending, await waiting.WaitAsync(Deadlines.Call));
+        Assert.Equal(ending, await _api.Client.FailAsync(LockPath, request));
+        Assert.Null(await watch.NextAsync(WatchResponse.Parser));
+        Assert.Equal(new GrpcEnding(14, LeaderRequirement.Stalled.Message, false), watch.Ending);
+        await renewals.SendAsync(new LeaseKeepAliveRequest { ID = 7 });
+        Assert.NotNull(await renewals.NextAsync(LeaseKeepAliveResponse.Parser));
     }
 
     [Fact]
