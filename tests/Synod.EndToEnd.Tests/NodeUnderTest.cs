@@ -12,6 +12,9 @@ internal sealed class NodeUnderTest : IAsyncDisposable
     private readonly NodePlace _place;
     private readonly string[] _arguments;
     private readonly StringBuilder _log = new();
+
+    /// <summary>A process that is disposed or not yet started throws when a client asks whether it runs.</summary>
+    private readonly Lock _replacing = new();
     private Process? _process;
 
     public NodeUnderTest(
@@ -60,7 +63,16 @@ internal sealed class NodeUnderTest : IAsyncDisposable
 
     public int ProcessId => _process?.Id ?? throw new InvalidOperationException($"{Name} does not run.");
 
-    public bool IsRunning => _process is { HasExited: false };
+    public bool IsRunning
+    {
+        get
+        {
+            lock (_replacing)
+            {
+                return _process is { HasExited: false };
+            }
+        }
+    }
 
     /// <summary>What the node has said, over all its lives.</summary>
     public string Log
@@ -103,7 +115,6 @@ internal sealed class NodeUnderTest : IAsyncDisposable
     private void StartProcess(string program, IReadOnlyList<string> arguments)
     {
         Assert.False(IsRunning);
-        _process?.Dispose();
         var start = new ProcessStartInfo(program)
         {
             // If this test run dies, its pipe closes, and the node ends.
@@ -114,11 +125,21 @@ internal sealed class NodeUnderTest : IAsyncDisposable
         {
             start.ArgumentList.Add(argument);
         }
-        _process = new Process { StartInfo = start };
-        _process.ErrorDataReceived += (_, line) => Append(line.Data);
-        _process.Start();
-        _process.BeginErrorReadLine();
-        Append($"--- {Name} started as process {_process.Id}");
+        var process = new Process { StartInfo = start };
+        process.ErrorDataReceived += (_, line) => Append(line.Data);
+        process.Start();
+        process.BeginErrorReadLine();
+        Replace(process);
+        Append($"--- {Name} started as process {process.Id}");
+    }
+
+    private void Replace(Process? next)
+    {
+        lock (_replacing)
+        {
+            _process?.Dispose();
+            _process = next;
+        }
     }
 
     /// <summary>kill -9, and waits until it is gone.</summary>
@@ -181,8 +202,7 @@ internal sealed class NodeUnderTest : IAsyncDisposable
             Signal(Signals.Kill);
             await ExitAsync();
         }
-        _process.Dispose();
-        _process = null;
+        Replace(null);
     }
 
     private void Signal(int signal) => Signals.Send(ProcessId, signal);

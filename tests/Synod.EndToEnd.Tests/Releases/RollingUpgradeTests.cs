@@ -21,6 +21,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     private const string Last = "8ba793e7";
 
     private readonly ConcurrentQueue<(string Store, NodeUnderTest Node, string Name)> _acknowledged = new();
+    private readonly List<Task> _writers = [];
     private volatile bool _isOver;
 
     public static TheoryData<string> OlderReleases => [First, "f150dd30"];
@@ -317,7 +318,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await clients.WaitUntilServingAsync(cluster.Nodes);
         (await clients.S3Async(cluster.Nodes[0], "PUT", "bucket")).EnsureSuccessStatusCode();
         var stores = Store.AllOf(clients);
-        var writers = Task.WhenAll(stores.SelectMany(_ => cluster.Nodes, WriteAsync));
+        _writers.AddRange(stores.SelectMany(_ => cluster.Nodes, WriteAsync));
         try
         {
             foreach (var node in cluster.Nodes)
@@ -340,7 +341,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         {
             _isOver = true;
         }
-        await writers;
+        await Task.WhenAll(_writers);
         foreach (var (index, (store, _, name)) in _acknowledged.Index())
         {
             var node = cluster.Nodes[index % cluster.Nodes.Count];
@@ -377,9 +378,12 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         {
             foreach (var node in nodes)
             {
-                await TestCluster.WaitAsync($"the store {store.Name} takes writes through {node.Name}", () =>
-                    Task.FromResult(_acknowledged.Skip(before)
-                        .Count(write => write.Store == store.Name && write.Node == node) >= WritesPerStep));
+                await TestCluster.WaitAsync($"the store {store.Name} takes writes through {node.Name}", async () =>
+                {
+                    await Task.WhenAll(_writers.Where(static writer => writer.IsFaulted));
+                    return _acknowledged.Skip(before)
+                        .Count(write => write.Store == store.Name && write.Node == node) >= WritesPerStep;
+                });
             }
         }
     }
