@@ -122,13 +122,16 @@ public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
     [Fact]
     public void A_list_of_keys_is_refused_while_an_unread_answer_takes_the_budget()
     {
-        using var stalled = new RespClient(_port);
-        stalled.Send(["MGET", .. Enumerable.Repeat("k", 30)]);
-        Assert.True(SpinWait.SpinUntil(() => Answers.Used!() > BudgetBytes, TimeSpan.FromMinutes(1)));
         var names = Enumerable.Range(0, 100).Select(static number => $"{Value[..100]}{number}");
         _client.Ask(["MSET", .. names.SelectMany(static name => new[] { name, "" })]);
+        using var stalled = new RespClient(_port);
+        stalled.Send(["MGET", .. Enumerable.Repeat("k", 30)]);
 
-        Assert.StartsWith("-TRYAGAIN other answers", _client.Ask("KEYS", "*"), StringComparison.Ordinal);
+        // The use of the budget is steady only once the long answer waits for its reader.
+        Assert.True(SpinWait.SpinUntil(
+            () => Answers.Used!() > BudgetBytes
+                && _client.Ask("KEYS", "*").StartsWith("-TRYAGAIN other answers", StringComparison.Ordinal),
+            TimeSpan.FromMinutes(1)));
         Assert.Equal("[\"k\"]", _client.Ask("KEYS", "k"));
     }
 
