@@ -1,4 +1,5 @@
 using System.Globalization;
+using Synod.Engine.Requests;
 using Synod.Simulation.Nodes;
 
 namespace Synod.Simulation.Clients;
@@ -81,6 +82,10 @@ internal sealed class Operation
     public bool IsRead => Kind is OperationKind.Get or OperationKind.GetSerializable;
 
     public bool Touches(int key) => Key == key || SecondKey == key;
+
+    /// <summary>A command whose answer needs a damaged value has run, but its client learns no outcome.</summary>
+    public static bool MayHaveRun(Failure? failure) =>
+        failure is Failure.TimedOut or Failure.Stopped or Failure.AnswerFailed;
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
         $"#{Number} c{Client} {Life.Machine.Name}/{Life.Number} {Kind} k{Key}{(SecondKey >= 0 ? $",k{SecondKey}" : "")}" +

@@ -87,7 +87,7 @@ internal sealed class Probe
             operation.Found = put.Previous is null ? 0 : ClientWrite.ValueOf(put.Previous.Value.Span);
             operation.FoundRevision = put.Previous?.ModRevision ?? 0;
         }
-        var unknown = failure is Failure.TimedOut or Failure.Stopped;
+        var unknown = Operation.MayHaveRun(failure);
         _world.History.Answer(
             operation, outcome is not null ? Ending.Done : unknown ? Ending.Unknown : Ending.NotDone);
     }

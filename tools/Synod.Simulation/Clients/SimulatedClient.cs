@@ -153,7 +153,7 @@ internal sealed class SimulatedClient(World world, int number, Chance chance)
         }
         if (outcome is null)
         {
-            var unknown = failure is Failure.TimedOut or Failure.Stopped;
+            var unknown = Operation.MayHaveRun(failure);
             var ending = unknown ? Ending.Unknown : Ending.NotDone;
             if (unknown && world.Options.Apis.GuessesNotDone)
             {
