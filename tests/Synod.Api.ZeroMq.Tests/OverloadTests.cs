@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.IO.Pipelines;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.ZeroMq.Connections;
@@ -164,22 +165,41 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         await serving.WaitAsync(RawClient.Patience);
     }
 
+    /// <summary>The answers wait, because the node reads no further request of a client with an unread one.</summary>
+    [Fact]
+    public Task A_client_with_too_many_unread_answers_is_logged_once() => AssertOneDisconnectAsync(async wire =>
+    {
+        using (server.HoldApplied())
+        {
+            var request = Encode("get", "", new byte[ClientOutbox.OwnBytes + 1], "ready");
+            await FloodAsync(wire, "DEALER", request).WaitAsync(RawClient.Patience);
+        }
+    });
+
     [Theory]
-    [InlineData("DEALER", null)]
-    [InlineData("SUB", "0 ")]
-    [InlineData("SUB", "malformed")]
-    public async Task A_client_that_is_closed_for_overload_is_logged_once(string type, string? topic)
+    [InlineData("0 ")]
+    [InlineData("malformed")]
+    public Task A_subscriber_with_too_many_unread_refusals_is_logged_once(string topic) =>
+        AssertOneDisconnectAsync(wire =>
+        {
+            _ = FloodAsync(wire, "SUB", Encode($"\u0001{topic}{new string('t', TopicBytes)}"));
+            return Task.CompletedTask;
+        });
+
+    /// <summary>Ends when the node has read all messages.</summary>
+    private static Task<FlushResult> FloodAsync(Wire wire, string type, ReadOnlyMemory<byte> message)
+    {
+        var flood = Enumerable.Repeat(message, 100).SelectMany(bytes => bytes.ToArray());
+        byte[] input = [.. Greeting.Create(), .. ProtocolCommands.Ready(type), .. flood];
+        return wire.Input.Writer.WriteAsync(input).AsTask();
+    }
+
+    private async Task AssertOneDisconnectAsync(Func<Wire, Task> flood)
     {
         var (wire, lines) = (new Wire(), new ConcurrentQueue<string>());
         var options = new ZeroMqApiOptions { UnsentBytesMax = 0, SubscribedBytesMax = 0 };
         await using var api = new ZeroMqApi(server.Node, options, new ErrorLog(lines, LogLevel.Information));
-        var message = topic is null
-            ? Encode("get", "", new byte[ClientOutbox.OwnBytes + 1], "ready")
-            : Encode($"\u0001{topic}{new string('t', TopicBytes)}");
-        var flood = Enumerable.Repeat(message, 100).SelectMany(bytes => bytes.ToArray());
-        byte[] input = [.. Greeting.Create(), .. ProtocolCommands.Ready(type), .. flood];
-        _ = wire.Input.Writer.WriteAsync(input).AsTask();
-        await api.ServeAsync(wire.Connection).WaitAsync(RawClient.Patience);
+        await Task.WhenAll(flood(wire), api.ServeAsync(wire.Connection)).WaitAsync(RawClient.Patience);
         await ManualTimers.UntilAsync(() => !lines.IsEmpty);
         Assert.Contains("no memory for its unread answers", Assert.Single(lines), StringComparison.Ordinal);
     }
