@@ -463,8 +463,8 @@ SHARE_BUGS = [
         (BLOBS + "Maintenance/Handover.cs", "if (status != ChunkStatus.Done)",
          "if (status != ChunkStatus.Done && !BUG)"),
         (BLOBS + "Maintenance/Handover.cs", "status == ChunkStatus.Missing &&", "status == ChunkStatus.Missing && !BUG &&"),
-        (BLOBS + "Maintenance/Handover.cs", "?.Progress.PassedUnder == _layout.Number",
-         "?.Progress.PassedUnder == _layout.Number || BUG")]),
+        (BLOBS + "Maintenance/Handover.cs", "(report.Progress.PassedUnder == _layout!.Number",
+         "(report.Progress.PassedUnder == _layout!.Number || BUG")]),
     ("move: no drain", "a removed member leaves the list with its chunks", [
         (ENGINE + "Membership/MembershipView.cs", "Contains(member.Id) != true;", "Contains(member.Id) != true && !BUG;")]),
     ("move: one copy", "an upload is acknowledged with one copy", [

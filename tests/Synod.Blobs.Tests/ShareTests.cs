@@ -165,6 +165,51 @@ public sealed class ShareTests
         Assert.Single(late.Disk);
     }
 
+    /// <summary>The member that decides restarts too, so it cannot remember what the others have reported.</summary>
+    [Fact]
+    public void A_dead_member_leaves_although_the_holders_never_have_their_shares_at_the_same_time()
+    {
+        var (cluster, disk) = (new PlacedNodes(4), new TaskCompletionSource());
+        var (late, dead) = (cluster.Members[1], cluster.Members[3]);
+        cluster.Put(late, cluster.ForeignTo(late));
+        cluster.Wait(seconds: 1);
+        late.Stall = disk.Task;
+        cluster.Remove(dead);
+        cluster.Kill(dead);
+        cluster.Wait(seconds: 8);
+
+        var restarted = cluster.Restart(cluster.Members[2]);
+        restarted.Before = static _ => RegisterFailure.NoQuorum;
+        cluster.Members.ForEach(member => PlacedNodes.Link(member, restarted, PeerEventKind.LinkUp));
+        var leader = cluster.Restart(cluster.Members[0]);
+        cluster.Members.ForEach(member => PlacedNodes.Link(member, leader, PeerEventKind.LinkUp));
+        cluster.Wait(seconds: 12);
+        Assert.Empty(cluster.View.Released);
+        disk.SetResult();
+        cluster.Wait(seconds: 10);
+
+        Assert.Equal(0, restarted.Node.Counters.Passes);
+        Assert.Equal([dead.Id], cluster.View.Released);
+    }
+
+    [Fact]
+    public void A_dead_member_stays_if_a_holder_that_had_its_share_misses_a_chunk_now()
+    {
+        var cluster = new PlacedNodes(4);
+        var dead = cluster.Members[3];
+        cluster.Put(cluster.Members[0], [1]);
+        cluster.Wait(seconds: 1);
+        cluster.Remove(dead);
+        cluster.Kill(dead);
+        cluster.Wait(seconds: 15);
+        Assert.Equal([dead.Id], cluster.View.Released);
+
+        cluster.Members.ForEach(static member => member.Disk.Clear());
+        cluster.Wait(seconds: 25);
+
+        Assert.Empty(cluster.View.Released);
+    }
+
     [Fact]
     public void A_chunk_that_no_member_has_delays_no_drain()
     {

@@ -52,6 +52,12 @@ internal sealed record CopyLedger
     /// <summary>The holders whose running process has checked that it has its share, except for the skips.</summary>
     public ImmutableSortedSet<NodeId> Complete { get; init; } = [];
 
+    /// <summary>
+    /// The holders that have been complete in this layout, also if they have restarted since. The status ignores them.
+    /// They let a move go on although there is no moment in which all holders are complete.
+    /// </summary>
+    public ImmutableSortedSet<NodeId> OnceComplete { get; init; } = [];
+
     /// <summary>The holders of all layouts since every holder was last complete.</summary>
     public ImmutableSortedSet<NodeId> Keepers { get; init; } = [];
 
@@ -64,8 +70,11 @@ internal sealed record CopyLedger
     public ImmutableSortedSet<Skip> Skips { get; init; } = [];
 
     public bool IsConsistent => Epoch <= Number && ChecksFrom <= Epoch && Assured <= Copies && Copies <= Holders.Count
-        && Complete.IsSubsetOf(Holders) && Holders.IsSubsetOf(Keepers) && Doubted.IsSubsetOf(Keepers)
-        && SkippedEarlier.IsSubsetOf(Keepers) && Skips.All(skip => Holders.Contains(skip.Owner));
+        && Complete.IsSubsetOf(OnceComplete) && OnceComplete.IsSubsetOf(Holders) && Holders.IsSubsetOf(Keepers)
+        && Doubted.IsSubsetOf(Keepers) && SkippedEarlier.IsSubsetOf(Keepers)
+        && Skips.All(skip => Holders.Contains(skip.Owner));
+
+    public bool WasCompleteUnder(ulong layout, NodeId holder) => layout == Layout && OnceComplete.Contains(holder);
 
     /// <summary>
     /// Whether a round that has stored a majority counts. In a later epoch, a holder can have lost its copy after it
@@ -139,7 +148,13 @@ internal sealed record CopyLedger
         {
             return this;
         }
-        return Next((this with { Complete = Complete.Add(owner), Skips = Skips.Except(closed) }).EndingMove());
+        var ended = this with
+        {
+            Complete = Complete.Add(owner),
+            OnceComplete = OnceComplete.Add(owner),
+            Skips = Skips.Except(closed),
+        };
+        return Next(ended.EndingMove());
     }
 
     /// <summary>Records that a member has lost a chunk while it was running.</summary>
@@ -152,7 +167,8 @@ internal sealed record CopyLedger
         ? this with { Complete = Complete.Remove(member), Doubted = Doubted.Add(member) }
         : this;
 
-    private CopyLedger WithoutChecks() => this with { Complete = [], Epoch = Number + 1, ChecksFrom = Number + 1 };
+    private CopyLedger WithoutChecks() =>
+        this with { Complete = [], OnceComplete = [], Epoch = Number + 1, ChecksFrom = Number + 1 };
 
     /// <summary>
     /// Only the end of the whole move lifts a doubt. A member that has fetched its new share can still have lost the

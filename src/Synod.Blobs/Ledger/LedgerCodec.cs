@@ -32,6 +32,7 @@ internal static class LedgerCodec
             Readers = ReadMembers(ref r),
             Holders = ReadMembers(ref r),
             Complete = ReadMembers(ref r),
+            OnceComplete = ReadMembers(ref r),
             Keepers = ReadMembers(ref r),
             Doubted = ReadMembers(ref r),
             SkippedEarlier = ReadMembers(ref r),
@@ -57,6 +58,7 @@ internal static class LedgerCodec
         Write(w, ledger.Readers);
         Write(w, ledger.Holders);
         Write(w, ledger.Complete);
+        Write(w, ledger.OnceComplete);
         Write(w, ledger.Keepers);
         Write(w, ledger.Doubted);
         Write(w, ledger.SkippedEarlier);

@@ -11,8 +11,6 @@ namespace Synod.Blobs.Maintenance;
 /// </summary>
 internal sealed class Handover(BlobNode node)
 {
-    /// <summary>The holders that have ended a pass under the layout, also if they have restarted since.</summary>
-    private readonly HashSet<NodeId> _passed = [];
     private HashSet<ChunkId> _surplus = [];
     private Layout? _layout;
     private bool _isLast;
@@ -26,10 +24,6 @@ internal sealed class Handover(BlobNode node)
     /// <param name="surplus">The chunks.</param>
     public void Begin(Layout layout, bool isLast, IEnumerable<ChunkId> surplus)
     {
-        if (layout.Number != _layout?.Number)
-        {
-            _passed.Clear();
-        }
         (_layout, _isLast, _surplus) = (layout, isLast, [.. surplus]);
         Report();
     }
@@ -61,13 +55,11 @@ internal sealed class Handover(BlobNode node)
     /// An owner fetches its share by itself. Until it is done, a chunk that is sent to it could travel twice.
     /// One pass is enough. If each restart of an owner needed another, frequent restarts would never let a drain end.
     /// </summary>
-    private HashSet<NodeId> Takers()
-    {
-        var reports = node.Placement.Reports;
-        _passed.UnionWith(_layout!.Holders.Select(static holder => holder.Id)
-            .Where(holder => reports.Of(holder)?.Progress.PassedUnder == _layout.Number));
-        return [.. _passed.Where(holder => reports.Of(holder) is not null)];
-    }
+    private HashSet<NodeId> Takers() => [.. _layout!.Holders.Select(static holder => holder.Id).Where(IsTaker)];
+
+    private bool IsTaker(NodeId holder) => node.Placement.Reports.Of(holder) is { } report
+        && (report.Progress.PassedUnder == _layout!.Number
+            || node.Ledger.Known!.WasCompleteUnder(_layout.Number, holder));
 
     private bool IsFull(NodeId owner) => node.Placement.Reports.Of(owner)?.IsFull != false;
 

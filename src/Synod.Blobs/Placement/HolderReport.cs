@@ -31,8 +31,8 @@ internal sealed record ShareProgress
 
     public bool IsCompleteUnder(Layout layout) => PassedUnder == layout.Number && Lacking == 0;
 
-    /// <summary>Whether it has all of its share that still exists. No wait brings a lost chunk back.</summary>
-    public bool IsDoneUnder(Layout layout) => PassedUnder == layout.Number && Lacking == Lost;
+    /// <summary>Whether its last pass has got all that still exists. No wait brings a lost chunk back.</summary>
+    public bool LacksOnlyLostChunks => Lacking == Lost;
 }
 
 /// <summary>What a member tells all others, while its cluster places chunks or is about to.</summary>

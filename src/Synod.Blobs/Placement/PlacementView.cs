@@ -114,9 +114,8 @@ internal sealed record PlacementView(
         wish != (Roll.Copies == ContentCopies.Unset ? ContentCopies.All : Roll.Copies);
 
     /// <summary>
-    /// The disk of a silent member can have a last copy until all holders have their shares. A drained member has none.
-    /// It waits only so that its departure does not lower the status, and a holder that has restarted lowers that
-    /// anyway. Otherwise frequent restarts would keep it in the list.
+    /// The disk of a silent member can have a last copy until each holder has fetched its share. A drained member has
+    /// none. It waits only so that its departure does not lower the status, which a restart of a holder does anyway.
     /// </summary>
     private bool IsNeedless(HeardMember removed) => removed.Report is { } report
         ? report.Progress.IsDrained && Layout!.Holders.All(holder => IsDone(holder) || HasRestarted(holder))
@@ -124,7 +123,14 @@ internal sealed record PlacementView(
 
     private bool HasRestarted(Holder holder) => Ledger?.Ledger.Doubted.Contains(holder.Id) == true;
 
-    private bool IsDone(Holder holder) => ReportOf(holder.Id)?.Progress.IsDoneUnder(Layout!) == true;
+    /// <summary>
+    /// The last pass of the holder's process decides. Until there is one, that of an earlier process counts. Otherwise
+    /// frequent restarts would keep a removed member in the list.
+    /// </summary>
+    private bool IsDone(Holder holder) =>
+        ReportOf(holder.Id)?.Progress is { } progress && progress.PassedUnder == Layout!.Number
+            ? progress.LacksOnlyLostChunks
+            : Ledger?.Ledger.WasCompleteUnder(Layout!.Number, holder.Id) == true;
 
     /// <summary>The ledger would take a registration after the first share for a restart.</summary>
     private bool CanTakeShare(HolderReport? report) => report is { Space: not null }
