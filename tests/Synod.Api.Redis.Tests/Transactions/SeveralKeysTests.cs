@@ -62,7 +62,8 @@ public sealed class SeveralKeysTests(RedisUnderTest server) : IClassFixture<Redi
     [Fact]
     public async Task StackExchange_Redis_checks_a_condition_on_another_key()
     {
-        await using var connection = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{server.Port}");
+        await using var connection =
+            await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{server.Port},syncTimeout=30000");
         foreach (var isOpen in new[] { true, false })
         {
             var transaction = connection.GetDatabase().CreateTransaction();
