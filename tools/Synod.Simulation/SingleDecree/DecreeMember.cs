@@ -5,6 +5,7 @@ using Synod.Paxos.Practical;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Worlds;
 using Synod.Storage.Durable;
+using Synod.Storage.Format;
 using Synod.Storage.Identity;
 using Synod.Storage.Journals;
 using Synod.Storage.Recovery;
@@ -14,6 +15,9 @@ namespace Synod.Simulation.SingleDecree;
 /// <summary>Drives a <see cref="Member"/> as an application does: a message leaves when its state is saved.</summary>
 internal sealed class DecreeMember(DecreeWorld world, NodeId id, bool usesJournal)
 {
+    /// <summary>A write to the journal has one state, perhaps after the opening of a segment.</summary>
+    private const int WriteBytesMax = 2 * SimulatedMedium.SectorBytes;
+
     private static readonly TimeSpan TurnEvery = TimeSpan.FromMilliseconds(2);
 
     /// <summary>Each returns its message if a saved state covers it; otherwise null.</summary>
@@ -59,10 +63,14 @@ internal sealed class DecreeMember(DecreeWorld world, NodeId id, bool usesJourna
     {
         if (_hasSaved)
         {
-            _isDamaged = true;
             Medium.LosePower();
             var file = world.Chance.Pick(Medium.Names);
-            Medium.Rot(file, world.Chance.Below(Math.Min(Medium.Snapshot(file).Length, 600)), bits: 0x10);
+            var offset = world.Chance.Below(Math.Min(Medium.Snapshot(file).Length, 600));
+            if (!CouldBeTornByCrash(file, offset))
+            {
+                _isDamaged = true;
+                Medium.Rot(file, offset, bits: 0x10);
+            }
             Restart(losesPower: true);
         }
     }
@@ -119,6 +127,19 @@ internal sealed class DecreeMember(DecreeWorld world, NodeId id, bool usesJourna
                 world.Learn(chosen);
                 break;
         }
+    }
+
+    /// <summary>
+    /// Damage to the last write before a crash gives the same bytes as an interrupted write, so no journal can refuse
+    /// it. That write is among the last sectors of a segment, before at most one interrupted write.
+    /// </summary>
+    private bool CouldBeTornByCrash(string file, int offset)
+    {
+        var end = Array.FindLastIndex(Medium.Snapshot(file), static each => each != 0);
+        return SegmentName.TryParse(file, out _) && offset > end - (2 * WriteBytesMax) && !EndsAtMark();
+
+        bool EndsAtMark() =>
+            !_isDamaged && new InJournal(Medium.Clone().Open(), mustExist: true).EndedAtMark;
     }
 
     private DiskFault TakeFault()
@@ -205,6 +226,8 @@ internal sealed class DecreeMember(DecreeWorld world, NodeId id, bool usesJourna
         public ReadOnlyMemory<byte>? State => _state.State;
 
         public string? Fault => _journal.Fault;
+
+        public bool EndedAtMark => _journal.Report.Decision == RecoveryDecision.Resume;
 
         public void BeginSave(byte[] state)
         {
