@@ -186,6 +186,8 @@ public sealed class ReplacementTests
     public void Instances_that_restart_with_their_disks_change_no_member(ulong seed) =>
         Run(seed, AllStores, discovers: true, script: static async (world, tools) =>
         {
+            // A voter keeps its vote only if it has a note of each other one. The first ones come before the founding.
+            await world.Routines.DelayAsync(1000);
             var before = tools.List!.Number;
             foreach (var member in tools.Members)
             {
