@@ -18,6 +18,15 @@ public sealed class SliceWorldTests(ITestOutputHelper output)
         Enumerable.Range(1, 10).SelectMany(seed => new SliceWorld((ulong)seed, Enum.Parse<SliceBug>(bug)).Run()),
         violation => violation.Contains(finding, StringComparison.Ordinal));
 
+    /// <summary>In this seed, several members have a long backlog of slow commands when the faults end.</summary>
+    [Fact]
+    public void Slow_commands_end_with_the_other_faults()
+    {
+        var slices = new SliceWorld(889512829243);
+        Assert.Empty(slices.Run());
+        Assert.True(slices.World.Scheduler.Now < new Paxos.Instant(0) + TimeSpan.FromMinutes(1));
+    }
+
     [Fact]
     public void One_seed_gives_one_run()
     {

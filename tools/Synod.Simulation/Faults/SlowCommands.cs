@@ -21,12 +21,16 @@ internal static class SlowCommands
         Snapshots = new() { EveryDecrees = 10, JournalPerSnapshotMin = 0, TailDecrees = 0 },
     };
 
-    public static void Start(World world, FaultInjector faults, Chance chance)
+    public static void Start(World world, FaultInjector faults, Chance chance, TimeSpan length)
     {
         var turnMost = chance.Between(StepMost, StepMost * 4);
         var stallsOneIn = chance.Between(100, 600);
         world.ApplyLatency = () => chance.Between(StepMost / 1000, world.IsHealed ? StepMost / 100 : turnMost);
-        world.WorkAfterPause = _ => world.IsHealed ? TimeSpan.Zero
+
+        // A command that works runs the world inside its own event, so the script cannot heal it meanwhile. Without an
+        // end of their own, members with a backlog could take turns at that for any time.
+        var end = world.Scheduler.Now + length;
+        world.WorkAfterPause = _ => world.Scheduler.Now >= end ? TimeSpan.Zero
             : chance.OneIn(stallsOneIn) ? chance.Between(StepMost, StallMost)
             : chance.OneIn(4) ? chance.Between(TimeSpan.Zero, StepMost) : TimeSpan.Zero;
         faults.Repeat(AbsenceMost, 3 * AbsenceMost, chance, () => CutOffBriefly(world, chance));

@@ -112,7 +112,7 @@ internal sealed class SliceWorld
         _clients.ForEach(static client => client.Tick());
         var faults = new FaultInjector(World, _chance.Fork());
         faults.Start();
-        SlowCommands.Start(World, faults, _chance.Fork());
+        SlowCommands.Start(World, faults, _chance.Fork(), World.Options.Chaos);
         faults.Repeat(TimeSpan.Zero, s_sideWritesEvery, _chance, () =>
             Compact(World, _chance.Pick(World.Machines), World.Judges.ReferenceHistory.Revision));
         faults.Repeat(TimeSpan.Zero, s_sideWritesEvery, _chance, () =>

@@ -111,12 +111,13 @@ internal sealed class TreeWorld
         Look();
         World.OnObserved = Lists.Look;
         var faults = new FaultInjector(World, Chance.Fork());
+        var chaos = TimeSpan.FromSeconds(15);
         faults.Start();
         if (_isSlow)
         {
-            SlowCommands.Start(World, faults, Chance.Fork());
+            SlowCommands.Start(World, faults, Chance.Fork(), chaos);
         }
-        World.Run(TimeSpan.FromSeconds(15));
+        World.Run(chaos);
         faults.Stop();
         World.Heal([0, 1, 2]);
         clients.ForEach(static client => client.IsIdle = true);
