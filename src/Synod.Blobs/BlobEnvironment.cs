@@ -46,6 +46,9 @@ public sealed record BlobEnvironment(
     /// </summary>
     internal Func<Task<bool>> CatchUpMetadata { get; init; } = static () => Task.FromResult(true);
 
+    /// <summary>Ends when the disk has freed the space of the chunks that were deleted before, if it can.</summary>
+    internal Func<Task> FreeDeletedSpace { get; init; } = static () => Task.CompletedTask;
+
     /// <summary>Without it, every voter keeps every chunk.</summary>
     internal PlacementEnvironment? Placement { get; init; }
 }

@@ -68,6 +68,10 @@ internal sealed class DiskReview(BlobNode node)
                 node.Counters.Collected++;
             }
         }
+        if (unused.Count > 0)
+        {
+            await node.Environment.FreeDeletedSpace();
+        }
         return true;
     }
 

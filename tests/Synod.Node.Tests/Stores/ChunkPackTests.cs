@@ -46,6 +46,20 @@ public sealed class ChunkPackTests : IDisposable
         Assert.Equal(ChunkStatus.Done, await _disk.KeepAsync(IdOf(chunks[1]), default));
     }
 
+    [Fact]
+    public async Task A_caller_can_wait_until_the_space_of_deleted_chunks_is_free()
+    {
+        var chunks = NewChunks(4);
+        await KeepTogetherAsync(chunks);
+        for (var deleted = 1; deleted <= 2; deleted++)
+        {
+            await _disk.DeleteAsync(IdOf(chunks[deleted - 1]));
+            await _disk.FreeDeletedSpaceAsync().WaitAsync(Deadline);
+            Assert.EndsWith($"-{chunks.Length - deleted}", Assert.Single(Packs), StringComparison.Ordinal);
+        }
+        await AssertStoredAsync(chunks[2..]);
+    }
+
     [Theory]
     [InlineData(300, 100, 3)]
     [InlineData(16, ChunkPack.ChunkBytesMax, 2)]

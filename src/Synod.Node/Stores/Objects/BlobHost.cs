@@ -178,6 +178,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
             IsDiskFull = () => !_chunks.HasRoom,
             WasListingComplete = () => _chunks.WasListingComplete,
             CatchUpMetadata = CatchUpMetadataAsync,
+            FreeDeletedSpace = _chunks.FreeDeletedSpaceAsync,
             Clock = _context.Machine.Time.GetUtcNow,
             AreMembersUpgraded = () => _context.Keys.Node.Members is [_, ..] members
                 && members.All(static member => member.Level >= FeatureLevel.Transactions),

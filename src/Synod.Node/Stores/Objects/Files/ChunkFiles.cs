@@ -123,6 +123,9 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         });
     }
 
+    /// <summary>See <see cref="Blobs.BlobEnvironment.FreeDeletedSpace"/>.</summary>
+    public Task FreeDeletedSpaceAsync() => _packWriter?.RewriteOutdatedAsync() ?? Task.CompletedTask;
+
     public async Task<IReadOnlyList<ChunkId>> ListAsync()
     {
         var packed = await RunAsync(0, _packs.List);

@@ -20,7 +20,7 @@ internal sealed record SingleChunks(
 /// </summary>
 internal sealed class PackWriter : IDisposable
 {
-    /// <summary>A rewrite waits for this long, because a pass deletes the chunks of a pack one by one.</summary>
+    /// <summary>A rewrite can wait for this long, because the chunks of a pack are deleted one by one.</summary>
     private static readonly TimeSpan RewriteEvery = TimeSpan.FromSeconds(1);
 
     /// <summary>The same after a rewrite has failed, because each attempt logs its error.</summary>
@@ -29,6 +29,11 @@ internal sealed class PackWriter : IDisposable
     private readonly ConcurrentQueue<Request> _requests = [];
     private readonly Queue<ChunkPack> _rewrites = new();
     private readonly HashSet<ChunkPack> _failed = [];
+
+    /// <summary>The calls of <see cref="RewriteOutdatedAsync"/> whose packs are not in the queue yet.</summary>
+    private readonly ConcurrentQueue<TaskCompletionSource> _newCalls = [];
+    private readonly List<TaskCompletionSource> _waitingCalls = [];
+
     private readonly ChunkPacks _packs;
     private readonly SingleChunks _singles;
     private readonly ILogger _log;
@@ -54,7 +59,14 @@ internal sealed class PackWriter : IDisposable
     /// <summary>See <see cref="IChunkDisk.KeepAsync"/>.</summary>
     /// <returns>False after the disposal.</returns>
     public bool TryKeep(ChunkId id, ReadOnlyMemory<byte> content, Action<ChunkStatus> done) =>
-        TryWake(new Request(id, content) { Done = done });
+        TryAdd(_requests, new Request(id, content) { Done = done });
+
+    /// <summary>Ends when each pack with an earlier deletion has been rewritten, or that has failed.</summary>
+    public Task RewriteOutdatedAsync()
+    {
+        var end = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        return TryAdd(_newCalls, end) ? end.Task : Task.CompletedTask;
+    }
 
     /// <summary>Completes the waiting requests, but no further rewrites.</summary>
     public void Dispose()
@@ -67,7 +79,7 @@ internal sealed class PackWriter : IDisposable
         _actor.Dispose();
     }
 
-    private bool TryWake(Request? request = null)
+    private bool TryAdd<T>(ConcurrentQueue<T> queue, T item)
     {
         lock (_waking)
         {
@@ -75,12 +87,20 @@ internal sealed class PackWriter : IDisposable
             {
                 return false;
             }
-            if (request is not null)
-            {
-                _requests.Enqueue(request);
-            }
+            queue.Enqueue(item);
             _actor.Wake();
             return true;
+        }
+    }
+
+    private void Wake()
+    {
+        lock (_waking)
+        {
+            if (!_isDisposed)
+            {
+                _actor.Wake();
+            }
         }
     }
 
@@ -92,6 +112,9 @@ internal sealed class PackWriter : IDisposable
             {
                 Write(Gather());
             }
+            _waitingCalls.AddRange(_newCalls);
+            _newCalls.Clear();
+            EndWaitingCalls();
             return Instant.Never;
         }
         if (!_awaitsSingle)
@@ -99,7 +122,8 @@ internal sealed class PackWriter : IDisposable
             Write(Gather());
         }
         RewriteNext(now);
-        return _rewrites.Count > 0 || (!_awaitsSingle && !_requests.IsEmpty) ? now : _checkAt;
+        var isRewriting = _rewrites.Count > 0 || _waitingCalls.Count > 0 || !_newCalls.IsEmpty;
+        return isRewriting || (!_awaitsSingle && !_requests.IsEmpty) ? now : _checkAt;
     }
 
     /// <summary>Takes the requests for new chunks that fit into one pack.</summary>
@@ -143,7 +167,7 @@ internal sealed class PackWriter : IDisposable
             only.Done += _ =>
             {
                 _awaitsSingle = false;
-                TryWake();
+                Wake();
             };
         }
         requests.ForEach(request => _singles.Keep(request.Id, request.Content, request.Done));
@@ -158,8 +182,14 @@ internal sealed class PackWriter : IDisposable
                 _failed.Add(pack);
                 _retryAt = now + RetryEvery;
             }
+            return;
         }
-        else if (now >= _checkAt)
+        EndWaitingCalls();
+        while (_newCalls.TryDequeue(out var call))
+        {
+            _waitingCalls.Add(call);
+        }
+        if (now >= _checkAt || _waitingCalls.Count > 0)
         {
             _checkAt = now + RewriteEvery;
             _packs.TakeOutdated().ForEach(_rewrites.Enqueue);
@@ -169,6 +199,12 @@ internal sealed class PackWriter : IDisposable
                 _failed.Clear();
             }
         }
+    }
+
+    private void EndWaitingCalls()
+    {
+        _waitingCalls.ForEach(static call => call.SetResult());
+        _waitingCalls.Clear();
     }
 
     private sealed record Request(ChunkId Id, ReadOnlyMemory<byte> Content)
