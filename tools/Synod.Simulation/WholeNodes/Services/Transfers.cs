@@ -25,6 +25,7 @@ internal sealed class Transfers(NodeWorld world, Chance chance)
         Array.ConvertAll(All, static _ => new SortedList<int, Instant>());
 
     private readonly Dictionary<NodeProcess, (long Begun, long Done)> _requests = [];
+    private readonly List<(Instant Until, long? Sum)> _earlierSums = [];
 
     /// <summary>Null after a recovery, which can keep a part of a transaction.</summary>
     private long? _sum = 0;
@@ -100,7 +101,10 @@ internal sealed class Transfers(NodeWorld world, Chance chance)
 
     private void AcceptLoss(Instant keptBefore, bool isRecovery)
     {
-        (_sum, _losses) = (isRecovery ? null : _sum, _losses + 1);
+        // A recovery can change the sum. A restore returns to the one from the time of its backup.
+        _earlierSums.Add((world.Scheduler.Now, _sum));
+        _sum = isRecovery ? null : _earlierSums.First(each => each.Until >= keptBefore).Sum;
+        _losses++;
         foreach (var known in _acknowledged)
         {
             known.Where(each => each.Value >= keptBefore).ToList().ForEach(each => known.Remove(each.Key));
