@@ -15,7 +15,7 @@ internal static class LifeWorlds
         | Hardships.Windows | Hardships.NoSpace | Hardships.SlowBackups | Hardships.Discovery;
 
     private const Hardships OnSlowLinks =
-        Hardships.SlowLinks | Hardships.LongValues | Hardships.NewDisks | Hardships.Expiry;
+        Hardships.SlowLinks | Hardships.LongValues | Hardships.NewDisks | Hardships.Absence | Hardships.Expiry;
 
     public static WorldKind Lives { get; } =
         new("lives", "Deployments, full disks, damage and expiry", static run => RunLife(run, Borne))
@@ -25,7 +25,7 @@ internal static class LifeWorlds
         };
 
     public static WorldKind SlowLives { get; } =
-        new("slow-lives", "Long values and new disks on slow links", static run => RunLife(run, OnSlowLinks))
+        new("slow-lives", "Long values, new disks and absence on slow links", static run => RunLife(run, OnSlowLinks))
         {
             Batch = new(1, 1),
             SoakShare = 3,
