@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Puts bugs into a copy of the product's source and counts the seeds that the random worlds need to find each.
 
-  eng/source-bugs.py                   every bug, at most 500 seeds each
+  eng/source-bugs.py                   every bug except the rare ones, at most 500 seeds each
   eng/source-bugs.py "early promise"   only the bugs whose names match this regular expression
   eng/source-bugs.py --worlds redis    only the bugs that this kind of world must find
   eng/source-bugs.py --seeds 2000 --list
@@ -555,6 +555,10 @@ WORLDS = ("log", "registers", "zodb", "members", "catch-up", "whole-nodes", "tra
 # The most seeds of some kinds of worlds (see kind_of). A seed of these takes seconds, and real disks have no world.
 SEEDS_MAX = {7: 40, 8: 40, 9: 40, 10: 40, 13: 40, 14: 0}
 
+# The seeds of a kind run in steps.
+STEPS_MAX = 20
+SEEDS_PER_STEP_MIN = 4
+
 
 def kind_of(number):
     """The worlds that can show a bug: 0 the log, 1 registers, 2 objects, 3 members, 4 catch-up, 5 whole nodes,
@@ -655,8 +659,7 @@ while (Console.ReadLine() is { } line)
                 | Hardships.Rot | Hardships.LongValues | Hardships.Expiry).Run().World.Violations,
             8 => new ClusterLife(numbers[0], Hardships.NewDisks | Hardships.FullDisk | Hardships.SlowBackups
                 | Hardships.LongValues).Run().World.Violations,
-            9 => new ClusterLife(numbers[0], Hardships.SlowLinks | Hardships.NewDisks | Hardships.Absence
-                | Hardships.LongValues | Hardships.Expiry).Run().World.Violations,
+            9 => LifeWorlds.SlowLives.Run(new SeedRun(numbers[0])).Violations,
             10 => new PlacedLife(numbers[0], 3 + (int)(numbers[0] % 6)).Run().World.Violations,
             11 => ApiWorlds.Redis.Run(new SeedRun(numbers[0])).Violations,
             12 => ApiWorlds.Locks.Run(new SeedRun(numbers[0])).Violations,
@@ -732,6 +735,9 @@ def build():
         ["dotnet", "build", str(folder), "-c", "Release", "-v", "q", "-clp:ErrorsOnly", "-nologo", "-p:RunAnalyzers=false",
          "-p:TreatWarningsAsErrors=false", "-p:NoWarn=CS1591", "-o", str(COPY / "hunter")],
         check=True, cwd=COPY)
+    # The simulator's settings for the garbage collector make the worlds faster.
+    shutil.copy(COPY / "hunter/Synod.Simulator.runtimeconfig.json",
+                COPY / "hunter/Synod.Simulation.Tests.runtimeconfig.json")
 
 
 def copy_with_bugs(project: str, program: str) -> pathlib.Path:
@@ -790,6 +796,7 @@ class Hunt:
     def __init__(self, workers):
         self.pool = concurrent.futures.ThreadPoolExecutor(workers)
         self.idle = queue.SimpleQueue()
+        self.failed_seeds = 0
         for _ in range(workers):
             self.idle.put(Hunter())
 
@@ -808,22 +815,31 @@ class Hunt:
         shown = {}
         for seed, (reached, violation) in zip(seeds, self.with_hunter(lambda h, s: h.run(s, 0, kind), seeds)):
             if violation:
-                print(f"Seed {seed} fails without any bug, so it is left out: {violation[:300]}", flush=True)
+                print(f"Seed {seed} of kind {kind} fails without any bug: {violation[:300]}", flush=True)
+                self.failed_seeds += 1
             else:
                 shown[seed] = reached
         return shown
 
-    def find_all(self, numbers, shown):
-        """Gives for each bug the number of seeds that reach it, the seed that finds it or 0, and the violation."""
+    def find_all(self, numbers, seeds, kind):
+        """Gives each bug with the first seed that finds it and the violation, or with 0 if no seed does."""
         def find(hunter, number):
-            kind = kind_of(number)
-            seeds = [seed for seed, reached in shown[kind].items() if reached >> number & 1]
-            for seed in seeds:
-                _, violation = hunter.run(seed, number, kind)
+            for seed, reached in shown.items():
+                violation = hunter.run(seed, number, kind)[1] if reached >> number & 1 else ""
                 if violation:
-                    return len(seeds), seed, violation
-            return len(seeds), 0, "not found"
-        return self.with_hunter(find, numbers)
+                    return number, seed, violation
+            return number, 0, "not found"
+
+        # Most bugs need few seeds, so the later ones run only while a bug is left.
+        step = max(SEEDS_PER_STEP_MIN, len(seeds) // STEPS_MAX)
+        for first in range(0, len(seeds), step):
+            if not numbers:
+                return
+            shown = self.survey(seeds[first:first + step], kind)
+            found = [result for result in self.with_hunter(find, numbers) if result[1]]
+            yield from found
+            numbers = [number for number in numbers if all(number != result[0] for result in found)]
+        yield from ((number, 0, "not found") for number in numbers)
 
     def end(self):
         self.pool.shutdown()
@@ -857,23 +873,26 @@ def main():
         build()
     hunt = Hunt(len(os.sched_getaffinity(0)))
     seeds = range(options.first, options.first + options.seeds)
-    kinds = {kind_of(number) for number, _ in wanted}
-    shown = {kind: hunt.survey(seeds[:SEEDS_MAX.get(kind)], kind) for kind in kinds}
+    # No result for a rare bug fails the run, and its search takes all seeds.
+    searched = [number for number, (name, _, _) in wanted if name not in RARE or options.name or options.tests]
     not_found = 0
-    print(f"{'bug':36} {'seed':>5} {'reached':>8}  violation", flush=True)
-    results = hunt.find_all([number for number, _ in wanted], shown)
-    for (reached, seed, violation), (number, (name, _, _)) in zip(results, wanted):
-        if seed == 0 and name in RARE and options.tests:
-            failure = run_fixed_test(number, RARE[name])
-            violation = f"its test fails: {failure}" if failure else f"not found by {RARE[name]}"
-            not_found += not failure
-        elif seed == 0 and name in RARE:
-            violation = f"not found, as expected; the test is {RARE[name]}"
-        not_found += seed == 0 and name not in RARE
-        print(f"{name:36} {seed or '-':>5} {reached:>8}  {violation[:150]}", flush=True)
+    print(f"{'bug':36} {'seed':>5}  violation", flush=True)
+    for kind in sorted({kind_of(number) for number in searched}):
+        numbers = [number for number in searched if kind_of(number) == kind]
+        for number, seed, violation in hunt.find_all(numbers, seeds[:SEEDS_MAX.get(kind)], kind):
+            name = BUGS[number - 1][0]
+            if seed == 0 and name in RARE and options.tests:
+                failure = run_fixed_test(number, RARE[name])
+                violation = f"its test fails: {failure}" if failure else f"not found by {RARE[name]}"
+                not_found += not failure
+            elif seed == 0 and name in RARE:
+                violation = f"not found, as expected; the test is {RARE[name]}"
+            not_found += seed == 0 and name not in RARE
+            print(f"{name:36} {seed or '-':>5}  {violation[:150]}", flush=True)
     hunt.end()
-    print(f"{len(wanted) - not_found} as expected, {not_found} not found")
-    return 1 if not_found else 0
+    print(f"{len(searched) - not_found} as expected, {not_found} not found, {len(wanted) - len(searched)} rare ones "
+          f"not searched, {hunt.failed_seeds} seeds failed without a bug")
+    return 1 if not_found or hunt.failed_seeds else 0
 
 
 if __name__ == "__main__":
