@@ -14,6 +14,7 @@ namespace Synod.Simulation.Tests;
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
 /// <summary>Whole nodes with the timers of the product, on lines with a rate. All times are simulated.</summary>
+[Trait("Category", "System")]
 public sealed class SlowLinkTests(ITestOutputHelper output)
 {
     /// <summary>A line of 1 Mbit/s needs longer for one value than a request may last without progress.</summary>
