@@ -128,7 +128,7 @@ long_libraries() {
   local projects
   read -rd '' -a projects < <(projects_with Long | without "$end_to_end" "${computing_projects[@]}")
   build_projects "${projects[@]}" && need_executable || return
-  run_two_lanes Category=Long "${projects[@]}"
+  run_lanes 2 Category=Long "${projects[@]}"
 }
 
 long_processes() {

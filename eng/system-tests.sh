@@ -82,7 +82,7 @@ test_the_system() {
   publish_executable 5 &
   executable=$!
   read -rd '' -a projects < <(projects_with System | without "$end_to_end" "$console")
-  run_two_lanes 'Category=System&Category!=Long' "${projects[@]+"${projects[@]}"}"
+  run_lanes 2 'Category=System&Category!=Long' "${projects[@]+"${projects[@]}"}"
   wait "$executable" || return
   use_published_executable
   # The package tests use the projects' build directories, so they must not run beside eng/publish.sh.

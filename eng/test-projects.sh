@@ -106,12 +106,15 @@ run_lane() {
   done
 }
 
-# Runs projects in two lanes, because each project waits for a part of its time. Arguments: a test filter, the projects.
-run_two_lanes() {
-  run_lane 0 "$@" &
-  local lane=$!
-  run_lane 0 "$@" &
-  wait "$lane" $!
+# Runs projects side by side, because each one waits for a part of its time.
+# Arguments: the number of lanes, a test filter, the projects.
+run_lanes() {
+  local lanes=()
+  while [ ${#lanes[@]} -lt "$1" ]; do
+    run_lane 0 "${@:2}" &
+    lanes+=($!)
+  done
+  wait "${lanes[@]}"
 }
 
 # Real processes of the build for the runtime, with clients from NuGet.
@@ -123,7 +126,9 @@ run_basics() {
 # Runs the tests that need only the SDK. Tests with real clocks have the normal priority, and the others run beside them.
 # Arguments: the projects.
 run_with_the_sdk() {
-  local name timed
+  local name timed lanes=2
+  # Without the simulator's tests, two lanes would leave the processors idle.
+  [[ " $* " = *" $simulation "* ]] || lanes=4
   # The tests find no other program. So one that needs it fails on every machine, and not only on a new one.
   mkdir "$results/path"
   ln -s "$(command -v dotnet)" "$results/path/dotnet"
@@ -134,7 +139,7 @@ run_with_the_sdk() {
     fi
   done
   read -rd '' -a timed < <(printf '%s\n' "$@" | without "${computing_projects[@]}" "$end_to_end")
-  run_two_lanes "$needs_only_the_sdk" "${timed[@]+"${timed[@]}"}"
+  run_lanes "$lanes" "$needs_only_the_sdk" "${timed[@]+"${timed[@]}"}"
   if [[ " $* " = *" $end_to_end "* ]]; then
     run_basics &
   fi
