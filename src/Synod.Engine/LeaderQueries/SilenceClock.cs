@@ -8,6 +8,9 @@ namespace Synod.Engine.LeaderQueries;
 /// </summary>
 internal sealed class SilenceClock(IServiceHost host)
 {
+    /// <summary>The time between two records is the term divided by this.</summary>
+    private const int RecordShare = 16;
+
     /// <summary>The most time between two turns while there is something to count.</summary>
     public static readonly TimeSpan TurnEvery = TimeSpan.FromMilliseconds(250);
 
@@ -52,7 +55,7 @@ internal sealed class SilenceClock(IServiceHost host)
 
     /// <summary>
     /// Whether the leader records its counts now. It does so at the beginning of its term, and for each member that has
-    /// caught up. It also does when the term has doubled, so a restart of all members loses at most half of the term.
+    /// caught up. It also repeats them, because a successor that has just started loses the time since the last record.
     /// </summary>
     /// <param name="count">The number of leases or sessions.</param>
     public bool TakeRecordDue(int count)
@@ -62,8 +65,10 @@ internal sealed class SilenceClock(IServiceHost host)
         {
             return false;
         }
-        var term = new TimeSpan(Math.Clamp((_now - _termBegan).Ticks, RecordAfterMin.Ticks, RecordAfterMax.Ticks));
-        (_arrivals, _recordAt, _restUntil) = (arrivals, _now + term, _now + (RestForEach * count));
+        var share = (_now - _termBegan) / RecordShare;
+        _arrivals = arrivals;
+        _recordAt = _now + new TimeSpan(Math.Clamp(share.Ticks, RecordAfterMin.Ticks, RecordAfterMax.Ticks));
+        _restUntil = _now + (RestForEach * count);
         return true;
     }
 }

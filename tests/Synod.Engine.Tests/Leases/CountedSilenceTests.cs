@@ -34,7 +34,7 @@ public sealed class CountedSilenceTests
     [Fact]
     public void A_pause_counts_as_one_second_and_makes_a_record_due()
     {
-        RecordsIn(seconds: 33);
+        PassUntilLateRecord();
         Assert.False(_clock.TakeRecordDue(1));
 
         Assert.Equal(TimeSpan.FromSeconds(1), Pass(TimeSpan.FromSeconds(5)));
@@ -42,13 +42,20 @@ public sealed class CountedSilenceTests
     }
 
     [Fact]
-    public void The_counts_are_recorded_whenever_the_term_has_doubled() =>
-        Assert.Equal([0, 1, 2, 4, 8, 16], RecordsIn(seconds: 20));
+    public void The_counts_are_recorded_after_a_sixteenth_of_the_term_but_at_most_once_a_second()
+    {
+        var records = RecordsIn(seconds: 4 * 3600);
+
+        Assert.Equal([0, 1, 2, 3], records[..4]);
+        Assert.All(records.Zip(records.Skip(1)), static pair => Assert.InRange(
+            pair.Second - pair.First - Math.Clamp(pair.First / 16, 1, 600), 0, Step.TotalSeconds));
+        Assert.Equal(600, records[^1] - records[^2]);
+    }
 
     [Fact]
     public void A_member_that_has_caught_up_gets_a_record_after_the_rest_for_the_last_one()
     {
-        RecordsIn(seconds: 33);
+        PassUntilLateRecord();
         _host.Arrivals++;
         Assert.True(_clock.TakeRecordDue(count: 10_000));
 
@@ -60,7 +67,7 @@ public sealed class CountedSilenceTests
     [Fact]
     public void A_turn_that_has_lost_time_makes_a_record_due()
     {
-        RecordsIn(seconds: 33);
+        PassUntilLateRecord();
         var turn = default(TurnSilence);
 
         for (var batch = 0; batch < 5; batch++)
@@ -70,6 +77,17 @@ public sealed class CountedSilenceTests
         }
 
         Assert.True(_clock.TakeRecordDue(1));
+    }
+
+    /// <summary>Afterwards, no record is due for some seconds.</summary>
+    private void PassUntilLateRecord()
+    {
+        RecordsIn(seconds: 100);
+        while (!_clock.TakeRecordDue(1))
+        {
+            Pass(Step);
+        }
+        Pass(Step);
     }
 
     private TimeSpan Pass(TimeSpan time) => _clock.Advance(_now += time, _keeper);

@@ -60,6 +60,31 @@ public sealed class AgeTests(ITestOutputHelper output)
         }
     });
 
+    /// <summary>A leader that has just started knows only the last record, and not the time since then.</summary>
+    [Fact]
+    public void A_lease_ends_within_twice_its_time_although_each_leader_has_just_started()
+    {
+        var world = new NodeWorld(1, options: new NodeWorldOptions { Founders = 1 });
+        var tools = new OperatorTools(world, new Chance(1));
+        var lease = new TimedThing.Lease(1, TimeSpan.FromMinutes(2));
+        world.Run(async () =>
+        {
+            await tools.FoundAsync();
+            var member = tools.Members[0];
+            StoreAt Keys() => member.Process!.Find(StoreName.Keys)!;
+            Assert.True(await lease.CreateAsync(Keys()));
+            for (var terms = 0; terms < 8; terms++)
+            {
+                await world.Routines.DelayAsync(lease.TimeToLive / 4);
+                member.Stop();
+                tools.Start(member);
+                await tools.ReadyAsync(member);
+            }
+            Assert.Equal(0UL, (await lease.CountAsync(Keys()))?.Value);
+        });
+        Assert.Empty(world.Violations);
+    }
+
     /// <summary>A loop that waits for a write in each renewal can lose its last leases.</summary>
     [Fact]
     public void Leases_that_are_renewed_one_after_another_share_their_writes_after_each_change_of_leader()
