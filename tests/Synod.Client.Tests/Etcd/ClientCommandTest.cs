@@ -1,0 +1,25 @@
+using Synod.Client.Commands;
+
+namespace Synod.Client.Tests.Etcd;
+
+/// <summary>Runs client commands, and keeps what they print.</summary>
+public abstract class ClientCommandTest : IDisposable
+{
+    protected StringWriter OutputWriter { get; } = new();
+
+    protected StringWriter ErrorWriter { get; } = new();
+
+    protected string Output => OutputWriter.ToString().ReplaceLineEndings("\n");
+
+    protected string Error => ErrorWriter.ToString().ReplaceLineEndings("\n");
+
+    public void Dispose()
+    {
+        OutputWriter.Dispose();
+        ErrorWriter.Dispose();
+        GC.SuppressFinalize(this);
+    }
+
+    private protected ClientActions Actions(params Uri[] endpoints) =>
+        new(endpoints, TimeSpan.FromSeconds(30), OutputWriter, ErrorWriter);
+}
