@@ -52,3 +52,8 @@ dotnet_tool() {
 runtime_root() {
   dotnet --list-runtimes | sed -n 's|^Microsoft\.NETCore\.App 10\..* \[\(.*\)/shared/Microsoft\.NETCore\.App\]$|\1|p' | tail -n 1
 }
+
+# The runtime identifier of the SDK, such as linux-x64. Builds for other platforms can lie beside those for this one.
+sdk_platform() {
+  dotnet --info | awk '$1 == "RID:" { print $2; exit }'
+}

@@ -119,16 +119,16 @@ run_lanes() {
 
 # Real processes of the build for the runtime, with clients from NuGet.
 run_basics() {
-  local -x TESTED_SYNOD=${TESTED_SYNOD:-$(echo "$PWD"/src/Synod.Server/bin/Release/net10.0/*/synod)}
+  local -x TESTED_SYNOD=${TESTED_SYNOD:-$PWD/src/Synod.Server/bin/Release/net10.0/$(sdk_platform)/synod}
   run_test_project "$end_to_end" 0 "$end_to_end" "$basics&$needs_only_the_sdk"
 }
 
 # Runs the tests that need only the SDK. Tests with real clocks have the normal priority, and the others run beside them.
 # Arguments: the projects.
 run_with_the_sdk() {
-  local name timed lanes=2
+  local name timed lane_count=2
   # Without the simulator's tests, two lanes would leave the processors idle.
-  [[ " $* " = *" $simulation "* ]] || lanes=4
+  [[ " $* " = *" $simulation "* ]] || lane_count=4
   # The tests find no other program. So one that needs it fails on every machine, and not only on a new one.
   mkdir "$results/path"
   ln -s "$(command -v dotnet)" "$results/path/dotnet"
