@@ -139,7 +139,7 @@ run_with_the_sdk() {
     fi
   done
   read -rd '' -a timed < <(printf '%s\n' "$@" | without "${computing_projects[@]}" "$end_to_end")
-  run_lanes "$lanes" "$needs_only_the_sdk" "${timed[@]+"${timed[@]}"}"
+  run_lanes "$lane_count" "$needs_only_the_sdk" "${timed[@]+"${timed[@]}"}"
   if [[ " $* " = *" $end_to_end "* ]]; then
     run_basics &
   fi

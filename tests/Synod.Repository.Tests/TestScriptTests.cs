@@ -53,11 +53,14 @@ public sealed class TestScriptTests
     [InlineData("README.md", "Synod.Repository.Tests")]
     [InlineData("src/Synod.Other/New.cs", "Synod.Other.Tests Synod.Repository.Tests")]
     [InlineData("src/Synod.Engine/New.cs", "Synod.Engine.Tests Synod.Repository.Tests Synod.Store.Tests simulation")]
+    [InlineData("src/Synod.Store/New.cs", "Synod.Api.Tests Synod.Repository.Tests Synod.Store.Tests simulation")]
     [InlineData("tests/Synod.Simulation.Tests/New.cs", "Synod.Repository.Tests Synod.Simulation.Tests")]
-    public async Task A_quick_run_follows_the_references(string changed, string jobs)
+    public async Task A_quick_run_follows_direct_references(string changed, string jobs)
     {
         var (code, output) = await ScriptCopy.RunAsync($$"""
             {{Projects}}
+            project src Synod.Api ../Synod.Store; project tests Synod.Api.Tests ../../src/Synod.Api
+            git add .; git -c user.name=a -c user.email=a@b -c commit.gpgsign=false commit -qm second
             touch {{changed}}; ./test.sh --quick | awk '/ passed, .* s; / { print $2 }' | LC_ALL=C sort | xargs
             """);
 
