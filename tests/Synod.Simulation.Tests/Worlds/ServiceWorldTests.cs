@@ -13,4 +13,15 @@ public sealed class ServiceWorldTests(ITestOutputHelper output)
     [Fact]
     public void Transactions_and_messages_survive_a_careless_operator() =>
         TestSeeds.RunBatch(NodeWorlds.Services, output);
+
+    /// <summary>Its recovery keeps half a transfer. Then the operator restores a backup from before that.</summary>
+    [Fact]
+    [Trait("Category", "System")]
+    public void A_restore_returns_to_the_sum_from_the_time_of_its_backup()
+    {
+        var result = NodeWorlds.Services.Run(new SeedRun(778875606521));
+
+        Assert.Empty(result.Violations);
+        Assert.All(result.Situations, static situation => Assert.True(situation.Count > 0, situation.Name));
+    }
 }
