@@ -48,6 +48,8 @@ internal sealed class LeaseClient(World world)
         return renewal!.Seconds!.Value;
     }
 
+    public static void BeginRenewal(Machine machine) => machine.Life!.Node!.Submit(new Renewal());
+
     public Outcome Put(Machine machine) => Write(machine, PutSomething);
 
     public static void PutSomething(CommandWriter writer) =>

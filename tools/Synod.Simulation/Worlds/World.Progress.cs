@@ -57,15 +57,23 @@ internal sealed partial class World
     private void DemandLeasesEnd(List<Machine> nodes)
     {
         static OrderedStore StoreOf(Machine machine) => machine.Life!.Node!.State.Store;
-        var left = nodes.SelectMany(m => StoreOf(m).Leases())
-            .Select(lease => LeaseAnswer.Granted(lease.TtlSeconds).LeftMicroseconds).DefaultIfEmpty().Max();
+        var leases = nodes.SelectMany(m => StoreOf(m).Leases()).ToList();
+        var left = leases.Select(lease => LeaseAnswer.Granted(lease.TtlSeconds).LeftMicroseconds)
+            .DefaultIfEmpty().Max();
         // What the leader's clock is slow by, and what the reader's was fast by.
         var drift = Options.ClockDriftPartsPerMillion / 1e6;
         var most = TimeSpan.FromMicroseconds(left) * (1 + 2 * drift) + LeaseDelay + Options.Replica.ElectionTimeout;
-        if (!Until(most, () => nodes.All(m => m.IsWell && StoreOf(m).LeaseCount == 0)))
+        if (Until(most, () => nodes.All(m => m.IsWell && StoreOf(m).LeaseCount == 0)))
+        {
+            return;
+        }
+        if (nodes.Any(m => !m.IsWell || leases.Any(lease => StoreOf(m).TryGetLease(lease.Id, out _))))
         {
             Judges.Verdicts.Add(
                 "leases", $"not all are over {most} after the last of them was asked for: {Describe()}");
+            return;
         }
+        // These leases were granted meanwhile. A member still forwards a grant after its client has given up.
+        DemandLeasesEnd(nodes);
     }
 }
