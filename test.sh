@@ -58,4 +58,4 @@ case "$#:${1:-}" in
     run_and_sum_up project test_one_project "$project" "${2:-}"
     ;;
   *) usage >&2; exit 2 ;;
-esac
+esac; exit # Otherwise the shell would read on in this file, which can have changed during a long run.
