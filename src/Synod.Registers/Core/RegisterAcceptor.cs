@@ -282,13 +282,15 @@ internal sealed class RegisterAcceptor(
             : state.Step(self, new ConditionalAccept(accept, basis.Value), out next);
         if (next.Promised != state.Promised || next.AcceptedBallot != state.AcceptedBallot)
         {
+            // Each change of members writes all tombstones again. If that prolonged their wait, none might be removed.
+            var keepsWait = head.IsTombstone && value.SequenceEqual(register.Value) && Tombstones.Contains(key, hash);
             table.Set(key, next);
             records.Add(key, hash, next);
             if (Transactions is { HasBlocked: true })
             {
                 Transactions.Accepted(hash, _content.Transactions);
             }
-            if (Observe(key, hash, head, options.RemoveAfter))
+            if (!keepsWait && Observe(key, hash, head, options.RemoveAfter))
             {
                 records.AddExpiresSince(expiries.RunningTime(Now) + 1);
                 foreach (var ages in ExpiryStamp.IsOf(head.ExpiryStamp, accept.Ballot) ? [] : AgeCatchUps)

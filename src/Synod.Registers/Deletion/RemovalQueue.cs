@@ -36,6 +36,8 @@ internal sealed class RemovalQueue
     /// <summary>The memory of the entries.</summary>
     public long Bytes { get; private set; }
 
+    public bool Contains(ReadOnlySpan<byte> key, ulong hash) => _entries.Find(hash, key) is not null;
+
     /// <summary>Adds a register. One that waits already is due at the later of both times.</summary>
     public void Add(in EmptyRegister register, Instant due)
     {

@@ -55,6 +55,22 @@ public sealed class RemovalTests
         Assert.Equal(0, Held);
     }
 
+    /// <summary>Each change of members writes all registers again, and a deployment with new disks has many.</summary>
+    [Fact]
+    public void Members_that_change_more_often_than_a_tombstone_waits_remove_it()
+    {
+        var cluster = new TestCluster(3, new RegisterOptions { RemoveAfter = TimeSpan.FromSeconds(1) });
+        cluster.Change(1, "key", "set a");
+        cluster.Change(1, "key", "delete");
+        for (var change = 0; change < 4; change++)
+        {
+            cluster.ChangeMembers(1, 2, 3);
+            cluster.CompleteChange();
+            cluster.Pass(400);
+        }
+        Assert.All([1, 2, 3], node => Assert.Equal(0, cluster[node].Count));
+    }
+
     /// <summary>A removal can write its tombstone again. With an entry for each write, they would multiply.</summary>
     [Fact]
     public void A_tombstone_that_is_written_again_is_removed_once_after_its_last_write()
