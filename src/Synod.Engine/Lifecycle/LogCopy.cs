@@ -26,12 +26,15 @@ public sealed class LogCopy(StoreName store, StateMachineNode node)
     public StoreStatus Check() => Decide() with { AwaitsFounding = !WasActive && node.Membership.List is null };
 
     /// <summary>
-    /// Whether a group has yet to drop a removed voter that is down. Its quorum may then need all other members,
+    /// Whether the log has yet to drop a removed voter that is down. Its quorum may then need all other members,
     /// although their list in group 0 can spare one. A group that waits for a new voter is shown by that member.
     /// </summary>
+    /// <remarks>
+    /// The voter counts until the new voters have a leader. Only their promises show that their disks have the removal.
+    /// </remarks>
     private static bool CountsRemovedVoter(MemberBoard board)
     {
-        var (first, view) = (board.Followed?.List, board.RecentView);
+        var (first, view) = ((board.Followed ?? board).List, board.RecentView);
         return first is not null && (Counts(board.List!) || (view is not null && Counts(view.List)));
 
         bool Counts(MemberList list) => list.Voters.Voters.Count > first.Voters.Voters.Count

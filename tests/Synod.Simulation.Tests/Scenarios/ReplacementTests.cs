@@ -54,6 +54,29 @@ public sealed class ReplacementTests
             await tools.AwaitRemovalAsync();
         });
 
+    /// <summary>Without the removal on their disks, the two others would need three of four votes.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Members_that_are_ready_after_the_removal_of_a_dead_one_can_lose_power_and_a_disk(int wiped) =>
+        Run(1, [], async (_, tools) =>
+        {
+            var dead = tools.Members[2];
+            dead.Stop();
+            await tools.ReadyAsync(await tools.AddAsync());
+            await tools.RemoveAsync(dead);
+            await tools.ReadyAsync(tools.Members);
+
+            tools.Members.ForEach(static member => member.Stop());
+            tools.Members[wiped].Wipe();
+            tools.Members[wiped].Settings = tools.AsExisting(tools.Members[wiped]);
+            tools.Members.ForEach(member => tools.Start(member));
+
+            await tools.ReadyAsync(tools.Members);
+            await tools.ProgressAsync();
+        });
+
     [Theory]
     [MemberData(nameof(Seeds))]
     public void A_machine_may_be_switched_off_after_its_removal_although_its_successor_was_slow(ulong seed) =>
