@@ -27,6 +27,11 @@ public sealed class SliceWorldTests(ITestOutputHelper output)
         Assert.True(slices.World.Scheduler.Now < new Paxos.Instant(0) + TimeSpan.FromMinutes(1));
     }
 
+    /// <summary>In this seed, a holder learns of its grant after the lease has ended.</summary>
+    [Fact]
+    public void A_grant_without_a_whole_second_left_promises_nothing() =>
+        Assert.Empty(new SliceWorld(808904810957).Run());
+
     [Fact]
     public void One_seed_gives_one_run()
     {

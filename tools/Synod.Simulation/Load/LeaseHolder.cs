@@ -66,7 +66,11 @@ internal sealed class LeaseHolder(World world, int number, Chance chance) : Side
             if (outcome is LeaseGrantOutcome granted)
             {
                 var seconds = LeaseAnswer.Granted(granted.TtlSeconds).SecondsLeft(World.Scheduler.Now - called);
-                Judges.Leases.Alive(id, seconds, World.Scheduler.Now);
+                // An answer that comes too late for a whole second promises nothing. etcd's API fails that call.
+                if (seconds > 0)
+                {
+                    Judges.Leases.Alive(id, seconds, World.Scheduler.Now);
+                }
                 _lease = id;
                 _ttl = granted.TtlSeconds;
                 _putsLeft = Chance.Between(0, 3);
