@@ -12,9 +12,11 @@ namespace Synod.Simulation.Tests;
 public sealed class ClusterLifeTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Category", "System")]
     public void A_cluster_stays_quick_small_punctual_and_strong() => TestSeeds.RunBatch(LifeWorlds.Lives, output);
 
     [Fact]
+    [Trait("Category", "System")]
     public void A_cluster_stays_quick_small_punctual_and_strong_on_slow_links() =>
         TestSeeds.RunBatch(LifeWorlds.SlowLives, output);
 

@@ -9,6 +9,7 @@ namespace Synod.Simulation.Tests;
 public sealed class PlacedLifeTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Category", "System")]
     public void No_move_of_three_to_eight_members_costs_a_copy_or_a_request() =>
         TestSeeds.RunBatch(LifeWorlds.ThreeCopies, output);
 

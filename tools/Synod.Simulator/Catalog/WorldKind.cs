@@ -6,7 +6,7 @@ namespace Synod.Simulator.Catalog;
 /// <param name="Simulate">Runs one seed, and counts the situations that the kind exists for.</param>
 internal sealed record WorldKind(string Name, string Summary, Func<SeedRun, SeedResult> Simulate)
 {
-    /// <summary>The seeds that <c>./test.sh</c> runs. Together they must reach every situation.</summary>
+    /// <summary>The seeds that the tests run. Together they must reach every situation.</summary>
     public required SeedRange Batch { get; init; }
 
     /// <summary>Its part of the processor time of a soak, relative to the other kinds.</summary>
