@@ -16,8 +16,11 @@ namespace Synod.Registers.Changes;
 internal sealed class PreparedBallots(NodeId self, uint incarnation)
 {
     private const int BucketEntries = 8;
+    private const int PageEntries = 512;
+    private const int Entries = 1 << 18;
 
-    private readonly ulong[] _rounds = new ulong[1 << 18];
+    /// <summary>A page is allocated at its first use, because a store with few registers needs few of them.</summary>
+    private readonly ulong[]?[] _pages = new ulong[Entries / PageEntries][];
     private ulong _highest;
     private ulong _discardedUpTo;
 
@@ -53,6 +56,10 @@ internal sealed class PreparedBallots(NodeId self, uint incarnation)
         return true;
     }
 
-    private Span<ulong> BucketOf(ulong hash) =>
-        _rounds.AsSpan((int)(hash % (ulong)_rounds.Length) / BucketEntries * BucketEntries, BucketEntries);
+    private Span<ulong> BucketOf(ulong hash)
+    {
+        var (page, entry) = Math.DivRem((int)(hash % Entries), PageEntries);
+        var rounds = _pages[page] ??= new ulong[PageEntries];
+        return rounds.AsSpan(entry / BucketEntries * BucketEntries, BucketEntries);
+    }
 }
