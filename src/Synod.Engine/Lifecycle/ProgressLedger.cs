@@ -138,21 +138,15 @@ public sealed class ProgressLedger(NodeId self, ulong run, Func<MemberList?> mem
     /// <summary>Compares the journals with all that is known of them. Group 0 must have recovered.</summary>
     public void Judge()
     {
-        foreach (var store in _stores.Values.Where(static store => store.From is not null))
+        foreach (var store in _stores.Values)
         {
-            var saved = store.Seen.GetValueOrDefault(self);
-            foreach (var claim in _claims.Values.SelectMany(static claims => claims).Append(saved))
+            if (store.From is not null && ClaimAheadOf(store) is { } claim)
             {
-                // A directory without a list can be a copy from before the founding. Its identity is evidence enough.
-                if (OwnOf(store, members()?.Origin ?? claim.Origin).IsBehind(claim))
-                {
-                    // The verdict is saved. Otherwise the next start could miss the peer, or have overtaken its number.
-                    var verdict = claim with { UpTo = ulong.MaxValue };
-                    store.IsUnsaved |= saved != verdict;
-                    store.Seen[self] = verdict;
-                    WentBack ??= store.Name;
-                    break;
-                }
+                // The verdict is saved. Otherwise the next start could miss the peer, or have overtaken its number.
+                var verdict = claim with { UpTo = ulong.MaxValue };
+                store.IsUnsaved |= store.Seen.GetValueOrDefault(self) != verdict;
+                store.Seen[self] = verdict;
+                WentBack ??= store.Name;
             }
         }
     }
@@ -168,6 +162,26 @@ public sealed class ProgressLedger(NodeId self, ulong run, Func<MemberList?> mem
         var list = members();
         return JournalProgress.Write(
             [.. changed.Seen.Values.Where(entry => entry.Member == self || list?.Find(entry.Member) is not null)]);
+    }
+
+    /// <summary>A claim of a peer, or the saved verdict, that names records which the store lacks.</summary>
+    private JournalProgress? ClaimAheadOf(Store store)
+    {
+        var origin = members()?.Origin;
+        foreach (var claims in _claims.Values)
+        {
+            foreach (ref readonly var claim in claims.AsSpan())
+            {
+                if (IsAhead(claim))
+                {
+                    return claim;
+                }
+            }
+        }
+        return store.Seen.TryGetValue(self, out var verdict) && IsAhead(verdict) ? verdict : null;
+
+        // A directory without a list can be a copy from before the founding. Its identity is evidence enough.
+        bool IsAhead(in JournalProgress claim) => OwnOf(store, origin ?? claim.Origin).IsBehind(claim);
     }
 
     private JournalProgress OwnOf(Store store, ulong origin) =>
