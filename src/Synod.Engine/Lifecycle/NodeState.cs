@@ -60,8 +60,18 @@ public sealed record NodeState(
             : troubled.Count == 0 ? (NodePhase.Ready, null)
             : (troubled.TrueForAll(static store => store.Condition == StoreCondition.Incomplete)
                 ? NodePhase.Joining : NodePhase.Degraded, string.Join("; ", troubled));
-        return new NodeState(phase, problem, stores, FailuresOf(list, board, self, phase));
+        var failures = board.Groups.Prepend(board).Min(log => FailuresBeforeChange(list, log));
+        return new NodeState(phase, problem, stores, Math.Min(failures, FailuresOf(list, board, self, phase)));
     }
+
+    /// <summary>
+    /// A log needs the voters of its last leader until those of the list have one. A group may not have followed the
+    /// list yet, and a power failure can take any log back to these voters.
+    /// </summary>
+    private static int FailuresBeforeChange(MemberList list, MemberBoard log) =>
+        log.RecentView?.List.Voters is { } led && !led.Voters.SequenceEqual(list.Voters.Voters)
+            ? BeyondMajority(led, [.. log.ReadyVoters.Union(log.BeforeChange ?? [])])
+            : int.MaxValue;
 
     /// <summary>
     /// An added voter counts for the majority before its copies are complete, if the earlier voters have enough.
@@ -83,10 +93,10 @@ public sealed record NodeState(
             board.BeforeChange is null && board.View?.List.Number == list.Number
                 ? []
                 : list.Voters.Voters.Where(voter => !before.IsVoter(voter) && catalogue.IsRunningOn(voter));
-
-        static int BeyondMajority(Configuration voters, List<NodeId> members) =>
-            Math.Max(0, members.Count(voters.IsVoter) - (voters.Voters.Count / 2) - 1);
     }
+
+    private static int BeyondMajority(Configuration voters, List<NodeId> members) =>
+        Math.Max(0, members.Count(voters.IsVoter) - (voters.Voters.Count / 2) - 1);
 
     /// <summary>Whether a member counts as ready without a vote.</summary>
     /// <param name="first">The board of group 0.</param>

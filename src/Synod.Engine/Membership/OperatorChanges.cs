@@ -7,11 +7,21 @@ namespace Synod.Engine.Membership;
 /// Carries out the changes of members that operators ask this node for, one at a time. A proposal is a complete list
 /// with the next number, so it can be sent any number of times. It has lost when another list gets that number.
 /// </summary>
+/// <remarks>
+/// An operator may switch a member off as soon as its removal is answered. So that answer waits until each log has a
+/// leader without the member. Only the promises of the new voters show that their disks have the removal.
+/// </remarks>
 internal sealed class OperatorChanges(NodeContext node, Action<Instant, MemberList> propose)
 {
+    /// <summary>
+    /// Other groups delay the answer to a removal for so many election timeouts. They can need the member for longer.
+    /// </summary>
+    private const int GroupTimeoutsMax = 2;
+
     private MemberChangeRequest? _request;
     private Instant _since;
     private MemberList? _proposed;
+    private ChosenRemoval? _removal;
 
     /// <summary>The log has reached a new configuration.</summary>
     public void Chosen(MemberList list)
@@ -21,7 +31,11 @@ internal sealed class OperatorChanges(NodeContext node, Action<Instant, MemberLi
             return;
         }
         _proposed = null;
-        if (list.RequestId == proposed.RequestId)
+        if (list.RequestId == proposed.RequestId && _request!.Change is RemoveMember remove)
+        {
+            _removal = new ChosenRemoval(list, list.Members.Last(m => m.PublicId == remove.PublicId).Id);
+        }
+        else if (list.RequestId == proposed.RequestId)
         {
             End().Done(list);
         }
@@ -43,7 +57,11 @@ internal sealed class OperatorChanges(NodeContext node, Action<Instant, MemberLi
         {
             return;
         }
-        if (now - _since >= node.Options.RequestTimeout)
+        if (_removal is { } removal)
+        {
+            AwaitNewVoters(now, removal, view);
+        }
+        else if (now - _since >= node.Options.RequestTimeout)
         {
             Fail(_proposed is null ? Failure.NoLeader : Failure.TimedOut);
         }
@@ -55,13 +73,44 @@ internal sealed class OperatorChanges(NodeContext node, Action<Instant, MemberLi
 
     public void Stop()
     {
-        if (_request is not null)
+        if (_removal is { } removal && HasDropped(node.Members, removal.Member))
         {
-            Fail(_proposed is null ? Failure.NotServing : Failure.Stopped);
+            End().Done(removal.List); // A removed node can stop before it hears the new leader.
+        }
+        else if (_request is not null)
+        {
+            Fail(_proposed is null && _removal is null ? Failure.NotServing : Failure.Stopped);
         }
         while (node.Queues.MemberChanges.TryTake(out var request))
         {
             request.Fail(Failure.NotServing);
+        }
+    }
+
+    /// <summary>Only a leader of the new voters drops a member from the list.</summary>
+    private static bool HasDropped(MemberBoard log, NodeId member) => log.List?.Find(member) is null;
+
+    private static bool MayNeed(MemberBoard group, NodeId member) =>
+        !HasDropped(group, member) && group.RecentView?.List.Find(member) is { Role: not MemberRole.Leaving };
+
+    private void AwaitNewVoters(Instant now, ChosenRemoval removal, MembershipView? view)
+    {
+        if (view is not null)
+        {
+            removal.StoredAt ??= now;
+        }
+        var isOverdue = now - _since >= node.Options.RequestTimeout;
+        if (removal.StoredAt is not { } storedAt)
+        {
+            if (isOverdue)
+            {
+                Fail(Failure.TimedOut);
+            }
+        }
+        else if (isOverdue || now - storedAt >= node.Options.Replica.ElectionTimeout * GroupTimeoutsMax
+            || !node.Members.Groups.Any(group => MayNeed(group, removal.Member)))
+        {
+            End().Done(removal.List);
         }
     }
 
@@ -91,7 +140,13 @@ internal sealed class OperatorChanges(NodeContext node, Action<Instant, MemberLi
     private MemberChangeRequest End()
     {
         var request = _request!;
-        (_request, _proposed) = (null, null);
+        (_request, _proposed, _removal) = (null, null, null);
         return request;
+    }
+
+    private sealed record ChosenRemoval(MemberList List, NodeId Member)
+    {
+        /// <summary>When this node first knew a leader of the new voters in group 0.</summary>
+        public Instant? StoredAt { get; set; }
     }
 }
