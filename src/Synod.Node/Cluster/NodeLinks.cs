@@ -20,6 +20,7 @@ internal sealed class NodeLinks : IAsyncDisposable
 {
     private readonly IActor _thread;
     private readonly ILogger _log;
+    private readonly NodeId _self;
     private SharedLinks? _shared;
     private FirstGroupLinks? _first;
     private MemberBoard? _board;
@@ -29,6 +30,7 @@ internal sealed class NodeLinks : IAsyncDisposable
         NodeFault fault)
     {
         (_thread, _log) = (setup.Machine.CreateActor("links", now => _shared!.Turn(now), fault.ActorFailed), setup.Log);
+        _self = record.Node;
         Copies = new WaitingCopies(setup.Machine, () => _board?.List, setup.Settings.ElectionTimeout);
         var connections = setup.Network.OpenLinks(new LinkSettings(
             setup.Settings.Name, record, memory, ToOwner(keys.WakeCore, _thread.Wake),
@@ -61,7 +63,7 @@ internal sealed class NodeLinks : IAsyncDisposable
     {
         _shared = new SharedLinks(Reports, Peers.Limits.ReceiveBytesMax, _thread.Wake)
         {
-            PeerLacksGroup = ReportLackingPeer,
+            PeerLacksGroup = (peer, number) => ReportLackingPeer(peer, number, identity),
             Members = () => _board!.List,
         };
         return _first = new FirstGroupLinks(_shared, identity, wakeCore, _thread.Start);
@@ -92,9 +94,13 @@ internal sealed class NodeLinks : IAsyncDisposable
     }
 
     /// <summary>Such a peer looks healthy, so the missing copy would show only when another member fails.</summary>
-    private void ReportLackingPeer(NodeId peer, uint number)
+    private void ReportLackingPeer(NodeId peer, uint number, DataIdentity ownDirectory)
     {
-        if (_board!.Catalogue.Stores.FirstOrDefault(store => store.Number == number) is { } lacked)
+        if (_board!.List?.Names(_self, ownDirectory) != true)
+        {
+            return; // Peers do not answer a directory that the list does not name, also if they have the store.
+        }
+        if (_board.Catalogue.Stores.FirstOrDefault(store => store.Number == number) is { } lacked)
         {
             _log.PeerLacksData(_board.List?.Find(peer)?.Name ?? peer.ToString(), $"the store {lacked}");
         }

@@ -10,7 +10,14 @@ namespace Synod.Node.Strength;
 /// <summary>Decides what keeps the stores below full strength. Status, console and metrics only show it.</summary>
 internal static class StrengthRules
 {
+    private const string RemedyWithoutLeader =
+        "It needs a leader first. If a majority has new disks, none comes: run synod recover on a member that has kept "
+        + "its data, or synod restore.";
+
     /// <summary>Learners and removed members do not count, because no quorum needs them.</summary>
+    public static bool ShouldVote(MemberEntry member) => member.Role is MemberRole.Voter or MemberRole.Joining;
+
+    /// <summary>The weaknesses of the members that should vote, and those of the whole cluster.</summary>
     /// <param name="members">The members of the cluster.</param>
     /// <param name="votersWanted">With discovery, the voters that the cluster should have; otherwise 0.</param>
     /// <param name="stores">The stores of the cluster, the keys first.</param>
@@ -20,9 +27,14 @@ internal static class StrengthRules
         IReadOnlyList<MemberEntry> members, int votersWanted, IReadOnlyList<string> stores,
         Func<MemberEntry, IReadOnlyList<CopyReport>?> reportsOf, string? delaysChanges = null)
     {
-        var counted = members.Where(static member => member.Role is MemberRole.Voter or MemberRole.Joining).ToList();
+        var counted = members.Where(ShouldVote).ToList();
         var ifLost = votersWanted > 0 ? "start a new instance" : "run synod member replace";
         var found = counted.SelectMany(member => OfMember(member, stores, reportsOf(member), ifLost)).ToList();
+        if (HasNoLeader(stores[0], counted.SelectMany(member => reportsOf(member) ?? [])))
+        {
+            found = found.ConvertAll(
+                static each => each.Cause == "incomplete" ? each with { Remedy = RemedyWithoutLeader } : each);
+        }
         if (counted.Count < votersWanted)
         {
             var problem = string.Create(CultureInfo.InvariantCulture, $"only {counted.Count} of {votersWanted} voters");
@@ -73,6 +85,12 @@ internal static class StrengthRules
     public static Weakness OfMissingLink(MemberEntry one, MemberEntry other, IReadOnlyList<string> stores) => new(
         stores, one.ToString(), "no_link", $"it has no connection to {other}, although both run",
         "Check the network and the certificates between these two members. Their logs have the reason.");
+
+    private static bool HasNoLeader(string store, IEnumerable<CopyReport> reports)
+    {
+        var conditions = reports.Where(each => each.Store == store).Select(static each => each.Condition).ToList();
+        return conditions.Contains(StoreCondition.Unavailable) && !conditions.Contains(StoreCondition.Ready);
+    }
 
     private static IEnumerable<Weakness> OfMember(
         MemberEntry member, IReadOnlyList<string> stores, IReadOnlyList<CopyReport>? reports, string ifLost)

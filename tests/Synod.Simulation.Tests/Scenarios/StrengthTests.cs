@@ -1,4 +1,5 @@
 using Synod.Engine.Lifecycle;
+using Synod.Node.Logging;
 using Synod.Simulation.Disk;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Life;
@@ -21,6 +22,25 @@ public sealed class StrengthTests
             await AllSayAsync(tools, "keys group registers on n3: down");
             tools.Start(tools.Members[2]);
             await AllSayAsync(tools, "");
+        });
+
+    [Fact]
+    public void After_the_loss_of_two_disks_all_advice_leads_to_the_survivor() =>
+        Run(1, [StoreName.Registers], static async (world, tools) =>
+        {
+            var survivor = tools.Members[0].Process!.Life.Health;
+            foreach (var member in tools.Members[1..])
+            {
+                member.Stop();
+                member.Wipe();
+                member.Settings = tools.AsExisting(member);
+            }
+            tools.Members[1..].ForEach(member => tools.Start(member, [StoreName.Registers]));
+            await world.Routines.DelayAsync(30_000);
+
+            Assert.Equal(0, world.TimesLogged(nameof(NodeLog.PeerLacksData)));
+            Assert.Contains(survivor.Weaknesses, static weakness => weakness.Cause == "incomplete");
+            Assert.All(survivor.Weaknesses, static weakness => Assert.Contains("synod recover", weakness.Remedy));
         });
 
     [Fact]
