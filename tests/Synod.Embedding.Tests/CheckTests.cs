@@ -28,6 +28,7 @@ public sealed class CheckTests : IDisposable
 
         await host.StopAsync();
         Assert.Contains($"it listens without TLS on {url}.", output.ToString(), StringComparison.Ordinal);
+        Assert.Contains("the cluster has only one voter", output.ToString(), StringComparison.Ordinal);
         Assert.Equal(1, exitCode);
     }
 

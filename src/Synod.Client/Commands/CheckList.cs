@@ -35,6 +35,13 @@ internal sealed class CheckList(
             {
                 await error.WriteLineAsync($"synod: {failure}").ConfigureAwait(false);
             }
+            if (json)
+            {
+                // A program that reads only the output would take an empty one for a good result.
+                var finding = new Finding(
+                    "unchecked", "", string.Join("; ", _failures.Distinct()), "Remove that cause, and check again.");
+                await output.WriteLineAsync(Json(finding)).ConfigureAwait(false);
+            }
             return ExitCode.Failed;
         }
         var findings = all.FindAll(finding => !ignored.Contains(finding.Check));

@@ -35,7 +35,9 @@ internal sealed class StatusTable(
         }
         foreach (var row in rows.Where(row => row.Failure is not null))
         {
-            await error.WriteLineAsync("synod: " + row.Failure).ConfigureAwait(false);
+            var isNamed = row.Endpoint is null || row.Failure!.Contains(row.Address, StringComparison.Ordinal);
+            var line = isNamed ? $"synod: {row.Failure}" : $"synod: {row.Address}: {row.Failure}";
+            await error.WriteLineAsync(line).ConfigureAwait(false);
         }
         return rows.All(row => row.Failure is null) ? ExitCode.Ok : ExitCode.Failed;
     }

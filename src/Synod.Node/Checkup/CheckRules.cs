@@ -7,6 +7,9 @@ namespace Synod.Node.Checkup;
 /// </summary>
 internal static class CheckRules
 {
+    /// <summary>With fewer voters, a majority needs all of them.</summary>
+    private const int VotersMin = 3;
+
     /// <summary>An election needs two writes within its timeout, and fails on disks that are twice as slow.</summary>
     private static readonly TimeSpan SlowWrite = TimeSpan.FromMilliseconds(200);
 
@@ -21,7 +24,7 @@ internal static class CheckRules
         var reported = cluster.Members.Where(static member => member.Facts is not null).ToList();
         IEnumerable<Finding> all =
         [
-            .. OfWeaknesses(cluster), .. OfAlarms(cluster), .. Warnings(cluster.Members),
+            .. OfWeaknesses(cluster), .. OfAlarms(cluster), .. OfSize(cluster), .. Warnings(cluster.Members),
             .. reported.SelectMany(member => OfCertificates(member.Name, member.Facts!, cluster.Now)),
             .. reported.SelectMany(static member => OfMachine(member.Name, member.Facts!)),
             .. reported.SelectMany(static member => OfSettings(member.Name, member.Facts!)),
@@ -73,6 +76,18 @@ internal static class CheckRules
         select new Finding(
             "alarm", "", $"the alarm {kind} is raised, so writes are refused",
             "Remove the cause that the log names, and run etcdctl alarm disarm if the alarm stays.");
+
+    /// <summary>Otherwise the removal of a dead member would end all findings, although nothing replaces it.</summary>
+    private static IEnumerable<Finding> OfSize(ClusterFacts cluster)
+    {
+        if (cluster.Voters < VotersMin && cluster.Weaknesses.All(static weakness => weakness.Cause != "few_voters"))
+        {
+            var voters = cluster.Voters == 1 ? "one voter" : "two voters";
+            yield return new(
+                "few_voters", "", $"the cluster has only {voters}, so it cannot take a failure",
+                "Add members until it has three voters.");
+        }
+    }
 
     private static IEnumerable<Finding> OfCertificates(string member, MemberFacts facts, DateTimeOffset now)
     {

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Synod.Engine;
 using Synod.Node.Logging;
 using Synod.Node.Stores;
+using Synod.Node.Strength;
 
 namespace Synod.Node.Checkup;
 
@@ -23,6 +24,7 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
         new ClusterFacts(context.Machine.Time.GetUtcNow(), Members(OwnFacts()))
         {
             NeedsLogin = context.Keys.NeedsLogin,
+            Voters = _keys.Membership.List?.Members.Count(StrengthRules.ShouldVote),
             Weaknesses = health.Weaknesses,
             Alarms =
             [

@@ -124,6 +124,20 @@ public sealed class StatusActionTests : ClientCommandTest
         await using var server = await TestServer.StartAsync(page: "{}");
         Assert.Equal(1, await Actions(server.Endpoint).CheckAsync(json: true, [], default));
         Assert.EndsWith("synod: the cluster was not checked\n", Error, StringComparison.Ordinal);
+        Assert.StartsWith("""{"check":"unchecked",""", Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_refusal_of_a_member_is_printed_with_its_address()
+    {
+        await using var server = await TestServer.StartAsync(async context =>
+        {
+            await TestServer.ReadMessageAsync(context);
+            TestServer.End(context, 9, "not part of a cluster");
+            return true;
+        });
+        Assert.Equal(1, await Actions(server.Endpoint).StatusAsync(json: false, default));
+        Assert.StartsWith($"synod: {server.Endpoint.Authority}: ", Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -83,6 +83,17 @@ public sealed class CheckRulesTests
             "down", "n3", "it is silent");
     }
 
+    [Fact]
+    public void A_cluster_that_is_too_small_for_a_failure_is_listed_once()
+    {
+        var cluster = ClusterWith(Sound) with { Voters = 2 };
+        AssertOnly(cluster, "few_voters", "", "only two voters");
+        AssertOnly(
+            cluster with { Weaknesses = [new Weakness(["keys"], "", "few_voters", "2 of 3", "Start one.")] },
+            "few_voters", "", "2 of 3");
+        Assert.Empty(CheckRules.Findings(cluster with { Voters = 3 }));
+    }
+
     private static ClusterFacts ClusterWith(CheckedMember third) =>
         new(Now, [Sound, Sound with { Name = "n2" }, third with { Name = "n3" }]) { NeedsLogin = true };
 
