@@ -100,8 +100,7 @@ internal static class BackupCommands
             CommandAudit.Done(parsed, node.Name, "restore", AuditObject.Of("file", path));
             return Print(
                 parsed, summary,
-                $"{node.DataDirectory} is member {node.Name} of a new cluster. Restore all members from the same file, "
-                + "then start them with synod serve, the same settings and --initial-cluster-state existing.");
+                $"{node.DataDirectory} is member {node.Name} of a new cluster. {RestoreOptions.NextSteps}");
         });
         return command;
     }

@@ -7,6 +7,11 @@ namespace Synod.Server.Commands;
 /// <summary>The options of the commands that create a member of a new cluster from saved data.</summary>
 internal sealed class RestoreOptions
 {
+    public const string NextSteps =
+        "Restore all members from the same file. Wait until the leases and sessions of the old cluster have run out, "
+        + "because later locks are forgotten. Then start the members with synod serve, the same settings and "
+        + "--initial-cluster-state existing.";
+
     private readonly Option<long> _skip = SkipOption();
     private readonly FounderOptions _founder;
 

@@ -120,8 +120,7 @@ internal static class SnapshotCommand
                 + string.Create(
                     CultureInfo.InvariantCulture,
                     $"with {snapshot.State.Keys} keys and {snapshot.State.Leases} leases. ")
-                + "Restore all members from the same file, then start them with synod serve, the same settings and "
-                + "--initial-cluster-state existing.");
+                + RestoreOptions.NextSteps);
             return SynodCommandLine.ExitCodeDone;
         });
         return command;
