@@ -120,7 +120,8 @@ internal sealed class ClusterJoin(NodeSetup setup, ClusterInquiry inquiry)
         var joiner = await AwaitPlaceAsync(null, needsQuorum: false, refusal, cancellation);
         if (!_machine.Files.IsInMemory && DamagedFiles.AreIn(_machine.Files, files.Path))
         {
-            MoveAllAside(files); // It was started as a founder by mistake, or has lost its identity.
+            setup.Log.FilesAreForeign();
+            MoveAllAside(files);
         }
         return NodeDirectory.Open(_machine, files, joiner);
     }

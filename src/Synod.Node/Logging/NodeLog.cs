@@ -258,6 +258,13 @@ internal static partial class NodeLog
     public static partial void DamageFound(this ILogger log, string damage);
 
     [LoggerMessage(
-        LogLevel.Warning, "moved the old files to {Path}; check the disk, and delete them when this node votes again")]
+        LogLevel.Warning,
+        "the data directory is not that of a member: it was prepared for another cluster, or has lost its identity")]
+    public static partial void FilesAreForeign(this ILogger log);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "moved the old files to {Path}; check the disk if they are damaged, and delete them when this node votes "
+        + "again")]
     public static partial void FilesMovedAside(this ILogger log, string path);
 }

@@ -33,9 +33,10 @@ internal static class InitCommand
             var node = options.ReadNode(parsed);
             Prepare(node);
             CommandAudit.Done(parsed, node.Name, "init", AuditObject.Of("directory", node.DataDirectory));
+            var founders = string.Join(", ", node.InitialCluster.Select(static member => member.Name));
             parsed.InvocationConfiguration.Output.WriteLine(
-                $"{node.DataDirectory} is member {node.Name} of a new cluster. Prepare all founders, then start them "
-                + "with synod serve, the same settings and --initial-cluster-state existing.");
+                $"{node.DataDirectory} is member {node.Name} of a new cluster. Prepare all founders ({founders}), then "
+                + "start them with synod serve, the same settings and --initial-cluster-state existing.");
             return SynodCommandLine.ExitCodeDone;
         });
         return command;
