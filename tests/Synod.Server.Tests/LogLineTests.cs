@@ -40,6 +40,21 @@ public sealed class LogLineTests
         Assert.Equal(["Put"], output.ToString().Split("action=")[1..].Select(static rest => rest.Trim()));
     }
 
+    [Theory]
+    [InlineData("Synod.Engine", "n1 leading")]
+    [InlineData("Synod.Group.zookeeper", "n1 leading store=zookeeper")]
+    public void A_line_of_a_further_log_names_its_store(string category, string end)
+    {
+        using var output = new StringWriter();
+        using (var writer = new LogWriter(output))
+        {
+            using var loggers =
+                new NodeLoggerProvider("n1", LogFormat.Text, LogLevel.Information, TimeProvider.System, writer);
+            loggers.CreateLogger(category).Log(LogLevel.Warning, default, "leading", null, static (text, _) => text);
+        }
+        Assert.EndsWith(end, output.ToString().TrimEnd(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Only_a_fatal_fault_shows_its_stack()
     {

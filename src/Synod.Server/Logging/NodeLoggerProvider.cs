@@ -11,6 +11,9 @@ internal sealed class NodeLoggerProvider(
     /// <summary>ASP.NET Core logs every connection as Information, so only its warnings are logged.</summary>
     private const string FrameworkPrefix = "Microsoft.";
 
+    /// <summary>Each further log has elections and lists of members of its own, so its lines name its store.</summary>
+    private const string GroupPrefix = "Synod.Group.";
+
     /// <summary>Creates a logger factory with this provider.</summary>
     public static ILoggerFactory CreateFactory(ServeOptions options, LogWriter writer)
     {
@@ -27,14 +30,17 @@ internal sealed class NodeLoggerProvider(
     public ILogger CreateLogger(string categoryName) => new NodeLogger(
         this, categoryName.StartsWith(FrameworkPrefix, StringComparison.Ordinal) && least > LogLevel.Debug
             ? LogLevel.Warning : least,
-        isAudit: categoryName == AuditTrail.Category);
+        isAudit: categoryName == AuditTrail.Category,
+        suffix: categoryName.StartsWith(GroupPrefix, StringComparison.Ordinal)
+            ? $" store={categoryName[GroupPrefix.Length..]}"
+            : "");
 
     /// <inheritdoc/>
     public void Dispose()
     {
     }
 
-    private sealed class NodeLogger(NodeLoggerProvider provider, LogLevel least, bool isAudit) : ILogger
+    private sealed class NodeLogger(NodeLoggerProvider provider, LogLevel least, bool isAudit, string suffix) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
@@ -47,7 +53,7 @@ internal sealed class NodeLoggerProvider(
         {
             if (IsEnabled(logLevel))
             {
-                var message = formatter(state, exception);
+                var message = formatter(state, exception) + suffix;
                 provider.Write(
                     logLevel, isAudit ? message : LogLine.WithoutAction(message),
                     state as IEnumerable<KeyValuePair<string, object?>>, exception);
