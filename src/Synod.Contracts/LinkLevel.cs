@@ -1,45 +1,53 @@
 namespace Synod.Contracts;
 
 /// <summary>
-/// The feature levels of the handshake. A level says which packets a process understands. An older process would refuse
-/// a peer that sends it newer ones.
+/// The levels of the handshake. A level says which packets a process understands. A release runs only beside its
+/// predecessor (decision 0095), so every connected peer has at least the level <see cref="Predecessor"/>.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class LinkLevel
 {
-    /// <summary>The registers understand conditional Accepts.</summary>
-    public const uint ConditionalAccepts = 2;
-
-    /// <summary>The registers answer questions for the age of a time to live.</summary>
-    public const uint Ages = 3;
-
-    /// <summary>The members report their stores to each other.</summary>
-    public const uint Stores = 4;
-
-    /// <summary>Each lane begins with a report of how far the journals of both members have come.</summary>
-    public const uint Progress = 5;
-
-    /// <summary>The registers answer questions for the digests of their keys.</summary>
-    public const uint Digests = 6;
-
-    /// <summary>The members relay messages of clients, and run the scripts of Redis clients with libraries.</summary>
-    public const uint Relay = 7;
-
-    /// <summary>Only the commands of locks change a lock's expiry, and scripts convert as in Redis.</summary>
-    public const uint LockExpiry = 8;
-
-    /// <summary>The members send each other the values that are damaged on their disks.</summary>
-    public const uint Values = LockExpiry;
-
-    /// <summary>The members confirm what they receive, and an Accept can name a known value by its ballot.</summary>
-    public const uint Flow = LockExpiry;
-
-    /// <summary>The members report their shares of the chunks.</summary>
-    public const uint Placement = LockExpiry;
+    /// <summary>The level of the last release. The handshake refuses a peer with a lower one.</summary>
+    public const uint Predecessor = 8;
 
     /// <summary>The report of a member has its clock, and the facts that <c>synod check</c> needs.</summary>
     public const uint Facts = 9;
 
     /// <summary>The level of this version of Synod.</summary>
     public const uint Own = Facts;
+
+    /// <summary>The release that has the level <see cref="Predecessor"/>.</summary>
+    internal const string PredecessorRelease = "0.3.0";
+
+    // The names below stay only because they are released. Every peer has these features.
+
+    /// <summary>Unused: the first level with conditional Accepts, and that of release 0.1.0.</summary>
+    public const uint ConditionalAccepts = 2;
+
+    /// <summary>Unused: the first level with questions for the age of a time to live.</summary>
+    public const uint Ages = 3;
+
+    /// <summary>Unused: the first level with reports of stores.</summary>
+    public const uint Stores = 4;
+
+    /// <summary>Unused: the first level with reports of how far the journals have come.</summary>
+    public const uint Progress = 5;
+
+    /// <summary>Unused: the first level with digests of registers.</summary>
+    public const uint Digests = 6;
+
+    /// <summary>Unused: the first level with relayed messages, and that of release 0.2.0.</summary>
+    public const uint Relay = 7;
+
+    /// <summary>Unused: the first level with locks whose expiry only their own commands change.</summary>
+    public const uint LockExpiry = 8;
+
+    /// <summary>Unused: the first level with the repair of damaged values.</summary>
+    public const uint Values = 8;
+
+    /// <summary>Unused: the first level with flow control.</summary>
+    public const uint Flow = 8;
+
+    /// <summary>Unused: the first level with reports of the shares of chunks.</summary>
+    public const uint Placement = 8;
 }

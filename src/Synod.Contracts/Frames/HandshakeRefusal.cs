@@ -39,6 +39,9 @@ public enum RefusalKind
 
     /// <summary>The other node refused.</summary>
     ByPeer,
+
+    /// <summary>The other node runs a release before the predecessor of this one.</summary>
+    OldRelease,
 }
 
 /// <summary>The refusal of a connection.</summary>

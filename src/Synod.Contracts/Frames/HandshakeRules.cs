@@ -50,7 +50,7 @@ public sealed class HandshakeRules(PeerLinkOptions options, Func<NodeId, bool> i
         }
         return hello.Lane > (byte)PeerLane.Bulk
             ? new HandshakeRefusal(RefusalKind.UnknownLane, $"this version has no lane {hello.Lane}")
-            : null;
+            : CheckRelease(hello);
     }
 
     /// <summary>Checks the Hello with which the other node answered. Returns null if it is accepted.</summary>
@@ -65,7 +65,7 @@ public sealed class HandshakeRules(PeerLinkOptions options, Func<NodeId, bool> i
         }
         var isMeant = hello.From == peer.Number && hello.To == options.Self.Number && hello.Lane == (byte)lane;
         return isMeant
-            ? null
+            ? CheckRelease(hello)
             : new HandshakeRefusal(
                 RefusalKind.WrongNode,
                 $"{OwnName} connected to the address of {options.NameOf(peer)}, but {NameOf(hello.From)} answered; "
@@ -78,6 +78,15 @@ public sealed class HandshakeRules(PeerLinkOptions options, Func<NodeId, bool> i
         options.Identity.Bits);
 
     private string NameOf(uint number) => options.NameOf(new NodeId(number));
+
+    /// <summary>No other code checks for such a peer. It would refuse or misread the packets of this node.</summary>
+    private HandshakeRefusal? CheckRelease(in Hello hello) => hello.FeatureLevel >= LinkLevel.Predecessor
+        ? null
+        : new HandshakeRefusal(
+            RefusalKind.OldRelease,
+            $"{NameOf(hello.From)} runs a release of Synod before {LinkLevel.PredecessorRelease}, which is too old for "
+            + $"{OwnName}; upgrade release by release, with all members on {LinkLevel.PredecessorRelease} first, or "
+            + "stop all members and upgrade them at once");
 
     private HandshakeRefusal? CheckCluster(in Hello hello) => hello.ClusterId == options.ClusterId
         ? null

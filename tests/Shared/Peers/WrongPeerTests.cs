@@ -23,6 +23,34 @@ public sealed class WrongPeerTests
         Assert.DoesNotContain(called.Events.Concat(caller.Events), e => e.Kind == PeerEventKind.LinkUp);
     }
 
+    /// <summary>Member 1 connects, so the two cases cover both ends of the handshake.</summary>
+    [Checklist("46")]
+    [Theory]
+    [InlineData(1u, 2u)]
+    [InlineData(2u, 1u)]
+    public async Task A_release_before_the_predecessor_is_refused_and_both_ends_log_the_way(uint old, uint present)
+    {
+        await using var world = new PeerWorld();
+        StartPair(world, old, LinkLevel.Predecessor - 1);
+        var (refusing, refused) = (world[present], world[old]);
+        var reason = $"n{old} runs a release of Synod before 0.3.0, which is too old for n{present}; upgrade release "
+            + "by release, with all members on 0.3.0 first, or stop all members and upgrade them at once";
+        world.Until("both ends know", () => refusing.Log.CountOf(reason) > 0 && refused.Log.CountOf(reason) > 0);
+        Assert.DoesNotContain(refusing.Events.Concat(refused.Events), e => e.Kind == PeerEventKind.LinkUp);
+    }
+
+    [Theory]
+    [InlineData(1u, 2u)]
+    [InlineData(2u, 1u)]
+    public async Task The_predecessor_is_admitted_with_its_level(uint old, uint present)
+    {
+        await using var world = new PeerWorld();
+        StartPair(world, old, LinkLevel.Predecessor);
+        var node = world[present];
+        world.Until("it is up", () => node.Of(PeerEventKind.LinkUp, old).Any());
+        Assert.Equal(LinkLevel.Predecessor, node.Of(PeerEventKind.LinkUp, old).First().FeatureLevel);
+    }
+
     [Fact]
     public async Task The_same_refusal_is_reported_once_for_all_attempts_to_connect()
     {
@@ -67,5 +95,14 @@ public sealed class WrongPeerTests
         Assert.Contains(
             "this is n3, not n2", first.Of(PeerEventKind.LinkDown, 2).First().Reason, StringComparison.Ordinal);
         world.Until("the right one is up", () => first.Count(PeerEventKind.LinkUp, 3, PeerLane.Control) == 1);
+    }
+
+    /// <summary>Member 2 starts first, because member 1 needs its port.</summary>
+    private static void StartPair(PeerWorld world, uint old, uint oldLevel)
+    {
+        foreach (var number in (uint[])[2, 1])
+        {
+            world.Start(number, 2, options => number == old ? options with { FeatureLevel = oldLevel } : options);
+        }
     }
 }

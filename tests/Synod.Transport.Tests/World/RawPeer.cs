@@ -24,7 +24,7 @@ internal sealed class RawPeer : IDisposable
     }
 
     public static Hello HelloOf(uint from, uint to, PeerLane lane = PeerLane.Data) =>
-        new(PeerWorld.Cluster, from, to, (byte)lane, 40 + from, 1, PeerWorld.IdentityOf(from).Bits);
+        new(PeerWorld.Cluster, from, to, (byte)lane, 40 + from, LinkLevel.Own, PeerWorld.IdentityOf(from).Bits);
 
     /// <summary>Connects as <paramref name="from"/> and completes the handshake.</summary>
     public static RawPeer Connected(int port, uint from, uint to, PeerLane lane = PeerLane.Data)

@@ -26,7 +26,7 @@ internal sealed class RawDealer : IDisposable
     }
 
     public static Hello HelloOf(uint from, uint to, PeerLane lane = PeerLane.Data) =>
-        new(PeerWorld.Cluster, from, to, (byte)lane, 40 + from, 1, PeerWorld.IdentityOf(from).Bits);
+        new(PeerWorld.Cluster, from, to, (byte)lane, 40 + from, LinkLevel.Own, PeerWorld.IdentityOf(from).Bits);
 
     /// <summary>Connects as <paramref name="from"/> and completes the handshake.</summary>
     public static RawDealer Connected(int port, uint from, uint to, int messagesMax = 1000)
