@@ -13,7 +13,7 @@ long_parts=(
   'mutants      200 random mutants of the code that decides about safety'
   'libraries    The slow tests of the APIs, the embedded node and the samples'
   'processes    Real processes under overload, with little memory, and with a careless operator'
-  'releases     Rolling upgrades with builds of all releases'
+  'releases     Rolling upgrades from the last release, and the refusal of older ones'
   'packages     The .NET tool, the examples of the packages, and trimmed and native applications'
   'deployments  100 deployments of instances with discovery, and restarts'
   'absence      A quarter of an hour without one node, and rolling restarts'

@@ -38,6 +38,37 @@ public sealed class StoredServerTests(ITestOutputHelper output)
         await content.AssertContinuesAsync(cluster.Nodes[2]);
     }
 
+    /// <summary>The formats are those of 0.1.0 and 0.2.0. Their logs have the old announcements.</summary>
+    [Theory]
+    [InlineData(4)]
+    [InlineData(5)]
+    public async Task A_stopped_cluster_of_an_old_release_starts_with_the_features_of_this_one(int format)
+    {
+        using var stores = new AllStores(hasTree: true);
+        var archive = Release.PathOf($"format-{format}-servers.tar.br");
+        await using var cluster = await TestCluster.StartAsync(
+            output, s_places, created => Task.Run(() => DirectoryArchive.Unpack(archive, created.TemporaryDirectory)),
+            [.. stores.Flags, .. LargeRequestTests.Flags, "--s3-copies", "3"]);
+        await stores.WaitUntilServingAsync(cluster.Nodes);
+        await Task.WhenAll(cluster.Nodes.Select(cluster.WaitUntilReadyAsync));
+        var node = cluster.Nodes[2];
+
+        Assert.Equal("OK", await stores.RedisAsync(node, "rename", "text", "renamed"));
+        Assert.Contains("is a lock", await stores.RedisAsync(node, "mset", "free", "x", "lock", "x"));
+        Assert.Equal("0", await stores.RedisAsync(node, "exists", "free"));
+        Assert.Equal("OK", await stores.RedisAsync(node, "select", "1"));
+        Assert.Equal("0", await stores.RedisAsync(node, "publish", "channel", "news"));
+        (await stores.S3Async(node, "PUT", "plain/public", "text", ("x-amz-acl", "public-read")))
+            .EnsureSuccessStatusCode();
+        var tree = await stores.KazooAsync(node, "zk.create('/new')");
+        Assert.True(tree.ExitCode == 0, tree.Everything);
+        await TestCluster.WaitAsync(
+            "three copies are turned on", () => Task.FromResult(cluster.Nodes.All(static each => each.Format == 6)));
+        await RunAsync("backup", Path.Combine(cluster.TemporaryDirectory, "new.backup"), "--endpoints", node.ClientUrl);
+        using var client = cluster.PatientClient(node);
+        await client.PutAsync(LargeRequestTests.LargePut("large"), CancellationToken.None);
+    }
+
     [Theory]
     [InlineData(5)]
     [InlineData(6)]
