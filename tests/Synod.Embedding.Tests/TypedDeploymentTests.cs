@@ -32,9 +32,8 @@ public sealed partial class TypedDeploymentTests
     }
 
     [Fact]
-    public void A_member_that_has_returned_to_the_release_keeps_the_old_format()
+    public void The_old_format_is_written_until_the_last_member_has_registered()
     {
-        Assert.True(Commit(Prepare(Register("2"), isUpgraded: false)));
         Assert.Equal(0u, _machine.Schema.Formats[0].WrittenVersionIn(_machine.Rows));
 
         Assert.True(Commit(Prepare(Register("2"))));
@@ -77,9 +76,9 @@ public sealed partial class TypedDeploymentTests
     private Transaction Prepare(Func<LoudTheatre, object?> command) =>
         Prepare(new StoredCommand<LoudTheatre>(_machine.Json, Act.On(command), null));
 
-    private Transaction Prepare(IWork work, bool isUpgraded = true)
+    private Transaction Prepare(IWork work)
     {
-        var builder = new TransactionBuilder(_machine, _machine.Rows, 1, 0, new(isUpgraded));
+        var builder = new TransactionBuilder(_machine, _machine.Rows, 1, 0);
         Assert.True(builder.TryAdd(work, out var attempt));
         Assert.Null(attempt.Error);
         return builder.Transaction;

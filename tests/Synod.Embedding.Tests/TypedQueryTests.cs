@@ -166,17 +166,15 @@ public sealed partial class TypedQueryTests
     }
 
     [Fact]
-    public void Only_an_upgraded_cluster_gets_the_second_format_and_only_for_new_features()
+    public void Only_new_features_get_the_second_format()
     {
         var (old, range) = (new OldTheatre(), Act.On<OldTheatre>(s => s.Tickets.WithPrefix("a").Count));
-        Assert.Equal(RowStore.IndexFormat, FormatOf(range, isUpgraded: true));
-        Assert.Equal(RowStore.FirstFormat, FormatOf(range, isUpgraded: false));
-        Assert.Equal(RowStore.FirstFormat, FormatOf(new Sell("a", "ann"), isUpgraded: true));
-        Assert.False(Upkeep.Build(_machine.Schema.Indexes[0]).IsDue(_machine, _machine.Rows, new()));
+        Assert.Equal(RowStore.IndexFormat, FormatOf(range));
+        Assert.Equal(RowStore.FirstFormat, FormatOf(new Sell("a", "ann")));
 
-        byte FormatOf(ICommand<OldTheatre> command, bool isUpgraded)
+        byte FormatOf(ICommand<OldTheatre> command)
         {
-            var builder = new TransactionBuilder(old, old.Rows, 1, 0, new(isUpgraded));
+            var builder = new TransactionBuilder(old, old.Rows, 1, 0);
             builder.TryAdd(new StoredCommand<OldTheatre>(old.Json, command, null), out _);
             Assert.True(builder.Transaction.Revision is not null || builder.Transaction.Spans.Count > 0);
             return builder.Transaction.ToBytes()[0];
@@ -279,7 +277,7 @@ public sealed partial class TypedQueryTests
 
     private Transaction Prepare(TypedStateMachine version, IWork[] all)
     {
-        var builder = new TransactionBuilder(version, _machine.Rows, 1, 0, new(IsUpgraded: true));
+        var builder = new TransactionBuilder(version, _machine.Rows, 1, 0);
         Assert.All(all, work => Assert.Null(builder.TryAdd(work, out var attempt) ? attempt.Error : work));
         return builder.Transaction;
     }

@@ -115,13 +115,13 @@ public sealed class TypedSimulationTests
 
     private byte[] Next(Random random, IStateMachine machine, Action<Transaction>? bug)
     {
-        var (replica, schema, rules) = ((TypedStateMachine)machine, _versions.New.Schema, new WriterRules(true));
+        var (replica, schema) = ((TypedStateMachine)machine, _versions.New.Schema);
         var (rows, now) = (replica.Rows, Start.AddMilliseconds(20 * _sent.Count));
         var missing = schema.Indexes.Where(index => !index.ExistsIn(rows)).ToList();
         var unique = missing.Find(static index => index.Definition.Kind == IndexKind.Unique);
         var builds = unique ?? (random.Next(4) == 0 ? missing.FirstOrDefault() : null);
         var isOld = builds is null && (missing.Count > 0 || random.Next(4) == 0);
-        var builder = new TransactionBuilder(isOld ? _versions.Old : _versions.New, rows, 1, 0, rules);
+        var builder = new TransactionBuilder(isOld ? _versions.Old : _versions.New, rows, 1, 0);
         _sent.Add([]);
         if (builds is not null)
         {

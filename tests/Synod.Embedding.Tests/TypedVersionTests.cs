@@ -130,7 +130,7 @@ public sealed partial class TypedVersionTests
     public void A_table_with_two_types_of_rows_is_healthy()
     {
         var machine = new Mixed();
-        var builder = new TransactionBuilder(machine, machine.Rows, 1, 0, new(IsUpgraded: true));
+        var builder = new TransactionBuilder(machine, machine.Rows, 1, 0);
         var add = Act.On<Mixed>(static s => s.Names.TryAdd("a", new("ann")) && s.Numbers.TryAdd("b", new(1, 2)));
         builder.TryAdd(new StoredCommand<Mixed>(machine.Json, add, null), out _);
         ((IStateMachine)machine).Apply(default, builder.Transaction.ToBytes(), wantOutcome: false);
@@ -175,7 +175,7 @@ public sealed partial class TypedVersionTests
         var machine = new RenamedTheatre();
         Assert.Equal([true, false], new[] { new[] { "1" }, ["1", "2"] }.Select(members =>
         {
-            var builder = new TransactionBuilder(machine, machine.Rows, 1, 0, new(IsUpgraded: true));
+            var builder = new TransactionBuilder(machine, machine.Rows, 1, 0);
             builder.TryAdd(Upkeep.Register(new("1", members, members, static _ => false), 0), out _);
             return builder.Transaction.Writes.Exists(static write => write.Key.Table == RowKey.Formats);
         }));

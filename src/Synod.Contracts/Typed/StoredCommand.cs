@@ -6,8 +6,8 @@ namespace Synod.Contracts.Typed;
 
 /// <summary>A command as it was at the call. Each attempt gets a new copy, because Apply may change it.</summary>
 /// <remarks>
-/// The row of a request id has the checksum of the command, and the JSON of the answer. Once no member runs the release
-/// 0.2.0, a zero and an <see cref="AnswerNote"/> follow.
+/// The row of a request id has the checksum of the command, the JSON of the answer, a zero and an
+/// <see cref="AnswerNote"/>. The release 0.2.0 has stored only the first two.
 /// </remarks>
 /// <typeparam name="TState">The state machine.</typeparam>
 internal sealed class StoredCommand<TState> : IWork
@@ -42,7 +42,7 @@ internal sealed class StoredCommand<TState> : IWork
 
     private string What => $"the answer to the request id {_requestId}";
 
-    public object? Run(TypedStateMachine machine, UnitOfWork work, WriterRules rules)
+    public object? Run(TypedStateMachine machine, UnitOfWork work)
     {
         var request = _requestId is null ? default(RowKey?) : new RowKey(RowKey.Answers, _requestId);
         if (request is not null && work.Find(request.Value) is { } kept)
@@ -53,7 +53,7 @@ internal sealed class StoredCommand<TState> : IWork
         work.Close(); // Writing JSON runs lazy sequences, and their changes would be lost.
         if (request is not null)
         {
-            work.Put(request.Value, RowOf(answer, work, rules));
+            work.Put(request.Value, RowOf(answer, work));
         }
         return answer;
     }
@@ -61,15 +61,12 @@ internal sealed class StoredCommand<TState> : IWork
     private static bool IsAsync(Type type) =>
         type.Namespace == "System.Threading.Tasks" || type.IsDefined(typeof(AsyncMethodBuilderAttribute), false);
 
-    private Row RowOf(object? answer, UnitOfWork work, WriterRules rules)
+    private Row RowOf(object? answer, UnitOfWork work)
     {
         var own = _json.Stored.Verified(answer, _json.Write(answer, _answerType), _answerType);
-        byte[] record = [0, 0, 0, 0, .. own];
-        if (rules.IsUpgraded && AnswerNote.Of(_type, _bytes, _answerType, _json) is var note)
-        {
-            var written = new AnswerFormats(work.Schema, _json, _answerType).Downgrade(own, work.Rows, note.Versions);
-            record = [0, 0, 0, 0, .. written, 0, .. note.ToBytes()];
-        }
+        var note = AnswerNote.Of(_type, _bytes, _answerType, _json);
+        var written = new AnswerFormats(work.Schema, _json, _answerType).Downgrade(own, work.Rows, note.Versions);
+        byte[] record = [0, 0, 0, 0, .. written, 0, .. note.ToBytes()];
         BinaryPrimitives.WriteUInt32LittleEndian(record, Checksum);
         return new Row(record, ChecksumWith(_json.Stored.EnumsOf(own, _answerType, 0)));
     }

@@ -11,8 +11,6 @@ namespace Synod.Contracts.Typed;
 public sealed class TestState<T>
     where T : TypedStateMachine, new()
 {
-    private static readonly WriterRules s_rules = new(IsUpgraded: true);
-
     private readonly T _machine = new();
     private readonly TypedStateMachine _replica;
     private readonly List<string> _members;
@@ -80,7 +78,7 @@ public sealed class TestState<T>
 
     private void Finish(Upkeep.Step step)
     {
-        while (step.IsDue(_machine, _replica.Rows, s_rules))
+        while (step.IsDue(_machine, _replica.Rows))
         {
             Commit(step);
         }
@@ -88,7 +86,7 @@ public sealed class TestState<T>
 
     private object? Commit(IWork work)
     {
-        var builder = new TransactionBuilder(_machine, _replica.Rows, writer: 1, conflicts: 0, s_rules);
+        var builder = new TransactionBuilder(_machine, _replica.Rows, writer: 1, conflicts: 0);
         builder.TryAdd(work, out var attempt);
         var outcome = ((IStateMachine)_replica).Apply(Slot.Zero, builder.Transaction.ToBytes(), wantOutcome: true)!;
         Check.That(TransactionOutcome.IsCommitted(outcome));

@@ -6,9 +6,8 @@ namespace Synod.Contracts.Typed;
 internal readonly record struct Attempt(object? Answer, Exception? Error);
 
 /// <summary>What the members of the cluster allow a writer.</summary>
-/// <param name="IsUpgraded">Whether all of them know <see cref="RowStore.IndexFormat"/>.</param>
 /// <param name="BytesMax">The lowest limit for <see cref="Rows.Bytes"/>.</param>
-internal sealed record WriterRules(bool IsUpgraded = false, long BytesMax = long.MaxValue);
+internal sealed record WriterRules(long BytesMax = long.MaxValue);
 
 /// <summary>A command of the application, or a step of the <see cref="Upkeep"/>. It can run several times.</summary>
 internal interface IWork
@@ -16,7 +15,7 @@ internal interface IWork
     /// <summary>Names it in errors and traces.</summary>
     string Name { get; }
 
-    object? Run(TypedStateMachine machine, UnitOfWork work, WriterRules rules);
+    object? Run(TypedStateMachine machine, UnitOfWork work);
 }
 
 /// <summary>A command would take the state above its limit. The caller gets a <c>SynodException</c> for it.</summary>
@@ -53,7 +52,7 @@ internal sealed class TransactionBuilder(
         Rows after;
         try
         {
-            (var answer, changes) = UnitOfWork.Run(ref work, each => command.Run(machine, each, _rules));
+            (var answer, changes) = UnitOfWork.Run(ref work, each => command.Run(machine, each));
             attempt = new Attempt(answer, null);
             after = Checked(changes, work, isUpkeep: command is Upkeep.Step);
         }
@@ -134,8 +133,7 @@ internal sealed class TransactionBuilder(
         foreach (var span in work.Spans)
         {
             // A program that uses neither ranges nor indexes keeps the first format, so that it can return to 0.2.0.
-            needsWholeState |= _readsBytes > ReadsBytesMax
-                || !(_committed.HasIndexes || (_rules.IsUpgraded && !span.IsWholeTable));
+            needsWholeState |= _readsBytes > ReadsBytesMax || (span.IsWholeTable && !_committed.HasIndexes);
             if (!needsWholeState && !Transaction.Spans.Exists(known => known.Span == span))
             {
                 Transaction.Spans.Add((span, _committed.SummaryOf(span).GetValueOrDefault()));

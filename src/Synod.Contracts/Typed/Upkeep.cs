@@ -22,7 +22,7 @@ internal static class Upkeep
     /// <summary>Says what this version has, and draws the consequences from what all members have.</summary>
     /// <param name="members">The members.</param>
     /// <param name="bytesMax">The memory that this member gives the state.</param>
-    public static Step Register(UpkeepMembers members, long bytesMax) => new(nameof(Register), (work, rules) =>
+    public static Step Register(UpkeepMembers members, long bytesMax) => new(nameof(Register), work =>
     {
         var (schema, rows) = (work.Schema, work.Rows);
         var own = new InstanceShape(schema.Tables, [.. schema.Indexes.Select(static i => i.Definition.Name)], bytesMax);
@@ -39,8 +39,8 @@ internal static class Upkeep
         {
             work.Put(new(RowKey.Indexes, name), null);
         }
-        // A member without a row can have any version. So can one with 0.2.0, whose row is from before a rollback.
-        if (rules.IsUpgraded && !members.All.Except(all.Select(static each => each.Member)).Any())
+        // A member without a row can have any version.
+        if (!members.All.Except(all.Select(static each => each.Member)).Any())
         {
             foreach (var format in schema.Formats)
             {
@@ -55,7 +55,7 @@ internal static class Upkeep
 
     /// <summary>Converts the misfits of an index if the own format may be written, and then builds the index.</summary>
     /// <remarks>It must follow <see cref="Register"/>. Otherwise another member would drop the index.</remarks>
-    public static Step Build(DeclaredIndex index) => new(nameof(Build), (work, rules) =>
+    public static Step Build(DeclaredIndex index) => new(nameof(Build), work =>
     {
         var (format, misfits) = (index.Format, index.MisfitsIn(work.Rows).Take(RowsMax).ToList());
         var bytes = 0;
@@ -69,7 +69,7 @@ internal static class Upkeep
             }
         }
         var definition = new RowKey(RowKey.Indexes, index.Definition.Name);
-        if (misfits.Count == 0 && rules.IsUpgraded && work.Find(definition) is null)
+        if (misfits.Count == 0 && work.Find(definition) is null)
         {
             work.Put(definition, ShapeJson.RowOf(index.Definition));
         }
@@ -79,7 +79,7 @@ internal static class Upkeep
     /// Reports the own time when it has passed that of a row, also for an index that this version lacks. It also takes
     /// back a report after the clock was set back.
     /// </summary>
-    public static Step ReportTime(UpkeepMembers members, DateTimeOffset now) => new(nameof(ReportTime), (work, _) =>
+    public static Step ReportTime(UpkeepMembers members, DateTimeOffset now) => new(nameof(ReportTime), work =>
     {
         var reported = TimeOf(members.Self, work.Rows);
         var (from, to) = (IndexValue.OfTime(reported), IndexValue.OfTime(now.UtcTicks));
@@ -92,7 +92,7 @@ internal static class Upkeep
     });
 
     /// <summary>Removes rows whose time a majority of the voters has reported. One fast clock removes none.</summary>
-    public static Step Expire(DeclaredIndex index, UpkeepMembers members) => new(nameof(Expire), (work, _) =>
+    public static Step Expire(DeclaredIndex index, UpkeepMembers members) => new(nameof(Expire), work =>
     {
         var time = members.Voters.Select(voter => TimeOf(voter, work.Rows)).OrderDescending()
             .ElementAtOrDefault(members.Voters.Length / 2);
@@ -117,22 +117,22 @@ internal static class Upkeep
         }
     }
 
-    public sealed class Step(string name, Action<UnitOfWork, WriterRules> run) : IWork
+    public sealed class Step(string name, Action<UnitOfWork> run) : IWork
     {
         public string Name => name;
 
-        public object? Run(TypedStateMachine machine, UnitOfWork work, WriterRules rules)
+        public object? Run(TypedStateMachine machine, UnitOfWork work)
         {
-            run(work, rules);
+            run(work);
             return null;
         }
 
         /// <summary>Whether it would change these rows. An idle cluster sends nothing.</summary>
         /// <exception cref="StateFormatException">A row cannot be read or written.</exception>
-        public bool IsDue(TypedStateMachine machine, Rows rows, WriterRules rules)
+        public bool IsDue(TypedStateMachine machine, Rows rows)
         {
             var work = new UnitOfWork(rows, machine, isReadOnly: false);
-            return UnitOfWork.Run(ref work, each => Run(machine, each, rules)).Changes.Count > 0;
+            return UnitOfWork.Run(ref work, each => Run(machine, each)).Changes.Count > 0;
         }
     }
 }

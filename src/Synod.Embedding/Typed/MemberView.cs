@@ -2,7 +2,6 @@ using System.Globalization;
 using Synod.Client;
 using Synod.Contracts.Typed;
 using Synod.Engine;
-using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Hosting.Serving;
 using Synod.Paxos;
@@ -17,12 +16,6 @@ internal sealed class MemberView
     private IReadOnlyList<Member> _members = [];
 
     public UpkeepMembers Members { get; private set; } = new("", [], [], static _ => false);
-
-    /// <summary>See <see cref="WriterRules.IsUpgraded"/>.</summary>
-    public bool IsUpgraded { get; private set; }
-
-    /// <summary>Whether <see cref="IsUpgraded"/> is about to be decided.</summary>
-    public bool IsAnnouncing { get; private set; }
 
     public string NameOf(string key) => _members.FirstOrDefault(member => KeyOf(member.Id) == key)?.Name ?? key;
 
@@ -42,11 +35,6 @@ internal sealed class MemberView
         Members = new(
             KeyOf(self), all, [.. _members.Where(static member => !member.IsLearner).Select(static m => KeyOf(m.Id))],
             unknown.Except(all).ToList().Contains);
-        // A member without an announcement counts as new, so one that runs must announce its version first.
-        IsAnnouncing = _members.Any(m => m.Id == self
-            ? m.Level < FeatureLevel.Horizons
-            : m is { Level: >= FeatureLevel.Horizons, ProductVersion: "" } && host.IsConnectedTo(m.Id));
-        IsUpgraded = _members.All(static m => m.Level >= FeatureLevel.Horizons) && (IsUpgraded || !IsAnnouncing);
     }
 
     private static string KeyOf(NodeId member) => member.Number.ToString(CultureInfo.InvariantCulture);

@@ -9,8 +9,6 @@ namespace Synod.Typed;
 /// <summary>Runs the steps of the <see cref="Upkeep"/> when they are due, and knows the health of the state.</summary>
 internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisposable
 {
-    public const string UntilUpgraded = "until all members run a version of Synod after 0.2.0";
-
     /// <summary>An index that cannot be built takes at most this part of the time.</summary>
     private const int PausePerFailure = 10;
 
@@ -34,7 +32,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     private Task? _running;
 
     /// <summary>All that the last registration has depended on. It is repeated only after a change.</summary>
-    private (RowTree, RowTree, string, long, bool) _registered;
+    private (RowTree, RowTree, string, long) _registered;
     private long _membersKnownAt;
     private volatile WriterRules _rules = new();
     private volatile string? _problem;
@@ -125,11 +123,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         await _view.RefreshAsync(host, replica.Rows, _stopping.Token).ConfigureAwait(false);
         _membersKnownAt = _membersKnownAt == 0 ? Stopwatch.GetTimestamp() : _membersKnownAt;
         var mayWait = !Started.IsCompleted && Stopwatch.GetElapsedTime(_membersKnownAt) < OthersWithin;
-        if (mayWait && _view.IsAnnouncing)
-        {
-            return;
-        }
-        _rules = new(_view.IsUpgraded, InstanceShape.AllIn(replica.Rows).Where(i => i.Member != _view.Members.Self)
+        _rules = new(InstanceShape.AllIn(replica.Rows).Where(i => i.Member != _view.Members.Self)
             .Select(static each => each.Shape.BytesMax).Append(OwnBytesMax).Min());
         // Only indexes and formats depend on the registration, which takes further rounds.
         _ = replica is { Schema.Indexes: [], Rows.HasIndexes: false } && !WritesOlderFormat(replica)
@@ -159,7 +153,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     {
         var (members, bytesMax) = (_view.Members, OwnBytesMax);
         var names = $"{string.Join(' ', members.All)}, {rows.Of(RowKey.Instances).Keys.Any(members.HasLeft)}";
-        var inputs = (rows.Of(RowKey.Instances), rows.Of(RowKey.Indexes), names, bytesMax, Rules.IsUpgraded);
+        var inputs = (rows.Of(RowKey.Instances), rows.Of(RowKey.Indexes), names, bytesMax);
         var problem = inputs == _registered
             ? null
             : await FinishAsync(Upkeep.Register(members, bytesMax), "its registration").ConfigureAwait(false);
@@ -189,7 +183,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         try
         {
             while ((state.Requests.Replica ?? throw new SynodException("it has stopped")) is var replica
-                && step.IsDue(replica, replica.Rows, Rules))
+                && step.IsDue(replica, replica.Rows))
             {
                 await _writer.ExecuteAsync(step, null, _stopping.Token).ConfigureAwait(false);
             }

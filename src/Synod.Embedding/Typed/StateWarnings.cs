@@ -33,17 +33,17 @@ internal sealed class StateWarnings(MemberView members)
                 select $"{members.NameOf(other.Member)} runs another version: {conflict}";
             _compared = (rows.Of(RowKey.Instances), conflicts.FirstOrDefault());
         }
-        var text = replica.Schema.Indexes.Select(index => ProblemOf(index, rows, rules))
+        var text = replica.Schema.Indexes.Select(index => ProblemOf(index, rows))
             .FirstOrDefault(static problem => problem is not null) ?? _compared.Conflict;
         return text is null ? null : (text, text);
     }
 
-    private static string? ProblemOf(DeclaredIndex index, Rows rows, WriterRules rules)
+    private static string? ProblemOf(DeclaredIndex index, Rows rows)
     {
         try
         {
-            return !rules.IsUpgraded && !index.ExistsIn(rows) ? $"{index.Title} waits {StateUpkeep.UntilUpgraded}"
-                : index.MisfitsIn(rows).Any() ? $"{index.Title} waits until all members have its table's upgrades"
+            return index.MisfitsIn(rows).Any()
+                ? $"{index.Title} waits until all members have its table's upgrades"
                 : null;
         }
 #pragma warning disable CA1031 // A row has changed since its check. Upgrades and constructors can throw anything.

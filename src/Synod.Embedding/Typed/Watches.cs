@@ -44,10 +44,7 @@ internal sealed class Watches(TypedState state)
                 ? (typed.ViewOf(typed.Rows), typed.ChangeLog.Follow(typed.Rows.Revision))
                 : default,
             linearizable: true, null, cancellationToken).ConfigureAwait(false);
-        // The release 0.2.0 sends only the last value that its commands have given a row.
-        return state.Upkeep.Rules.IsUpgraded
-            ? (new Subscription<TRow>(view.Json, select(view), position), view.ChangeLog)
-            : throw new SynodException($"{state.Requests.Name} cannot be watched {StateUpkeep.UntilUpgraded}");
+        return (new Subscription<TRow>(view.Json, select(view), position), view.ChangeLog);
     }
 
     private List<RowChange<TRow>>? Next<TRow>(Subscription<TRow> subscription, ChangeLog log)

@@ -36,7 +36,6 @@ public static class StateMachineSimulation
 {
     private static readonly TimeSpan CommandEvery = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan EqualWithin = TimeSpan.FromSeconds(20);
-    private static readonly WriterRules Upgraded = new(IsUpgraded: true);
 
     /// <summary>Runs a cluster to its end.</summary>
     /// <param name="seed">Decides everything that happens.</param>
@@ -69,7 +68,7 @@ public static class StateMachineSimulation
         byte[] Prepare(ulong random, IStateMachine replica)
         {
             var state = (T)replica;
-            var builder = new TransactionBuilder(state, state.Rows, writer: random, conflicts: 0, Upgraded);
+            var builder = new TransactionBuilder(state, state.Rows, writer: random, conflicts: 0);
             if (Array.Find(state.Schema.Indexes, index => !index.ExistsIn(state.Rows)) is { } missing)
             {
                 builder.TryAdd(Upkeep.Build(missing), out _);
