@@ -443,7 +443,7 @@ LINK_BUGS = [
     ("life: removal needs all voters", "deleted registers stay for as long as a member is away", [
         (REGISTERS + "Deletion/TombstoneRemoval.cs", "|| _missing.AreSkipped)", "|| (_missing.AreSkipped && !BUG))")]),
     ("life: no flow control", "only timers decide when a message is repeated or a request fails", [
-        (NODE + "Flow/PacedLinks.cs", "e.FeatureLevel >= LinkLevel.Flow;", "e.FeatureLevel >= LinkLevel.Flow && !BUG;")]),
+        (NODE + "Flow/PacedLinks.cs", "== PeerEventKind.LinkUp;", "== PeerEventKind.LinkUp && !BUG;")]),
     ("life: registers flood a link", "the registers repeat what still waits in the queue of a slow link", [
         (REGISTERS + "Core/Repetitions.cs", ">= context.Options.ResendAfter + delay)",
          ">= context.Options.ResendAfter + delay || BUG)")]),

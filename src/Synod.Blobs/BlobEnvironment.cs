@@ -35,7 +35,7 @@ public sealed record BlobEnvironment(
     /// <summary>Reads the clock of this node. Without one, nothing expires.</summary>
     public Func<DateTimeOffset>? Clock { get; init; }
 
-    /// <summary>See <see cref="BlobNode.AreMembersUpgraded"/>.</summary>
+    /// <summary>Only <see cref="BlobNode.AreMembersUpgraded"/> calls it.</summary>
     public Func<bool> AreMembersUpgraded { get; init; } = static () => true;
 
     /// <summary>Whether the last listing of the disk could read all its directories and packs.</summary>

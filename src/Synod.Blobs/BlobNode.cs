@@ -67,9 +67,7 @@ public sealed class BlobNode
         ? view.Members.Max(static member => member.Listed.IsVoter ? member.Report?.MetadataPercent ?? 0 : 0) / 100.0
         : Environment.MetadataFill();
 
-    /// <summary>
-    /// Whether all members understand settings of buckets, grants and access keys. Write none of them before.
-    /// </summary>
+    /// <summary>Unused: every member understands settings of buckets, grants and access keys.</summary>
     public bool AreMembersUpgraded => Environment.AreMembersUpgraded();
 
     internal ClusterClock Clock { get; }

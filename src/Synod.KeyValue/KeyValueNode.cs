@@ -97,17 +97,12 @@ public sealed class KeyValueNode : INode
     {
         request.Pauses = _service.Slices;
 
-        // An older member would skip a command that names its caller, and its store would differ from then on.
-        // Users can exist only after all members are upgraded.
+        // A cluster that has never had users stores its commands without a caller.
         if (Access.Revision != AccessState.Initial.Revision)
         {
             request.NameCaller();
         }
-        if (!LargeCommands.FitsAllMembers(request.Command.Length, this))
-        {
-            request.Fail(Failure.LimitExceeded);
-        }
-        else if (StoreWork.IsAlwaysLight(request.Command.Span, Figures.BytesUsed) && TryAdmit(request) is { } admitted)
+        if (StoreWork.IsAlwaysLight(request.Command.Span, Figures.BytesUsed) && TryAdmit(request) is { } admitted)
         {
             Node.Submit(admitted);
         }

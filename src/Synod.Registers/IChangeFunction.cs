@@ -69,9 +69,7 @@ public interface IChangeFunction
     /// <param name="change">The bytes of the change, as the client gave them.</param>
     bool TakesSpace(ReadOnlySpan<byte> change) => true;
 
-    /// <summary>
-    /// The lowest <see cref="Contracts.LinkLevel"/> of a node that understands a change. It is not forwarded to others.
-    /// </summary>
+    /// <summary>Unused: every connected node understands every change.</summary>
     /// <param name="change">The bytes of the change, as the client gave them.</param>
     uint LinkLevelOf(ReadOnlySpan<byte> change) => 0;
 

@@ -42,20 +42,17 @@ public sealed record RegisterEnvironment(
     /// </summary>
     public Func<Instant>? Clock { get; init; }
 
-    /// <summary>
-    /// Whether all members understand intents in registers. Any thread may call it. An older member would refuse every
-    /// packet with such a value.
-    /// </summary>
-    public Func<bool> AllowsTransactions { get; init; } = static () => false;
+    /// <summary>Whether these registers take transactions. Any thread may call it.</summary>
+    public Func<bool> AllowsTransactions { get; init; } = static () => true;
 
     /// <summary>
-    /// Whether all members understand the horizons of decision 0065. Until then, deleted registers stay while a voter
+    /// Whether these registers may store the horizons of decision 0065. Otherwise deleted registers stay while a voter
     /// is away.
     /// </summary>
     public Func<bool> AllowsHorizons { get; init; } = static () => false;
 
     /// <summary>See <see cref="IRegisterNode.ConfirmOlderMember"/>. Any thread may call it.</summary>
-    public Action<Action<bool>> ConfirmOlderMember { get; init; } = static ended => ended(true);
+    public Action<Action<bool>> ConfirmOlderMember { get; init; } = static ended => ended(false);
 
     /// <summary>Whether that clock may have stopped since the last call, as in a suspended machine.</summary>
     public Func<bool> HasClockStopped { get; init; } = static () => false;

@@ -1,7 +1,6 @@
 using System.Threading.Channels;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
-using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.Protocol.Etcd;
 
@@ -18,7 +17,6 @@ public sealed class AuditTests
     {
         using var log = new AuditLines();
         await using var api = await RunningApi.OpenAsync(loggers: log);
-        api.Node.Members = [api.Node.Members[0] with { Level = FeatureLevel.Membership }];
         api.Node.FailWritesWith = failure;
         await api.Client.FailAsync("/etcdserverpb.Auth/UserDelete", new AuthUserDeleteRequest { Name = "alice" });
         Assert.EndsWith(

@@ -63,7 +63,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_older_member_lowers_the_version_of_the_cluster_and_the_limit_of_requests()
+    public async Task A_stored_announcement_of_an_old_release_lowers_neither_the_version_nor_a_limit()
     {
         await using var api = await RunningApi.OpenAsync(
             static () => new EtcdApiOptions { WriteRequestBytesMax = 9 << 20, MessageBytesMax = 9 << 20 });
@@ -71,12 +71,8 @@ public sealed class MaintenanceTests : IAsyncLifetime
         var own = api.Node.Members[0];
         api.Node.Members = [own, own with { Id = new NodeId(2), Level = Engine.Membership.FeatureLevel.Membership }];
         Assert.Contains(
-            "upgrade all members", (await api.Client.FailAsync("/etcdserverpb.KV/Put", put)).Message,
+            "\"etcdcluster\":\"3.6.0\"", await s_http.GetStringAsync(new Uri(api.Address + "/version")),
             StringComparison.Ordinal);
-        Assert.Contains(
-            "\"etcdcluster\":\"3.4.0\"", await s_http.GetStringAsync(new Uri(api.Address + "/version")),
-            StringComparison.Ordinal);
-        api.Node.Members = [own];
         await api.Client.CallAsync("/etcdserverpb.KV/Put", put, PutResponse.Parser);
     }
 

@@ -25,11 +25,12 @@ public sealed class HeadStartTests
     {
         var now = DateTimeOffset.UnixEpoch;
         _other = new(new BlobOptions(), new(new NodeId(2), _registers, null!, null!, () => null, 1000, () => { }));
-        _node = new(new BlobOptions(), new(new NodeId(1), _registers, null!, null!, () => null, 1, () => { })
+        var alone = new BlobMembers(Configuration.OfMajority(1), null, AreRegistersComplete: true);
+        _node = new(new BlobOptions(), new(new NodeId(1), _registers, null!, null!, () => alone, 1, () => { })
         {
             Clock = () => now = now.AddSeconds(1), // Every read of a bucket is slow.
-            AreMembersUpgraded = () => false, // Otherwise the node would compare its clock with peers.
         });
+        Assert.True(_node.Clock.CompareAsync().IsCompletedSuccessfully); // Otherwise a put would wait for the actor.
     }
 
     [Fact]
@@ -106,7 +107,6 @@ public sealed class HeadStartTests
         Assert.Equal("public", await SendAsync(_node, "GET", "/bucket/k", isGuest: true));
     }
 
-    /// <summary>A member can go back to 0.2.0 unnoticed. Its deletion looks only for versions.</summary>
     [Fact]
     public async Task A_put_of_a_new_key_notices_a_deletion_of_its_bucket_just_before_its_commit()
     {

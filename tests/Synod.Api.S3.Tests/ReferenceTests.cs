@@ -107,11 +107,6 @@ public sealed class ReferenceTests(RunningStore store) : IClassFixture<RunningSt
 
     private async Task<string> NewBucketWithRuleAsync()
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!store.Blobs.AreMembersUpgraded)
-        {
-            await Task.Delay(10, deadline.Token);
-        }
         var bucket = await store.NewBucketAsync();
         Assert.Equal("200", (await store.SendAsync($"PUT /{bucket}?lifecycle", Rule)).Outcome);
         return bucket;

@@ -1,10 +1,5 @@
-using Synod.Api.S3.Operations;
 using Synod.Api.S3.Protocol;
 using Synod.Api.S3.Settings;
-using Synod.Blobs;
-using Synod.Blobs.Tests;
-using Synod.Engine.Requests;
-using Synod.KeyValue.Access;
 
 namespace Synod.Api.S3.Tests;
 
@@ -23,7 +18,7 @@ public sealed class SettingTests(RunningStore store) : IClassFixture<RunningStor
     public async Task InitializeAsync()
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while ((await store.SendAsync("GET /minio/health/ready")).Outcome != "200" || !store.Blobs.AreMembersUpgraded)
+        while ((await store.SendAsync("GET /minio/health/ready")).Outcome != "200")
         {
             await Task.Delay(10, deadline.Token);
         }
@@ -83,28 +78,6 @@ public sealed class SettingTests(RunningStore store) : IClassFixture<RunningStor
         Assert.Equal("a", Lifecycle.Read(Xml.Parse(Rule), () => "id").Single().Prefix);
         var changed = Xml.Parse(Rule.Replace(part, replacement, StringComparison.Ordinal));
         Assert.Throws<S3Exception>(() => Lifecycle.Read(changed, () => "id"));
-    }
-
-    [Theory]
-    [InlineData("/bucket?policy", "")]
-    [InlineData("/bucket?cors", "")]
-    [InlineData("/bucket?lifecycle", "")]
-    [InlineData("/bucket?publicAccessBlock", "")]
-    [InlineData("/bucket?acl", "public-read")]
-    [InlineData("/bucket/key", "public-read")]
-    [InlineData("/other", "public-read")]
-    public async Task Settings_wait_for_all_members(string target, string acl)
-    {
-        var node = new BlobNode(new BlobOptions(), new(
-            default, new MemoryRegisters(), null!, null!, () => null, 1, () => { })
-        {
-            AreMembersUpgraded = () => false,
-        });
-        await node.Catalog.UpdateBucketAsync("bucket", _ => new("bucket", 1, default));
-        using var call = Calls.Of("PUT", target, store: node);
-        (call.Rights, call.Http.Request.ContentLength) = (AccessState.Initial.RightsOf(Caller.Anonymous), 0);
-        call.Http.Request.Headers[Acls.Header] = acl;
-        Assert.Contains("Upgrade all", (await Assert.ThrowsAsync<S3Exception>(() => Router.RunAsync(call))).Message);
     }
 
     [Fact]

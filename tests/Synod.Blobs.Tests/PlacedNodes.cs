@@ -142,7 +142,7 @@ internal sealed class PlacedNodes
             foreach (var lane in Enum.GetValues<PeerLane>().Where(_ => peer != this))
             {
                 _events.Enqueue(
-                    new PeerEvent(kind, peer.Id, lane, default, default, null) { FeatureLevel = LinkLevel.Placement });
+                    new PeerEvent(kind, peer.Id, lane, default, default, null));
             }
         }
 

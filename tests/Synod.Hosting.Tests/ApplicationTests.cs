@@ -7,9 +7,7 @@ using Synod.Hosting.Backup;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Discovery;
 using Synod.Hosting.Http;
-using Synod.Hosting.Machines;
 using Synod.Hosting.Stores;
-using Synod.Node.Stores.Registers;
 using Synod.Registers;
 using Synod.Storage.Memory;
 
@@ -79,20 +77,6 @@ public sealed class ApplicationTests : IDisposable
 
         Assert.Equal(0, await CountingContext.PostsOfAsync(() => export.BeginAsync(default)));
         Assert.Equal(0, await CountingContext.PostsOfAsync(() => export.FinishAsync(default)));
-    }
-
-    [Fact]
-    public async Task A_question_for_older_members_does_not_continue_in_the_context_of_its_caller()
-    {
-        await using var node = await StartAsync(Options());
-        var levels = new MemberLevels(node.Store, relay: null, new LocalMachine(), TimeSpan.FromMilliseconds(200));
-
-        Assert.Equal(0, await CountingContext.PostsOfAsync(() =>
-        {
-            var ended = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-            levels.ConfirmOlderMember(ended.SetResult);
-            return ended.Task;
-        }));
     }
 
     /// <summary>The first attempt of the start has opened registers, and their actor would read the clients.</summary>

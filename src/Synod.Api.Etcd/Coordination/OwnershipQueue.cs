@@ -168,7 +168,8 @@ internal sealed class OwnershipQueue(
 
     /// <summary>
     /// Gives the owner's key the value of the call. A member of 0.3.0 deletes the key of a cancelled call unless it has
-    /// been written since. So a key that another request has written last is written again.
+    /// been written since. So a key that another request has written last is written again. The release 0.5.0 deletes
+    /// that rule.
     /// </summary>
     /// <returns>The revision of the store, or null if the key is gone.</returns>
     private async Task<long?> ConfirmAsync(QueueEntry mine, QueuePosition owner, ReadOnlyMemory<byte> value)

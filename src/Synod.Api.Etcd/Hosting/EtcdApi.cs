@@ -27,7 +27,6 @@ public sealed class EtcdApi : IHttpApi
     /// <summary>The same time limit for watches and other calls that wait for other clients.</summary>
     private static readonly TimeSpan WaitingCallsEndWithin = TimeSpan.FromSeconds(2);
 
-    private readonly INode _node;
     private readonly ApiServices _services;
     private readonly EtcdMetrics? _nodeMetrics;
 
@@ -49,7 +48,7 @@ public sealed class EtcdApi : IHttpApi
         var log = host.Loggers.CreateLogger("Synod.Api.Etcd");
         authenticator ??= new Authenticator(node, new AuthenticationOptions(), host.Time, log);
         _services = new ApiServices(node, authenticator, options, host, log);
-        (_node, _nodeMetrics) = (node, nodeMetrics);
+        _nodeMetrics = nodeMetrics;
     }
 
     /// <inheritdoc/>
@@ -59,7 +58,7 @@ public sealed class EtcdApi : IHttpApi
     public IReadOnlyList<KeyValuePair<string, string>> Versions =>
     [
         new("etcdserver", ProtocolVersion.Server),
-        new("etcdcluster", ProtocolVersion.ClusterOf(_node)),
+        new("etcdcluster", ProtocolVersion.Cluster),
         new("storage", ProtocolVersion.Storage),
     ];
 

@@ -3,7 +3,6 @@ using System.Globalization;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Services;
 using Synod.Api.Etcd.Watching;
-using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Metrics;
 
@@ -17,10 +16,8 @@ internal sealed class ApiMeter : IDisposable
     /// <param name="streams">The watch streams of the API.</param>
     /// <param name="health">The page <c>/health</c>.</param>
     /// <param name="identity">This member.</param>
-    /// <param name="node">Has the members.</param>
     public ApiMeter(
-        object scope, IReadOnlyList<GrpcMethod> methods, WatchStreams streams, HealthPage health, ApiIdentity identity,
-        INode node)
+        object scope, IReadOnlyList<GrpcMethod> methods, WatchStreams streams, HealthPage health, ApiIdentity identity)
     {
         _meter = new Meter(new MeterOptions("Synod.Api.Etcd") { Scope = scope });
         _meter.CreateObservableCounter(
@@ -52,7 +49,7 @@ internal sealed class ApiMeter : IDisposable
             () => ProtocolVersion.Server);
         Info(
             "etcd_cluster_version", "cluster_version", "The cluster's version in etcd's terms.",
-            () => Version.Parse(ProtocolVersion.ClusterOf(node)).ToString(fieldCount: 2));
+            () => Version.Parse(ProtocolVersion.Cluster).ToString(fieldCount: 2));
     }
 
     /// <inheritdoc/>

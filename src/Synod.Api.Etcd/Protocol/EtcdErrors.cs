@@ -103,9 +103,6 @@ internal static class EtcdErrors
     public static GrpcStatus OnlyVerifies => new(
         GrpcCode.FailedPrecondition, "etcdserver: this member issues no tokens, because --auth-token has no priv-key");
 
-    public static GrpcStatus UpgradeIncomplete => new(
-        GrpcCode.FailedPrecondition, "etcdserver: a member runs an older version of Synod; upgrade all members first");
-
     public static GrpcStatus NoDowngrade =>
         new(
             GrpcCode.Unimplemented,

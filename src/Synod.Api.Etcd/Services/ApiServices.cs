@@ -72,7 +72,7 @@ internal sealed class ApiServices : IDisposable
         };
         Methods = methods;
         Array.ForEach(methods, method => host.Measure("etcd", method));
-        _meter = new ApiMeter(host.MeterScope, methods, streams, health, identity, node);
+        _meter = new ApiMeter(host.MeterScope, methods, streams, health, identity);
         _calls = new OpenCalls(options.OpenCallsMax);
         var gateway = new JsonGateway(methods, options, answers, requests, _closing.Token);
         var limits = new RequestLimits(_calls, answers, requests);

@@ -4,7 +4,6 @@ using Google.Protobuf;
 using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
-using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Security;
@@ -140,10 +139,6 @@ internal sealed class AuthService(GrpcService service, INode node, Authenticator
     private async Task<IMessage> ProposeAsync<TResponse>(AccessChange change, WaitingCall call)
         where TResponse : IMessage, new()
     {
-        if (node.Members.Any(static member => member.Level < FeatureLevel.Membership))
-        {
-            throw new CallRefusedException(EtcdErrors.UpgradeIncomplete); // That member would skip the command.
-        }
         var outcome = await new StoreAccess(node, call.Caller) { KeepsCodes = true }
             .WriteAsync<AccessOutcome>(writer => writer.Access(change)).ConfigureAwait(false);
         if (change.Action == AccessAction.Enable)

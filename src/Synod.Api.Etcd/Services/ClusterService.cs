@@ -60,7 +60,6 @@ internal sealed class ClusterService(GrpcService service, INode node, ApiIdentit
     private static GrpcStatus StatusOf(MemberRefusal refusal) => refusal switch
     {
         MemberRefusal.NotFound => new(GrpcCode.NotFound, "etcdserver: member not found"),
-        MemberRefusal.UpgradeIncomplete => EtcdErrors.UpgradeIncomplete,
         _ => new(GrpcCode.FailedPrecondition, "etcdserver: " + refusal switch
         {
             MemberRefusal.PeerUrlExists => "Peer URLs already exists",

@@ -119,7 +119,6 @@ internal sealed class KvService(INode node, ApiIdentity identity, EtcdApiOptions
     private byte[]? CheckedCommand(ReadOnlySpan<byte> message, PooledBuffer command, out GrpcStatus refusal)
     {
         refusal = message.Length > options.WriteRequestBytesMax ? EtcdErrors.RequestTooLarge
-            : !LargeCommands.FitsAllMembers(command.Length, node) ? EtcdErrors.UpgradeIncomplete
             : StoreErrors.StatusOf(CommandValidation.Validate(command.Written, _limits));
         var bytes = refusal.IsOk ? command.Written.ToArray() : null;
         if (command.Length > KeptScratchBytesMax)

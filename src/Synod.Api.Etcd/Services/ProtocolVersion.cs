@@ -1,6 +1,3 @@
-using Synod.KeyValue;
-using Synod.KeyValue.Commands;
-
 namespace Synod.Api.Etcd.Services;
 
 /// <summary>
@@ -15,7 +12,6 @@ internal static class ProtocolVersion
     /// <summary>The version of etcd's storage that has the same features. The file format is different.</summary>
     public const string Storage = "3.6.0";
 
-    /// <summary>The version of the cluster: the lowest one among the members.</summary>
-    public static string ClusterOf(INode node) =>
-        node.Members.Any(static member => member.Level < LargeCommands.Level) ? "3.4.0" : "3.6.0";
+    /// <summary>The version of the cluster.</summary>
+    public const string Cluster = "3.6.0";
 }

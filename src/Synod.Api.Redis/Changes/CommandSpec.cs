@@ -134,9 +134,6 @@ internal sealed record CommandSpec(string Name, int Arity)
     /// <summary>Whether a full disk accepts the command.</summary>
     public bool TakesNoSpace { get; init; }
 
-    /// <summary>The lowest link level of a member that computes the command as this node does.</summary>
-    public uint LinkLevel { get; init; }
-
     /// <summary>If the arguments are commands: the index of the first one.</summary>
     public int? FirstCommand { get; init; }
 
@@ -153,7 +150,4 @@ internal sealed record CommandSpec(string Name, int Arity)
 
     /// <summary>The same command, allowed for every authenticated user.</summary>
     public CommandSpec WithoutData() => this with { UsesNoData = static _ => true };
-
-    /// <summary>The same command, which is not forwarded to the members of 0.1.0 and 0.2.0.</summary>
-    public CommandSpec UnknownToReleases() => this with { LinkLevel = Contracts.LinkLevel.LockExpiry };
 }

@@ -99,17 +99,7 @@ public sealed class RedisChanges : IChangeFunction
     }
 
     /// <inheritdoc/>
-    public uint LinkLevelOf(ReadOnlySpan<byte> change)
-    {
-        var command = Find(change);
-        var level = command is null ? 0
-            : Math.Max(command.LinkLevel, new Arguments(change).Halvings > 0 ? Contracts.LinkLevel.LockExpiry : 0);
-        for (var i = command?.FirstCommand ?? int.MaxValue; command is not null && i < new Arguments(change).Count; i++)
-        {
-            level = Math.Max(level, Find(new Arguments(change)[i])?.LinkLevel ?? 0);
-        }
-        return level;
-    }
+    public uint LinkLevelOf(ReadOnlySpan<byte> change) => 0;
 
     /// <inheritdoc/>
     public bool TakesSpace(ReadOnlySpan<byte> change) => Find(change) is not { TakesNoSpace: true };

@@ -125,7 +125,7 @@ internal sealed class ChannelCommands(
             {
                 case SubscribeResult.NoMajority:
                     // Libraries subscribe again after a disconnect. After an error, they would stay deaf.
-                    session.Subscriber.Drop("this node reaches no majority of members that are newer than 0.1.0");
+                    session.Subscriber.Drop("this node reaches no majority of members");
                     session.IsClosing = true;
                     return;
                 case SubscribeResult.NoRoom:

@@ -13,8 +13,7 @@ namespace Synod.Api.Redis.Channels;
 internal sealed class Publisher
 {
     public const string NoMajority =
-        "CLUSTERDOWN messages need a majority of nodes that answer and are newer than 0.1.0; "
-        + "the command was not executed";
+        "CLUSTERDOWN messages need a majority of nodes that answer; the command was not executed";
 
     public const string SlowChannel =
         "a channel takes too long to compare with the patterns of subscribers; use a shorter name";

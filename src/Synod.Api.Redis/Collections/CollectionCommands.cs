@@ -24,9 +24,9 @@ internal static class CollectionCommands
         Row("hscan", -3, true, ValueKind.Hash, Scan),
         Row("sscan", -3, true, ValueKind.Set, Scan),
         Row("zscan", -3, true, ValueKind.SortedSet, Scan),
-        Row("hrandfield", -2, true, ValueKind.Hash, Draw).UnknownToReleases(),
+        Row("hrandfield", -2, true, ValueKind.Hash, Draw),
         Row("srandmember", -2, true, ValueKind.Set, Draw),
-        Row("zrandmember", -2, true, ValueKind.SortedSet, Draw).UnknownToReleases(),
+        Row("zrandmember", -2, true, ValueKind.SortedSet, Draw),
         new("lmpop", -4, false, PopFirst, KeyPlaces.Counted(1)),
         new("zmpop", -4, false, PopFirst, KeyPlaces.Counted(1)),
     ];

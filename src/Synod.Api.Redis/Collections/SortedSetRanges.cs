@@ -19,19 +19,19 @@ internal static class SortedSetRanges
 
     public static CommandSpec[] All =>
     [
-        Listing("zrange", by: null, isReverse: null).UnknownToReleases(), // They refuse BYLEX.
+        Listing("zrange", by: null, isReverse: null),
         Listing("zrevrange", By.Rank, isReverse: true),
         Listing("zrangebyscore", By.Score, isReverse: false),
         Listing("zrevrangebyscore", By.Score, isReverse: true),
-        Listing("zrangebylex", By.Lex, isReverse: false).UnknownToReleases(),
-        Listing("zrevrangebylex", By.Lex, isReverse: true).UnknownToReleases(),
+        Listing("zrangebylex", By.Lex, isReverse: false),
+        Listing("zrevrangebylex", By.Lex, isReverse: true),
         new("zrangestore", -5, false, static (keys, arguments, reply) =>
             List(keys.Of(arguments[2]), keys.Of(arguments[1]), arguments, null, null, reply), KeyPlaces.Two),
         Counting("zcount", By.Score, removes: false),
-        Counting("zlexcount", By.Lex, removes: false).UnknownToReleases(),
+        Counting("zlexcount", By.Lex, removes: false),
         Counting("zremrangebyrank", By.Rank, removes: true),
         Counting("zremrangebyscore", By.Score, removes: true),
-        Counting("zremrangebylex", By.Lex, removes: true).UnknownToReleases(),
+        Counting("zremrangebylex", By.Lex, removes: true),
     ];
 
     /// <summary>Where the name leaves the kind or direction open, an option can set it.</summary>

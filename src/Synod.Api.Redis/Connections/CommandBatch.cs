@@ -54,9 +54,6 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     private BatchTransaction? _transaction;
     private ChangeWindow? _window;
 
-    /// <summary>Whether an older member was confirmed after these commands had arrived.</summary>
-    private bool _hasOlderMember;
-
     /// <summary>The number of requests that have not ended, plus one until the batch is awaited.</summary>
     private int _running;
     private bool _mayEndInline;
@@ -100,20 +97,12 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
         TakeBackSplit();
         if (_waiting.Count == 0)
         {
-            _hasOlderMember = false;
             Held.EndWait();
             return false;
         }
         _ended.Reset();
         (_running, _readSteps) = (1, 0);
-        var allowsTransactions = _waiting.Count > 1 && node.AllowsTransactions;
-        if (!allowsTransactions && !_hasOlderMember && _waiting is [_, { ContinuesCommand: true }, ..])
-        {
-            _running++;
-            node.ConfirmOlderMember(TakeConfirmation);
-            return true;
-        }
-        var (count, isTransaction) = _waiting.Count == 1 ? (1, false) : _order.Next(_waiting, allowsTransactions);
+        var (count, isTransaction) = _waiting.Count == 1 ? (1, false) : _order.Next(_waiting);
         if (Held.Bytes > WaitingBytesMax)
         {
             count = Math.Min(count, PipelineOrder.EndOfCommand(_waiting, 0));
@@ -229,19 +218,6 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
         _waiting.InsertRange(0, reads);
         _order.Narrow(reads.Count);
         return _isOneCommand ? bytes : 0;
-    }
-
-    /// <summary>The next command has several keys. It fails if it is unknown whether they may run separately.</summary>
-    private void TakeConfirmation(bool hasOlderMember)
-    {
-        _hasOlderMember = hasOlderMember;
-        if (!hasOlderMember && !node.AllowsTransactions)
-        {
-            var count = PipelineOrder.EndOfCommand(_waiting, 0);
-            _waiting[..count].ForEach(static call => call.TakeFailure(RegisterFailure.NoQuorum));
-            _waiting.RemoveRange(0, count);
-        }
-        RequestEnded();
     }
 
     private bool NeedsShares(int count) =>

@@ -46,21 +46,21 @@ internal sealed class PipelineOrder(bool isOrdered)
     }
 
     /// <summary>Chooses the first calls. The caller reports how many it has started.</summary>
-    public (int Count, bool IsTransaction) Next(List<IKeyCall> calls, bool allowsTransactions)
+    public (int Count, bool IsTransaction) Next(List<IKeyCall> calls)
     {
         var command = EndOfCommand(calls, 0);
-        if (allowsTransactions && isOrdered && _stepwise <= 0 && CountTogether(calls) is > 0 and var count)
+        if (isOrdered && _stepwise <= 0 && CountTogether(calls) is > 0 and var count)
         {
             return (count, true);
         }
-        if (command > 1 && allowsTransactions)
+        if (command > 1)
         {
             return (command, true);
         }
         var window = CountWindow(calls, ReadsMax);
-        var next = command > 1 ? Math.Min(command, calls[0].IsRead ? ReadsMax : CallsMax) : 1;
-        var (hasOneKey, hasOnlyDeletions) = (command == 1, calls[0].Release == Release.Deletion);
-        for (; command == 1 && next < window && EndOfCommand(calls, next) == next + 1; next++)
+        var next = 1;
+        var (hasOneKey, hasOnlyDeletions) = (true, calls[0].Release == Release.Deletion);
+        for (; next < window && EndOfCommand(calls, next) == next + 1; next++)
         {
             hasOneKey = hasOneKey && calls[next].Key.Span.SequenceEqual(calls[0].Key.Span);
             hasOnlyDeletions &= calls[next].Release == Release.Deletion;

@@ -8,8 +8,8 @@ using Synod.Registers.Requests;
 namespace Synod.Api.Redis.Connections;
 
 /// <summary>
-/// A command on several keys. Each key gets a call, and the batch runs them as one transaction. Beside a member of
-/// 0.1.0, they run separately, as in that version.
+/// A command on several keys. Each key gets a call, and the batch runs them as one transaction. So all its
+/// changes succeed, or all have the same error.
 /// </summary>
 internal sealed class SeveralKeys : IPendingReply
 {
@@ -72,15 +72,7 @@ internal sealed class SeveralKeys : IPendingReply
         }
         else if (_isSet)
         {
-            var refused = _changes.FindAll(static change => change.Answer.Span[0] == (byte)'-');
-            if (refused.Count == 0)
-            {
-                reply.Ok();
-            }
-            else
-            {
-                reply.Error($"PARTIAL {_changes.Count - refused.Count} of {_changes.Count} keys were changed; the others are locks");
-            }
+            reply.Ok();
         }
         else if (_isGet)
         {
@@ -116,9 +108,7 @@ internal sealed class SeveralKeys : IPendingReply
         return answer.WrittenSpan.SequenceEqual(":1\r\n"u8);
     }
 
-    /// <summary>
-    /// Returns one error for all keys, or null. If a key was changed, the error must not say that nothing was executed.
-    /// </summary>
+    /// <summary>Returns one error for all keys, or null.</summary>
     private string? FailureOf()
     {
         if (_reads.Find(read => read.Failure is not null) is { } failed)
@@ -126,19 +116,10 @@ internal sealed class SeveralKeys : IPendingReply
             // A retry cannot succeed if the answer is too long, although an earlier key has failed for another reason.
             return FailureText.OfRead(_size.IsExceeded ? RegisterFailure.TooLarge : failed.Failure!.Value);
         }
-        var failures = _changes.Where(change => change.Failure is not null).Select(change => change.Failure!.Value)
-            .ToList();
-        if (failures.Count == 0)
+        if (_changes is not [{ Failure: { } failure }, ..])
         {
             return null;
         }
-        if (failures.Contains(RegisterFailure.Unknown))
-        {
-            return FailureText.OfChange(RegisterFailure.Unknown);
-        }
-        return failures.Count == _changes.Count
-            ? (_isSet ? FailureText.OfChange(failures[0]) : FailureText.OfDeletion(failures[0]))
-            : $"PARTIAL {_changes.Count - failures.Count} of {_changes.Count} keys were changed; the others failed with: "
-                + FailureText.OfChange(failures[0]);
+        return _isSet ? FailureText.OfChange(failure) : FailureText.OfDeletion(failure);
     }
 }

@@ -14,17 +14,10 @@ namespace Synod.Api.Redis.Keys;
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, so it needs no disposal.")]
 internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
 {
-    /// <summary>Redis Cluster uses the same code for keys on different servers.</summary>
-    public const string NoTransactions =
-        "CROSSSLOT several keys cannot be used together while a member runs Synod 0.1.0; the command was not executed";
-
     private static readonly TimeSpan LongWaitMax = TimeSpan.FromSeconds(5);
 
     /// <summary>One <see cref="LongCall"/> runs at a time. The others wait before they lock any key.</summary>
     private readonly SemaphoreSlim _longCall = new(1);
-
-    /// <summary>Whether a change can have several keys.</summary>
-    public bool AllowsTransactions => node.AllowsTransactions;
 
     /// <summary>Runs a command or script that reads all its keys before it writes.</summary>
     /// <param name="database">The database of the keys.</param>
@@ -39,7 +32,6 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
         var list = new RegisterList();
         Array.ForEach(keyIndexes, index => list.Add(Databases.RegisterOf(database, command.Memory(index))));
         var outcome = keyIndexes.Length == 0 ? new RedisChanges().Apply(default, change.Bytes).Outcome
-            : !AllowsTransactions ? ComputeCall.ErrorOf(NoTransactions)
             : await RunAsync(new ComputeCall(list, database, change, isReadOnly)).ConfigureAwait(false);
         return WorkBudget.IsExceeded(outcome.Span) && CommandTable.Find(command.Arguments[0])!.MayRunLong
             ? await RunLongAsync(new LongCall(list, database, change, isReadOnly)).ConfigureAwait(false) : outcome;

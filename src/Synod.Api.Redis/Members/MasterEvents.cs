@@ -37,7 +37,7 @@ internal sealed class MasterEvents(
 
     /// <summary>
     /// The old and the new address, or null if the client need not move. Any member that stops serving counts as an old
-    /// master, because a client stays on it if it has missed an event, or has asked a member of 0.2.0.
+    /// master, because a client stays on it if it has missed an event.
     /// </summary>
     private (string Old, string Next)? SwitchOf(ClientSession session, RelayView before)
     {

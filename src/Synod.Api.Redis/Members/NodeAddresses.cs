@@ -27,7 +27,7 @@ internal readonly record struct NodeAddress(uint Number, string Host, int Port, 
 /// </param>
 internal sealed class NodeAddresses(MemberMessages members, bool isAdvertised)
 {
-    /// <summary>It precedes the Unix milliseconds of the start. Members of 0.2.0 skip this entry of a note.</summary>
+    /// <summary>It precedes the Unix milliseconds of the start.</summary>
     private const string StartMark = "started=";
 
     /// <summary>The note of a node. A wildcard address becomes the host under which the node is known.</summary>

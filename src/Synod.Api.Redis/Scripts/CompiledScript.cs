@@ -25,13 +25,12 @@ internal sealed record CompiledScript(byte[] Source, Chunk Chunk, string Hash, b
 
     /// <summary>Returns the script, or null and the error.</summary>
     /// <param name="source">The text.</param>
-    /// <param name="isOfFirstRelease">Whether a member of 0.1.0 has sent it, where every script uses Lua 5.4.</param>
     /// <param name="error">The error.</param>
     /// <exception cref="Changes.LimitException">The script is too large.</exception>
-    public static CompiledScript? Of(ReadOnlySpan<byte> source, bool isOfFirstRelease, out string? error)
+    public static CompiledScript? Of(ReadOnlySpan<byte> source, out string? error)
     {
         error = null;
-        if (!isOfFirstRelease && Kept.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(source, out var script))
+        if (Kept.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(source, out var script))
         {
             return script;
         }
@@ -45,11 +44,11 @@ internal sealed record CompiledScript(byte[] Source, Chunk Chunk, string Hash, b
         }
         try
         {
-            var chunk = Chunk.Compile(text[end..], "user_script", isOfFirstRelease ? true : null);
-            var isReadOnly = !isOfFirstRelease && flags.Contains("no-writes");
+            var chunk = Chunk.Compile(text[end..], "user_script", hasIntegers: null);
+            var isReadOnly = flags.Contains("no-writes");
             script = new(source.ToArray(), chunk, ScriptCommands.HashOf(source), isReadOnly)
             {
-                ChunkOfRedis = isOfFirstRelease || chunk.HasLua54Symbols ? null
+                ChunkOfRedis = chunk.HasLua54Symbols ? null
                     : chunk.HasIntegers ? Chunk.Compile(text[end..], "user_script", hasIntegers: false)
                     : chunk,
             };
@@ -60,7 +59,7 @@ internal sealed record CompiledScript(byte[] Source, Chunk Chunk, string Hash, b
             return null;
         }
         var bytes = EntryBytes + source.Length + ((script.Chunk.HasIntegers ? 2 : 1) * script.Chunk.Bytes);
-        if (!isOfFirstRelease && bytes < KeptBytesMax)
+        if (bytes < KeptBytesMax)
         {
             if (Interlocked.Add(ref s_keptBytes, bytes) > KeptBytesMax)
             {

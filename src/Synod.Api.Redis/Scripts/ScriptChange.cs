@@ -23,15 +23,8 @@ internal static class ScriptChange
 
     public static CommandSpec[] All =>
     [
-        new CommandSpec("run", -4, false, Execute, KeyPlaces.None) { IsInternal = true, ReadsTimeToLiveFrom = 0 }
-            .UnknownToReleases(),
+        new("run", -4, false, Execute, KeyPlaces.None) { IsInternal = true, ReadsTimeToLiveFrom = 0 },
     ];
-
-    /// <summary>Members of 0.1.0 forward their scripts as eval. These keep the numbers of Lua 5.4.</summary>
-    public static CommandSpec OfFirstRelease =>
-        new("eval", -3, false, Execute, KeyPlaces.None) { IsInternal = true, ReadsTimeToLiveFrom = 0 };
-
-    public static bool HasPermissions(Arguments change) => change.Is(0, "RUN"u8);
 
     private static void Execute(RegisterEdit register, Arguments arguments, ReplyWriter reply)
     {
@@ -80,7 +73,7 @@ internal static class ScriptChange
                 return known;
             }
         }
-        if (CompiledScript.Of(arguments[1], !HasPermissions(arguments), out var error) is not { } script)
+        if (CompiledScript.Of(arguments[1], out var error) is not { } script)
         {
             // A transaction can repeat the script, and the compiler has read up to all of it.
             register.Work.Spend(Math.Min(WorkBudget.StepsMax / 2, 1000L * arguments[1].Length));

@@ -48,7 +48,7 @@ internal sealed class ScriptCommands
 
     public static CommandSpec[] All =>
     [
-        Evaluating("eval", isRead: false) with { ChangeOfSameName = ScriptChange.OfFirstRelease },
+        Evaluating("eval", isRead: false),
         Evaluating("evalsha", isRead: false),
         Evaluating("eval_ro", isRead: true),
         Evaluating("evalsha_ro", isRead: true),
@@ -140,7 +140,7 @@ internal sealed class ScriptCommands
     {
         switch (command.Arguments.TextOf(1).ToUpperInvariant(), command.Arguments.Count)
         {
-            case ("LOAD", 3) when CompiledScript.Of(command.Arguments[2], false, out var error) is null:
+            case ("LOAD", 3) when CompiledScript.Of(command.Arguments[2], out var error) is null:
                 ScriptAnswer.WriteError(error!, reply);
                 break;
             case ("LOAD", 3):

@@ -12,7 +12,7 @@ namespace Synod.Api.Redis.Scripts;
 /// <summary>
 /// What one run of a script may do. It is the last argument of the change, because the node that runs the script may
 /// not be that of the client: one byte of flags, then one byte for each key and argument, which is 1 if the client may
-/// publish on the channel with that name. Unless it comes from a member of 0.2.0, four bytes with its limit of work and
+/// publish on the channel with that name. With <see cref="EndFlag"/>, four bytes with its limit of work and
 /// eight random bytes for <c>math.random</c> follow.
 /// </summary>
 internal sealed class ScriptPermissions
@@ -29,10 +29,10 @@ internal sealed class ScriptPermissions
     private readonly HashSet<ReadOnlyMemory<byte>>? _channels;
     private readonly byte _flags;
 
-    /// <summary>Reads the permissions of a change. One of a member of 0.1.0 has none, and must not publish.</summary>
+    /// <summary>Reads the permissions of a change.</summary>
     public ScriptPermissions(Arguments change)
     {
-        var bytes = ScriptChange.HasPermissions(change) ? change[change.Count - 1] : default;
+        var bytes = change[change.Count - 1];
         _flags = bytes.IsEmpty ? default : bytes[0];
         if ((_flags & EndFlag) != 0 && bytes.Length > EndBytes)
         {

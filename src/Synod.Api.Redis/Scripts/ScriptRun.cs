@@ -69,7 +69,7 @@ internal sealed class ScriptRun : LibraryState
     {
         var globals = hasLua54 ? ScriptGlobals.WithLua54 : ScriptGlobals.OfRedis;
         var chunk = hasLua54 ? _script.Chunk : _script.ChunkOfRedis!;
-        var end = change.Count - (ScriptChange.HasPermissions(change) ? 1 : 0);
+        var end = change.Count - 1; // The permissions are the last argument.
         var (start, length) = change.PlaceOf(end - 1);
         var argumentBytes = start + length + (ArgumentBytes * (long)end);
         var lua = new LuaState(_register.Work, argumentBytes)

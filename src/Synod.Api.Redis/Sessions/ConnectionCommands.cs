@@ -26,7 +26,7 @@ internal sealed class ConnectionCommands(MemberMessages members, Subscriptions s
         }.WithoutData(),
         new CommandSpec("echo", 2, true, static (_, arguments, reply) => reply.Bulk(arguments[1]), KeyPlaces.None)
             .WithoutData(),
-        new CommandSpec("select", 2, static (s, command, reply) => s.Handlers.Connection.Select(s, command, reply))
+        new CommandSpec("select", 2, Select)
         {
             InMulti = InMulti.Queued,
             CheckQueued = static (session, command) =>
@@ -151,21 +151,17 @@ internal sealed class ConnectionCommands(MemberMessages members, Subscriptions s
 
     private static string UserAt(Command command, int index) => Encoding.UTF8.GetString(command.Arguments[index]);
 
-    private void Select(ClientSession session, Command command, ReplyWriter reply)
+    private static void Select(ClientSession session, Command command, ReplyWriter reply)
     {
         if (!Numbers.TryRead(command.Arguments[1], out long index))
         {
             reply.Error(Errors.NoInteger);
             return;
         }
-        // An older member would list and flush these keys as part of database 0.
-        var error = index is < 0 or >= Databases.Count ? "ERR DB index is out of range"
-            : index > 0 && members.View.HasOlderMember ? "ERR DB index is out of range while a member runs Synod 0.1.0"
-            : null;
-        if (error is not null)
+        if (index is < 0 or >= Databases.Count)
         {
             session.IsSelectRefused |= index >= 0;
-            reply.Error(error);
+            reply.Error("ERR DB index is out of range");
             return;
         }
         (session.Database, session.IsSelectRefused) = ((int)index, false);

@@ -15,13 +15,13 @@ internal static class BitCommands
 
     public static CommandSpec[] All =>
     [
-        new CommandSpec("getbit", 3, true, GetOrSet).UnknownToReleases(),
-        new CommandSpec("setbit", 4, false, GetOrSet)
+        new("getbit", 3, true, GetOrSet),
+        new("setbit", 4, false, GetOrSet)
         {
             WritesAt = static arguments => RangeCommands.OffsetOf(arguments) >> 3,
-        }.UnknownToReleases(),
-        new CommandSpec("bitcount", -2, true, Count).UnknownToReleases(),
-        new CommandSpec("bitpos", -3, true, Find).UnknownToReleases(),
+        },
+        new("bitcount", -2, true, Count),
+        new("bitpos", -3, true, Find),
         new("bitop", -4, false, Combine, new KeyPlaces(2, -1)),
     ];
 

@@ -13,8 +13,8 @@ internal static class BitFields
 
     public static CommandSpec[] All =>
     [
-        new CommandSpec("bitfield", -2, false, Execute) { WritesAt = LastOffsetOf }.UnknownToReleases(),
-        new CommandSpec("bitfield_ro", -2, true, Execute).UnknownToReleases(),
+        new("bitfield", -2, false, Execute) { WritesAt = LastOffsetOf },
+        new("bitfield_ro", -2, true, Execute),
     ];
 
     /// <summary>The length that the string needs for the writes; null if there are none.</summary>

@@ -1,12 +1,11 @@
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
-using Synod.Contracts;
 
 namespace Synod.Api.Redis.Strings;
 
 /// <summary>
 /// Commands on the time to live of a register of any type. They do not change that of a lock, because its holder relies
-/// on it. An older member would, so these changes are not forwarded to one.
+/// on it.
 /// </summary>
 internal static class ExpiryCommands
 {
@@ -22,7 +21,7 @@ internal static class ExpiryCommands
         Setting("pexpire", ExpiryUnit.Milliseconds),
         Setting("expireat", ExpiryUnit.UnixSeconds),
         Setting("pexpireat", ExpiryUnit.UnixMilliseconds),
-        new("persist", 2, false, Persist) { LinkLevel = LinkLevel.LockExpiry },
+        new("persist", 2, false, Persist),
         Reading("ttl", static (_, time) => SecondsOf((long)time)),
         Reading("pttl", static (_, time) => (long)time),
         Reading("expiretime", static (now, time) => SecondsOf(EndOf(now, time))),
@@ -33,7 +32,6 @@ internal static class ExpiryCommands
         new(name, -3, false, (register, arguments, reply) => Expire(register, arguments, reply, unit))
         {
             ReadsTimeToLiveFrom = 4, // GT and LT compare with it.
-            LinkLevel = LinkLevel.LockExpiry,
         };
 
     /// <param name="name">The name of the command.</param>

@@ -3,7 +3,6 @@ using System.Text;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Protocol;
-using Synod.Contracts;
 using Synod.Registers.Requests;
 
 namespace Synod.Api.Redis.Transactions;
@@ -16,7 +15,7 @@ internal static class TransactionChange
 
     private const int FirstCommand = 3;
 
-    /// <summary>Precedes the version of an empty register. Older nodes read it as the sign of the number.</summary>
+    /// <summary>Precedes the version of an empty register.</summary>
     private const char EmptyMark = '+';
 
     /// <summary>The name of the change. Its arguments: the key, the watched version or nothing, the commands.</summary>
@@ -35,9 +34,9 @@ internal static class TransactionChange
     [
         new("exec-answer", 2, false, static (_, arguments, reply) => reply.Raw(arguments[1]), KeyPlaces.None)
         {
-            IsInternal = true, LinkLevel = LinkLevel.Relay,
+            IsInternal = true,
         },
-        new("exec-publish", 4, false, Publish, KeyPlaces.None) { IsInternal = true, LinkLevel = LinkLevel.Relay },
+        new("exec-publish", 4, false, Publish, KeyPlaces.None) { IsInternal = true },
     ];
 
     /// <summary>The argument for the watched version.</summary>

@@ -194,10 +194,6 @@ internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommand
             }
         }
         needsTransaction |= list.Registers.Count > 1;
-        if (needsTransaction && !registers.AllowsTransactions)
-        {
-            return ComputeCall.ErrorOf(TransactionChange.Aborted + RegisterCalls.NoTransactions);
-        }
         if (!needsTransaction || isReadOnly || registerOf.Count < queued.Count)
         {
             return await RunWholeAsync(session, list, now, needsTransaction, isReadOnly).ConfigureAwait(false);
@@ -239,7 +235,7 @@ internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommand
             ? await registers.RunAsync(new ComputeCall(list, session.Database, ChangeOf(null), isReadOnly))
                 .ConfigureAwait(false)
             : await registers.ChangeAsync(key, ChangeOf(key), session.Protocol).ConfigureAwait(false);
-        return WorkBudget.IsExceeded(outcome.Span) && list.Registers.Count > 0 && registers.AllowsTransactions
+        return WorkBudget.IsExceeded(outcome.Span) && list.Registers.Count > 0
             ? await registers.RunLongAsync(new LongCall(list, session.Database, ChangeOf(null), isReadOnly))
                 .ConfigureAwait(false)
             : outcome;

@@ -88,7 +88,7 @@ internal sealed class MultipartChecksums(S3Call call, ObjectKey key, XElement re
         return composite is null ? [] :
         [
             new Field(composite.Header, Choose(composite, whole, parts.Count)),
-            .. call.Store.AreMembersUpgraded ? StoredChecksums.ToHeaders(ofParts) : [],
+            .. StoredChecksums.ToHeaders(ofParts),
         ];
     }
 

@@ -130,14 +130,6 @@ internal sealed class S3Call(
         }
     }
 
-    public void DemandUpgradedMembers()
-    {
-        if (!store.AreMembersUpgraded)
-        {
-            throw S3Exception.Request("A member runs an older version of Synod. Upgrade all members to use this.");
-        }
-    }
-
     /// <summary>The time for a version or an upload that is written now. Lifecycle rules count from it.</summary>
     public ValueTask<DateTimeOffset> StampAsync() => store.CorrectAsync(time.GetUtcNow());
 

@@ -70,7 +70,6 @@ internal static class Acls
         {
             return grants;
         }
-        call.DemandUpgradedMembers();
         return bucket is not null && PublicAccessBlock.Of(bucket).RefusesAcls
             ? throw S3Exception.Denied("The bucket has BlockPublicAcls.")
             : grants;

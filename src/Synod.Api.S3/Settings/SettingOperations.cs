@@ -60,7 +60,6 @@ internal static class SettingOperations
 
     private static async Task<(string?, List<LifecycleRule>)> ReadAsync(S3Call call, Bucket bucket, string setting)
     {
-        call.DemandUpgradedMembers();
         using var body = new RequestBody(call);
         var bytes = body.Length <= DocumentBytesMax
             ? await body.ReadAllAsync()

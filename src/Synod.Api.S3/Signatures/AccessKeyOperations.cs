@@ -52,7 +52,6 @@ internal static class AccessKeyOperations
 
     private static async Task<string> CreateAsync(S3Call call, AccessState access, string name)
     {
-        call.DemandUpgradedMembers();
         var user = access.Users.GetValueOrDefault(name) ?? throw S3Exception.Argument("The user does not exist.");
         if (user.PasswordHash.IsEmpty)
         {

@@ -12,7 +12,7 @@ namespace Synod.Api.Zeo.Databases;
 /// </summary>
 internal sealed class ClusterClock(TimeProvider time)
 {
-    /// <summary>Earlier builds report no time. After so many answers without one, the own clock counts.</summary>
+    /// <summary>After so many answers without the time of a majority, the own clock counts.</summary>
     private const int EmptyAnswersMax = 30;
 
     /// <summary>The own clock is used within this difference, because reports can be many seconds late.</summary>

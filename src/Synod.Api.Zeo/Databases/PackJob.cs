@@ -1,5 +1,4 @@
 using Synod.Engine;
-using Synod.Engine.Membership;
 using Synod.Hosting.Serving;
 using Synod.Objects;
 using Synod.Objects.Packing;
@@ -44,10 +43,6 @@ internal sealed class PackJob(
         if (!removesUnreachable)
         {
             return;
-        }
-        if (node.Members.Any(static member => member.Level < FeatureLevel.Membership))
-        {
-            throw new PackFailedException("objects are removed only after all members are upgraded");
         }
         for (var scans = 1; !await TryCollectAsync().ConfigureAwait(false); scans++)
         {

@@ -56,7 +56,7 @@ internal readonly record struct QueuePlace(
         store.Range(new RangeQuery { Key = queue.First.Span, RangeEnd = queue.End.Span }, ref older);
         var stored = mode == LockMode.Exclusive
             ? own.Value.Span : QueueKeys.MarkOf(own.Value.Span, own.CreateRevision, own.ModRevision);
-        // A node of version 0.1.0 gives the key of a semaphore no value. Its client can continue at this node.
+        // The release 0.1.0 has stored the key of a semaphore without a value. Its client can continue.
         var hasValue = stored.SequenceEqual(value.Span) || (mode.HoldersMax > 1 && own.Value.IsEmpty);
         return new QueuePlace(
             key, own.CreateRevision, older.Count < older.HoldersMax, hasValue,

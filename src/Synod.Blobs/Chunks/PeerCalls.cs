@@ -39,7 +39,6 @@ internal sealed class PeerCalls(BlobNode node)
     private readonly ByteWriter _packet = new();
     private Instant _startedAt = Instant.Never;
     private int _servedWeight;
-    private bool _areUpgraded;
     private bool _wasFetchShort;
 
     /// <summary>How often a link came up. This node may have missed chunks before that.</summary>
@@ -123,7 +122,7 @@ internal sealed class PeerCalls(BlobNode node)
             ? ShortFetchWeight
             : WeightOf(request);
 
-    /// <summary>How many of the first calls may be under way. A member of 0.1.0 would drop further ones.</summary>
+    /// <summary>How many of the first calls may be under way.</summary>
     private int WindowOf(List<Call> calls)
     {
         var (count, weight) = (0, 0);
@@ -131,7 +130,7 @@ internal sealed class PeerCalls(BlobNode node)
         {
             count++;
         }
-        return count <= Window || (_areUpgraded = _areUpgraded || node.AreMembersUpgraded) ? count : Window;
+        return count;
     }
 
     /// <summary>The node's own disk has a queue like a peer, because it can be the slowest one too.</summary>

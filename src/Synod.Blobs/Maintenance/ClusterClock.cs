@@ -39,8 +39,7 @@ internal sealed class ClusterClock(BlobNode node)
     /// <summary>Corrects a reading of this node's clock if it is behind. Any thread may call it.</summary>
     public async ValueTask<DateTimeOffset> CorrectAsync(DateTimeOffset own)
     {
-        if (_last is null && node.Environment.Clock is not null && node.AreMembersUpgraded
-            && !await node.Actor.RunAsync(WaitForComparisonAsync))
+        if (_last is null && node.Environment.Clock is not null && !await node.Actor.RunAsync(WaitForComparisonAsync))
         {
             throw new BlobException(BlobFailure.Unavailable, "This node cannot compare its clock with another voter.");
         }

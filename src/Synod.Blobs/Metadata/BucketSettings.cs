@@ -18,7 +18,7 @@ public enum Grants
     UserRead = 4,
 }
 
-/// <summary>The settings of a bucket that need <see cref="BlobNode.AreMembersUpgraded"/>.</summary>
+/// <summary>The settings of a bucket for web applications.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BucketSettings
 {

@@ -13,7 +13,7 @@ public sealed class CompareAndSet : IChangeFunction
 {
     internal const ulong AnyVersion = ulong.MaxValue;
 
-    /// <summary>No register has this version. So an older member that gets an announcement writes nothing.</summary>
+    /// <summary>No register has this version, so it marks an announcement.</summary>
     private const ulong Announcement = ulong.MaxValue - 1;
 
     /// <summary>The mark, the blob and the node.</summary>

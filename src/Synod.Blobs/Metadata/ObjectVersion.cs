@@ -26,7 +26,7 @@ public sealed record ObjectVersion(string Id, DateTimeOffset Modified)
     /// <summary>The tags.</summary>
     public IReadOnlyList<Field> Tags { get; init; } = [];
 
-    /// <summary>The ACL. Any grant needs <see cref="BlobNode.AreMembersUpgraded"/>.</summary>
+    /// <summary>The ACL.</summary>
     public Grants Grants { get; init; }
 
     /// <summary>The multipart upload that created this version, or empty.</summary>

@@ -4,7 +4,7 @@ namespace Synod.Blobs.Placement;
 
 /// <summary>
 /// The status beside a member of 0.3.0, which keeps no ledger. Both releases then assume that uploads have left out as
-/// many copies as they may. The release after the next one deletes this class.
+/// many copies as they may. The release 0.5.0 deletes this class.
 /// </summary>
 internal static class Predecessor
 {

@@ -10,9 +10,7 @@ internal sealed class ReportExchange(BlobNode node)
     private static readonly TimeSpan HoldsFor = TimeSpan.FromSeconds(4);
 
     private readonly Dictionary<NodeId, (HolderReport Report, Instant Until)> _reports = [];
-
-    /// <summary>The peers that know the packet. Others would refuse the link.</summary>
-    private readonly SortedSet<NodeId> _readers = [];
+    private readonly SortedSet<NodeId> _connected = [];
     private Dictionary<NodeId, TimeSpan> _silences = [];
     private HolderReport? _sent;
     private Instant _sendAt;
@@ -39,10 +37,10 @@ internal sealed class ReportExchange(BlobNode node)
             return true;
         }
         _reports.Remove(e.From);
-        _readers.Remove(e.From);
-        if (e is { Kind: PeerEventKind.LinkUp, FeatureLevel: >= LinkLevel.Placement })
+        _connected.Remove(e.From);
+        if (e.Kind == PeerEventKind.LinkUp)
         {
-            _readers.Add(e.From);
+            _connected.Add(e.From);
             _sendAt = default;
         }
         return e.Kind != PeerEventKind.Frame;
@@ -56,7 +54,7 @@ internal sealed class ReportExchange(BlobNode node)
             _sent = own;
             _sendAt = node.Actor.Now + SendEvery;
             var packet = own.ToPacket();
-            foreach (var peer in _readers)
+            foreach (var peer in _connected)
             {
                 node.Environment.Peers.TrySend(peer, PeerLane.Control, packet.Span);
             }

@@ -7,7 +7,7 @@ public enum PacketKind : byte
     /// <summary>Messages of the replica of one log.</summary>
     Log = 1,
 
-    /// <summary>The identities of the members, exchanged before the first ballot.</summary>
+    /// <summary>One of the messages about members. Its <see cref="MemberTopic"/> follows.</summary>
     Membership = 2,
 
     /// <summary>The effect sum of the state machine at a slot.</summary>

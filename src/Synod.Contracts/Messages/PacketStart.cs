@@ -31,4 +31,19 @@ public static class PacketStart
             reader.Bad();
         }
     }
+
+    /// <summary>The topic of a message about members; 0 for any other packet.</summary>
+    internal static MemberTopic TopicOf(ReadOnlySpan<byte> packet) =>
+        packet is [(byte)PacketKind.Membership, var topic, ..] ? (MemberTopic)topic : 0;
+
+    /// <summary>Writes the start of a message about members.</summary>
+    internal static void Begin(this ByteWriter writer, MemberTopic topic)
+    {
+        writer.U8((byte)PacketKind.Membership);
+        writer.U8((byte)topic);
+    }
+
+    /// <summary>Reads the start of a packet. Returns whether it is a message about members with this topic.</summary>
+    internal static bool TryBegin(this ref ByteReader reader, MemberTopic topic) =>
+        reader.U8() == (byte)PacketKind.Membership && reader.U8() == (byte)topic;
 }

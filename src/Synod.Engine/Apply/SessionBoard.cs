@@ -1,6 +1,5 @@
 using Synod.Engine.Log;
 using Synod.Engine.Membership;
-using Synod.Paxos;
 
 namespace Synod.Engine.Apply;
 
@@ -63,10 +62,6 @@ internal sealed class SessionBoard(NodeOptions options)
                ProductVersion = announced?.ProductVersion ?? "",
            },
     ];
-
-    /// <summary>The members that have announced a lower level.</summary>
-    public List<NodeId> Below(FeatureLevel level) =>
-        [.. _announcements.Where(announced => announced.Level < level).Select(static announced => announced.Node)];
 
     /// <summary>
     /// Updates the members after a session was opened, because its node may have announced new addresses.

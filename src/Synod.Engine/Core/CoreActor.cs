@@ -351,8 +351,7 @@ internal sealed class CoreActor
                 CountUnlessSound(_membership.Take(now, e));
                 break;
             case PacketKind.Group:
-                _membership.TakeGroupPacket(e); // This node does not run that group yet. The peer asks again.
-                break;
+                break; // This node does not run that group yet. The peer asks again.
             case var _ when !_membership.Admits(e):
                 break; // If both nodes are members, one of them does not know it yet. The message comes again.
             case PacketKind.EffectSum:

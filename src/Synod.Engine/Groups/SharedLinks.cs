@@ -305,10 +305,6 @@ public sealed class SharedLinks
         }
         ref var link = ref LinksOf(remote, number)[(int)e.Lane];
         var group = Find(number);
-        if (group is null && kind == GroupPacketKind.Hello && remote.Up[(int)e.Lane].FeatureLevel < LinkLevel.Stores)
-        {
-            Find(0)?.Post(e); // Group 0 learns the stores of such a peer in no other way.
-        }
         switch (kind)
         {
             case GroupPacketKind.Frame when link.IsUp:

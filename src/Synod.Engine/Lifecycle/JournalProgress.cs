@@ -19,9 +19,6 @@ internal readonly record struct JournalProgress(
     /// <summary>A report has the journals of its sender and of its receiver.</summary>
     private const int EntriesMax = 2 * SharedLinks.GroupsMax;
 
-    /// <summary>A report is this version of <see cref="PacketKind.Membership"/>.</summary>
-    private const byte Version = 4;
-
     /// <summary>
     /// Whether this journal lacks records that it had when <paramref name="seen"/> was reported. Records of this run do
     /// not count against an earlier run, because they only use the numbers of the lost ones again.
@@ -34,14 +31,13 @@ internal readonly record struct JournalProgress(
     /// </summary>
     public bool Replaces(in JournalProgress seen) => !IsSameJournal(seen) || (UpTo > seen.UpTo && !IsBehind(seen));
 
-    public static bool IsReport(ReadOnlySpan<byte> packet) => packet is [(byte)PacketKind.Membership, Version, ..];
+    public static bool IsReport(ReadOnlySpan<byte> packet) => PacketStart.TopicOf(packet) == MemberTopic.Progress;
 
     /// <summary>Encodes a report. It has a checksum, because it is also stored without a sync.</summary>
     public static byte[] Write(IReadOnlyCollection<JournalProgress> entries)
     {
         var writer = new ByteWriter(512);
-        writer.U8((byte)PacketKind.Membership);
-        writer.U8(Version);
+        writer.Begin(MemberTopic.Progress);
         writer.U32((uint)entries.Count);
         foreach (var entry in entries)
         {

@@ -29,7 +29,7 @@ public sealed class ProgressGate(ProgressLedger ledger)
         public bool IsReportDue = true;
     }
 
-    /// <summary>The lanes to peers that send reports.</summary>
+    /// <summary>The connected lanes.</summary>
     private readonly List<Link> _links = [];
     private Instant _reportAt;
     private Instant _repeatAt;
@@ -49,7 +49,7 @@ public sealed class ProgressGate(ProgressLedger ledger)
         if (e.Kind != PeerEventKind.Frame)
         {
             _links.Remove(link!);
-            link = e.Kind == PeerEventKind.LinkUp && e.FeatureLevel >= LinkLevel.Progress ? new Link(e) : null;
+            link = e.Kind == PeerEventKind.LinkUp ? new Link(e) : null;
             if (link is not null)
             {
                 _links.Add(link);

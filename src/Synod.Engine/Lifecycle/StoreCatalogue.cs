@@ -8,15 +8,6 @@ namespace Synod.Engine.Lifecycle;
 /// <param name="Stores">The stores that it holds; null if it has not said it.</param>
 internal sealed record StoreReport(NodeId Member, IReadOnlyList<StoreStatus>? Stores)
 {
-    /// <summary>
-    /// Not null for a member below <see cref="Contracts.LinkLevel.Stores"/>. It reports only the lowest
-    /// <see cref="StoreStatus.WrittenUnder"/> of its stores, or <see cref="MemberBoard.NoRegisters"/>.
-    /// </summary>
-    public ulong? AllWrittenUnder { get; init; }
-
-    /// <summary>The stores for which such a member has asked to open links.</summary>
-    public IReadOnlyList<StoreName> Announced { get; init; } = [];
-
     public StoreStatus? Find(StoreName store) => Stores?.FirstOrDefault(status => status.Store == store);
 }
 
@@ -40,8 +31,7 @@ public sealed class StoreCatalogue
         var running = held
             .Where(static status => status.Condition is StoreCondition.Ready or StoreCondition.Unavailable)
             .ToLookup(static status => status.Store.Number, static status => status.Store);
-        Stores = Listed(held.Where(static status => !status.AwaitsFounding).Select(static status => status.Store)
-            .Concat(reports.SelectMany(static report => report.Announced)));
+        Stores = Listed(held.Where(static status => !status.AwaitsFounding).Select(static status => status.Store));
         _proposed = Listed(held.Select(static status => status.Store).Except(Stores));
         NeedsLogin = held.Exists(static status => status.NeedsLogin);
 
@@ -85,17 +75,14 @@ public sealed class StoreCatalogue
         }
         var (voters, number) = (list.Voters, list.Voters.Number);
         var known = ReportsOf(voters);
-        var folded = known.Select(static report => report.AllWrittenUnder ?? MemberBoard.NoRegisters)
-            .Where(static under => under != MemberBoard.NoRegisters).ToList();
         return known.Count <= voters.Voters.Count / 2
-            || (folded.Count > 0 && folded.Max() < number)
             || Stores.Any(store => !store.HasLog && store != except
                 && !known.Any(report => report.Find(store)?.WrittenUnder >= number));
     }
 
     /// <summary>Whether a connected member has a store that its program has not removed.</summary>
     internal bool IsInUse(StoreName store) =>
-        _reports.Any(report => report.Find(store) is { IsRemoved: false } || report.Announced.Contains(store));
+        _reports.Any(report => report.Find(store) is { IsRemoved: false });
 
     /// <summary>Whether every member says that its program has removed a store. One that is down may need it.</summary>
     internal bool IsRemovedByAll(StoreName store, MemberList list) => list.Members.All(
@@ -116,13 +103,9 @@ public sealed class StoreCatalogue
         AllOf(member, static condition => condition is StoreCondition.Ready or StoreCondition.Incomplete);
 
     private List<StoreReport> ReportsOf(Configuration voters) =>
-    [
-        .. _reports.Where(report =>
-            voters.IsVoter(report.Member) && (report.Stores is not null || report.AllWrittenUnder is not null)),
-    ];
+        [.. _reports.Where(report => voters.IsVoter(report.Member) && report.Stores is not null)];
 
     private bool AllOf(NodeId member, Func<StoreCondition, bool> holds) =>
         _reports.FirstOrDefault(report => report.Member == member) is var report
-        && (report?.AllWrittenUnder is not null
-            || Stores.All(store => holds(report?.Find(store)?.Condition ?? StoreCondition.Absent)));
+        && Stores.All(store => holds(report?.Find(store)?.Condition ?? StoreCondition.Absent));
 }

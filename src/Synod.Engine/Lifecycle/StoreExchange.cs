@@ -1,5 +1,4 @@
 using Synod.Contracts;
-using Synod.Engine.Groups;
 using Synod.Engine.Membership;
 using Synod.Paxos;
 
@@ -21,13 +20,10 @@ internal sealed class StoreExchange(NodeOptions options, MemberBoard board, IPee
     private Instant _sendAt;
 
     /// <summary>The peer may be a new process with other stores, so its last report no longer counts.</summary>
-    public void LinkUp(NodeId peer, uint level)
+    public void LinkUp(NodeId peer)
     {
         _sendAt = default;
-        Put(new StoreReport(peer, null)
-        {
-            AllWrittenUnder = level < LinkLevel.Stores ? MemberBoard.NoRegisters : null,
-        });
+        Put(new StoreReport(peer, null));
     }
 
     public void LinkDown(NodeId peer)
@@ -44,33 +40,6 @@ internal sealed class StoreExchange(NodeOptions options, MemberBoard board, IPee
         }
     }
 
-    /// <summary>Takes the report of a peer below <see cref="LinkLevel.Stores"/>.</summary>
-    public void Take(NodeId from, ulong allWrittenUnder)
-    {
-        if (_peers.TryGetValue(from, out var last) && last.AllWrittenUnder is { } before && before != allWrittenUnder)
-        {
-            Put(last with { AllWrittenUnder = allWrittenUnder });
-        }
-    }
-
-    /// <summary>
-    /// A peer below <see cref="LinkLevel.Stores"/> names its stores only when it asks to open their links. Without
-    /// this, a node with an empty disk and no flags would be ready without a copy of them.
-    /// </summary>
-    public void TakeGroupPacket(NodeId from, ReadOnlyMemory<byte> packet)
-    {
-        if (_peers.TryGetValue(from, out var last) && last.AllWrittenUnder is not null
-            && GroupPacket.TryRead(packet, out var kind, out var number, out var content)
-            && kind == GroupPacketKind.Hello && number is > 0 and < SharedLinks.GroupsMax
-            && last.Announced.All(known => known.Number != number)
-            && (GroupPacket.NameIn(content.Span) is { } name
-                ? new StoreName(number, name, HasLog: true)
-                : Array.Find([StoreName.Registers, StoreName.Objects], known => known.Number == number)) is { } store)
-        {
-            Put(last with { Announced = [.. last.Announced, store] });
-        }
-    }
-
     public void Turn(Instant now, MemberList list)
     {
         if (!ReferenceEquals(_own, board.OwnStores) || !ReferenceEquals(_list, list))
@@ -82,25 +51,16 @@ internal sealed class StoreExchange(NodeOptions options, MemberBoard board, IPee
         if (now >= _sendAt && (list.Number > 1 || _own!.Count > 0))
         {
             _sendAt = now + (options.Replica.ElectionTimeout / ReportsPerElectionTimeout);
-            Send(list, _own!);
+            Send(_own!);
         }
     }
 
-    private void Send(MemberList list, IReadOnlyList<StoreStatus> own)
+    private void Send(IReadOnlyList<StoreStatus> own)
     {
         var packet = StoreReportPacket.Write(own);
-        var lowest = own.Where(static status => !status.Store.HasLog).Min(static status => (ulong?)status.WrittenUnder);
-        foreach (var (peer, report) in _peers)
+        foreach (var peer in _peers.Keys)
         {
-            if (report.AllWrittenUnder is null)
-            {
-                links.TrySend(peer, PeerLane.Control, packet.Span);
-            }
-            else if (lowest is { } under && list.Number > 1)
-            {
-                links.TrySend(
-                    peer, PeerLane.Control, new MemberListPacket(MemberListMessage.Registers, null, under).ToBytes());
-            }
+            links.TrySend(peer, PeerLane.Control, packet.Span);
         }
     }
 

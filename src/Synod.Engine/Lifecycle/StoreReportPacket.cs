@@ -4,19 +4,13 @@ using Synod.Engine.Membership;
 
 namespace Synod.Engine.Lifecycle;
 
-/// <summary>
-/// The stores that the sender holds. It is version 3 of <see cref="PacketKind.Membership"/>, and only peers with
-/// <see cref="Contracts.LinkLevel.Stores"/> get it.
-/// </summary>
+/// <summary>The stores that the sender holds.</summary>
 internal static class StoreReportPacket
 {
-    private const byte Version = 3;
-
     public static ReadOnlyMemory<byte> Write(IReadOnlyList<StoreStatus> stores)
     {
         var writer = new ByteWriter(128);
-        writer.U8((byte)PacketKind.Membership);
-        writer.U8(Version);
+        writer.Begin(MemberTopic.Stores);
         writer.U32((uint)stores.Count);
         foreach (var status in stores)
         {
@@ -35,8 +29,7 @@ internal static class StoreReportPacket
     public static StoreStatus[]? Read(ReadOnlyMemory<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        if (r.U8() != (byte)PacketKind.Membership || r.U8() != Version
-            || r.U32() is not (< SharedLinks.GroupsMax and var count))
+        if (!r.TryBegin(MemberTopic.Stores) || r.U32() is not (< SharedLinks.GroupsMax and var count))
         {
             return null;
         }

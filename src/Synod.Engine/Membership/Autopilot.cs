@@ -19,7 +19,7 @@ internal static class Autopilot
     /// <summary>The next list, or null if nothing is to be done.</summary>
     public static MemberList? Next(MembershipView view)
     {
-        if (view.Presence is not { } seen || view.Outdated.Count > 0)
+        if (view.Presence is not { } seen)
         {
             return null;
         }
@@ -68,7 +68,7 @@ internal static class Autopilot
         var others = VotersOf(view).Where(m => m.Id != member).ToList();
         return voters.Contains(member) && voters.Count >= VotersForOneFailure && voters.Count % 2 == 1
             && !Successors(view, seen).Any() && !view.NeedsDiskOf(member)
-            && others.TrueForAll(m => seen[m].Note is { IsStopping: false, Excused: not null }) && CanGoOn(view)
+            && others.TrueForAll(m => seen[m].Note is { IsStopping: false }) && CanGoOn(view)
             && InAllGroups(view, CanGoOn);
 
         bool CanGoOn(MembershipView log) =>
@@ -112,11 +112,7 @@ internal static class Autopilot
                 : null;
         // A former voter of registers misses deletions, and would bring the keys back with its next vote.
         var role = view.Stores.Stores.All(static store => store.HasLog) ? MemberRole.Learner : MemberRole.Leaving;
-        return loser is null || WouldEndTooEarly(loser) ? null : loser with { Role = role };
-
-        // A member of 0.2.0 waits for its chunks only until the voters change again.
-        bool WouldEndTooEarly(MemberEntry voter) =>
-            view.KeepingUp.Contains(voter.Id) && seen[voter].Note is { Excused: null } && view.NeedsDiskOf(voter.Id);
+        return loser is null ? null : loser with { Role = role };
     }
 
     /// <summary>The member is connected, so its new address needs no further check.</summary>

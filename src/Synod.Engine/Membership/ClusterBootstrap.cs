@@ -69,7 +69,7 @@ internal sealed class ClusterBootstrap(
     public void Take(NodeId peer, ReadOnlyMemory<byte> bytes)
     {
         var place = PlaceOf(options, peer);
-        if (place < 0 || !MembershipPacket.TryRead(bytes, out var packet) || packet.ClusterId != options.ClusterId ||
+        if (place < 0 || !BootstrapPacket.TryRead(bytes, out var packet) || packet.ClusterId != options.ClusterId ||
             packet.Identities.Count != 0 && packet.Identities.Count != options.Members.Count)
         {
             return;
@@ -189,7 +189,7 @@ internal sealed class ClusterBootstrap(
     private void Tell(NodeId peer, PeerLane lane = PeerLane.Control)
     {
         _packet.Clear();
-        new MembershipPacket(options.ClusterId, IsActive, _exchange.Held, IsActive ? default : beginning)
+        new BootstrapPacket(options.ClusterId, IsActive, _exchange.Held, IsActive ? default : beginning)
             .Write(_packet);
         peers.TrySend(peer, lane, _packet.Span);
     }

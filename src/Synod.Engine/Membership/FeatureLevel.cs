@@ -1,8 +1,8 @@
 namespace Synod.Engine.Membership;
 
 /// <summary>
-/// What a version of Synod understands in the log. Each member announces its level with its session. The cluster uses a
-/// feature only when all members have announced its level.
+/// What a version of Synod understands in the log. Each member announces its level with its session. Every connected
+/// member has <see cref="Horizons"/>. The lower levels occur only in stored announcements, and nothing waits for them.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum FeatureLevel

@@ -91,7 +91,7 @@ internal sealed class IdentityExchange(int count, int self, DataIdentity own, St
     }
 
     /// <summary>Takes a peer's packet. Its list is empty, or has all founders.</summary>
-    public ExchangeVerdict Hear(int place, in MembershipPacket packet)
+    public ExchangeVerdict Hear(int place, in BootstrapPacket packet)
     {
         if (packet.IsActive && packet.Identities.Count > 0 && packet.Identities[self] != own)
         {
@@ -156,7 +156,7 @@ internal sealed class IdentityExchange(int count, int self, DataIdentity own, St
 
     private static MemberSet Without(MemberSet set, int place) => MemberSet.Empty.With(place).ComplementIn(set);
 
-    private ExchangeVerdict Compare(int place, in MembershipPacket packet)
+    private ExchangeVerdict Compare(int place, in BootstrapPacket packet)
     {
         if (Held.Count == 0 || packet.Identities.Count == 0)
         {

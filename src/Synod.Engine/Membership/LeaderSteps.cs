@@ -24,7 +24,7 @@ internal static class LeaderSteps
         foreach (var (id, identity, name) in view.Applicants)
         {
             if (view.List.Find(id) is { Role: not MemberRole.Leaving } member && member.Identity != identity
-                && view.CanSpare(member) && view.IsUpgradedExcept(id) && !(member.IsVoter && view.AreRegistersChanging))
+                && view.CanSpare(member) && !(member.IsVoter && view.AreRegistersChanging))
             {
                 return view.List.With(member with
                 {

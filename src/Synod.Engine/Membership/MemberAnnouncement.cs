@@ -24,7 +24,7 @@ internal sealed record MemberAnnouncement(NodeId Node, IReadOnlyList<string> Cli
         {
             writer.Text(url);
         }
-        writer.U8((byte)OwnLevel); // Older versions ignore what follows the addresses.
+        writer.U8((byte)OwnLevel);
         if (productVersion.Length > 0)
         {
             writer.Text(productVersion);

@@ -65,7 +65,7 @@ public enum MemberRefusal
     /// <summary>The registers or a group have not completed the previous change.</summary>
     ChangeInProgress,
 
-    /// <summary>A member runs a version of Synod that cannot change members.</summary>
+    /// <summary>Unused: the handshake refuses a version of Synod that cannot change members.</summary>
     UpgradeIncomplete,
 }
 

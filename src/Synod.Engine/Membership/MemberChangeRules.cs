@@ -16,7 +16,6 @@ internal static class MemberChangeRules
     public static ChangeVerdict Judge(MembershipView view, MemberChange change) => change switch
     {
         RemoveMember remove when Find(view, remove.PublicId) is { } member => Remove(view, member),
-        _ when view.Outdated.Count > 0 => MemberRefusal.UpgradeIncomplete,
         AddMember add => Add(view.List, add),
         EnrolMember enrol => Enrol(view.List, enrol),
         PromoteMember promote when Find(view, promote.PublicId) is { } member => Promote(view, member),
@@ -69,8 +68,7 @@ internal static class MemberChangeRules
 
     /// <summary>It waits for the chunks, because an operator may switch the machine off right afterwards.</summary>
     private static ChangeVerdict Remove(MembershipView view, MemberEntry member) =>
-        !view.IsUpgradedExcept(member.Id) ? MemberRefusal.UpgradeIncomplete
-        : !view.CanSpare(member) ? MemberRefusal.QuorumNeedsMember
+        !view.CanSpare(member) ? MemberRefusal.QuorumNeedsMember
         : member.IsVoter && view.NeedsDiskOf(member.Id) ? MemberRefusal.ChangeInProgress
         : view.List.With(member with { Role = MemberRole.Leaving });
 

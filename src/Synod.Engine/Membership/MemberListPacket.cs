@@ -18,27 +18,21 @@ internal enum MemberListMessage : byte
     /// <summary>A list that the leader should propose.</summary>
     Proposal = 4,
 
-    /// <summary>For older peers: the newest voters under which all registers and chunks are written.</summary>
-    Registers = 5,
+    // The number 5 is not used again. Only the release 0.1.0 needed it.
 
     /// <summary>The list that the group with this number has reached at the sender.</summary>
     Group = 6,
 }
 
-/// <summary>
-/// A message about the member list. It is version 2 of <see cref="PacketKind.Membership"/>, because older builds ignore
-/// an unknown version of that kind, while they close the link at an unknown kind.
-/// </summary>
+/// <summary>A message about the member list.</summary>
 internal readonly record struct MemberListPacket(
     MemberListMessage Message, MemberList? List, ulong Number = 0, DataIdentity Identity = default, string Name = "")
 {
-    private const byte Version = 2;
-
     public static bool TryRead(ReadOnlyMemory<byte> bytes, out MemberListPacket packet)
     {
         var r = new ByteReader(bytes);
         packet = default;
-        if (r.U8() != (byte)PacketKind.Membership || r.U8() != Version)
+        if (!r.TryBegin(MemberTopic.MemberList))
         {
             return false;
         }
@@ -52,8 +46,7 @@ internal readonly record struct MemberListPacket(
     public ReadOnlySpan<byte> ToBytes()
     {
         var writer = new ByteWriter(128);
-        writer.U8((byte)PacketKind.Membership);
-        writer.U8(Version);
+        writer.Begin(MemberTopic.MemberList);
         writer.U8((byte)Message);
         writer.Bytes(List is null ? [] : MemberListCodec.Write(List).Span);
         writer.U64(Number);

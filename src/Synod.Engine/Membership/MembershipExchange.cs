@@ -62,8 +62,8 @@ internal sealed class MembershipExchange
         if (e.Lane == PeerLane.Control)
         {
             _progress.LinkUp();
-            _stores?.LinkUp(e.From, e.FeatureLevel);
-            _presence?.LinkUp(e.From, e.FeatureLevel);
+            _stores?.LinkUp(e.From);
+            _presence?.LinkUp(e.From);
         }
         if (isNewDirectory && Own.IsActive && !Admits(e) && _board.List!.Find(e.From)?.Incarnation > 0)
         {
@@ -104,7 +104,7 @@ internal sealed class MembershipExchange
         if (!MemberListPacket.TryRead(e.Frame, out var packet))
         {
             Own.TakeBootstrapPacket(e.From, e.Frame);
-            return MembershipPacket.TryRead(e.Frame, out _);
+            return BootstrapPacket.TryRead(e.Frame, out _);
         }
         switch (packet.Message)
         {
@@ -115,9 +115,6 @@ internal sealed class MembershipExchange
             case MemberListMessage.Proposal when Admits(e) && e.From != _host.Leader:
                 Propose(now, packet.List!, _host.Leader);
                 break;
-            case MemberListMessage.Registers when Admits(e):
-                _stores?.Take(e.From, packet.Number);
-                break;
             case MemberListMessage.Group when Admits(e):
                 _progress.Take(packet);
                 break;
@@ -126,17 +123,6 @@ internal sealed class MembershipExchange
                 break;
         }
         return true;
-    }
-
-    /// <summary>
-    /// Takes a packet of a store that this node does not run. An empty directory needs it before its vote.
-    /// </summary>
-    public void TakeGroupPacket(in PeerEvent e)
-    {
-        if (!Own.IsActive || Admits(e))
-        {
-            _stores?.TakeGroupPacket(e.From, e.Frame);
-        }
     }
 
     /// <summary>The replica has entered a configuration.</summary>
@@ -213,7 +199,6 @@ internal sealed class MembershipExchange
         return new(list, [.. _host.Configuration.Members.Where(m => _host.KeepsUp(m) && !pausing.Contains(m))])
         {
             Applicants = _peers.Applicants(now, list),
-            Outdated = list.Number > 1 ? [] : _node.Sessions.Below(FeatureLevel.Membership),
             Groups = [.. _board.Groups.Select(static group => group.RecentView)],
             GroupLists = _progress.GroupLists,
             Stores = stores,

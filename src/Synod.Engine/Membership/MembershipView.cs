@@ -14,9 +14,6 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
 {
     public IReadOnlyList<Applicant> Applicants { get; init; } = [];
 
-    /// <summary>The members whose version of Synod would ignore a new configuration and continue to vote.</summary>
-    public IReadOnlyList<NodeId> Outdated { get; init; } = [];
-
     /// <summary>In group 0: the views of the node's other groups; null after long without a leader.</summary>
     public IReadOnlyList<MembershipView?> Groups { get; init; } = [];
 
@@ -75,7 +72,4 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
     public bool Allows(MemberList next) =>
         next.Origin == List.Origin && (next.Voters.Number == List.Voters.Number
             || (!AreRegistersChanging && KeepingUp.Count(next.Voters.IsVoter) > next.Voters.Voters.Count / 2));
-
-    /// <summary>Whether all other members understand a change of members.</summary>
-    public bool IsUpgradedExcept(NodeId member) => Outdated.All(outdated => outdated == member);
 }

@@ -32,11 +32,11 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
     /// The peer may be a new process, so its last note no longer counts. After an excused absence it gets the whole
     /// delay to catch up.
     /// </summary>
-    public void LinkUp(NodeId peer, uint level)
+    public void LinkUp(NodeId peer)
     {
         var seen = _members.GetValueOrDefault(peer);
         _members[peer] = seen with { Note = null, Behind = seen.KeepsVote ? TimeSpan.Zero : seen.Behind };
-        _ = level >= LinkLevel.Progress ? _listeners.Add(peer) : _listeners.Remove(peer);
+        _listeners.Add(peer);
         _sendAt = default;
     }
 

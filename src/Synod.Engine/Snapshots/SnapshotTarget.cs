@@ -246,7 +246,7 @@ internal sealed class SnapshotTarget(
     /// <summary>A piece for which there is no room would be dropped, and requested again late.</summary>
     private void AskAhead(Instant now)
     {
-        // A member of 0.2.0 takes one request at a time. Its links report no round trip.
+        // A link without a measured round trip gets one request at a time.
         var ahead = peers.DelayOf(_from, PeerLane.Bulk).RoundTrip > TimeSpan.Zero ? PiecesAheadMax : 1;
         while (_askedUpTo < Math.Min(_length, _offset + ((long)Math.Min(Room, ahead) * _pieceBytes)))
         {

@@ -13,9 +13,7 @@ namespace Synod.Engine.Values;
 internal sealed class ValueExchange(NodeContext node, LogHost host, SnapshotExchange snapshots)
 {
     private readonly ByteWriter _packet = new(64);
-
-    /// <summary>The connected peers that know the packet. An older one would close its links.</summary>
-    private readonly List<NodeId> _able = [];
+    private readonly List<NodeId> _connected = [];
     private Instant _longFrom = Instant.Never;
     private ulong _stalledAt;
 
@@ -28,10 +26,10 @@ internal sealed class ValueExchange(NodeContext node, LogHost host, SnapshotExch
     /// <summary>Takes a LinkUp or a LinkDown of the control lane.</summary>
     public void LinkChanged(in PeerEvent e)
     {
-        _able.Remove(e.From);
-        if (e.Kind == PeerEventKind.LinkUp && e.FeatureLevel >= LinkLevel.Values)
+        _connected.Remove(e.From);
+        if (e.Kind == PeerEventKind.LinkUp)
         {
-            _able.Add(e.From);
+            _connected.Add(e.From);
         }
     }
 
@@ -74,7 +72,7 @@ internal sealed class ValueExchange(NodeContext node, LogHost host, SnapshotExch
 
         _packet.Clear();
         message.Packet.Write(_packet, node.Options.ClusterId);
-        foreach (var peer in _able)
+        foreach (var peer in _connected)
         {
             if (message.Peer == peer || (message.Peer == NodeId.None && host.Configuration.IsMember(peer)))
             {

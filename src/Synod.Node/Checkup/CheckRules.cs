@@ -167,7 +167,7 @@ internal static class CheckRules
         select member.IsOlder
             ? new Finding(
                 "unchecked", member.Name,
-                "it runs release 0.3.0 or an earlier one, which cannot report its flags, TLS, clock, disk and limits",
+                "it runs release 0.3.0, which cannot report its flags, TLS, clock, disk and limits",
                 "Upgrade it, and check again.")
             : new Finding(
                 "unchecked", member.Name, "it has not yet reported its flags, TLS, clock, disk and limits",

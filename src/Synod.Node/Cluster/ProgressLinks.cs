@@ -238,10 +238,9 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
         {
             _ledger.Take(member.Id, DataIdentity.None, answer.Bytes.Span);
         }
-        // Release 0.1.0 remembers nothing, and answers with its list.
         var witness = JournalProgress.Read(answer.Bytes.Span) is { } journals
             ? Array.Find(journals, each => each.Member == member.Id && each.Store == StoreName.Keys.Number).Directory
-            : answer.Report is null ? DataIdentity.None : member.Identity;
+            : DataIdentity.None;
         return (witness, (await cluster).Report?.List);
     }
 

@@ -31,7 +31,7 @@ internal sealed class PacedLane
     private readonly ByteWriter _packet = new(64);
     private long _waitingBytes;
     private int _position;
-    private bool _isPaced;
+    private bool _isUp;
     private Instant _reportAt;
     private Instant _askedAt;
 
@@ -51,12 +51,12 @@ internal sealed class PacedLane
     public Action<NodeId, PeerLane>? ReportDrop { get; init; }
 
     /// <summary>A connection has ended or begun. The waiting frames are lost, as those of the transport are.</summary>
-    /// <param name="isPaced">Whether the lane is up, and the peer sends reports.</param>
-    public void Reset(bool isPaced)
+    /// <param name="isUp">Whether the lane is up. Until then, frames go to the transport unchanged.</param>
+    public void Reset(bool isUp)
     {
         lock (_gate)
         {
-            (_isPaced, _waitingBytes, _position) = (isPaced, 0, 0);
+            (_isUp, _waitingBytes, _position) = (isUp, 0, 0);
             _waiting.Clear();
             _window.Reset();
             _delay.Reset();
@@ -70,11 +70,11 @@ internal sealed class PacedLane
         long? mark;
         lock (_gate)
         {
-            if (_isPaced && (_waiting.Count > 0 || frame.Length > _window.Room))
+            if (_isUp && (_waiting.Count > 0 || frame.Length > _window.Room))
             {
                 return TryQueue(now, frame);
             }
-            mark = _isPaced && _window.AddFrame(now, now, frame.Length) ? _window.Sent : null;
+            mark = _isUp && _window.AddFrame(now, now, frame.Length) ? _window.Sent : null;
         }
         // Outside the lock. Otherwise each store would wait for the system calls of the others.
         var isSent = _links.TrySend(_peer, _lane, frame);
@@ -134,7 +134,7 @@ internal sealed class PacedLane
         lock (_gate)
         {
             SendWaiting(now);
-            if (_isPaced && _window.TryAddProbe(now))
+            if (_isUp && _window.TryAddProbe(now))
             {
                 // A node that only receives needs the round trip too. Otherwise it would ask a second peer too early.
                 SendMark(_window.Sent);

@@ -88,8 +88,8 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
 
     private void Follow(in PeerEvent e)
     {
-        var isPaced = e.Kind == PeerEventKind.LinkUp && e.FeatureLevel >= LinkLevel.Flow;
-        if (isPaced && e.Lane != PeerLane.Control && Find(e.From, e.Lane) is null)
+        var isUp = e.Kind == PeerEventKind.LinkUp;
+        if (isUp && e.Lane != PeerLane.Control && Find(e.From, e.Lane) is null)
         {
             var lanes = _lanes;
             Array.Resize(ref lanes, (int)Math.Max(lanes.Length, IndexOf(e.From, e.Lane) + 1));
@@ -101,13 +101,7 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
             };
             _lanes = lanes;
         }
-        Find(e.From, e.Lane)?.Reset(isPaced);
-        if (e is { Kind: PeerEventKind.LinkUp, Lane: PeerLane.Control } && !isPaced)
-        {
-            // An owner without room takes no event of these lanes, and a peer that is rolled back would refuse pieces.
-            Find(e.From, PeerLane.Data)?.Reset(isPaced: false);
-            Find(e.From, PeerLane.Bulk)?.Reset(isPaced: false);
-        }
+        Find(e.From, e.Lane)?.Reset(isUp);
     }
 
     /// <returns>The frame that the packet completes, or null.</returns>

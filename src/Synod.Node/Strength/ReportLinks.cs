@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using Synod.Contracts;
-using Synod.Contracts.Messages;
-using Synod.Engine.Lifecycle;
 using Synod.Node.Checkup;
 using Synod.Node.Machines;
 using Synod.Paxos;
@@ -14,9 +12,6 @@ namespace Synod.Node.Strength;
 /// </summary>
 internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault) : IPeers, IAsyncDisposable
 {
-    /// <summary>The first level that knows the packet.</summary>
-    private const uint Level = LinkLevel.LockExpiry;
-
     /// <summary>While all copies are sound, only one round in so many sends a report, for its facts.</summary>
     private const int RoundsPerSoundReport = 4;
 
@@ -45,7 +40,7 @@ internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault
     public MemberFacts? FactsOf(NodeId member) => _peers.GetValueOrDefault(member)?.Last.Facts;
 
     /// <summary>Whether a connected peer runs a release that sends no facts.</summary>
-    public bool IsOlder(NodeId member) => _peers.GetValueOrDefault(member)?.Level < LinkLevel.Facts;
+    public bool IsOlder(NodeId member) => _peers.TryGetValue(member, out var peer) && Predecessor.Has(peer.Level);
 
     /// <summary>How far the wall clock of a peer is ahead of this node's; null if that is not known now.</summary>
     public TimeSpan? ClockOffsetOf(NodeId member) =>
@@ -66,11 +61,11 @@ internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault
             MemberFacts? own = null;
             foreach (var (id, peer) in _peers.ToArray().OrderBy(static each => each.Key))
             {
-                if (peer.Level >= LinkLevel.Facts && (hasNews || areFactsDue || peer.ClockOrigin is null))
+                if (!Predecessor.Has(peer.Level) && (hasNews || areFactsDue || peer.ClockOrigin is null))
                 {
                     Send(id, new ReportPacket(unsound, own ??= facts(), ReadClockFor(peer)));
                 }
-                else if (peer.Level >= Level && hasNews)
+                else if (hasNews)
                 {
                     Send(id, new ReportPacket(unsound));
                 }
@@ -127,18 +122,13 @@ internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault
         {
             _peers.TryRemove(e.From, out _);
         }
-        else if (e.Frame.Span is [(byte)PacketKind.Membership, ..] && _peers.TryGetValue(e.From, out var peer)
-            && (peer.Level >= Level ? ReportPacket.Read(e.Frame) : ReadCatalogue(e.Frame)) is { } report)
+        else if (ReportPacket.Read(e.Frame) is { } report && _peers.TryGetValue(e.From, out var peer))
         {
             var now = machine.Now;
             var origin = report.Clock.OriginAfter(Running(now), peer.ClockOrigin ?? OwnClockOrigin);
             _peers[e.From] = new Peer(peer.Level, report, now, origin ?? peer.ClockOrigin);
-            return peer.Level >= Level;
+            return true;
         }
         return false;
     }
-
-    /// <summary>An earlier release reports only the conditions of the stores beside the keys.</summary>
-    private static ReportPacket? ReadCatalogue(ReadOnlyMemory<byte> packet) =>
-        StoreReportPacket.Read(packet) is { } stores ? new([.. stores.Select(static s => CopyReport.Of(s))]) : null;
 }

@@ -8,17 +8,13 @@ using Synod.Paxos;
 
 namespace Synod.Node.Strength;
 
-/// <summary>What a member tells its peers about itself, as a version of <see cref="PacketKind.Membership"/>.</summary>
+/// <summary>What a member tells its peers about itself.</summary>
 /// <param name="Copies">Its copies that are not sound.</param>
-/// <param name="Facts">Null between this node and a peer below <see cref="Contracts.LinkLevel.Facts"/>.</param>
+/// <param name="Facts">Null between this node and its <see cref="Predecessor"/>.</param>
 /// <param name="Clock">It has a meaning only beside facts.</param>
 internal sealed record ReportPacket(
     IReadOnlyList<CopyReport> Copies, MemberFacts? Facts = null, ClockReading Clock = default)
 {
-    /// <summary>The version of release 0.3.0, which would count the other one as malformed.</summary>
-    private const byte OnlyCopies = 8;
-    private const byte WithFacts = 9;
-
     /// <summary>The most addresses, and the most limits, in a packet.</summary>
     private const int ListedMax = 64;
 
@@ -28,50 +24,49 @@ internal sealed record ReportPacket(
     /// <summary>Returns null if the bytes are another packet, or malformed.</summary>
     public static ReportPacket? Read(ReadOnlyMemory<byte> packet)
     {
-        if (packet.Span is not [(byte)PacketKind.Membership, (OnlyCopies or WithFacts) and var version, ..])
-        {
-            return null;
-        }
         var r = new ByteReader(packet);
-        r.Skip(2);
-        var clock = version == WithFacts
-            ? new ClockReading(Time(ref r), Time(ref r), Time(ref r), Time(ref r))
-            : default;
-        var facts = version == WithFacts ? ReadFacts(ref r) : null;
+        if (!r.TryBegin(MemberTopic.Facts))
+        {
+            return Predecessor.ReadReport(packet);
+        }
+        var clock = new ClockReading(Time(ref r), Time(ref r), Time(ref r), Time(ref r));
+        var facts = ReadFacts(ref r);
         List<CopyReport> copies = [];
         while (!r.IsAtEnd && copies.Count < SharedLinks.GroupsMax)
         {
-            copies.Add(new CopyReport(r.Text(), (StoreCondition)r.U8(), r.Text(), r.Flag(), r.I64())
-            {
-                Stalled = facts is null ? StalledPart.None : (StalledPart)r.U8(),
-            });
+            copies.Add(ReadCopy(ref r) with { Stalled = (StalledPart)r.U8() });
         }
         return r.IsBad || !r.IsAtEnd ? null : new ReportPacket(copies, facts, clock);
     }
 
     public ReadOnlyMemory<byte> Write()
     {
-        var writer = new ByteWriter(512);
-        writer.U8((byte)PacketKind.Membership);
-        writer.U8(Facts is null ? OnlyCopies : WithFacts);
-        if (Facts is not null)
+        if (Facts is null)
         {
-            Array.ForEach([Clock.Wall, Clock.SentAt, Clock.Echo, Clock.EchoHeld], time => Write(writer, time));
-            Write(writer, Facts);
+            return Predecessor.WriteReport(Copies);
         }
+        var writer = new ByteWriter(512);
+        writer.Begin(MemberTopic.Facts);
+        Array.ForEach([Clock.Wall, Clock.SentAt, Clock.Echo, Clock.EchoHeld], time => Write(writer, time));
+        Write(writer, Facts);
         foreach (var copy in Copies)
         {
-            Write(writer, copy.Store);
-            writer.U8((byte)copy.Condition);
-            Write(writer, copy.Problem);
-            writer.Flag(copy.IsDiskFull);
-            writer.I64(copy.MissingChunks);
-            if (Facts is not null)
-            {
-                writer.U8((byte)copy.Stalled);
-            }
+            WriteCopy(writer, copy);
+            writer.U8((byte)copy.Stalled);
         }
         return writer.Memory;
+    }
+
+    public static CopyReport ReadCopy(ref ByteReader r) =>
+        new(r.Text(), (StoreCondition)r.U8(), r.Text(), r.Flag(), r.I64());
+
+    public static void WriteCopy(ByteWriter writer, CopyReport copy)
+    {
+        Write(writer, copy.Store);
+        writer.U8((byte)copy.Condition);
+        Write(writer, copy.Problem);
+        writer.Flag(copy.IsDiskFull);
+        writer.I64(copy.MissingChunks);
     }
 
     private static void Write(ByteWriter writer, MemberFacts facts)

@@ -26,10 +26,6 @@ internal sealed class ChangeApplication(
 
     private readonly RegisterContent _content = new() { OutcomeBytesMax = options.OutcomeBytesMax };
 
-    /// <summary>Whether a node with this link level understands a change.</summary>
-    public bool IsKnownAt(uint level, ReadOnlySpan<byte> change) =>
-        level >= Contracts.LinkLevel.Own || level >= function.LinkLevelOf(change);
-
     /// <summary>Applies the changes that wait to the value that phase 1 has found.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="key">The register. Its <see cref="KeyProposer.InRound"/> becomes the number of changes.</param>

@@ -1,6 +1,5 @@
 using Synod.Paxos;
 using Synod.Paxos.Registers;
-using Synod.Paxos.Transactions;
 using Synod.Registers.Core;
 using Synod.Registers.Messages;
 using Synod.Registers.Requests;
@@ -37,8 +36,7 @@ internal sealed class ChangeForwarding(
         var forgetBelow = ChangeApplication.OldestOwn(pending);
         var count = 0;
         while (count < pending.Length && count < ChangesMax && pending[count] is
-            { IsChange: true, Request: not (null or StepRequest { StaysHere: true }), WasForwarded: false }
-            && IsKnownAt(context.Peers.LevelOf(preferred), pending[count]))
+            { IsChange: true, Request: not (null or StepRequest { StaysHere: true }), WasForwarded: false })
         {
             ref var change = ref pending[count++];
             (change.WasForwarded, change.AwaitsOutcome, change.MayHaveHappened) = (true, true, true);
@@ -143,10 +141,4 @@ internal sealed class ChangeForwarding(
     private bool IsUsedByPeer(KeyProposer key, in RegisterState state) =>
         state.Promised.Node != context.Self && context.Configuration.IsVoter(state.Promised.Node)
         && (!context.Peers.AllowConditionalAccepts || context.PeerChanges.Contains(context.Now, key.Hash));
-
-    /// <summary>The lock of a transaction can carry a change, which the other node would compute.</summary>
-    private bool IsKnownAt(uint level, in PendingChange change) => !change.IsStep
-        ? application.IsKnownAt(level, change.Change.Span)
-        : level >= Contracts.LinkLevel.Own || !TransactionCodec.TryRead(change.Change, out TransactionStep step)
-            || step is not { Kind: StepKind.Lock, Data: { } data } || application.IsKnownAt(level, data.Span);
 }

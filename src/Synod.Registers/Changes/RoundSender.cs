@@ -53,12 +53,11 @@ internal sealed class RoundSender(RegisterContext context, ChangeApplication app
         // A rewrite that only some voters have accepted leaves equal values under different ballots.
         var digest = lane == PeerLane.Bulk && key.Known.AcceptedValue is { } own
             && own.Length > context.Options.ShortValueBytesMax && receivers.Count > 0
-            && context.Peers.TakeKnownValues.ComplementIn(receivers.Intersect(context.Peers.Reachable)).Count == 0
                 ? ValueDigest.Of(own.Span)
                 : null;
         MessageWriter.Prepare(
             context.Outbox, key.Ticket, key.Proposer.Ballot, key.Known.AcceptedBallot, key.Key.Span, digest);
-        receivers = digest is null ? receivers : receivers.Intersect(context.Peers.TakeKnownValues);
+        receivers = digest is null ? receivers : receivers.Intersect(context.Peers.Connected);
         context.Outbox.Send(receivers, context.Ballots.Record, lane);
     }
 
@@ -80,7 +79,7 @@ internal sealed class RoundSender(RegisterContext context, ChangeApplication app
         {
             // A peer that was not asked probably has the value. Otherwise its own catch-up fetches it. If the round
             // needs that peer after all, it times out, and the next one asks that peer.
-            if (receivers.Intersect(context.Peers.TakeKnownValues).Contains(place)
+            if (receivers.Intersect(context.Peers.Connected).Contains(place)
                 && key.KnownBallotAt(place) is { IsNone: false } known)
             {
                 MessageWriter.AcceptKnown(context.Outbox, key.Ticket, key.Accept, known, key.Key.Span);

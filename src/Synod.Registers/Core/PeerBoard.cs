@@ -9,8 +9,6 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     private readonly bool[] _isUp = new bool[configuration.Voters.Count];
     private readonly bool[] _isSilent = new bool[configuration.Voters.Count];
     private readonly Instant[] _heardAt = new Instant[configuration.Voters.Count];
-    private readonly bool[] _takesConditions = new bool[configuration.Voters.Count];
-    private readonly uint[] _levels = new uint[configuration.Voters.Count];
     private MemberSet _preferred;
 
     /// <summary>Whether all other voters can be reached.</summary>
@@ -29,29 +27,14 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
         }
     }
 
-    /// <summary>
-    /// Whether there are three voters, and both peers are connected and understand conditional Accepts. A peer that is
-    /// down can return with an older version.
-    /// </summary>
-    public bool AllowConditionalAccepts => _takesConditions.Length == 3 && _takesConditions.AsSpan().Count(true) == 2;
+    /// <summary>Whether there are three voters, and both peers are connected.</summary>
+    public bool AllowConditionalAccepts => _isUp.Length == 3 && Connected.Count == 2;
 
     /// <summary>This node and the connected peers.</summary>
     public MemberSet Reachable { get; private set; } = MemberSet.Empty.With(configuration.PlaceOf(self));
 
-    /// <summary>The connected peers that understand a question for the age of a time to live.</summary>
-    public MemberSet AnswerAges { get; private set; }
-
-    /// <summary>The connected peers that understand a question for digests.</summary>
-    public MemberSet AnswerDigests { get; private set; }
-
-    /// <summary>Whether a connected peer does not.</summary>
-    public bool IsAnyWithoutDigests => _isUp.AsSpan().Count(true) > AnswerDigests.Count;
-
-    /// <summary>The connected peers that understand an Accept which names its value by a ballot.</summary>
-    public MemberSet TakeKnownValues { get; private set; }
-
-    /// <summary>Whether a connected peer is older. It lists no lengths of values.</summary>
-    public bool IsAnyWithoutLengths => _isUp.AsSpan().Count(true) > TakeKnownValues.Count;
+    /// <summary>The connected peers.</summary>
+    public MemberSet Connected { get; private set; }
 
     /// <summary>Takes a LinkUp or a LinkDown.</summary>
     public void SetLink(in PeerEvent link)
@@ -59,14 +42,10 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
         if (configuration.PlaceOf(link.From) is >= 0 and var place)
         {
             (_isUp[place], _isSilent[place]) = (link.Kind == PeerEventKind.LinkUp, false);
-            _levels[place] = link.FeatureLevel;
-            _takesConditions[place] = _isUp[place] && link.FeatureLevel >= LinkLevel.ConditionalAccepts;
-            Reachable = Updated(Reachable, level: 0);
-            AnswerAges = Updated(AnswerAges, LinkLevel.Ages);
-            AnswerDigests = Updated(AnswerDigests, LinkLevel.Digests);
-            TakeKnownValues = Updated(TakeKnownValues, LinkLevel.Flow);
+            Reachable = Updated(Reachable);
+            Connected = Updated(Connected);
 
-            MemberSet Updated(MemberSet peers, uint level) => _isUp[place] && _levels[place] >= level
+            MemberSet Updated(MemberSet peers) => _isUp[place]
                 ? peers.With(place)
                 : MemberSet.Empty.With(place).ComplementIn(peers);
         }
@@ -88,9 +67,6 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
 
     /// <summary>Whether a node is a voter, and its link is up.</summary>
     public bool IsUp(NodeId peer) => configuration.PlaceOf(peer) is >= 0 and var place && _isUp[place];
-
-    /// <summary>The <see cref="LinkLevel"/> of a connected peer.</summary>
-    public uint LevelOf(NodeId peer) => _levels[configuration.PlaceOf(peer)];
 
     /// <summary>When a peer has last sent something.</summary>
     public Instant HeardAt(NodeId peer) => _heardAt[configuration.PlaceOf(peer)];

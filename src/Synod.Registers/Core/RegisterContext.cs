@@ -108,7 +108,7 @@ internal sealed record RegisterContext(
     public void AskForAges(ulong ticket, ReadOnlySpan<byte> key)
     {
         MessageWriter.AgeQuery(Outbox, ticket, Now, key);
-        Outbox.Send(Peers.AnswerAges, after: 0);
+        Outbox.Send(Peers.Connected, after: 0);
     }
 
     /// <summary>

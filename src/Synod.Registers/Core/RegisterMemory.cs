@@ -30,7 +30,7 @@ internal sealed class RegisterMemory(RegisterContext context)
 
     /// <summary>
     /// As the outcome of <see cref="ChangeStatus.TooLarge"/>, it names the reason. A further status would be malformed
-    /// for members of version 0.1.0.
+    /// for members of the last release.
     /// </summary>
     public static ReadOnlyMemory<byte> Refusal { get; } = "\0no memory"u8.ToArray();
 
@@ -94,8 +94,7 @@ internal sealed class RegisterMemory(RegisterContext context)
     {
         if (context.Configuration.PlaceOf(link.From) is >= 0 and var place)
         {
-            // Every release with this level understands the reports.
-            var listens = link.Kind == PeerEventKind.LinkUp && link.FeatureLevel >= LinkLevel.Stores;
+            var listens = link.Kind == PeerEventKind.LinkUp;
             _listeners = listens ? _listeners.With(place) : MemberSet.Empty.With(place).ComplementIn(_listeners);
             Next = listens && _ownBytesMax != long.MaxValue ? context.Now : Next;
         }

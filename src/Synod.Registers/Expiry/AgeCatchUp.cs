@@ -11,7 +11,7 @@ namespace Synod.Registers.Expiry;
 /// </summary>
 /// <remarks>
 /// A batch is one question for each key, and then a Scan. A peer answers only for the keys that it has, so the answer
-/// to the Scan ends the batch. Version 0.2.0 understands both messages.
+/// to the Scan ends the batch.
 /// </remarks>
 internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
 {
@@ -45,7 +45,7 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
     /// <summary>Whether the disk is full. New counts then stay in memory.</summary>
     public bool IsDiskFull { get; set; }
 
-    private bool CanAsk => context.Peers.AnswerAges.Contains(context.Configuration.PlaceOf(peer));
+    private bool CanAsk => context.Peers.IsUp(peer);
 
     /// <summary>Asks for a key whose count may be too low.</summary>
     public void Add(ReadOnlySpan<byte> key)

@@ -148,8 +148,8 @@ internal static class MessageWriter
         writer.U32((uint)Math.Max(countMax, 1));
     }
 
-    public static void Page(PacketOutbox outbox, ulong ticket, ScanPage page, uint level) =>
-        page.Write(Begin(outbox, MessageKind.Page, ticket), level);
+    public static void Page(PacketOutbox outbox, ulong ticket, ScanPage page) =>
+        page.Write(Begin(outbox, MessageKind.Page, ticket));
 
     public static void Trace(PacketOutbox outbox, ulong ticket, Ballot trace, Requests.TraceStep step, ulong arrived)
     {
@@ -191,8 +191,8 @@ internal static class MessageWriter
         }
     }
 
-    public static void Compared(PacketOutbox outbox, ulong ticket, RangeAnswer answer, uint level) =>
-        answer.Write(Begin(outbox, MessageKind.Compared, ticket), level);
+    public static void Compared(PacketOutbox outbox, ulong ticket, RangeAnswer answer) =>
+        answer.Write(Begin(outbox, MessageKind.Compared, ticket));
 
     public static void Settle(PacketOutbox outbox, ulong ticket, Ballot tombstone, ReadOnlySpan<byte> key)
     {

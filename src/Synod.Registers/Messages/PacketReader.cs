@@ -195,8 +195,7 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                     rescan.TakePeerPosition(from, start.Span);
                 }
                 MessageWriter.Page(
-                    context.Outbox, ticket, scans.PageOf(prefix, start, (int)Math.Min(countMax, int.MaxValue)),
-                    context.Peers.LevelOf(from));
+                    context.Outbox, ticket, scans.PageOf(prefix, start, (int)Math.Min(countMax, int.MaxValue)));
                 context.Outbox.Send(from, context.Acceptor.NewestRecord);
                 return true;
             case MessageKind.Page:
@@ -332,8 +331,7 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         context.PromiseAll(round);
         context.Horizons.Want(round); // A removal needs the horizons of a majority.
         // The answer is no vote, and a state in memory is at least as new as the durable one. Only a promise waits.
-        MessageWriter.Compared(
-            context.Outbox, ticket, RangeAnswer.Of(context.Acceptor.Digests, ranges), context.Peers.LevelOf(from));
+        MessageWriter.Compared(context.Outbox, ticket, RangeAnswer.Of(context.Acceptor.Digests, ranges));
         context.Outbox.Send(from, after: round == 0 ? 0 : context.Ballots.Record);
         return true;
     }

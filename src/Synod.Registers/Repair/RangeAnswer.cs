@@ -64,7 +64,7 @@ internal sealed record RangeAnswer(IReadOnlyList<ulong[]?> Digests, ScanPage Pag
         return ScanPage.TryRead(ref reader) is { IsLast: true } page ? new RangeAnswer(digests, page) : null;
     }
 
-    public void Write(ByteWriter writer, uint level)
+    public void Write(ByteWriter writer)
     {
         writer.U8((byte)Digests.Count);
         foreach (var parts in Digests)
@@ -75,7 +75,7 @@ internal sealed record RangeAnswer(IReadOnlyList<ulong[]?> Digests, ScanPage Pag
                 writer.U64(digest);
             }
         }
-        Page.Write(writer, level);
+        Page.Write(writer);
     }
 
     /// <summary>Whether a correct peer can give this answer to a question.</summary>

@@ -12,7 +12,7 @@ namespace Synod.Registers.Repair;
 /// <summary>
 /// Gives this node's acceptor the changes that it has missed. A pass compares digests with a quorum, lists the ballots
 /// where they differ, and writes each register again for which a peer has a higher one. These writes are ordinary
-/// rounds, so they need no rule of their own. If a peer has no digests, the pass lists all ballots.
+/// rounds, so they need no rule of their own. If too many keys share a hash, the pass lists all ballots.
 /// </summary>
 /// <remarks>
 /// An acknowledged change is on a quorum, so any quorum has its ballot or a higher one. A range is done when each
@@ -183,14 +183,10 @@ internal sealed class RegisterCatchUp(RegisterContext context, ChangeRounds roun
             MessageWriter.Scan(context.Outbox, _ticket, default, _from.Span, PageKeys);
             context.Outbox.Send(receivers, after: 0);
         }
-        else if (context.Peers.IsAnyWithoutDigests)
-        {
-            ListAll(); // A quorum may need that peer.
-        }
         else
         {
             MessageWriter.Compare(context.Outbox, _ticket, _search.Asked, _horizon);
-            context.Outbox.Send(receivers.Intersect(context.Peers.AnswerDigests), after: 0);
+            context.Outbox.Send(receivers.Intersect(context.Peers.Connected), after: 0);
         }
     }
 

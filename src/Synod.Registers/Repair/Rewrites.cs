@@ -20,7 +20,6 @@ internal sealed class Rewrites(RegisterContext context, ChangeRounds rounds, Act
     private const int BytesMax = 2 << 20;
     private const int CountMin = 4;
     private const int CountMax = 1024;
-    private const int CountWithoutLengthsMax = 32;
 
     /// <summary>The least bytes for which the writes in progress count.</summary>
     private long _listedBytes;
@@ -28,8 +27,8 @@ internal sealed class Rewrites(RegisterContext context, ChangeRounds rounds, Act
     /// <summary>The writes in progress.</summary>
     public int Count { get; private set; }
 
-    public bool HasRoom => Count < CountMin || (Math.Max(_listedBytes, Count * rounds.RepairBytes) < BytesMax
-        && Count < (context.Peers.IsAnyWithoutLengths ? CountWithoutLengthsMax : CountMax));
+    public bool HasRoom => Count < CountMin
+        || (Count < CountMax && Math.Max(_listedBytes, Count * rounds.RepairBytes) < BytesMax);
 
     public void Begin(in ScanEntry entry)
     {

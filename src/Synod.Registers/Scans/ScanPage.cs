@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Registers.Contents;
@@ -61,8 +60,8 @@ internal sealed record ScanPage(IReadOnlyList<ScanEntry> Entries, bool IsLast)
         return reader.IsBad || (entries.Count == 0 && !isLast) ? null : new ScanPage(entries, isLast);
     }
 
-    /// <summary>Writes a page of this node's acceptor, for a peer with this <see cref="LinkLevel"/>.</summary>
-    public void Write(ByteWriter writer, uint level)
+    /// <summary>Writes a page of this node's acceptor.</summary>
+    public void Write(ByteWriter writer)
     {
         writer.U8(IsLast ? (byte)1 : (byte)0);
         foreach (var entry in Entries)
@@ -70,7 +69,7 @@ internal sealed record ScanPage(IReadOnlyList<ScanEntry> Entries, bool IsLast)
             writer.U8(1);
             writer.Bytes(entry.Key.Span);
             writer.Ballot(entry.Accepted);
-            var hasLength = entry.Length >= ToldLengthMin && level >= LinkLevel.Flow;
+            var hasLength = entry.Length >= ToldLengthMin;
             writer.U8((byte)((entry.HasPayload ? PayloadFlag : 0) | (entry.IsUnfinished ? UnfinishedFlag : 0)
                 | (hasLength ? LengthFlag : 0)));
             if (hasLength)

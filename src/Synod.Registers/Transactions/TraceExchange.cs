@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Registers.Core;
@@ -161,10 +160,9 @@ internal sealed class TraceExchange(TransactionExchange exchange)
         step.Keys.AddRange(counts ? keys : []);
     }
 
-    /// <summary>The peers that run, and know traces.</summary>
+    /// <summary>The connected peers.</summary>
     private static MemberSet PeersOf(RegisterContext context, bool skipsSilent = false) => context.Configuration.Voters
         .Where(node => node != context.Self && context.Peers.IsUp(node)
-            && context.Peers.LevelOf(node) >= LinkLevel.Relay
             && !(skipsSilent && context.Now - context.Peers.HeardAt(node) >= context.Options.ResendAfter))
         .Aggregate(MemberSet.Empty, (peers, node) => peers.With(context.Configuration.PlaceOf(node)));
 

@@ -1,31 +1,31 @@
 using System.Text;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Tests.Servers;
-using Synod.Contracts;
 
 namespace Synod.Api.Redis.Tests.Changes;
 
 [Trait("Category", "System")]
 public sealed class CommandTableTests(RealRedis redis) : IClassFixture<RealRedis>
 {
-    /// <summary>The commands on one key that the release 0.2.0 computes as this version does.</summary>
+    /// <summary>The commands on one key that the last release knows.</summary>
     private const string Released =
-        "append cas casver decr decrby del exists expiretime extend get getdel getex getrange getset getver hdel "
-        + "hexists hget hgetall hincrby hincrbyfloat hkeys hlen hmget hmset hscan hset hsetnx hstrlen hvals incr "
-        + "incrby incrbyfloat lindex linsert llen lock lockinfo lpop lpos lpush lpushx lrange lrem lset ltrim mget "
-        + "mset pexpiretime psetex pttl rpop rpush rpushx sadd scard set setex setnx setrange sismember smembers "
+        "append bitcount bitfield bitfield_ro bitpos cas casver decr decrby del exists expire expireat expiretime "
+        + "extend get getbit getdel getex getrange getset getver hdel hexists hget hgetall hincrby hincrbyfloat "
+        + "hkeys hlen hmget hmset hrandfield hscan hset hsetnx hstrlen hvals incr incrby incrbyfloat lindex linsert "
+        + "llen lock lockinfo lpop lpos lpush lpushx lrange lrem lset ltrim mget mset persist pexpire pexpireat "
+        + "pexpiretime psetex pttl rpop rpush rpushx sadd scard set setbit setex setnx setrange sismember smembers "
         + "smismember spop srandmember srem sscan strlen substr touch ttl type unlink unlock zadd zcard zcount "
-        + "zincrby zmscore zpopmax zpopmin zrangebyscore zrank zrem zremrangebyrank zremrangebyscore zrevrange "
-        + "zrevrangebyscore zrevrank zscan zscore";
+        + "zincrby zlexcount zmscore zpopmax zpopmin zrandmember zrange zrangebylex zrangebyscore zrank zrem "
+        + "zremrangebylex zremrangebyrank zremrangebyscore zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan "
+        + "zscore";
 
     private static readonly string[] Own = "cas casver getver lock extend unlock lockinfo export sentinel".Split(' ');
 
-    /// <summary>Only a change of one register is forwarded.</summary>
+    /// <summary>Any change of one register can be forwarded. A new command needs a rule that prevents this.</summary>
     [Fact]
-    public void A_member_of_a_release_gets_only_commands_that_it_knows() => Assert.Equal(
+    public void A_member_of_the_last_release_gets_only_commands_that_it_knows() => Assert.Equal(
         Released.Split(' '),
         CommandTable.All.Where(static spec => Enumerable.Range(2, 4).Any(spec.IsOnOneKey))
-            .Where(static spec => new RedisChanges().LinkLevelOf(Edit.CommandOf(spec.Name).Bytes) <= LinkLevel.Relay)
             .Select(static spec => spec.Name).Order(StringComparer.Ordinal));
 
     /// <summary>The rights of a command, and the keys that a script may use, follow from these columns.</summary>

@@ -102,7 +102,7 @@ public sealed class LongCallTests : IClassFixture<RedisUnderTest>
         var list = new RegisterList();
         list.Add("k"u8.ToArray());
         var script = $"while redis.call('exists', KEYS[1]) == 0 do {Comparisons} end";
-        var call = new ComputeCall(list, 0, Edit.CommandOf("eval", script, "1", "k"), isReadOnly: false);
+        var call = new ComputeCall(list, 0, Edit.CommandOf("run", script, "1", "k", ""), isReadOnly: false);
         Assert.Null(call.Compute([default]));
         Assert.Null(call.Compute([new(new byte[] { (byte)ValueKind.String }, 1, 2, null)]));
         call.Done();

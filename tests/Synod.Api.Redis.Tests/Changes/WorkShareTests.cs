@@ -6,7 +6,6 @@ using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Tests.Registers;
 using Synod.Api.Redis.Tests.Servers;
 using Synod.Api.Redis.Transactions;
-using Synod.Contracts;
 using Synod.Hosting.Limits;
 using Synod.Registers.Requests;
 
@@ -189,14 +188,6 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
         // A long channel that is quick to compare still works.
         Assert.NotEqual("0", publisher.Ask("PUBLISH", LongName + ":events", "news"));
         Assert.EndsWith("\"news\"]", reader.Read(), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void A_change_with_a_share_is_not_forwarded_to_a_release()
-    {
-        var change = Edit.CommandOf("SADD", "k", "x").Bytes;
-        Assert.InRange(new RedisChanges().LinkLevelOf(new WorkShare(1).Limit(change).Span), 0u, LinkLevel.Relay);
-        Assert.Equal(LinkLevel.LockExpiry, new RedisChanges().LinkLevelOf(new WorkShare(2).Limit(change).Span));
     }
 
     /// <summary>MSET and its kin cannot be repeated in smaller groups, so they must be light.</summary>

@@ -317,13 +317,7 @@ public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<Redis
             Assert.StartsWith(read, client.Ask(command), StringComparison.Ordinal);
         }
         Assert.StartsWith(change, client.Ask($"MSET {place} 1 fail:other 2"), StringComparison.Ordinal);
-
-        // Beside an older member, one of two keys is changed. So the answer must not say that nothing happened.
-        server.Registers.AllowsTransactions = false;
-        Assert.StartsWith(
-            failure == RegisterFailure.Unknown ? "-UNKNOWN " : "-PARTIAL 1 of 2 keys were changed",
-            client.Ask($"MSET {place} 1 fail:other 2"), StringComparison.Ordinal);
-        (server.Registers.FailureOf, server.Registers.AllowsTransactions) = (_ => null, true);
+        server.Registers.FailureOf = _ => null;
     }
 
     [Fact]

@@ -14,8 +14,6 @@ public sealed class PipelineOrderTests : IRegisterNode
 
     public string? Fault => null;
 
-    public bool AllowsTransactions { get; private set; }
-
     /// <summary>The expected text has the keys of each round. Those of a transaction are in brackets.</summary>
     [Theory]
     [InlineData(false, "set a 1|set b 1|get c", "abc")]
@@ -30,12 +28,9 @@ public sealed class PipelineOrderTests : IRegisterNode
     [InlineData(true, "mset a 1 b 1|set c 1", "[ab] c")]
     [InlineData(true, "set a 1|set b 1|set c 1|mset d 1 e 1|lock a me 1|set f 1", "[abcde] a f")]
     [InlineData(true, "lock a me 1|set b 1|set c 1|mset d 1 a 1", "[abc] [da]")]
-    [InlineData(true, "set a 1|set b 1|get c|get d|get e|set f 1", "a b c d e f", false)]
-    [InlineData(true, "mset a 1 b 1|set c 1", "ab c", false)]
     public void A_command_waits_for_those_that_must_be_visible_before_it(
-        bool isOrdered, string commands, string expected, bool allowsTransactions = true)
+        bool isOrdered, string commands, string expected)
     {
-        AllowsTransactions = allowsTransactions;
         var batch = new CommandBatch(this, new ByteBudget(1 << 20), isOrdered);
         foreach (var words in commands.Split('|'))
         {

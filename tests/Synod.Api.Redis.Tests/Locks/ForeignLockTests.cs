@@ -1,10 +1,6 @@
 using System.Text;
 using Synod.Api.Redis.Changes;
-using Synod.Api.Redis.Protocol;
-using Synod.Api.Redis.Scripts;
 using Synod.Api.Redis.Tests.Servers;
-using Synod.Api.Redis.Transactions;
-using Synod.Contracts;
 
 namespace Synod.Api.Redis.Tests.Locks;
 
@@ -83,20 +79,11 @@ public sealed class ForeignLockTests(RedisUnderTest server) : IClassFixture<Redi
     [InlineData("EXPIREAT K 1")]
     [InlineData("PEXPIREAT K 1")]
     [InlineData("PERSIST K")]
-    public void A_change_of_the_expiry_is_refused_and_no_older_member_computes_it(string line)
+    public void A_change_of_the_expiry_is_refused(string line)
     {
         using var client = new RespClient(server.Port);
         var answer = Ask(client, ["DEL K", "LOCK K holder 60000", line]);
         Assert.StartsWith("-WRONGTYPE the key is a lock", answer, StringComparison.Ordinal);
-        var command = Command.Of(2, 0, [.. line.Split(' ').Select(static word => Encoding.ASCII.GetBytes(word))]);
-        var key = command.Memory(1);
-        ReadOnlyMemory<byte>[] changes =
-        [
-            command.Bytes, Command.Of(2, 0, PipelineChange.Name, key, command.Bytes).Bytes,
-            Command.Of(2, 0, TransactionChange.Name, key, default, command.Bytes).Bytes,
-            PartChange.Encode(2, 0, null, [command]), Command.Of(2, 0, ScriptChange.Name, key, key, key).Bytes,
-        ];
-        Assert.All(changes, static each => Assert.True(new RedisChanges().LinkLevelOf(each.Span) > LinkLevel.Relay));
     }
 
     private static string[] Wrap(string way, string line)

@@ -28,9 +28,6 @@ internal sealed class RelayNetwork
     /// <summary>Whether a frame from one node to another is lost, although their link is up.</summary>
     public Func<int, int, bool> Loses { get; set; } = static (_, _) => false;
 
-    /// <summary>The nodes that the log knows as older.</summary>
-    public List<int> AnnouncedOlder { get; } = [];
-
     public List<string> Refusals { get; } = [];
 
     public MemberRelay this[int node] => _nodes[node].Relay;
@@ -44,16 +41,16 @@ internal sealed class RelayNetwork
         Run(ElectionTimeout);
     }
 
-    public void SetLink(int one, int other, bool isUp, uint level = LinkLevel.Own)
+    public void SetLink(int one, int other, bool isUp)
     {
         if (one != other && _isLinked[one, other] != isUp)
         {
             _isLinked[one, other] = _isLinked[other, one] = isUp;
             var kind = isUp ? PeerEventKind.LinkUp : PeerEventKind.LinkDown;
             _nodes[one].Events.Enqueue(
-                new PeerEvent(kind, IdOf(other), PeerLane.Bulk, default, default, null, 1, level));
+                new PeerEvent(kind, IdOf(other), PeerLane.Bulk, default, default, null));
             _nodes[other].Events.Enqueue(
-                new PeerEvent(kind, IdOf(one), PeerLane.Bulk, default, default, null, 1, level));
+                new PeerEvent(kind, IdOf(one), PeerLane.Bulk, default, default, null));
         }
     }
 
@@ -101,7 +98,7 @@ internal sealed class RelayNetwork
             Relay = new MemberRelay(
                 new RelayEnvironment(
                     IdOf(index), SplitMix64.Mix(++network._runs), ElectionTimeout, () => voters, static _ => true,
-                    () => network.AnnouncedOlder.Select(IdOf), static () => true, static () => { }),
+                    static () => true, static () => { }),
                 _links);
         }
 

@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Hosting.Relay;
 using Synod.Node.Stores.Registers.Relay;
 
@@ -92,19 +91,6 @@ public sealed class RelayTests
         _network.Run(Long);
         Assert.False(ResultOf(alone).HasMajority);
         Assert.Equal([3, Missed], _receivers[2].Events);
-    }
-
-    [Fact]
-    public void An_older_member_gets_no_packet_and_is_no_witness()
-    {
-        _network.Isolate(0);
-        _network.SetLink(0, 1, isUp: true, LinkLevel.Digests);
-        _network.Loses = static (from, _) => from == 0
-            ? throw new InvalidOperationException("a packet was sent") : false;
-        var call = Send(0, 1);
-        _network.Run(Long);
-        Assert.False(ResultOf(call).HasMajority);
-        Assert.True(_network[0].View is { HasMajority: false, HasOlderMember: true, Members: [{ IsServing: true }] });
     }
 
     [Fact]

@@ -229,14 +229,6 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
         Assert.Equal(ServerType.Standalone, Assert.Single(connection.GetServers()).ServerType);
     }
 
-    [Fact]
-    public void Further_databases_wait_until_no_member_is_older()
-    {
-        Change(() => _network.Isolate(2));
-        Change(() => _network.SetLink(0, 2, isUp: true, Contracts.LinkLevel.Digests));
-        Assert.StartsWith("-ERR DB index", Connect(0).Ask("SELECT 1"), StringComparison.Ordinal);
-    }
-
     private RedisApi CreateApi(int node) => new(
         _registers,
         new RedisApiOptions

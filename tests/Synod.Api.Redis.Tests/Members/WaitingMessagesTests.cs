@@ -59,18 +59,6 @@ public sealed class WaitingMessagesTests
         Assert.Equal(waits, ScriptCommands.MentionsPublish(Encoding.ASCII.GetBytes(script)));
 
     [Fact]
-    public void An_older_member_counts_after_a_restart_while_it_is_down()
-    {
-        _network.AnnouncedOlder.AddRange(0, 2);
-        _network.Restart(0);
-        _network.SetLink(0, 1, isUp: true);
-        _network.Run(RelayNetwork.ElectionTimeout);
-        Assert.True(_network[0].View.HasOlderMember);
-        _network.ConnectAll();
-        Assert.False(_network[0].View.HasOlderMember);
-    }
-
-    [Fact]
     public void An_entry_that_is_added_again_counts_as_new()
     {
         var cache = new SharedCache(

@@ -19,11 +19,6 @@ internal sealed class MemoryRegisters(IChangeFunction function, TimeProvider tim
 
     public string? Fault => null;
 
-    public bool AllowsTransactions { get; set; } = true;
-
-    /// <summary>Whether the node cannot find out the levels of the members.</summary>
-    public bool IsBehind { get; set; }
-
     private DateTimeOffset Now => _stoppedAt ?? time.GetUtcNow();
 
     /// <summary>No time passes for the registers until <see cref="ResumeClock"/>.</summary>
@@ -42,8 +37,6 @@ internal sealed class MemoryRegisters(IChangeFunction function, TimeProvider tim
             _stoppedAt = null;
         }
     }
-
-    public void ConfirmOlderMember(Action<bool> ended) => ended(!AllowsTransactions && !IsBehind);
 
     public void Submit(RegisterRequest request)
     {

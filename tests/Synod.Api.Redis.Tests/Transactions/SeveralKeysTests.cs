@@ -11,8 +11,7 @@ public sealed class SeveralKeysTests(RedisUnderTest server) : IClassFixture<Redi
 
     public void Dispose()
     {
-        (server.Registers.AllowsTransactions, server.Registers.FailureOf) = (true, _ => null);
-        server.Registers.IsBehind = false;
+        server.Registers.FailureOf = _ => null;
         _client.Ask("FLUSHALL");
         _client.Dispose();
     }
@@ -112,33 +111,6 @@ public sealed class SeveralKeysTests(RedisUnderTest server) : IClassFixture<Redi
         server.Registers.FailureOf = request => request is ChangesRequest ? failure : null;
         Assert.Matches(error, Run(command));
         Assert.Equal("[\"1\", \"1\"]", Run("MGET a b"));
-    }
-
-    [Checklist("46")]
-    [Theory]
-    [InlineData("MSET a 2 b 2")]
-    [InlineData("DEL a b")]
-    [InlineData("MGET a b")]
-    [InlineData("EXISTS a b")]
-    public void Keys_run_separately_only_while_an_older_member_is_confirmed(string command)
-    {
-        server.Registers.AllowsTransactions = false;
-        Assert.Equal("+OK", Run("MSET a 1 b 1"));
-        server.Registers.IsBehind = true;
-        Assert.StartsWith("-CLUSTERDOWN", Run(command), StringComparison.Ordinal);
-        Assert.Equal(("\"1\"", "\"1\""), (Run("GET a"), Run("GET b")));
-    }
-
-    [Fact]
-    public void Beside_an_older_member_only_the_commands_of_that_version_use_several_keys()
-    {
-        (server.Registers.AllowsTransactions, server.Registers.FailureOf) =
-            (false, request => request is TransactionRequest ? RegisterFailure.NotServing : null);
-        Assert.Equal("[\"1\", \"2\"]", Run("MSET a 1 b 2|MGET a b"));
-        Assert.StartsWith("-CROSSSLOT", Run("RENAME a b"), StringComparison.Ordinal);
-        Assert.StartsWith("-CROSSSLOT", Run("EVAL return 2 a b"), StringComparison.Ordinal);
-        Assert.StartsWith("-EXECABORT", Run("WATCH a|MULTI|DEL b|EXEC"), StringComparison.Ordinal);
-        Assert.Equal("2", Run("DEL a b"));
     }
 
     private string Run(string commands) => commands.Split('|').Select(command => _client.Ask(command)).ToList()[^1];

@@ -144,7 +144,7 @@ public sealed class BoundaryFrameTests
             "lease reply", Written(writer => LeaderQueryPacket.Write(writer, 1, question, isReply: true, answers)));
         DataIdentity[] identities = [new(17), new(18), new(19)];
         yield return (
-            "membership", Written(writer => new MembershipPacket(1, true, identities, default).Write(writer)));
+            "membership", Written(writer => new BootstrapPacket(1, true, identities, default).Write(writer)));
     }
 
     private static (string Name, byte[] Frame) Message(MessageKind kind, Action<ReplicaOutput> add) =>

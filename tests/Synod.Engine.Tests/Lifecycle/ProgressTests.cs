@@ -161,17 +161,8 @@ public sealed class ProgressTests
         Assert.Equal(opens, gate.Take(Frame(PeerLane.Data, [1])) is not null);
         Assert.Null(gate.Take(Frame(PeerLane.Control, [1])));
         Assert.False(gate.IsOpen);
-        Assert.Equal(opens, gate.Take(Up(PeerLane.Control, LinkLevel.Stores)) is not null);
+        Assert.Equal(opens, gate.Take(Frame(PeerLane.Control, Witness().ReportFor(First))) is not null);
         Assert.Equal(opens, gate.IsOpen);
-    }
-
-    [Fact]
-    public void A_member_of_the_release_gets_no_report()
-    {
-        var gate = new ProgressGate(Start(First, 100));
-        Assert.NotNull(gate.Take(Up(PeerLane.Control, LinkLevel.ConditionalAccepts)));
-        gate.Advanced();
-        Assert.Empty(gate.TakeDue(default));
     }
 
     [Fact]
@@ -206,8 +197,8 @@ public sealed class ProgressTests
         Assert.Equal(reports, gate.TakeDue(default).Count);
     }
 
-    private static PeerEvent Up(PeerLane lane, uint level = LinkLevel.Progress) =>
-        new(PeerEventKind.LinkUp, Second, lane, default, new DataIdentity(2), null, 1, level);
+    private static PeerEvent Up(PeerLane lane) =>
+        new(PeerEventKind.LinkUp, Second, lane, default, new DataIdentity(2), null, 1, LinkLevel.Own);
 
     private static PeerEvent Frame(PeerLane lane, byte[] bytes) =>
         new(PeerEventKind.Frame, Second, lane, bytes, DataIdentity.None, null);

@@ -1,6 +1,3 @@
-using Synod.Contracts;
-using Synod.Contracts.Messages;
-using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Paxos;
@@ -31,16 +28,6 @@ public sealed class StoreCatalogueTests
         Assert.False(new StoreCatalogue(reports).NeedsPreviousVoters(Four));
     }
 
-    [Theory]
-    [InlineData(1UL, true)]
-    [InlineData(2UL, false)]
-    [InlineData(MemberBoard.NoRegisters, false)]
-    public void An_older_member_delays_the_change_with_its_single_number(ulong under, bool needs)
-    {
-        StoreReport[] reports = [Report(1), Report(2), new(new NodeId(3), null) { AllWrittenUnder = under }];
-        Assert.Equal(needs, new StoreCatalogue(reports).NeedsPreviousVoters(Four));
-    }
-
     [Fact]
     public void A_new_member_gets_its_vote_only_when_it_runs_every_store()
     {
@@ -65,26 +52,6 @@ public sealed class StoreCatalogueTests
         Assert.Equal([real.Store], catalogue.Stores);
         Assert.True(catalogue.IsReadyOn(new NodeId(2)));
         Assert.True(catalogue.IsLackedBy(new NodeId(1)));
-    }
-
-    [Fact]
-    public void An_older_member_names_its_stores_by_asking_for_their_links()
-    {
-        var board = new MemberBoard(static () => { });
-        var exchange = new StoreExchange(
-            new NodeOptions { Self = new NodeId(1), ClusterId = 7, Identity = new(1), Members = [] }, board,
-            new ScriptedPeers());
-        exchange.LinkUp(new NodeId(2), LinkLevel.Stores - 1);
-        const uint Chunks = SharedLinks.GroupsMax - 3;
-        foreach (var (number, name) in new[] { (1u, "main"), (1u, ""), (StoreName.Registers.Number, ""), (Chunks, "") })
-        {
-            var packet = new ByteWriter();
-            GroupPacket.Begin(packet, GroupPacketKind.Hello, number);
-            GroupPacket.WriteName(packet, name);
-            exchange.TakeGroupPacket(new NodeId(2), packet.Memory);
-        }
-        exchange.Turn(new Instant(1), Four);
-        Assert.Equal([new StoreName(1, "main", HasLog: true), StoreName.Registers], board.Catalogue.Stores);
     }
 
     [Fact]
@@ -114,7 +81,7 @@ public sealed class StoreCatalogueTests
     }
 
     [Fact]
-    public void An_older_member_gets_only_the_lowest_number_of_the_stores()
+    public void A_connected_peer_gets_the_report_of_all_stores()
     {
         var (links, board) = (new ScriptedPeers(), new MemberBoard(static () => { }));
         var sent = new Dictionary<NodeId, byte[]>();
@@ -122,11 +89,8 @@ public sealed class StoreCatalogueTests
         var exchange = new StoreExchange(
             new NodeOptions { Self = new NodeId(1), ClusterId = 7, Identity = new(1), Members = [] }, board, links);
         board.Report([Registers(2), Objects(1)]);
-        exchange.LinkUp(new NodeId(2), LinkLevel.Stores - 1);
-        exchange.LinkUp(new NodeId(3), LinkLevel.Stores);
+        exchange.LinkUp(new NodeId(3));
         exchange.Turn(new Instant(1), Four);
-        Assert.True(MemberListPacket.TryRead(sent[new NodeId(2)], out var older));
-        Assert.Equal((MemberListMessage.Registers, 1UL), (older.Message, older.Number));
         Assert.Equal([Registers(2), Objects(1)], StoreReportPacket.Read(sent[new NodeId(3)])!);
     }
 

@@ -8,7 +8,7 @@ namespace Synod.Engine.Tests.Membership;
 
 /// <summary>
 /// A cluster is written as one word for each member: V votes and L learns; then x is dead, ? has just gone silent,
-/// ! stops, and a digit is its zone. A k before the last sign keeps its vote, and an o runs 0.2.0. Member 1 leads.
+/// ! stops, and a digit is its zone. A k before the last sign keeps its vote. Member 1 leads.
 /// </summary>
 public sealed class AutopilotTests
 {
@@ -58,7 +58,6 @@ public sealed class AutopilotTests
     [InlineData("V! V V L", false)]
     [InlineData("V! V V!", false)]
     [InlineData("V! V V?", false)]
-    [InlineData("V! V Vo", false)]
     [InlineData("V! V V V", false)]
     [InlineData("V!", false)]
     public void A_voter_stops_with_its_vote_only_if_that_weakens_nothing(string cluster, bool keeps) =>
@@ -66,8 +65,6 @@ public sealed class AutopilotTests
 
     [Theory]
     [InlineData("V V V! V", "V V L V")]
-    [InlineData("V V Vo! V", null)] // It would end before its chunks are copied.
-    [InlineData("V V Vox V", "V V L V")]
     [InlineData("V V Vx L", "V V V V")]
     public void Votes_move_although_no_voter_has_all_chunks(string cluster, string? next) =>
         Assert.Equal(next, RolesOf(Autopilot.Next(ViewOf(cluster) with { ChunkHolders = [] })));
@@ -109,11 +106,10 @@ public sealed class AutopilotTests
     }
 
     [Fact]
-    public void A_note_of_the_last_release_excuses_no_voter()
+    public void A_note_is_read_back_and_a_cut_one_is_refused()
     {
         var bytes = new MemberNote("a", "b", IsStopping: true) { KeepsVote = true, Excused = new NodeId(2) }.ToBytes();
         Assert.True(MemberNote.Read(bytes) is { KeepsVote: true, Excused.Number: 2 });
-        Assert.True(MemberNote.Read(bytes[..^5]) is { IsStopping: true, KeepsVote: false, Excused: null });
         Assert.Null(MemberNote.Read(bytes[..^1]));
     }
 
@@ -139,7 +135,7 @@ public sealed class AutopilotTests
         }
         young.Count(now + TimeSpan.FromSeconds(0.1), view);
         wire.OnSent = (_, bytes) => young.Take(new NodeId(2), MemberNote.Read(bytes)!);
-        old.LinkUp(new NodeId(1), LinkLevel.Progress);
+        old.LinkUp(new NodeId(1));
         old.Turn(now);
 
         Assert.Equal(next, RolesOf(Autopilot.Next(view with { Presence = young.Presence })));
@@ -199,7 +195,6 @@ public sealed class AutopilotTests
         var note = new MemberNote(string.Concat(word.Where(char.IsDigit)), "", keepsVote || word[^1] == '!')
         {
             KeepsVote = keepsVote,
-            Excused = word.Contains('o') ? null : NodeId.None,
         };
         return new MemberPresence(note, absence, absence);
     }

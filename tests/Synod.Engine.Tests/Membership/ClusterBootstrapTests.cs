@@ -72,7 +72,7 @@ public sealed class ClusterBootstrapTests
         for (var peer = 1; peer <= 3; peer++)
         {
             Assert.Null(world.Nodes[0].ClusterBootstrap.Fault);
-            world.Say(peer, 0, new MembershipPacket(ClusterId, true, other, default));
+            world.Say(peer, 0, new BootstrapPacket(ClusterId, true, other, default));
         }
         Assert.Contains(
             "another data directory on record", world.Nodes[0].ClusterBootstrap.Fault, StringComparison.Ordinal);
@@ -280,7 +280,7 @@ public sealed class ClusterBootstrapTests
         /// <summary>What was sent before a refusal still arrives, as it does over TCP.</summary>
         public void LetFinish(int from, int to) => _finishing.Add((from, to));
 
-        public void Say(int from, int to, in MembershipPacket packet)
+        public void Say(int from, int to, in BootstrapPacket packet)
         {
             var writer = new ByteWriter();
             packet.Write(writer);

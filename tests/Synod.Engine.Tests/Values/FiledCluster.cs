@@ -24,11 +24,10 @@ internal sealed class FiledCluster
     private readonly WholeNode[] _nodes = new WholeNode[3];
     private readonly bool[] _isDown = new bool[3];
     private readonly Func<KeyValueOptions, KeyValueOptions> _adjust;
-    private readonly uint _level;
 
-    public FiledCluster(Func<KeyValueOptions, KeyValueOptions>? adjust = null, uint level = LinkLevel.Own)
+    public FiledCluster(Func<KeyValueOptions, KeyValueOptions>? adjust = null)
     {
-        (_adjust, _level) = (adjust ?? (static same => same), level);
+        _adjust = adjust ?? (static same => same);
         for (var node = 0; node < _nodes.Length; node++)
         {
             Start(node);
@@ -204,7 +203,7 @@ internal sealed class FiledCluster
     }
 
     private void Post(PeerEventKind kind, int from, int to, PeerLane lane, ReadOnlyMemory<byte> frame) =>
-        _nodes[to].Peers.Events.Add(new PeerEvent(kind, IdOf(from), lane, frame, IdentityOf(from), "", 1, _level));
+        _nodes[to].Peers.Events.Add(new PeerEvent(kind, IdOf(from), lane, frame, IdentityOf(from), "", 1));
 
     private sealed class KeyRead(int key) : ReadRequest(linearizable: false), IKeyValueSink
     {

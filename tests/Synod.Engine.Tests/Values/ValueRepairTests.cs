@@ -216,9 +216,9 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
-    public void Older_peers_get_no_request_and_lead_while_a_member_waits()
+    public void Another_member_leads_while_the_leader_waits_for_a_value()
     {
-        var cluster = new FiledCluster(level: LinkLevel.Relay);
+        var cluster = new FiledCluster { LosesValues = true };
         var damaged = cluster.Leader;
         cluster.Rot(damaged, key: 0);
 
@@ -227,7 +227,6 @@ public sealed class ValueRepairTests
         cluster.RunUntil("another member leads", () => cluster.Leader >= 0 && cluster.Leader != damaged);
         cluster.Kill(3 - damaged - cluster.Leader);
         cluster.Put(cluster.Leader, Marker + 1, [1]);
-        Assert.Equal(0, cluster.ValuePackets);
     }
 
     [Theory]

@@ -215,7 +215,7 @@ internal sealed class FoundingWorld(int founders, int lossesMax, FoundingBug bug
         }
     }
 
-    private MembershipPacket PacketOf(Disk sent) => new(
+    private BootstrapPacket PacketOf(Disk sent) => new(
         0, sent.Stage == Stage.Active, ListOf(sent), sent.Stage == Stage.Active ? default : ToldBeginningOf(sent));
 
     private StateBeginning ToldBeginningOf(Disk disk) =>

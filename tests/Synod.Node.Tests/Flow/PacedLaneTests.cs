@@ -179,12 +179,12 @@ public sealed class PacedLaneTests
     }
 
     [Fact]
-    public void An_earlier_release_gets_every_frame_unchanged()
+    public void A_lane_that_is_not_up_passes_every_frame_unchanged()
     {
         var wire = new Wire(10, 40);
         var packets = 0;
         wire.Copies = _ => [TimeSpan.FromTicks(++packets)];
-        wire.Near[PeerLane.Data].Reset(isPaced: false);
+        wire.Near[PeerLane.Data].Reset(isUp: false);
         wire.Near.Send(PeerLane.Data, FrameOf(0, Megabyte));
         wire.Pass(2000);
         Assert.Equal((1, Megabyte), (packets, Assert.Single(wire.Far.Frames).Bytes.Length));

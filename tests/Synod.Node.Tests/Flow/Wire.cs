@@ -68,7 +68,7 @@ internal sealed class Wire
             Lanes = Array.ConvertAll(
                 [PeerLane.Data, PeerLane.Bulk],
                 lane => new PacedLane(this, new(1), lane, QueueBytesMax, () => { }) { ReportDrop = (_, _) => Drops++ });
-            Array.ForEach(Lanes, static lane => lane.Reset(isPaced: true));
+            Array.ForEach(Lanes, static lane => lane.Reset(isUp: true));
         }
 
         public PacedLane[] Lanes { get; }

@@ -39,7 +39,6 @@ public sealed class StrengthRulesTests
     public void A_member_that_is_down_counts_only_if_it_should_vote(MemberRole role, int count) =>
         Assert.Equal(count, Of(role, null).Count);
 
-    /// <summary>A member of an earlier release does not report its keys.</summary>
     [Fact]
     public void A_joining_member_without_a_report_has_no_vote_yet() =>
         Assert.StartsWith("keys on n1: has no vote yet.", Assert.Single(Of(MemberRole.Joining, [])).Text);

@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Messages;
 
@@ -193,28 +192,6 @@ public sealed class AgeCatchUpTests
         Assert.False(hasAnswered);
         _cluster.StalledDisks.Clear();
         _cluster.Run(() => hasAnswered, stepsMax: 100);
-    }
-
-    /// <summary>Version 0.2.0 has the level of the relay, and version 0.1.0 that of conditional Accepts.</summary>
-    [Theory]
-    [InlineData(LinkLevel.Relay, true)]
-    [InlineData(LinkLevel.ConditionalAccepts, false)]
-    public void An_older_member_is_asked_only_if_it_can_answer(uint level, bool answers)
-    {
-        Write();
-        Stop(3);
-        _cluster.Start(3);
-        _cluster.Network.Rejoin(new NodeId(1), level);
-        _cluster.Network.Rejoin(new NodeId(2));
-        var wasAsked = false;
-        _cluster.Network.Passes = (from, to, packet) =>
-        {
-            wasAsked |= (from.Number, to.Number) == (1, 3) && HasAge(packet);
-            return true;
-        };
-        _cluster.Pass(500);
-        Assert.Equal(answers, wasAsked);
-        AssertOnlyCountSuffices(3);
     }
 
     [Fact]

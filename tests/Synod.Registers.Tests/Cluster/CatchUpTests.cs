@@ -1,7 +1,5 @@
-using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
-using Synod.Registers.Messages;
 using Synod.Registers.Scans;
 using Xunit.Abstractions;
 
@@ -31,10 +29,8 @@ public sealed class CatchUpTests(ITestOutputHelper output)
         Assert.All([0, 2047, 2048, Keys - 1, Keys, Keys + 1], key => Assert.Equal("new", cluster.Read(3, KeyOf(key))));
     }
 
-    [Theory]
-    [InlineData(LinkLevel.Own, 1)]
-    [InlineData(LinkLevel.Relay, 3)]
-    public void A_missed_long_value_moves_once_unless_the_peers_are_of_an_earlier_release(uint level, int copies)
+    [Fact]
+    public void A_missed_long_value_moves_once()
     {
         const int Bytes = 50_000;
         var cluster = new TestCluster(options: Options);
@@ -44,18 +40,16 @@ public sealed class CatchUpTests(ITestOutputHelper output)
         var (moved, passes) = (0, cluster[3].Counters.CatchUps);
         cluster.Network.Passes = (_, _, packet) => (moved += packet.Length) > 0;
         cluster.Network.Rejoin(new NodeId(3));
-        Array.ForEach([1U, 2U], peer => cluster.Network.Rejoin(new NodeId(peer), level));
         cluster.Run(() => cluster[3].Counters.CatchUps > passes);
         cluster.Pass(100);
-        Assert.Equal(copies, moved / Bytes);
+        Assert.Equal(1, moved / Bytes);
         Assert.Single(Enumerable.Range(1, 3).Select(node => AcceptedOf(cluster, node, "key")).Distinct());
     }
 
     [Theory]
-    [InlineData(false, LinkLevel.Own, 22)]
-    [InlineData(false, LinkLevel.Relay, 3 * 32)]
-    [InlineData(true, LinkLevel.Own, 170)]
-    public void Long_values_behind_short_ones_do_not_move_all_at_once(bool changesMembers, uint level, int atOnceMax)
+    [InlineData(false, 22)]
+    [InlineData(true, 170)]
+    public void Long_values_behind_short_ones_do_not_move_all_at_once(bool changesMembers, int atOnceMax)
     {
         const int Bytes = 100_000;
         var cluster = new TestCluster(options: changesMembers ? new RegisterOptions() : Options, spares: 1);
@@ -75,24 +69,21 @@ public sealed class CatchUpTests(ITestOutputHelper output)
         }
         else
         {
-            cluster.Network.Rejoin(new NodeId(3), level);
-            Array.ForEach([1U, 2U], peer => cluster.Network.Rejoin(new NodeId(peer), level));
+            cluster.Network.Rejoin(new NodeId(3));
         }
 
         cluster.Run(() => cluster[filled].Count == 300);
         Assert.InRange(moved.Values.Max() / Bytes, 1, atOnceMax);
     }
 
-    [Theory]
-    [InlineData(LinkLevel.Own, 5000)]
-    [InlineData(LinkLevel.Relay, 0)]
-    public void A_page_has_lengths_only_for_a_peer_that_can_read_them(uint level, int length)
+    [Fact]
+    public void A_page_has_the_lengths_of_long_values()
     {
         var entry = new ScanEntry("key"u8.ToArray(), new Ballot(1, new NodeId(1), 1), true) { Length = 5000 };
         var packet = new ByteWriter();
-        new ScanPage([entry], IsLast: true).Write(packet, level);
+        new ScanPage([entry], IsLast: true).Write(packet);
         var reader = new ByteReader(packet.Memory);
-        Assert.Equal(length, Assert.Single(ScanPage.TryRead(ref reader)!.Entries).Length);
+        Assert.Equal(5000, Assert.Single(ScanPage.TryRead(ref reader)!.Entries).Length);
     }
 
     [Fact]
@@ -227,25 +218,6 @@ public sealed class CatchUpTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_node_lists_all_keys_beside_a_member_that_has_no_digests()
-    {
-        var cluster = new TestCluster(options: Options);
-        SetAll(cluster, Enumerable.Range(0, 3000), "old");
-        cluster.Kill(3);
-        SetAll(cluster, [0, 2047, 2048, 3000], "new");
-        cluster.Kill(1);
-        cluster.Restart(3);
-        cluster.Network.Rejoin(new NodeId(2), LinkLevel.Digests - 1);
-        cluster.Network.Passes = (_, to, packet) =>
-        {
-            Assert.False(to.Number == 2 && packet.Span[RegisterPacketHeader.Length] == (byte)MessageKind.Compare);
-            return true;
-        };
-        cluster.Run(() => cluster[3].Counters.CatchUps > 0);
-        Assert.Equal(4, cluster[3].Counters.CaughtUp);
-    }
-
-    [Fact]
     public void A_node_lists_all_keys_if_too_many_share_the_finest_range()
     {
         const string Keys =
@@ -253,12 +225,14 @@ public sealed class CatchUpTests(ITestOutputHelper output)
             + "08f5c0aa 0916e765 095f0948 0a665052 0b878b89 112924cd 132c6e20 162aa8e7 196cc4d7 1bc2ab67 1d79bae4 "
             + "1de87b97 1e31c25a 1e9adbca 1f8d1a08 208cea69 25182529 25736a85 257719d6 28190422 2890e1e0 289d46cc";
         var cluster = new TestCluster(options: Options);
+        SetAll(cluster, Enumerable.Range(0, 3000), "old");
         cluster.Kill(3);
+        SetAll(cluster, [0, 2014, 2015, 3000], "new"); // The first page ends between the two in the middle.
         ChangeAll(cluster, Keys.Split(' '), "set a");
         Assert.False(cluster[1].Table.Digests.TryList(new Repair.HashRange(0x1000000), []));
         cluster.Restart(3);
         cluster.Run(() => cluster[3].Counters.CatchUps > 0);
-        Assert.Equal(33, cluster[3].Counters.CaughtUp);
+        Assert.Equal(33 + 4, cluster[3].Counters.CaughtUp);
     }
 
     /// <summary>The bytes from and to a node that returns, and the digests and registers that all nodes read.</summary>

@@ -38,20 +38,6 @@ public sealed class ConditionalAcceptTests
         Assert.NotEqual(0, Counters.Forwarded);
     }
 
-    [Theory]
-    [InlineData("append old", true)]
-    [InlineData("append new", false)]
-    public void An_older_peer_gets_only_changes_that_it_knows(string change, bool isForwarded)
-    {
-        var keys = ChangeThroughAllNodes();
-        _cluster.Network.Rejoin(new NodeId(2), LinkLevel.Digests);
-        _cluster.Network.Rejoin(new NodeId(3), LinkLevel.Digests);
-        _cluster.Pass(milliseconds: 1);
-        var before = Counters.Forwarded;
-        keys.ForEach(key => _cluster.Change(1, key, change));
-        Assert.Equal(isForwarded, Counters.Forwarded > before);
-    }
-
     [Fact]
     public void A_silent_peer_adds_no_round_trip()
     {
@@ -110,25 +96,6 @@ public sealed class ConditionalAcceptTests
         _cluster.Change(2, "key", "set a");
         Assert.Equal("ab", _cluster.Change(1, "key", "append b"));
         Assert.Equal(0, Counters.ConditionalAccepts);
-    }
-
-    [Fact]
-    public void The_phases_stay_separate_while_a_peer_runs_an_older_version()
-    {
-        _cluster.Network.Rejoin(new NodeId(3), LinkLevel.ConditionalAccepts - 1);
-        Assert.Equal(2, RoundTripsOfChange("before the upgrade"));
-        _cluster.Network.Rejoin(new NodeId(3));
-        Assert.Equal(1, RoundTripsOfChange("after the upgrade"));
-    }
-
-    [Fact]
-    public void A_conditional_Accept_is_not_repeated_to_a_peer_that_returns_with_an_older_version()
-    {
-        var (change, _) = BeginWithLostAccept();
-        _cluster.Network.Rejoin(new NodeId(3), LinkLevel.ConditionalAccepts - 1);
-        _cluster.Network.Passes = static (_, _, packet) => KindOf(packet) != MessageKind.ConditionalAccept;
-        _cluster.Run(() => change.HasEnded);
-        Assert.Equal("b", change.Outcome);
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Messages;
 
@@ -41,20 +40,16 @@ public sealed class EqualValueTests
         Assert.Equal(0, _moved);
     }
 
-    [Theory]
-    [InlineData(LinkLevel.Own, false)]
-    [InlineData(LinkLevel.Relay, true)]
-    public void A_member_that_has_missed_only_a_rewrite_fetches_the_value_only_from_older_peers(uint level, bool moves)
+    [Fact]
+    public void A_member_that_has_missed_only_a_rewrite_does_not_fetch_the_value()
     {
         _cluster.Network.Isolate(new NodeId(3));
         _cluster.ChangeMembers(1, 2, 3);
         _cluster.Run(() => _cluster[1].Membership.IsComplete && _cluster[2].Membership.IsComplete);
         CountValues();
         _cluster.Network.Rejoin(new NodeId(3));
-        _cluster.Network.Rejoin(new NodeId(1), level);
-        _cluster.Network.Rejoin(new NodeId(2), level);
         _cluster.Run(() => _cluster[3].Counters.CaughtUp > 0);
-        Assert.Equal(moves, _moved > 0);
+        Assert.Equal(0, _moved);
     }
 
     [Fact]

@@ -1,16 +1,12 @@
 using System.Text;
-using Synod.Contracts;
-using Synod.Paxos;
 using Synod.Registers.Requests;
 
 namespace Synod.Registers.Tests.Cluster;
 
 public sealed class ForwardedLockTests
 {
-    [Theory]
-    [InlineData("append old", true)]
-    [InlineData("append new", false)]
-    public void An_older_peer_gets_only_locks_whose_change_it_knows(string change, bool isForwarded)
+    [Fact]
+    public void The_locks_of_keys_that_several_nodes_change_are_forwarded()
     {
         var cluster = new TestCluster();
         List<string> keys = [.. Enumerable.Range(0, 8).Select(static i => $"key{i}")];
@@ -18,13 +14,11 @@ public sealed class ForwardedLockTests
         {
             keys.ForEach(key => cluster.Change(node, key, "set a"));
         }
-        cluster.Network.Rejoin(new NodeId(2), LinkLevel.Digests);
-        cluster.Network.Rejoin(new NodeId(3), LinkLevel.Digests);
         cluster.Pass(milliseconds: 1);
-        var (before, request) = (cluster[1].Counters.Forwarded, new Changes(keys, change));
+        var (before, request) = (cluster[1].Counters.Forwarded, new Changes(keys, "append b"));
         cluster[1].Submit(request);
         cluster.Run(() => request.HasCommitted);
-        Assert.Equal(isForwarded, cluster[1].Counters.Forwarded > before);
+        Assert.True(cluster[1].Counters.Forwarded > before);
     }
 
     private sealed class Changes(List<string> keys, string change)

@@ -98,10 +98,10 @@ public sealed class HorizonTests
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 10)]
-    public void Tombstones_wait_beside_an_older_member_and_while_there_is_space(bool isUpgraded, int waitingMax)
+    public void Tombstones_wait_without_horizons_and_while_there_is_space(bool allowsHorizons, int waitingMax)
     {
         _cluster = new TestCluster(3, Options with { WaitingTombstonesMax = waitingMax });
-        _cluster.AllowsHorizons = isUpgraded;
+        _cluster.AllowsHorizons = allowsHorizons;
         _cluster.Kill(3);
         _cluster.Change(1, "key", "set a");
         _cluster.Change(1, "key", "delete");

@@ -1,5 +1,3 @@
-using Synod.Contracts;
-using Synod.Paxos;
 using Synod.Registers.Requests;
 
 namespace Synod.Registers.Tests.Cluster;
@@ -148,16 +146,6 @@ public sealed class MemoryLimitTests
             Assert.Equal(RegisterFailure.NoMemory, FailureOf(1, new string('k', 16_000) + i, "set a"));
         }
         Assert.All([1, 2, 3], node => Assert.InRange(_cluster[node].Bytes, 0, 5 << 20));
-    }
-
-    [Fact]
-    public void A_member_of_the_first_release_gets_no_report()
-    {
-        _cluster.Kill(2);
-        _cluster.Start(2);
-        _cluster.Network.Rejoin(new NodeId(2), LinkLevel.ConditionalAccepts);
-        Limit(1);
-        Assert.Equal((long.MaxValue, BytesMax), (_cluster[2].BytesMaxOfCluster, _cluster[3].BytesMaxOfCluster));
     }
 
     private void Limit(params int[] nodes)

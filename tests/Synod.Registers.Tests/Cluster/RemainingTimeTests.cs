@@ -1,6 +1,4 @@
-using Synod.Contracts;
 using Synod.Paxos;
-using Synod.Registers.Messages;
 
 namespace Synod.Registers.Tests.Cluster;
 
@@ -174,24 +172,6 @@ public sealed class RemainingTimeTests
         }
         Assert.InRange(Remaining(2, isRead: true), TimeToLive - Tolerance, TimeToLive);
         Assert.Equal(0, _cluster[2].Counters.Rounds);
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Peers_of_an_older_version_get_no_question_about_ages(bool isRead)
-    {
-        _cluster.Change(1, "key", $"ttl {TimeToLive} a");
-        _cluster.Network.Rejoin(new NodeId(1), LinkLevel.ConditionalAccepts);
-        var asked = false;
-        _cluster.Network.Passes = (_, to, packet) =>
-        {
-            asked |= to == new NodeId(1) && (MessageKind)packet.Span[RegisterPacketHeader.Length] == MessageKind.AgeQuery;
-            return true;
-        };
-        _cluster.Pass(1500);
-        AssertTrueTime(3, isRead, expected: 500);
-        Assert.False(asked);
     }
 
     private void AssertTrueTime(int node, bool isRead, int expected, Action? then = null)

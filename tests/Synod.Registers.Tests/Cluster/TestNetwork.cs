@@ -77,7 +77,7 @@ internal sealed class TestNetwork
         }
     }
 
-    public void Rejoin(NodeId node, uint level = LinkLevel.Own)
+    public void Rejoin(NodeId node)
     {
         _cut.RemoveWhere(link => link.From == node || link.To == node);
         foreach (var peer in _inboxes.Keys)
@@ -85,7 +85,7 @@ internal sealed class TestNetwork
             if (peer != node)
             {
                 Tell(PeerEventKind.LinkUp, node, peer);
-                Tell(PeerEventKind.LinkUp, peer, node, level);
+                Tell(PeerEventKind.LinkUp, peer, node);
             }
         }
     }
@@ -94,8 +94,8 @@ internal sealed class TestNetwork
     public void Forge(NodeId from, NodeId to, ReadOnlySpan<byte> packet) => _inboxes[to].Enqueue(
         new PeerEvent(PeerEventKind.Frame, from, PeerLane.Data, packet.ToArray(), DataIdentity.None, null));
 
-    private void Tell(PeerEventKind kind, NodeId node, NodeId peer, uint level = LinkLevel.Own) =>
-        _inboxes[node].Enqueue(new PeerEvent(kind, peer, PeerLane.Data, default, DataIdentity.None, null, 0, level));
+    private void Tell(PeerEventKind kind, NodeId node, NodeId peer) =>
+        _inboxes[node].Enqueue(new PeerEvent(kind, peer, PeerLane.Data, default, DataIdentity.None, null));
 
     private sealed class Links(TestNetwork network, NodeId self) : IPeers
     {

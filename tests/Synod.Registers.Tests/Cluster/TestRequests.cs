@@ -94,8 +94,6 @@ internal sealed class TextFunction : IChangeFunction
 
     public bool TakesSpace(ReadOnlySpan<byte> change) => !change.SequenceEqual("delete"u8);
 
-    public uint LinkLevelOf(ReadOnlySpan<byte> change) => change.EndsWith("new"u8) ? Contracts.LinkLevel.Relay : 0;
-
     private static ChangeResult Written(string text, ExpiryChange expiry) => new()
     {
         Writes = true,

@@ -224,9 +224,8 @@ public sealed class TransactionTests
         }
     }
 
-    [Checklist("46")]
     [Fact]
-    public void No_intent_is_written_beside_an_older_member()
+    public void No_intent_is_written_where_the_host_allows_none()
     {
         _cluster.AllowsTransactions = false;
         Assert.Equal(nameof(RegisterFailure.NotServing), Run(1, "set x", Keys));

@@ -20,12 +20,9 @@ internal sealed class RedisCalls(NodeMachine member) : IRegisterNode
 
     public string? Fault => _node.Fault;
 
-    public bool AllowsTransactions { get; private set; }
-
     /// <summary>Sends commands as one pipeline on a new connection, and returns all answers.</summary>
     public Task<string> SendAsync(params IEnumerable<string> commands)
     {
-        AllowsTransactions = _node.AllowsTransactions;
         return _steps.RunAsync(async () =>
         {
             using var answers = new MemoryStream();

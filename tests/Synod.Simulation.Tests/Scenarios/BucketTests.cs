@@ -119,12 +119,8 @@ public sealed class BucketTests
     /// <summary>The simulated calendar begins at this time.</summary>
     private static ObjectVersion NewVersion(string id) => new(id, new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
-    private static async Task CallAsync(NodeMachine member, Func<BlobNode, Task> call)
-    {
-        var node = member.Process!.Find(StoreName.Objects)!.Blobs!;
-        await member.World.Routines.UntilAsync(TimeSpan.FromMinutes(1), () => node.AreMembersUpgraded);
-        await call(node);
-    }
+    private static Task CallAsync(NodeMachine member, Func<BlobNode, Task> call) =>
+        call(member.Process!.Find(StoreName.Objects)!.Blobs!);
 
     /// <summary>The writer has read the bucket before it had versions.</summary>
     private static async Task PutAsync(

@@ -22,7 +22,7 @@ internal abstract class SteppedNode(uint number) : IPeers
     private readonly object _gate = new();
     private readonly Queue<PeerEvent> _events = new();
     private bool _isWoken;
-    private uint _level = (uint)FeatureLevel.Membership;
+    private uint _level = LinkLevel.Predecessor;
 
     public NodeId Self { get; } = new(number);
 
@@ -60,7 +60,7 @@ internal abstract class SteppedNode(uint number) : IPeers
     public void Receive(NodeId from, byte[] packet) =>
         _events.Enqueue(new PeerEvent(PeerEventKind.Frame, from, LaneOf(packet), packet, IdentityOf(from), null));
 
-    /// <summary>A link begins at the level of an old peer, and returns at that of this version.</summary>
+    /// <summary>A link begins at the level of the last release, and returns at that of this version.</summary>
     public void SetLink(NodeId peer, bool isUp)
     {
         _level = isUp ? _level : LinkLevel.Own;

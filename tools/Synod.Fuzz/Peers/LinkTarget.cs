@@ -87,7 +87,7 @@ internal sealed class LinkTarget : FuzzTarget
 
     private static void ReadPayload(ReadOnlyMemory<byte> payload)
     {
-        MembershipPacket.TryRead(payload, out _);
+        BootstrapPacket.TryRead(payload, out _);
         if (GroupPacket.TryRead(payload, out _, out _, out var content))
         {
             GroupPacket.TryReadIdentity(content, out _, out _);

@@ -167,7 +167,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         }
         _chunks = new ChunkFiles(
             _context.Machine, _files.Path, () => registers.Bytes, _logger, _context.Fault.ActorFailed,
-            allowsPacks: () => Node.AreMembersUpgraded && _context.Board.RequestFormat5(),
+            allowsPacks: _context.Board.RequestFormat5,
             options.Placement.CapacityBytes);
         var peers = _context.Links.Share().Open(ChunksGroup, record.Identity, _actor.Wake);
         Node = new BlobNode(options, _context.Machine.Tune(new BlobEnvironment(
@@ -180,8 +180,6 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
             CatchUpMetadata = CatchUpMetadataAsync,
             FreeDeletedSpace = _chunks.FreeDeletedSpaceAsync,
             Clock = _context.Machine.Time.GetUtcNow,
-            AreMembersUpgraded = () => _context.Keys.Node.Members is [_, ..] members
-                && members.All(static member => member.Level >= FeatureLevel.Transactions),
             Placement = _placement.EnvironmentWith(_chunks.MeasureSpace),
         }));
     }

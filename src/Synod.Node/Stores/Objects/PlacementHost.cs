@@ -35,7 +35,7 @@ internal sealed class PlacementHost(StateMachineNode log, Func<Instant> now)
         view.Obstacle switch
         {
             SettingObstacle.Disagreement => "the members disagree on --s3-copies, so the setting stays",
-            SettingObstacle.SilentMember => "--s3-copies takes effect when all members run and are upgraded",
+            SettingObstacle.SilentMember => "--s3-copies takes effect when all members run",
             SettingObstacle.TooLarge =>
                 "--s3-copies all does not take effect, because the content exceeds a voter's disk",
             _ => "",

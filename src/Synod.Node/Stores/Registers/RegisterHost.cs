@@ -150,7 +150,6 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
         });
         var links = _links.Open(number, identity, _core.Wake);
         _relay = HasClients ? new RelayHost(context, links, () => Node.IsServing) : null;
-        var levels = new MemberLevels(context.Keys.Node, Relay, _machine, limits.RequestTimeout);
         Node = new RegisterNode(limits, options.Function, _machine.Tune(new RegisterEnvironment(
             directory.Record.Node, journal, _relay?.Links ?? links, _machine.NextRandom(), _core.Wake, _journal.Wake)
         {
@@ -158,9 +157,8 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
             Gate = _gate,
             Clock = () => _machine.Now,
             HasClockStopped = new ClockStops(_machine.Time).HasStopped,
-            AllowsTransactions = levels.AllowsTransactions,
-            AllowsHorizons = levels.AllowsHorizons,
-            ConfirmOlderMember = levels.ConfirmOlderMember,
+            AllowsTransactions = () => HasClients,
+            AllowsHorizons = static () => true,
             RoundMin = () => SkippedRounds.After(context.Keys.CompactedRevision),
         }));
         var disk = _files.OpenDisk();

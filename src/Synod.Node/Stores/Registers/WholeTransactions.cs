@@ -54,8 +54,7 @@ public sealed class WholeTransactions : IDisposable
             Dispose();
             _trace = new TransactionTrace();
             await AskAsync(TraceStep.Report, cancellation).ConfigureAwait(_keepsContext);
-            if (!_trace.IsBroken || await HasOlderMemberAsync()
-                || _time.GetElapsedTime(began) > RetryFor)
+            if (!_trace.IsBroken || _time.GetElapsedTime(began) > RetryFor)
             {
                 return;
             }
@@ -104,14 +103,6 @@ public sealed class WholeTransactions : IDisposable
     private ConfiguredTaskAwaitable PauseAsync(CancellationToken cancellation) =>
         Task.Delay(RetryAfter, _time, cancellation).ConfigureAwait(_keepsContext);
 
-    /// <summary>Then there are no transactions, so a broken trace does no harm.</summary>
-    private ConfiguredTaskAwaitable<bool> HasOlderMemberAsync()
-    {
-        var confirmed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _node.ConfirmOlderMember(confirmed.SetResult);
-        return confirmed.Task.ConfigureAwait(_keepsContext);
-    }
-
     private ReadOnlyMemory<byte>[] TakeKeys()
     {
         ReadOnlyMemory<byte>[] keys = [.. _keys];
@@ -123,7 +114,7 @@ public sealed class WholeTransactions : IDisposable
     private async Task CollectAsync(TraceStep step, CancellationToken cancellation)
     {
         var keys = _trace!.IsBroken ? [] : await AskAsync(step, cancellation).ConfigureAwait(_keepsContext);
-        if (_trace.IsBroken && !await HasOlderMemberAsync())
+        if (_trace.IsBroken)
         {
             throw new BackupException(
                 "transactions could be saved in part, because members have changed, restarted or run out of room for "

@@ -76,7 +76,7 @@ public readonly record struct RelayMember(NodeId Id, bool IsServing, string Note
 /// <param name="HasMajority">
 /// Whether a majority of the voters answers. It becomes false before <see cref="IRelayReceiver.Missed"/> is called.
 /// </param>
-/// <param name="HasOlderMember">Whether a member ran a version without the relay when it was last known.</param>
+/// <param name="HasOlderMember">Always false, because the handshake refuses a version without the relay.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RelayView(
     NodeId Self, IReadOnlyList<RelayMember> Members, int Voters, bool HasMajority, bool HasOlderMember);

@@ -11,12 +11,11 @@ namespace Synod.Node.Stores.Registers.Relay;
 /// <param name="ElectionTimeout">All times of the relay follow from it.</param>
 /// <param name="Voters">Returns the voters now.</param>
 /// <param name="IsMember">Whether a node is a voter or a learner now.</param>
-/// <param name="AnnouncedOlder">The members that last announced a version without the relay in the log.</param>
 /// <param name="IsServing">Whether the registers of this node take requests.</param>
 /// <param name="Wake">Causes a turn.</param>
 internal sealed record RelayEnvironment(
     NodeId Self, ulong Run, TimeSpan ElectionTimeout, Func<IReadOnlyList<NodeId>> Voters, Func<NodeId, bool> IsMember,
-    Func<IEnumerable<NodeId>> AnnouncedOlder, Func<bool> IsServing, Action Wake);
+    Func<bool> IsServing, Action Wake);
 
 /// <summary>
 /// The actor behind <see cref="IMemberRelay"/>. Each process numbers its tracked messages, and each status repeats the
@@ -119,7 +118,6 @@ internal sealed class MemberRelay : IMemberRelay
         if (e.Kind != PeerEventKind.Frame)
         {
             peer.IsLinked = e.Kind == PeerEventKind.LinkUp;
-            peer.IsOlder = peer.IsLinked ? e.FeatureLevel < LinkLevel.Relay : peer.IsOlder;
             (peer.IsLate, _statusAt) = (false, now);
             _calls.LinkDown(peer);
             Lose(now, peer);
@@ -188,14 +186,14 @@ internal sealed class MemberRelay : IMemberRelay
     private void UpdateView()
     {
         var (before, heard) = (_view, _peers.FindAll(static peer => peer.Status is not null));
-        var isServing = _host.IsServing()
-            && IsMajorityWith(static peer => peer.Status is not null || peer is { IsLinked: true, IsOlder: true });
+        var hasMajority = IsMajorityWith(heard.Contains);
+        var isServing = _host.IsServing() && hasMajority;
         var members =
             heard.Select(static peer => new RelayMember(peer.Id, peer.Status!.Value.IsServing, peer.Status.Value.Note))
             .Append(new RelayMember(_host.Self, isServing, _note));
         _view = new RelayView(
-            _host.Self, [.. members.OrderBy(static member => member.Id)], _voters.Count, IsMajorityWith(heard.Contains),
-            HasOlderMember());
+            _host.Self, [.. members.OrderBy(static member => member.Id)], _voters.Count, hasMajority,
+            HasOlderMember: false);
         _isViewOutdated = false;
         if (before.HasMajority && !_view.HasMajority)
         {
@@ -206,11 +204,6 @@ internal sealed class MemberRelay : IMemberRelay
             _receiver?.MembersChanged(before);
         }
     }
-
-    /// <summary>A link knows best. The log knows a member that has been down since this node started.</summary>
-    private bool HasOlderMember() =>
-        _peers.Exists(peer => peer.IsOlder && _host.IsMember(peer.Id))
-        || _host.AnnouncedOlder().Any(member => member != _host.Self && !_peers.Exists(peer => peer.Id == member));
 
     private void SendStatus(Instant now)
     {
@@ -230,7 +223,7 @@ internal sealed class MemberRelay : IMemberRelay
         var item = new RelayItem(RelayItemKind.Message, ticket, call.IsTracked ? ++_lastNumber : 0, call.Message);
         foreach (var peer in _peers)
         {
-            if (peer.TakesPackets)
+            if (peer.IsLinked)
             {
                 peer.Add(item);
                 call.Awaited.Add(peer);

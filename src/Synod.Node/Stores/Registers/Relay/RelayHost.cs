@@ -1,5 +1,4 @@
 using Synod.Contracts;
-using Synod.Engine.Membership;
 using Synod.Node.Machines;
 
 namespace Synod.Node.Stores.Registers.Relay;
@@ -28,11 +27,7 @@ internal sealed class RelayHost : IDisposable
             new RelayEnvironment(
                 context.Directory.Record.Node, context.Machine.NextRandom(),
                 context.Settings.ElectionTimeout, () => board.List?.Voters.Voters ?? [],
-                node => board.List?.Find(node) is not null,
-                () => from member in context.Keys.Node.Members
-                      where member.Level < FeatureLevel.Relay
-                      select member.Id,
-                isServing, _thread.Wake),
+                node => board.List?.Find(node) is not null, isServing, _thread.Wake),
             Links);
     }
 

@@ -16,11 +16,6 @@ internal sealed class RelayPeer(NodeId id, IPeers links, ulong ownRun)
 
     public bool IsLinked { get; set; }
 
-    /// <summary>Whether its version has no relay. It would refuse this node for a packet.</summary>
-    public bool IsOlder { get; set; }
-
-    public bool TakesPackets => IsLinked && !IsOlder;
-
     /// <summary>Its last status on this link; null if there is none, or if the peer has become silent.</summary>
     public RelayItem? Status { get; set; }
 
@@ -36,7 +31,7 @@ internal sealed class RelayPeer(NodeId id, IPeers links, ulong ownRun)
 
     public void Add(in RelayItem item)
     {
-        if (!TakesPackets)
+        if (!IsLinked)
         {
             return;
         }
@@ -55,7 +50,7 @@ internal sealed class RelayPeer(NodeId id, IPeers links, ulong ownRun)
     /// <summary>A packet that the link drops is not sent again. The peer notices the gap in the numbers.</summary>
     public void Flush()
     {
-        if (_packet.Length > 0 && TakesPackets)
+        if (_packet.Length > 0 && IsLinked)
         {
             links.TrySend(id, PeerLane.Bulk, _packet.Span);
         }

@@ -14,12 +14,12 @@ namespace Synod.Engine.Membership;
 /// The identity of each initial member, in order of their numbers; empty before they are stored.
 /// </param>
 /// <param name="Beginning">The state with which the sender began. It has no meaning once the sender is active.</param>
-internal readonly record struct MembershipPacket(
+internal readonly record struct BootstrapPacket(
     ulong ClusterId, bool IsActive, IReadOnlyList<DataIdentity> Identities, StateBeginning Beginning)
 {
     public void Write(ByteWriter writer)
     {
-        writer.Begin(PacketKind.Membership);
+        writer.Begin(MemberTopic.Bootstrap);
         writer.U64(ClusterId);
         writer.U8(IsActive ? (byte)1 : (byte)0);
         writer.U32((uint)Identities.Count);
@@ -32,10 +32,14 @@ internal readonly record struct MembershipPacket(
         writer.U64(Beginning.EffectSum);
     }
 
-    public static bool TryRead(ReadOnlyMemory<byte> bytes, out MembershipPacket packet)
+    public static bool TryRead(ReadOnlyMemory<byte> bytes, out BootstrapPacket packet)
     {
         var r = new ByteReader(bytes);
-        r.Begin(PacketKind.Membership);
+        if (!r.TryBegin(MemberTopic.Bootstrap))
+        {
+            packet = default;
+            return false;
+        }
         var cluster = r.U64();
         var active = r.Flag();
         var count = r.U32();
@@ -44,7 +48,7 @@ internal readonly record struct MembershipPacket(
         {
             identities.Add(new DataIdentity(new UInt128(r.U64(), r.U64())));
         }
-        packet = new MembershipPacket(cluster, active, identities, new StateBeginning(r.Slot(), r.U64()));
+        packet = new BootstrapPacket(cluster, active, identities, new StateBeginning(r.Slot(), r.U64()));
         return !r.IsBad && r.IsAtEnd;
     }
 }
