@@ -26,7 +26,7 @@ usage: ./test.sh                   Unit tests, the explorer, the simulator and r
        ./test.sh --seed WORLD [SEED] [--seeds N] [--trace FILE]
                                    Repeats seeds of one world. Without arguments, it names the worlds.
 
-PROJECT is a name or a folder: paxos, api.etcd, endtoend, Synod.Paxos.Tests, src/Synod.Paxos.
+PROJECT is a name or a folder: paxos, api.etcd, endtoend, Synod.Paxos.Tests, src/Core/Synod.Paxos.
 FILTER can also be an expression for dotnet test --filter.
 Your changes are what differs from the upstream branch, or from the last commit where there is none.
 Every run ends with "N passed, N failed". The logs are in artifacts/test-results.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Renews the chart library of the console. The result is committed, so a build needs no npm.
 set -euo pipefail
-target="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)/src/Synod.Api.Console/wwwroot/console/vendor"
+target="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)/src/Apis/Synod.Api.Console/wwwroot/console/vendor"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"

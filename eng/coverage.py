@@ -43,7 +43,7 @@ def read_hits() -> dict[str, dict[int, bool]]:
 
 
 def part_of(file: str) -> str:
-    project, folder, *_ = file.split("/")
+    _group, project, folder, *_ = file.split("/")
     return f"{project}, not simulated" if project == "Synod.Storage" and folder in NOT_SIMULATED else project
 
 

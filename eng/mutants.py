@@ -154,8 +154,12 @@ def folder_of(seed: int, per_area: int) -> pathlib.Path:
     return ROOT / "artifacts" / "mutants" / f"{seed}-{per_area}-{digest.hexdigest()[:8]}"
 
 
+def project_file(name: str) -> pathlib.Path:
+    return next((ROOT / "tests").rglob(f"{name}.csproj"))
+
+
 def build(folder: pathlib.Path) -> None:
-    projects = [f"tests/{name}/{name}.csproj" for name in PROJECTS]
+    projects = [str(project_file(name).relative_to(ROOT)) for name in PROJECTS]
     selection = folder / "tests.slnf"
     selection.write_text(json.dumps({"solution": {"path": str(ROOT / "Synod.slnx"), "projects": projects}}))
     execute("dotnet", "build", selection, "-c", "Release", "-v", "q", "-p:RunAnalyzers=false")
@@ -169,7 +173,7 @@ def copy_tests(folder: pathlib.Path) -> None:
         pathlib.Path(target).unlink(missing_ok=True)
         shutil.copy(source, target)
 
-    for source in [*(ROOT / "tests" / name / OUTPUT for name in PROJECTS), folder / "mutated"]:
+    for source in [*(project_file(name).parent / OUTPUT for name in PROJECTS), folder / "mutated"]:
         shutil.copytree(source, folder / "tests", dirs_exist_ok=True, copy_function=copy)
     # The process has no list of its dependencies, so it finds native libraries only beside the assemblies.
     architecture = {"x86_64": "x64", "aarch64": "arm64"}[os.uname().machine]
@@ -200,7 +204,7 @@ def measure_tests(server: TestServer, again: str | None) -> list[Run]:
 
 def order_tests(mutant: Mutant, tests: list[Run], killers: set[str]) -> list[Run]:
     """Cheap tests come first. Worlds, the project's own tests and those that have killed in the file seem cheaper."""
-    own_tests = mutant.file.split("/")[1] + ".Tests."
+    own_tests = mutant.file.split("/")[2] + ".Tests."
     spent: dict[str, float] = collections.defaultdict(float)
     ranked = []
     for test in sorted(tests, key=lambda each: each.seconds):

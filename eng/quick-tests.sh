@@ -10,12 +10,9 @@ changed_files() {
 # Prints "USER USED" for each project that references another one, or compiles one of its files.
 project_uses() {
   # shellcheck disable=SC2016 # The dollar is awk's.
-  awk '/<(ProjectReference|Compile) Include="\.\.\// {
-    split(FILENAME, user, "/")
-    sub(/.*Include="(\.\.\/)+((src|tools|tests|samples)\/)?/, "")
-    sub(/\/.*/, "")
-    print user[2], $0
-  }' {src,tools,tests,samples}/*/*.csproj
+  project_files src tools tests samples | xargs awk '
+    function project(path) { return match(path, /Synod\.[^\/]*/) ? substr(path, RSTART, RLENGTH) : "none" }
+    /<(ProjectReference|Compile) Include="\.\.\// { print project(FILENAME), project($2) }'
 }
 
 # Prints the projects on the standard input, and those that use them directly.
@@ -44,7 +41,7 @@ changed_projects() {
     all_projects
     echo Synod.Simulator
   else
-    sed -nE 's#^(src|tools|tests|samples)/([^/]*)/.*#\2#p' <<<"$files"
+    sed -nE 's#^(src|tools|tests|samples)/([A-Za-z]+/)?(Synod\.[^/]*)/.*#\3#p' <<<"$files"
     echo Synod.Repository.Tests
   fi
 }

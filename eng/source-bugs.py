@@ -26,10 +26,10 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 COPY = ROOT / "artifacts" / "source-bugs"
 SOURCES = ("src", "tools/Synod.Simulation", "tools/Synod.Simulator")
 
-PAXOS = "src/Synod.Paxos/Multi/"
-ENGINE = "src/Synod.Engine/"
-STORAGE = "src/Synod.Storage/"
-STORE = "src/Synod.KeyValue/"
+PAXOS = "src/Core/Synod.Paxos/Multi/"
+ENGINE = "src/Core/Synod.Engine/"
+STORAGE = "src/Core/Synod.Storage/"
+STORE = "src/Stores/Synod.KeyValue/"
 
 # Name, what is wrong, and the changes: file, present text, text with the bug. "BUG" is true while the bug is switched on.
 BUGS = [
@@ -147,8 +147,8 @@ BUGS = [
          "if (Hub!.Watchers > 0 && CommandPeek.IsCompaction(command) && !BUG)")]),
 ]
 
-REGISTERS = "src/Synod.Registers/"
-REGISTER_RULES = "src/Synod.Paxos/Registers/"
+REGISTERS = "src/Stores/Synod.Registers/"
+REGISTER_RULES = "src/Core/Synod.Paxos/Registers/"
 
 # Bugs that the worlds of registers must find.
 REGISTER_BUGS = [
@@ -277,7 +277,7 @@ REGISTER_BUGS = [
 FIRST_REGISTER_BUG = len(BUGS) + 1
 BUGS += REGISTER_BUGS
 
-OBJECTS = "src/Synod.Objects/"
+OBJECTS = "src/Stores/Synod.Objects/"
 OBJECT_BUGS = [
     ("checked objects are not locked", "others can change an object that a transaction has only read", [
         (OBJECTS + "Transactions/VotePlan.cs", "reads.Add(operation.Oid);", "_ = BUG || reads.Add(operation.Oid);")]),
@@ -334,7 +334,7 @@ FIRST_CATCH_UP_BUG = len(BUGS) + 1
 BUGS += CATCH_UP_BUGS
 
 LIFECYCLE = ENGINE + "Lifecycle/"
-NODE = "src/Synod.Node/"
+NODE = "src/Node/Synod.Node/"
 NODE_BUGS = [
     ("node: only own stores", "a node ignores the stores that its peers report", [
         (LIFECYCLE + "StoreCatalogue.cs", "        _reports = reports;",
@@ -373,7 +373,7 @@ NODE_BUGS = [
 FIRST_NODE_BUG = len(BUGS) + 1
 BUGS += NODE_BUGS
 
-STEPS = "src/Synod.Paxos/Transactions/"
+STEPS = "src/Core/Synod.Paxos/Transactions/"
 TRANSACTION_BUGS = [
     ("transaction: commit after an abort", "a commit does not need the intent of the primary", [
         (STEPS + "TransactionState.cs", "return StepAnswer.Refused;",
@@ -422,7 +422,7 @@ LIFE_BUGS = [
     ("life: age of a lease", "each new leader gives a lease its full time again", [
         (STORE + "Leases/LeaseKeeper.cs", "if (_term.HasInherited)", "if (_term.HasInherited && !BUG)")]),
     ("life: age of a session", "each new leader gives a ZooKeeper session its full time again", [
-        ("src/Synod.ZooKeeper/Sessions/SessionKeeper.cs", "countsAll: !state.Keeper.IsNone",
+        ("src/Stores/Synod.ZooKeeper/Sessions/SessionKeeper.cs", "countsAll: !state.Keeper.IsNone",
          "countsAll: !state.Keeper.IsNone && !BUG")]),
 ]
 FIRST_LIFE_BUG = len(BUGS) + 1
@@ -448,13 +448,13 @@ LINK_BUGS = [
         (REGISTERS + "Core/Repetitions.cs", ">= context.Options.ResendAfter + delay)",
          ">= context.Options.ResendAfter + delay || BUG)")]),
     ("life: chunks flood a link", "the object store repeats what still waits in the queue of a slow link", [
-        ("src/Synod.Blobs/Chunks/PeerCalls.cs", "=> node.Environment.Peers.DelayOf(",
+        ("src/Stores/Synod.Blobs/Chunks/PeerCalls.cs", "=> node.Environment.Peers.DelayOf(",
          "=> BUG ? default : node.Environment.Peers.DelayOf(")]),
 ]
 FIRST_LINK_BUG = len(BUGS) + 1
 BUGS += LINK_BUGS
 
-BLOBS = "src/Synod.Blobs/"
+BLOBS = "src/Stores/Synod.Blobs/"
 SHARE_BUGS = [
     ("move: no confirmation", "a member deletes a chunk that it does not own without asking its owners", [
         (BLOBS + "Maintenance/SharePass.cs", "chunks.Where(id => !used.ContainsKey(id))",
@@ -480,7 +480,7 @@ FIRST_SHARE_BUG = len(BUGS) + 1
 BUGS += SHARE_BUGS
 
 # Bugs that the world of Redis's connections must find.
-REDIS = "src/Synod.Api.Redis/"
+REDIS = "src/Apis/Synod.Api.Redis/"
 REDIS_BUGS = [
     ("redis: WATCH holds nothing", "a watched register can be removed before the EXEC", [
         (REDIS + "Transactions/TransactionCommands.cs", "transaction.Watch(watch, state);",
@@ -502,7 +502,7 @@ FIRST_REDIS_BUG = len(BUGS) + 1
 BUGS += REDIS_BUGS
 
 # Bugs that the world of locks must find. Some of its clients renew their leases at the deadline.
-QUEUES = "src/Synod.Api.Etcd/Coordination/"
+QUEUES = "src/Apis/Synod.Api.Etcd/Coordination/"
 LOCK_BUGS = [
     ("lock: cleanup of an owner", "a cancelled call deletes its key although that has become the owner", [
         (QUEUES + "QueueCleanup.cs", "OwnershipQueue.Fence(blocker.Key, blocker.CreateRevision)",
@@ -526,7 +526,7 @@ FIRST_LOCK_BUG = len(BUGS) + 1
 BUGS += LOCK_BUGS
 
 # Bugs that the world of ZooKeeper's tree must find.
-KEEPER = "src/Synod.ZooKeeper/Sessions/SessionKeeper.cs"
+KEEPER = "src/Stores/Synod.ZooKeeper/Sessions/SessionKeeper.cs"
 TREE_BUGS = [
     ("tree: renewed during a verdict", "a session is renewed while the command that ends it or warns of that is under way", [
         (KEEPER, "deadline.Verdicts == _proposed))", "deadline.Verdicts == _proposed && !BUG))")]),
@@ -713,7 +713,7 @@ def plant(root, write):
                 continue
             texts[path] = text.replace(present, wrong.replace("BUG", f"Synod.Paxos.SourceBug.Is({number})"))
     if write and not missing:
-        (root / "src/Synod.Paxos/SourceBug.cs").write_text(SWITCH)
+        (root / "src/Core/Synod.Paxos/SourceBug.cs").write_text(SWITCH)
         for path, text in texts.items():
             path.write_text(text)
     return missing
@@ -756,12 +756,13 @@ def copy_with_bugs(project: str, program: str) -> pathlib.Path:
 def run_fixed_test(number: int, test: str) -> str:
     """Runs a test of the last Release build on the assemblies with the bugs. Returns its first failure, or nothing."""
     source = next(path for path in (ROOT / "tests").glob("*/**/*.cs") if f" {test}(" in path.read_text())
-    project = source.relative_to(ROOT / "tests").parts[0]
+    folder = next(parent for parent in source.relative_to(ROOT).parents if parent.name.endswith(".Tests"))
+    project = folder.name
     variables = {**os.environ, "PLANTED_BUG": str(number)}
     if project == "Synod.EndToEnd.Tests":
         variables["TESTED_SYNOD"] = str(copy_with_bugs("src/Synod.Server", "synod"))
     output = subprocess.run(
-        ["dotnet", "test", str(copy_with_bugs(f"tests/{project}", f"{project}.dll")), "--filter", test], text=True,
+        ["dotnet", "test", str(copy_with_bugs(str(folder), f"{project}.dll")), "--filter", test], text=True,
         capture_output=True, env=variables, check=False).stdout
     return " ".join(output.partition("Error Message:")[2].partition("Stack Trace:")[0].split())
 

@@ -96,12 +96,12 @@ test_the_system() {
 test_one_project() {
   local project=$1 filter=$2
   if [ "$project" = "$end_to_end" ] || [ "$project" = "$console" ]; then
-    build_beside "tests/$project" need_test_tools && publish_executable 0 || return
+    build_beside "$(folder_of "$project")" need_test_tools && publish_executable 0 || return
     use_published_executable
   elif projects_with System | grep -x "$project" >/dev/null; then
-    build_beside "tests/$project" need_test_tools || return
+    build_beside "$(folder_of "$project")" need_test_tools || return
   else
-    build_beside "tests/$project" true || return
+    build_beside "$(folder_of "$project")" true || return
   fi
   if [ "$project" = "$end_to_end" ] && [ -z "$filter" ]; then
     run_root_tests Root "$with_root" &

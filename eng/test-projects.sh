@@ -20,25 +20,32 @@ needs_only_the_sdk='Category!=Long&Category!=System&Category!=Root'
 simulation=Synod.Simulation.Tests
 computing_projects=("$simulation" Synod.Explorer.Tests Synod.Paxos.Tests)
 
+# Arguments: folders. A project lies directly in one of them, or in a group such as tests/Core.
+project_files() {
+  find "$@" -maxdepth 3 -name '*.csproj'
+}
+
 all_projects() {
-  local project
-  for project in tests/*/*.csproj; do
-    basename "$project" .csproj
-  done
+  project_files tests | sed 's|.*/||; s|\.csproj$||' | LC_ALL=C sort
+}
+
+# Argument: the name of a test project. An older checkout can have left a folder of that name with build results.
+folder_of() {
+  dirname "$(project_files tests | grep -F "/$1.csproj")"
 }
 
 # The projects with tests that need only the SDK. The others have one category for their whole assembly.
 sdk_projects() {
   local project
   for project in $(all_projects); do
-    grep -qsF 'AssemblyTrait("Category"' "tests/$project/AssemblyInfo.cs" || echo "$project"
+    grep -qsF 'AssemblyTrait("Category"' "$(folder_of "$project")/AssemblyInfo.cs" || echo "$project"
   done
 }
 
 # Argument: the category.
 projects_with() {
   grep -rlF --include='*.cs' --exclude-dir=bin --exclude-dir=obj "Trait(\"Category\", \"$1\")" tests |
-    cut -d/ -f2 | sort -u | grep -xFf <(all_projects)
+    tr / '\n' | sort -u | grep -xFf <(all_projects)
 }
 
 # Copies the names on the standard input, except those in the arguments.
@@ -59,8 +66,8 @@ find_test_project() {
 
 # Builds test projects as quickly as possible. --system runs the analyzers, and tests the explorer in a browser.
 build_projects() {
-  local filter=$results/projects.slnf paths
-  paths=$(printf '%s\n' "$@" | sed 's|.*|"tests/&/&.csproj"|' | paste -sd, -)
+  local filter=$results/projects.slnf paths name
+  paths=$(for name in "$@"; do echo "\"$(folder_of "$name")/$name.csproj\""; done | paste -sd, -)
   echo "{ \"solution\": { \"path\": \"../../../Synod.slnx\", \"projects\": [$paths] } }" >"$filter"
   echo "Building (Release) ..."
   run_job stage build dotnet_tool build "$filter" -c Release -v q -p:RunAnalyzers=false -p:SkipBrowserExplorer=true
@@ -82,8 +89,8 @@ run_tests() {
   ! command -v timeout >/dev/null || limit=(timeout --kill-after=20 "$project_seconds_max")
   # For a DLL, --blame-hang-dump-type none still writes a memory dump. So the option is given as vstest spells it.
   nice -n "$niceness" "${limit[@]+"${limit[@]}"}" "${launcher[@]}" "${settings[@]+"${settings[@]}"}" \
-    "$(command -v dotnet)" test "tests/$project/bin/Release/net10.0/$project.dll" --nologo --filter "$filter" \
-    "--Blame:CollectHangDump;TestTimeout=${hang_seconds}s;HangDumpType=None" \
+    "$(command -v dotnet)" test "$(folder_of "$project")/bin/Release/net10.0/$project.dll" --nologo \
+    --filter "$filter" "--Blame:CollectHangDump;TestTimeout=${hang_seconds}s;HangDumpType=None" \
     --logger "trx;LogFileName=$name.trx" --results-directory "$results" -- RunConfiguration.TreatNoTestsAsError=true
   code=$?
   [ "$code" -ne 124 ] || echo "$name did not end within $project_seconds_max s"

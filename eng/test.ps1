@@ -6,7 +6,8 @@ Assert-Sdk
 # These projects have passed under Wine. ./test.sh runs the others.
 $names = if ($Project) { $Project } else { 'Paxos', 'Storage', 'Hosting', 'Embedding' }
 $folders = foreach ($name in $names) {
-    Get-ChildItem tests -Directory | Where-Object { $_.Name -in $name, "Synod.$name.Tests" }
+    Get-ChildItem tests -Filter *.csproj -Depth 2 | ForEach-Object { $_.Directory } |
+        Where-Object { $_.Name -in $name, "Synod.$name.Tests" }
 }
 if (-not $folders -or $rest -or "$Filter" -like '-*') {
     [Console]::Error.WriteLine('usage: ./test [PROJECT [FILTER]], with a project such as paxos or storage')

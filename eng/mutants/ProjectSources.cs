@@ -25,7 +25,7 @@ internal static class ProjectSources
 
     public static Compilation Read(string name)
     {
-        var folder = $"src/{name}";
+        var folder = Directory.GetDirectories("src").Select(group => $"{group}/{name}").Single(Directory.Exists);
         var sources = Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories)
             .Where(path => !path.StartsWith(folder + "/obj/", StringComparison.Ordinal))
             .Concat(Directory.GetFiles(folder + "/obj/Release/net10.0", "*.cs"))

@@ -45,5 +45,5 @@ internal static class Sample
         File.WriteAllText(Path.Combine(output, "mutants.json"), JsonSerializer.Serialize(mutants));
     }
 
-    private static string ProjectOf(string file) => file.Split('/')[1];
+    private static string ProjectOf(string file) => file.Split('/')[2];
 }

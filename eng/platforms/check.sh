@@ -60,12 +60,13 @@ check_wine_service() {
 }
 
 check_wine_tests() {
-  local name status=0
+  local name folder status=0
   publish eng/platforms/TestRunner win-x64 "$work/runner"
   start_wine
   for name in ${TESTED_PROJECTS:-Storage Hosting Embedding}; do
+    folder=$(dirname "$(find tests -maxdepth 3 -name "Synod.$name.Tests.csproj")")
     # shellcheck disable=SC2046 # Each line is an option and its value.
-    timeout 30m wine "$work/runner/TestRunner.exe" "tests/Synod.$name.Tests/bin/Release/net10.0/Synod.$name.Tests.dll" \
+    timeout 30m wine "$work/runner/TestRunner.exe" "$folder/bin/Release/net10.0/Synod.$name.Tests.dll" \
       -nologo -nocolor -notrait Category=Long -notrait System=Linux \
       $(sed '/^#/d' eng/platforms/not-under-wine.txt) </dev/null || status=1
   done

@@ -5,7 +5,7 @@ namespace Synod.Repository.Tests;
 /// <summary>Which folders of the node and its host may use the types of which others.</summary>
 public sealed partial class FolderTests
 {
-    private const string Stores = "src/Synod.Node/Stores/";
+    private const string Stores = "src/Node/Synod.Node/Stores/";
 
     /// <summary>The list of all stores, and the released types that have a member for a store.</summary>
     private static readonly string[] MayNameStores =
@@ -15,7 +15,7 @@ public sealed partial class FolderTests
         {
             "Backup/BackupFile", "Backup/RecoveredNumbers", "ForwardedTypes", "HostedApis", "HostedNode", "NodeHost",
             "NodeHostOptions", "StandbyStores", "Stores/ImportedGroup",
-        }.Select(static name => $"src/Synod.Hosting/{name}.cs"),
+        }.Select(static name => $"src/Node/Synod.Hosting/{name}.cs"),
     ];
 
     /// <summary>The object store keeps its metadata in registers.</summary>
@@ -27,8 +27,8 @@ public sealed partial class FolderTests
     {
         var names = Repository.Files(Stores + store, ".cs").SelectMany(TypesIn).Concat(furtherNames).ToList();
         Assert.True(names.Count > furtherNames.Length);
-        var found = from file in Repository.Files("src/Synod.Node", ".cs")
-                        .Concat(Repository.Files("src/Synod.Hosting", ".cs"))
+        var found = from file in Repository.Files("src/Node/Synod.Node", ".cs")
+                        .Concat(Repository.Files("src/Node/Synod.Hosting", ".cs"))
                     where !folders.Split(' ').Any(own => file.StartsWith($"{Stores}{own}/", StringComparison.Ordinal))
                     let code = CodeOf(file)
                     from name in names
@@ -40,8 +40,8 @@ public sealed partial class FolderTests
     [Fact]
     public void The_folders_of_the_host_have_no_cycle()
     {
-        var files = Repository.Files("src/Synod.Hosting", ".cs")
-            .ToLookup(static file => file.Split('/') is [_, _, var folder, _, ..] ? folder : ".");
+        var files = Repository.Files("src/Node/Synod.Hosting", ".cs")
+            .ToLookup(static file => file.Split('/') is [_, _, _, var folder, _, ..] ? folder : ".");
         var folderOf = files.SelectMany(static folder => folder.SelectMany(TypesIn).Select(type => (type, folder.Key)))
             .ToLookup(static each => each.type, static each => each.Key);
         var uses = files.ToDictionary(

@@ -6,10 +6,10 @@ namespace Synod.Repository.Tests;
 public sealed class PurityTests
 {
     /// <summary>Finds watchers. It is never enumerated, and watchers are not replicated.</summary>
-    private const string Exception = "src/Synod.KeyValue/Watches/WatcherIndex.cs: Dictionary<";
+    private const string Exception = "src/Stores/Synod.KeyValue/Watches/WatcherIndex.cs: Dictionary<";
 
     private static readonly string[] PureProjects =
-        ["Synod.Paxos", "Synod.Contracts", "Synod.KeyValue", "Synod.Protocol.ZeroMq"];
+        ["Core/Synod.Paxos", "Core/Synod.Contracts", "Stores/Synod.KeyValue", "Apis/Synod.Protocol.ZeroMq"];
 
     [Fact]
     public void Pure_projects_have_no_forbidden_word()

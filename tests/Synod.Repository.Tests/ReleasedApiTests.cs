@@ -36,8 +36,8 @@ public sealed partial class ReleasedApiTests
     public void Every_instrument_and_every_command_of_ZeroMQ_and_ZEO_still_exists() => Release.AssertKept(
         "source-names.txt",
         [
-            .. Find("instrument", "src", Instrument()), .. Find("zeromq", "src/Synod.Api.ZeroMq", Command()),
-            .. Find("zeo", "src/Synod.Api.Zeo", Command()),
+            .. Find("instrument", "src", Instrument()), .. Find("zeromq", "src/Apis/Synod.Api.ZeroMq", Command()),
+            .. Find("zeo", "src/Apis/Synod.Api.Zeo", Command()),
         ]);
 
     private static string NameOf(string path) => Path.GetFileNameWithoutExtension(path);

@@ -11,9 +11,10 @@ public sealed class TestScriptTests
           mkdir -p $1/$2; echo >$1/$2/$2.csproj
           for used in "${@:3}"; do echo "<ProjectReference Include=\"$used/x.csproj\" />" >>$1/$2/$2.csproj; done
         }
-        project src Synod.Engine; project src Synod.Store ../Synod.Engine; project src Synod.Other
+        project src/Core Synod.Engine; project src Synod.Store ../Core/Synod.Engine; project src Synod.Other
+        project tests/Core Synod.Engine.Tests ../../../src/Core/Synod.Engine
         project tools Synod.Simulator ../../src/Synod.Store; project samples Synod.Sample
-        for name in Engine Store Other; do project tests Synod.$name.Tests ../../src/Synod.$name; done
+        for name in Store Other; do project tests Synod.$name.Tests ../../src/Synod.$name; done
         project tests Synod.Simulation.Tests ../../tools/Synod.Simulator
         for name in Repository EndToEnd Api.Console; do project tests Synod.$name.Tests; done
         echo 'Trait("Category", "System")' >tests/Synod.Other.Tests/A.cs
@@ -52,7 +53,7 @@ public sealed class TestScriptTests
     [Theory]
     [InlineData("README.md", "Synod.Repository.Tests")]
     [InlineData("src/Synod.Other/New.cs", "Synod.Other.Tests Synod.Repository.Tests")]
-    [InlineData("src/Synod.Engine/New.cs", "Synod.Engine.Tests Synod.Repository.Tests Synod.Store.Tests simulation")]
+    [InlineData("src/Core/Synod.Engine/A.cs", "Synod.Engine.Tests Synod.Repository.Tests Synod.Store.Tests simulation")]
     [InlineData("src/Synod.Store/New.cs", "Synod.Api.Tests Synod.Repository.Tests Synod.Store.Tests simulation")]
     [InlineData("tests/Synod.Simulation.Tests/New.cs", "Synod.Repository.Tests Synod.Simulation.Tests")]
     public async Task A_quick_run_follows_direct_references(string changed, string jobs)

@@ -17,7 +17,7 @@ internal static class LearnCommand
     private const string Examples = """
         Each scenario is a run of the classes in Synod.Paxos; only the order of messages and faults is given. Scenarios
         about bugs run twice: with a class that has the bug, and with the real one. docs/algorithms/basic-paxos.md
-        explains the algorithm, beside the code in src/Synod.Paxos/Essential.
+        explains the algorithm, beside the code in src/Core/Synod.Paxos/Essential.
 
         In the diagram time runs down, and each process has a column: p for proposers, a for acceptors, l for learners.
           o----->   a message, in the row where it arrives     X   a crash     ?   a message is lost

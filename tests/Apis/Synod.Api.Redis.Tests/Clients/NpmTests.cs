@@ -21,5 +21,5 @@ public sealed class NpmTests(RedisUnderTest server) : IClassFixture<RedisUnderTe
     }
 
     private static string TestsDirectory([CallerFilePath] string thisFile = "") =>
-        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(thisFile)!, "..", ".."));
+        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(thisFile)!, "..", "..", ".."));
 }

@@ -34,7 +34,7 @@ public sealed partial class PageTests
     private static bool IsAnswer(string line) => line.Length > 0 && !SlowCommand().IsMatch(line);
 
     private static string PathOf(string page, [CallerFilePath] string thisFile = "") =>
-        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(thisFile)!, "..", "..", "..", "docs", page + ".md"));
+        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(thisFile)!, "..", "..", "..", "..", "docs", page + ".md"));
 
     [GeneratedRegex(@"```redis\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex RedisBlock();
