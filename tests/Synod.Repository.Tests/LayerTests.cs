@@ -70,6 +70,9 @@ public sealed class LayerTests
         ["Synod.Objects.Embedding"] = "serves applications asynchronously",
     };
 
+    /// <summary>The folders of <c>src</c>. Each may use those before it.</summary>
+    private static readonly string[] Groups = ["Core", "Stores", "Node", "Apis", "Packages"];
+
     private static readonly IReadOnlyList<ProjectFile> Projects = ProjectFile.In("src");
     private static readonly IReadOnlyList<ProjectFile> Tools = ProjectFile.In("tools");
 
@@ -90,6 +93,22 @@ public sealed class LayerTests
                     let isTool = Tools.Any(tool => tool.Name == reference)
                     where isTool ? project.Name != "Synod.Server" : Layers[reference] >= Layers[project.Name]
                     select $"{project.Name} -> {reference}";
+        Assert.Empty(wrong);
+    }
+
+    [Fact]
+    public void Only_the_server_is_outside_the_groups() =>
+        Assert.Equal("Synod.Server", Assert.Single(Projects, project => !Groups.Contains(project.Group)).Name);
+
+    [Fact]
+    public void A_group_uses_only_itself_and_the_groups_below_it()
+    {
+        var wrong = from project in Projects
+                    where Groups.Contains(project.Group)
+                    from used in Projects
+                    where project.References.Contains(used.Name)
+                    where Array.IndexOf(Groups, used.Group) > Array.IndexOf(Groups, project.Group)
+                    select $"{project.Group}/{project.Name} -> {used.Group}/{used.Name}";
         Assert.Empty(wrong);
     }
 
@@ -116,7 +135,7 @@ public sealed class LayerTests
     }
 
     [Fact]
-    public void Every_project_has_a_test_project()
+    public void Every_project_has_a_test_project_in_the_same_group()
     {
         var tests = ProjectFile.In("tests");
         // WebAssembly runs only in a browser, where the tests of the console use it.
@@ -124,6 +143,7 @@ public sealed class LayerTests
         {
             var mirror = Assert.Single(tests, test => test.Name == project.Name + ".Tests");
             Assert.Contains(project.Name, mirror.References);
+            Assert.Equal(project.Group, mirror.Group);
         }
     }
 }

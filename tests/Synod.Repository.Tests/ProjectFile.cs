@@ -19,6 +19,9 @@ internal sealed class ProjectFile
     /// <summary>File name without ending.</summary>
     public string Name => Path.GetFileNameWithoutExtension(FilePath);
 
+    /// <summary>The folder between <c>src</c> or <c>tests</c> and that of the project; empty without one.</summary>
+    public string Group => FilePath.Split('/') is [_, var group, _, _] ? group : "";
+
     /// <summary>The name of what it builds.</summary>
     public string AssemblyName => Property("AssemblyName") ?? Name;
 
