@@ -21,8 +21,8 @@ public sealed partial class FolderTests
     /// <summary>The object store keeps its metadata in registers.</summary>
     [Theory]
     [InlineData("Groups", "Groups")]
-    [InlineData("Registers", "Registers Objects", "Synod.Registers", "StoreName.Registers", "RegisterCopy")]
-    [InlineData("Objects", "Objects", "Synod.Blobs", "StoreName.Objects", "ChunkCopy")]
+    [InlineData("Registers", "Registers Blobs", "Synod.Registers", "StoreName.Registers", "RegisterCopy")]
+    [InlineData("Blobs", "Blobs", "Synod.Blobs", "StoreName.Objects", "ChunkCopy")]
     public void Only_its_own_folder_names_a_store(string store, string folders, params string[] furtherNames)
     {
         var names = Repository.Files(Stores + store, ".cs").SelectMany(TypesIn).Concat(furtherNames).ToList();

@@ -8,8 +8,8 @@ using Synod.Hosting.Threads;
 using Synod.Node;
 using Synod.Node.Limits;
 using Synod.Node.Machines;
+using Synod.Node.Stores.Blobs;
 using Synod.Node.Stores.Groups;
-using Synod.Node.Stores.Objects;
 using Synod.Node.Stores.Registers;
 
 namespace Synod.Hosting;

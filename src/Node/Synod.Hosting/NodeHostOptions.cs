@@ -8,8 +8,8 @@ using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Watches;
 using Synod.Node.Settings;
 using Synod.Node.Stores;
+using Synod.Node.Stores.Blobs;
 using Synod.Node.Stores.Groups;
-using Synod.Node.Stores.Objects;
 using Synod.Node.Stores.Registers;
 using Synod.Storage.Memory;
 using Synod.Transport.Memory;
@@ -196,6 +196,6 @@ public sealed record NodeHostOptions
         Discovery = placed.Discovery,
         Groups = [.. stores.OfType<GroupPlan>().Select(static group => group.Options)],
         Registers = stores.OfType<RegisterPlan>().FirstOrDefault()?.Options,
-        Blobs = stores.OfType<ObjectPlan>().FirstOrDefault()?.Options,
+        Blobs = stores.OfType<BlobPlan>().FirstOrDefault()?.Options,
     };
 }

@@ -1,8 +1,8 @@
 using Synod.Blobs;
 using Synod.Engine.Lifecycle;
 using Synod.Node.Stores;
+using Synod.Node.Stores.Blobs;
 using Synod.Node.Stores.Groups;
-using Synod.Node.Stores.Objects;
 using Synod.Node.Stores.Registers;
 
 namespace Synod.Hosting.Stores;
@@ -31,6 +31,6 @@ public sealed record StandbyStores
     internal IEnumerable<StorePlan> WithoutLog() => new StorePlan?[]
     {
         Registers is null ? null : new RegisterPlan(Registers),
-        Blobs is null ? null : new ObjectPlan(Blobs),
+        Blobs is null ? null : new BlobPlan(Blobs),
     }.OfType<StorePlan>();
 }

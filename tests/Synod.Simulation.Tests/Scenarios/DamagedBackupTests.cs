@@ -3,7 +3,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Hosting;
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
-using Synod.Node.Stores.Objects;
+using Synod.Node.Stores.Blobs;
 using Synod.Node.Stores.Registers;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Clients;
@@ -112,7 +112,7 @@ public sealed class DamagedBackupTests
             var inBucket = record + SnapshotChunk.LengthOf(backup.AsSpan(record)) - 1;
             byte[] asChunk = [.. backup];
             Assert.Equal((byte)RegisterRecords.Several, asChunk[record + sizeof(uint)]);
-            asChunk[record + sizeof(uint)] = (byte)ObjectPart.Chunk;
+            asChunk[record + sizeof(uint)] = (byte)BlobPart.Chunk;
 
             foreach (var damaged in new[] { Flip(backup, inKey), Flip(backup, inBucket), asChunk })
             {

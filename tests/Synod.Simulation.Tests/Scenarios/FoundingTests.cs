@@ -1,6 +1,6 @@
 using Synod.Engine.Lifecycle;
 using Synod.Node.Logging;
-using Synod.Node.Stores.Objects;
+using Synod.Node.Stores.Blobs;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Files;

@@ -9,8 +9,8 @@ using Synod.Hosting.Backup;
 using Synod.Hosting.Cluster;
 using Synod.KeyValue.Archives;
 using Synod.Node.Backup;
+using Synod.Node.Stores.Blobs;
 using Synod.Node.Stores.Logs;
-using Synod.Node.Stores.Objects;
 using Synod.Node.Stores.Registers;
 using Synod.Paxos;
 using Synod.Registers;
@@ -57,7 +57,7 @@ internal sealed class BackupTarget : FuzzTarget
             }
         });
         var round = Record(RegisterRecords.Round, static w => w.U64(9));
-        var chunk = Record(ObjectPart.Chunk, static _ => { });
+        var chunk = Record(BlobPart.Chunk, static _ => { });
         return
         [
             Parts.Join([Header(), .. keys]),
@@ -113,7 +113,7 @@ internal sealed class BackupTarget : FuzzTarget
 
     private static void ReadRegisters(ArchiveReader archive, RegisterFiles files)
     {
-        for (; archive.Kind is RegisterRecords.Several or ObjectPart.Chunk; archive.Next())
+        for (; archive.Kind is RegisterRecords.Several or BlobPart.Chunk; archive.Next())
         {
             if (archive.Kind == RegisterRecords.Several)
             {

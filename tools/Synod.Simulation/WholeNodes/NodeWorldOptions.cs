@@ -8,8 +8,8 @@ using Synod.KeyValue.Values;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
 using Synod.Node.Stores;
+using Synod.Node.Stores.Blobs;
 using Synod.Node.Stores.Groups;
-using Synod.Node.Stores.Objects;
 using Synod.Node.Stores.Registers;
 using Synod.Registers;
 using Synod.Registers.Storage;
@@ -121,7 +121,7 @@ internal sealed class NodeWorldOptions
 
     /// <summary>The code of a store beside the keys. The tokens of the group are its slots.</summary>
     public StorePlan PlanOf(StoreName store, SimulatedProcess machine) =>
-        store == StoreName.Objects ? new ObjectPlan(Blobs with { Placement = machine.Host.Placement })
+        store == StoreName.Objects ? new BlobPlan(Blobs with { Placement = machine.Host.Placement })
         : store == StoreName.Registers ? new RegisterPlan(new() { Function = Function })
         : new GroupPlan(new()
         {

@@ -1,7 +1,7 @@
 using Synod.Engine.Lifecycle;
+using Synod.Node.Stores.Blobs;
 using Synod.Node.Stores.Groups;
 using Synod.Node.Stores.Keys;
-using Synod.Node.Stores.Objects;
 using Synod.Node.Stores.Registers;
 using Synod.Storage.Disks;
 
@@ -12,7 +12,7 @@ internal static class StoreKinds
 {
     /// <summary>In the order in which a node opens them.</summary>
     public static IEnumerable<StoreKind> All { get; } =
-        [new KeysKind(), new GroupKind(), new RegisterKind(), new ObjectKind()];
+        [new KeysKind(), new GroupKind(), new RegisterKind(), new BlobKind()];
 
     /// <summary>Returns null for a store that this version does not know.</summary>
     public static StoreKind? Of(StoreName store) => All.FirstOrDefault(kind => kind.Includes(store));

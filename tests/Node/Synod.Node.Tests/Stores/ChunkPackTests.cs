@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Blobs.Chunks;
 using Synod.Hosting.Machines;
-using Synod.Node.Stores.Objects.Files;
+using Synod.Node.Stores.Blobs.Files;
 using Synod.Storage.Disks;
 
 namespace Synod.Node.Tests.Stores;

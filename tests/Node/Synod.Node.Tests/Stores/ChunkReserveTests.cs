@@ -1,4 +1,4 @@
-using Synod.Node.Stores.Objects.Files;
+using Synod.Node.Stores.Blobs.Files;
 using Synod.Storage.Disks;
 
 namespace Synod.Node.Tests.Stores;

@@ -1,6 +1,6 @@
 using Synod.Engine.Lifecycle;
 using Synod.Node.Stores;
-using Synod.Node.Stores.Objects;
+using Synod.Node.Stores.Blobs;
 using Synod.Node.Stores.Registers;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Time;
@@ -37,7 +37,7 @@ internal sealed class NodeDisk(Chance chance)
     public SimulatedMedium this[StoreName store] => Find(PathOf(store))!.Medium;
 
     /// <summary>The directory of the chunks; null if there is none.</summary>
-    public SimulatedDirectory? Chunks => Find(Path.Combine(DataDirectory, ObjectKind.ChunksName));
+    public SimulatedDirectory? Chunks => Find(Path.Combine(DataDirectory, BlobKind.ChunksName));
 
     public DirectoryRecord? Record => new DataDirectory(this[StoreName.Keys].Open()).Record;
 
@@ -103,7 +103,7 @@ internal sealed class NodeDisk(Chance chance)
     {
         var directory = Find(DataDirectory)!;
         foreach (var name in directory.FileNames.Concat(directory.DirectoryNames).Except(
-            [ObjectKind.ChunksName]).ToList())
+            [BlobKind.ChunksName]).ToList())
         {
             directory[name] = null;
         }
@@ -130,6 +130,6 @@ internal sealed class NodeDisk(Chance chance)
 
     private static string PathOf(StoreName store) =>
         store == StoreName.Registers ? Path.Combine(DataDirectory, RegisterKind.Place.Name)
-        : store == StoreName.Objects ? Path.Combine(DataDirectory, ObjectKind.Metadata.Name)
+        : store == StoreName.Objects ? Path.Combine(DataDirectory, BlobKind.Metadata.Name)
         : StoreKinds.Of(store)!.OwnDirectory(DataDirectory, store) ?? DataDirectory;
 }

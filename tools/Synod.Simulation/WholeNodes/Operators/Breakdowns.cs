@@ -1,6 +1,6 @@
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
-using Synod.Node.Stores.Objects;
+using Synod.Node.Stores.Blobs;
 using Synod.Node.Stores.Registers;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Time;
@@ -25,8 +25,8 @@ internal sealed class Breakdowns(NodeWorld world, OperatorTools tools, Chance ch
 
     public static IReadOnlyList<string> Actors { get; } =
     [
-        "core", "journal", "relay", "chunks", "chunk-files", RegisterKind.Place.Name, ObjectKind.Metadata.Name,
-        $"{RegisterKind.Place.Name}-journal", $"{ObjectKind.Metadata.Name}-journal",
+        "core", "journal", "relay", "chunks", "chunk-files", RegisterKind.Place.Name, BlobKind.Metadata.Name,
+        $"{RegisterKind.Place.Name}-journal", $"{BlobKind.Metadata.Name}-journal",
     ];
 
     public IReadOnlyList<Func<NodeMachine, Task>> All =>

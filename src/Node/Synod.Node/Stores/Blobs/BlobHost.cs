@@ -9,13 +9,13 @@ using Synod.Hosting;
 using Synod.Hosting.Limits;
 using Synod.Node.Backup;
 using Synod.Node.Machines;
-using Synod.Node.Stores.Objects.Files;
+using Synod.Node.Stores.Blobs.Files;
 using Synod.Node.Stores.Registers;
 using Synod.Node.Strength;
 using Synod.Paxos;
 using Synod.Storage.Disks;
 
-namespace Synod.Node.Stores.Objects;
+namespace Synod.Node.Stores.Blobs;
 
 /// <summary>
 /// Runs the object store of a node: registers that no other API can reach, the chunk files, and one actor.
@@ -92,7 +92,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         var shares = new RegisterShares(Part, ledger.ClaimData(Part, bytes, bytes), registers.Limits, context.Limits);
         var gate = new FormatGate(StoredFormat.NeedsFormat5, context.Board.RequireFormat5);
         var opened = new BlobHost(
-            await RegisterHost.OpenAsync(registers, ObjectKind.Metadata, shares, gate, context, cancellationToken),
+            await RegisterHost.OpenAsync(registers, BlobKind.Metadata, shares, gate, context, cancellationToken),
             context);
         try
         {
@@ -114,7 +114,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         ? view.ContentBytes
         : _context.Machine.Files.BytesBelow(_files!.Path));
 
-    public Task<string> SaveAsync(ArchiveWriter archive) => new ObjectPart(archive).SaveAsync(Node, _registers.Node);
+    public Task<string> SaveAsync(ArchiveWriter archive) => new BlobPart(archive).SaveAsync(Node, _registers.Node);
 
     /// <summary>Every request needs the metadata, so none succeeds without it.</summary>
     public void Stop() => _registers.Stop();
@@ -158,7 +158,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         var (record, registers) = (_context.Directory.Record, _registers.Node);
         _unmarked = new ChunkOwner(_context.Machine, _context.Directory.Files.Path);
         _unmarked.MoveAsideIfForeign(record.Identity, _context.Board.List, _logger);
-        _files = _context.Directory.OpenBelow(ObjectKind.ChunksName);
+        _files = _context.Directory.OpenBelow(BlobKind.ChunksName);
         options = RestoredShare.Apply(options, _context.Machine.Files, _files.Path, _context.Board.List);
         if (_context.Settings.Discovery is not null)
         {

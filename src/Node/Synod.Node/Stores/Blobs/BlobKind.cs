@@ -4,10 +4,10 @@ using Synod.Node.Backup;
 using Synod.Node.Stores.Registers;
 using Synod.Storage.Disks;
 
-namespace Synod.Node.Stores.Objects;
+namespace Synod.Node.Stores.Blobs;
 
 /// <summary>The files of the object store: the registers of its metadata, and the chunks.</summary>
-internal sealed class ObjectKind : StoreKind
+internal sealed class BlobKind : StoreKind
 {
     /// <summary>The chunks stay when the identity is replaced, because their names prove their content.</summary>
     public const string ChunksName = "chunks";
@@ -24,10 +24,10 @@ internal sealed class ObjectKind : StoreKind
         Metadata.IsIn(files, root) ? [Metadata.Store] : [];
 
     public override bool CanLose(RecordKind record) =>
-        record is ObjectPart.Chunk or RegisterRecords.Several or RegisterRecords.Sums;
+        record is BlobPart.Chunk or RegisterRecords.Several or RegisterRecords.Sums;
 
     public override void Restore(StoreName store, ArchiveReader archive, NewDirectory directory) =>
-        ObjectPart.Restore(archive, directory);
+        BlobPart.Restore(archive, directory);
 
     public override Task RecoverAsync(Recovery recovery, IReadOnlyList<(StorePlan Plan, IDataFiles Files)> code)
     {
@@ -36,7 +36,7 @@ internal sealed class ObjectKind : StoreKind
     }
 }
 
-internal sealed class ObjectPlan(BlobOptions options) : StorePlan(ObjectKind.Metadata.Store)
+internal sealed class BlobPlan(BlobOptions options) : StorePlan(BlobKind.Metadata.Store)
 {
     public BlobOptions Options => options;
 

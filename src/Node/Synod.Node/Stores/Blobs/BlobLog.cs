@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Synod.Node.Stores.Objects;
+namespace Synod.Node.Stores.Blobs;
 
 internal static partial class BlobLog
 {

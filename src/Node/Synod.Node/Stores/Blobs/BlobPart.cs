@@ -8,14 +8,14 @@ using Synod.Blobs.Metadata;
 using Synod.Blobs.Placement;
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
-using Synod.Node.Stores.Objects.Files;
+using Synod.Node.Stores.Blobs.Files;
 using Synod.Node.Stores.Registers;
 using Synod.Registers;
 
-namespace Synod.Node.Stores.Objects;
+namespace Synod.Node.Stores.Blobs;
 
 /// <summary>The part of a backup for the object store: the registers of its metadata, and the chunks.</summary>
-internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
+internal sealed class BlobPart(ArchiveWriter archive) : IBlobSink
 {
     /// <summary>Each chunk has its own syncs, which can overlap.</summary>
     private const int WritesInFlightMax = 8;
@@ -46,9 +46,9 @@ internal sealed class ObjectPart(ArchiveWriter archive) : IBlobSink
     }
 
     public static void Restore(ArchiveReader archive, NewDirectory directory) =>
-        ObjectKind.Metadata.AddTo(directory, files =>
+        BlobKind.Metadata.AddTo(directory, files =>
         {
-            using var locked = directory.OpenBelow(ObjectKind.ChunksName);
+            using var locked = directory.OpenBelow(BlobKind.ChunksName);
             using var chunks = new ChunkFiles(
                 directory.Machine, locked.Path, static () => 0, NullLogger.Instance,
                 static (_, e) => ExceptionDispatchInfo.Throw(e));

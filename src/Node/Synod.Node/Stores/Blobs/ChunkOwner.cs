@@ -5,7 +5,7 @@ using Synod.Engine.Membership;
 using Synod.Node.Machines;
 using Synod.Storage.Disks;
 
-namespace Synod.Node.Stores.Objects;
+namespace Synod.Node.Stores.Blobs;
 
 /// <summary>
 /// Says which cluster the chunks of a data directory belong to. They outlast its identity, and the passes of another
@@ -18,12 +18,12 @@ internal sealed class ChunkOwner(Machine machine, string root)
     private const string Prefix = "cluster-";
 
     private readonly IFileSystem _files = machine.Files;
-    private readonly string _chunks = Path.Combine(root, ObjectKind.ChunksName);
+    private readonly string _chunks = Path.Combine(root, BlobKind.ChunksName);
 
     /// <summary>Whether a cluster has used the folder. Its empty subfolders exist before the founding.</summary>
     public static bool IsUsed(IFileSystem files, string root)
     {
-        var chunks = Path.Combine(root, ObjectKind.ChunksName);
+        var chunks = Path.Combine(root, BlobKind.ChunksName);
         return files.DirectoriesIn(chunks)
             .Any(name => IsMark(name) || files.FilesIn(Path.Combine(chunks, name)) is [_, ..]);
     }

@@ -3,7 +3,7 @@ using Synod.Contracts.Messages;
 using Synod.Node.Backup;
 using Synod.Node.Stores.Registers;
 
-namespace Synod.Node.Stores.Objects;
+namespace Synod.Node.Stores.Blobs;
 
 /// <summary>
 /// Takes the sound registers out of damaged records of a backup. A small object has its content in its register, so

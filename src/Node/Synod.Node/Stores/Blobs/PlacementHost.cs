@@ -6,7 +6,7 @@ using Synod.Engine.Membership;
 using Synod.Node.Strength;
 using Synod.Paxos;
 
-namespace Synod.Node.Stores.Objects;
+namespace Synod.Node.Stores.Blobs;
 
 /// <summary>Connects the placement of chunks with the members of group 0, and describes it for operators.</summary>
 /// <param name="log">The node of group 0.</param>

@@ -4,7 +4,7 @@ using Synod.Engine.Membership;
 using Synod.Node.Backup;
 using Synod.Storage.Disks;
 
-namespace Synod.Node.Stores.Objects;
+namespace Synod.Node.Stores.Blobs;
 
 /// <summary>
 /// With three copies, each founder restores only a share of the chunks. A file remembers that until the setting is in
@@ -20,8 +20,8 @@ internal static class RestoredShare
     /// </summary>
     public static ChunkTable? Begin(NewDirectory directory, IDataFiles chunks)
     {
-        var plan = directory.PlanOf(ObjectKind.Metadata.Store);
-        if (plan is not ObjectPlan { Options.Placement.Copies: ContentCopies.Three })
+        var plan = directory.PlanOf(BlobKind.Metadata.Store);
+        if (plan is not BlobPlan { Options.Placement.Copies: ContentCopies.Three })
         {
             return null;
         }

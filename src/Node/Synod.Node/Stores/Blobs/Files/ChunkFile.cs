@@ -3,7 +3,7 @@ using Synod.Blobs.Chunks;
 using Synod.Contracts;
 using Synod.Storage.Disks;
 
-namespace Synod.Node.Stores.Objects.Files;
+namespace Synod.Node.Stores.Blobs.Files;
 
 /// <summary>The rules that packs share with the files of single chunks.</summary>
 internal static class ChunkFile

@@ -5,7 +5,7 @@ using Synod.Blobs.Placement;
 using Synod.Node.Machines;
 using Synod.Storage.Disks;
 
-namespace Synod.Node.Stores.Objects.Files;
+namespace Synod.Node.Stores.Blobs.Files;
 
 /// <summary>
 /// One file for each chunk: the content, followed by a CRC-32C of address and content. Short chunks that arrive
@@ -82,7 +82,7 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         }
     }
 
-    /// <summary>See <see cref="Blobs.BlobEnvironment.WasListingComplete"/>.</summary>
+    /// <summary>See <see cref="Synod.Blobs.BlobEnvironment.WasListingComplete"/>.</summary>
     public bool WasListingComplete { get; private set; }
 
     /// <summary>Returns null until the files are measured, and while the disk fails. Any thread may call it.</summary>
@@ -123,7 +123,7 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         });
     }
 
-    /// <summary>See <see cref="Blobs.BlobEnvironment.FreeDeletedSpace"/>.</summary>
+    /// <summary>See <see cref="Synod.Blobs.BlobEnvironment.FreeDeletedSpace"/>.</summary>
     public Task FreeDeletedSpaceAsync() => _packWriter?.RewriteOutdatedAsync() ?? Task.CompletedTask;
 
     public async Task<IReadOnlyList<ChunkId>> ListAsync()

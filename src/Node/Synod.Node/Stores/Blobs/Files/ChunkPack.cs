@@ -3,7 +3,7 @@ using System.Globalization;
 using Synod.Blobs.Chunks;
 using Synod.Storage.Disks;
 
-namespace Synod.Node.Stores.Objects.Files;
+namespace Synod.Node.Stores.Blobs.Files;
 
 /// <summary>A chunk with the checksum that is stored for it. The two differ if the chunk is damaged.</summary>
 internal readonly record struct PackedChunk(ChunkId Id, ReadOnlyMemory<byte> Content, uint Checksum);

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Synod.Blobs.Chunks;
 using Synod.Storage.Disks;
 
-namespace Synod.Node.Stores.Objects.Files;
+namespace Synod.Node.Stores.Blobs.Files;
 
 /// <summary>
 /// The packs in a directory, and the index of their chunks. One thread writes; any thread may read and remove. A

@@ -1,6 +1,6 @@
 using Synod.Storage.Disks;
 
-namespace Synod.Node.Stores.Objects.Files;
+namespace Synod.Node.Stores.Blobs.Files;
 
 /// <summary>The part of the disk that chunks leave to the journals, so that objects can still be deleted.</summary>
 internal static class ChunkReserve

@@ -1,4 +1,4 @@
-namespace Synod.Node.Stores.Objects.Files;
+namespace Synod.Node.Stores.Blobs.Files;
 
 /// <summary>
 /// The bytes of chunk files in each directory. Writes and deletions count at once, and each listing corrects the sum.

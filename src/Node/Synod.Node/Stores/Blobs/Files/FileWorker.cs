@@ -1,7 +1,7 @@
 using Synod.Node.Machines;
 using Synod.Paxos;
 
-namespace Synod.Node.Stores.Objects.Files;
+namespace Synod.Node.Stores.Blobs.Files;
 
 /// <summary>Runs file operations in the order of their arrival. The limits of the callers bound the queue.</summary>
 internal sealed class FileWorker : IDisposable

@@ -4,7 +4,7 @@ using Synod.Blobs.Chunks;
 using Synod.Node.Machines;
 using Synod.Paxos;
 
-namespace Synod.Node.Stores.Objects.Files;
+namespace Synod.Node.Stores.Blobs.Files;
 
 /// <summary>What a <see cref="PackWriter"/> needs from the store of all chunks.</summary>
 /// <param name="Exists">Whether the disk has a copy of a chunk, which may be damaged.</param>
