@@ -3,7 +3,7 @@ using System.Text.Json;
 using Grpc.Core;
 using Synod.Client.Etcd;
 
-namespace Synod.Client.Commands;
+namespace Synod.Server.Actions;
 
 /// <summary>
 /// The output of <c>synod check</c>. Each member has the reports of all others and applies the rules, so one answer is

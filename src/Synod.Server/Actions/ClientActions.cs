@@ -1,9 +1,10 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Synod.Client;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
 
-namespace Synod.Client.Commands;
+namespace Synod.Server.Actions;
 
 /// <summary>
 /// The commands <c>synod put|get|del|watch|status|check</c>. Each returns an <see cref="ExitCode"/> and writes data to

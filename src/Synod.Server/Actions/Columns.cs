@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Synod.Client.Commands;
+namespace Synod.Server.Actions;
 
 /// <summary>Formats the tables that commands print.</summary>
 internal static class Columns

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 
-namespace Synod.Client.Commands;
+namespace Synod.Server.Actions;
 
 /// <summary>The field <c>content</c> of the page <c>/state</c>: the members' shares of the S3 content.</summary>
 /// <param name="Json">The field.</param>

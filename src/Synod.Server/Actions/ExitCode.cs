@@ -1,4 +1,4 @@
-namespace Synod.Client.Commands;
+namespace Synod.Server.Actions;
 
 /// <summary>Exit codes of the client commands.</summary>
 internal static class ExitCode

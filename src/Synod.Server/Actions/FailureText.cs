@@ -1,4 +1,4 @@
-namespace Synod.Client.Commands;
+namespace Synod.Server.Actions;
 
 /// <summary>Adds the remedy to errors whose text is etcd's.</summary>
 internal static class FailureText

@@ -1,4 +1,4 @@
-namespace Synod.Client.Commands;
+namespace Synod.Server.Actions;
 
 /// <summary>Options of <c>synod get</c>.</summary>
 /// <param name="Key">The key, or the prefix of the keys.</param>

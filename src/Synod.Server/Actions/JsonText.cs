@@ -5,7 +5,7 @@ using System.Text.Unicode;
 using Google.Protobuf;
 using Synod.Protocol.Etcd;
 
-namespace Synod.Client.Commands;
+namespace Synod.Server.Actions;
 
 /// <summary>
 /// Formats responses as one line of JSON. Keys and values that are not UTF-8 appear as base64, under
@@ -48,7 +48,7 @@ internal static class JsonText
         return Encoding.UTF8.GetString(stream.ToArray());
     }
 
-    private static void Pair(Utf8JsonWriter json, KeyValue pair)
+    private static void Pair(Utf8JsonWriter json, Protocol.Etcd.KeyValue pair)
     {
         Bytes(json, "key", pair.Key);
         Bytes(json, "value", pair.Value);

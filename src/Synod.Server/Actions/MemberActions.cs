@@ -3,7 +3,7 @@ using Grpc.Core;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
 
-namespace Synod.Client.Commands;
+namespace Synod.Server.Actions;
 
 /// <summary>The commands <c>synod member</c>. A member is named by its name, its id or its peer URL.</summary>
 /// <param name="client">The cluster.</param>

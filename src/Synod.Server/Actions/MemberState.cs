@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Synod.Client.Commands;
+namespace Synod.Server.Actions;
 
 /// <summary>The page <c>/state</c> of a member.</summary>
 /// <param name="Phase">Starting, joining, ready, degraded or stopped.</param>

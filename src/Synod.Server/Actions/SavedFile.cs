@@ -1,6 +1,6 @@
 using Synod.Storage.Disks;
 
-namespace Synod.Client.Commands;
+namespace Synod.Server.Actions;
 
 /// <summary>Writes a file that appears under its name only when it is complete and durable.</summary>
 internal static class SavedFile

@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
 
-namespace Synod.Client.Commands;
+namespace Synod.Server.Actions;
 
 /// <summary>
 /// The command <c>synod snapshot save</c>. The file appears under its name only when it is complete and durable.

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
 
-namespace Synod.Client.Commands;
+namespace Synod.Server.Actions;
 
 /// <summary>
 /// The output of <c>synod status</c>: a row for each member, and for each endpoint that belongs to no member.

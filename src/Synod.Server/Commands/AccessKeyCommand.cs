@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
-using Synod.Client.Commands;
 using Synod.Client.Etcd;
+using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.Commands;

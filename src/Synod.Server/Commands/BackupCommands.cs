@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
-using Synod.Client.Commands;
 using Synod.Hosting;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
+using Synod.Server.Actions;
 using Synod.Server.Archives;
 using Synod.Server.CommandLine;
 using Synod.Server.Logging;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
-using Synod.Client.Commands;
 using Synod.Client.Etcd;
 using Synod.LoadGenerator;
+using Synod.Server.Actions;
 
 namespace Synod.Server.Commands;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
-using Synod.Client.Commands;
 using Synod.Client.Etcd;
+using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.Commands;

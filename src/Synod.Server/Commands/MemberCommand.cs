@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Synod.Client.Commands;
 using Synod.Hosting.Cluster;
+using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.Commands;

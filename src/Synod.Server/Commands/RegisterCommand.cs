@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Synod.Client.Commands;
+using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 using Synod.Server.Registers;
 using Synod.Server.Serving;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
-using Synod.Client.Commands;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Backup;
+using Synod.Server.Actions;
 using Synod.Server.Archives;
 using Synod.Server.CommandLine;
 using Synod.Server.Logging;

@@ -1,8 +1,8 @@
 using System.Collections.Frozen;
 using System.Globalization;
 using StackExchange.Redis;
-using Synod.Client.Commands;
 using Synod.Client.Etcd;
+using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.Registers;

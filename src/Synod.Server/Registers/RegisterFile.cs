@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using StackExchange.Redis;
-using Synod.Client.Commands;
+using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.Registers;

@@ -2,10 +2,11 @@ using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
-using Synod.Client.Commands;
+using Synod.Client.Tests.Etcd;
 using Synod.Protocol.Etcd;
+using Synod.Server.Actions;
 
-namespace Synod.Client.Tests.Etcd;
+namespace Synod.Server.Tests.Actions;
 
 /// <summary>The output and the exit codes of put, get and delete, also when endpoints fail.</summary>
 public sealed class ClientActionsTests : ClientCommandTest
@@ -28,7 +29,7 @@ public sealed class ClientActionsTests : ClientCommandTest
         await using var server = await TestServer.StartAsync(async context =>
         {
             seen = RangeRequest.Parser.ParseFrom(await TestServer.ReadMessageAsync(context));
-            var pair = new KeyValue
+            var pair = new Protocol.Etcd.KeyValue
             {
                 Key = ByteString.CopyFromUtf8("u/é"),
                 Value = ByteString.CopyFrom(0xff),

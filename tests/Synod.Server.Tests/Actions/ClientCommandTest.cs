@@ -1,6 +1,6 @@
-using Synod.Client.Commands;
+using Synod.Server.Actions;
 
-namespace Synod.Client.Tests.Etcd;
+namespace Synod.Server.Tests.Actions;
 
 /// <summary>Runs client commands, and keeps what they print.</summary>
 public abstract class ClientCommandTest : IDisposable

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Synod.Client.Commands;
+using Synod.Server.Actions;
 
-namespace Synod.Client.Tests;
+namespace Synod.Server.Tests.Actions;
 
 public sealed class ContentStateTests
 {

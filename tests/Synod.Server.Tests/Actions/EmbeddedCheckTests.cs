@@ -1,10 +1,10 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Synod.Client.Commands;
+using Synod.Server.Actions;
 
-namespace Synod.Embedding.Tests;
+namespace Synod.Server.Tests.Actions;
 
-public sealed class CheckTests : IDisposable
+public sealed class EmbeddedCheckTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("synod-check-");
 

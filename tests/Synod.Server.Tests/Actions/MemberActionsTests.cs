@@ -1,6 +1,6 @@
-using Synod.Client.Commands;
+using Synod.Server.Actions;
 
-namespace Synod.Client.Tests;
+namespace Synod.Server.Tests.Actions;
 
 public sealed class MemberActionsTests
 {

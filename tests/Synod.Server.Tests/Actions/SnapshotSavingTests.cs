@@ -1,8 +1,9 @@
 using Google.Protobuf;
-using Synod.Client.Commands;
+using Synod.Client.Tests.Etcd;
 using Synod.Protocol.Etcd;
+using Synod.Server.Actions;
 
-namespace Synod.Client.Tests.Etcd;
+namespace Synod.Server.Tests.Actions;
 
 /// <summary>The command that saves a snapshot.</summary>
 public sealed class SnapshotSavingTests : ClientCommandTest

@@ -1,8 +1,9 @@
 using Microsoft.AspNetCore.Http;
 using Synod.Client.Etcd;
+using Synod.Client.Tests.Etcd;
 using Synod.Protocol.Etcd;
 
-namespace Synod.Client.Tests.Etcd;
+namespace Synod.Server.Tests.Actions;
 
 /// <summary>The commands status and check, and the search for the leader.</summary>
 public sealed class StatusActionTests : ClientCommandTest

@@ -1,8 +1,9 @@
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
+using Synod.Client.Tests.Etcd;
 using Synod.Protocol.Etcd;
 
-namespace Synod.Client.Tests.Etcd;
+namespace Synod.Server.Tests.Actions;
 
 /// <summary>The command watch, when its stream breaks.</summary>
 public sealed class WatchActionTests : ClientCommandTest
@@ -102,7 +103,7 @@ public sealed class WatchActionTests : ClientCommandTest
 
     private static WatchResponse Change(long revision)
     {
-        var pair = new KeyValue { Key = ByteString.CopyFromUtf8("k" + revision), ModRevision = revision };
+        var pair = new Protocol.Etcd.KeyValue { Key = ByteString.CopyFromUtf8("k" + revision), ModRevision = revision };
         if (revision == 4)
         {
             return new WatchResponse

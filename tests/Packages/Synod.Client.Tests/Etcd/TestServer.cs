@@ -149,7 +149,7 @@ internal sealed class TestServer : IAsyncDisposable
                 break;
             case "/etcdserverpb.KV/Range":
                 var range = RangeRequest.Parser.ParseFrom(message);
-                var pair = new KeyValue
+                var pair = new Protocol.Etcd.KeyValue
                 {
                     Key = range.Key,
                     Value = ByteString.CopyFromUtf8("value"),
