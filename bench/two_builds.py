@@ -14,10 +14,13 @@ import math
 import os
 import statistics
 import subprocess
+import time
 
 import faults
 import harness
 import registers
+import s3_stores
+import store_loads
 from warm_up import until_compiled
 
 KEYS = 50_000
@@ -25,6 +28,19 @@ PORTS_OF_A_CLUSTER = 50
 ROUNDS_MIN = 6
 
 Result = collections.namedtuple("Result", "rate p50 p99 processor_time")
+
+# The name of a shape begins with that of its API. The offset is the distance from a node's port for etcd clients.
+Api = collections.namedtuple("Api", "scheme port_offset fill")
+APIS = {
+    "zookeeper": Api("zookeeper", 5, store_loads.fill_tree),
+    "zeo": Api("zeo", 10, None),
+    "s3": Api("http", 15, store_loads.fill_bucket),
+    "redis": Api("redis", 40, None),
+}
+
+
+def port_of(api: str, node: faults.Node) -> int:
+    return node.client + APIS[api].port_offset
 
 
 def processes(cluster):
@@ -64,9 +80,20 @@ def redis_benchmark(port, command, requests):
 
 def redis_load(command, requests, _generator, cluster, first):
     before = processor_seconds(cluster)
-    row = redis_benchmark(cluster.nodes[first].redis, command, requests)
+    row = redis_benchmark(port_of("redis", cluster.nodes[first]), command, requests)
     return Result(float(row["rps"]), float(row["p50_latency_ms"]) * 1e3, float(row["p99_latency_ms"]) * 1e3,
                   (processor_seconds(cluster) - before) / requests * 1e6)
+
+
+def store_load(api: str, load: store_loads.Load, requests: int, _generator: str, cluster: faults.Cluster,
+               first: int) -> Result:
+    before = processor_seconds(cluster)
+    began = time.monotonic()
+    seconds = load(port_of(api, cluster.nodes[first]), requests)
+    rate = len(seconds) / (time.monotonic() - began)
+    percentiles = statistics.quantiles(seconds, n=100)
+    return Result(rate, percentiles[49] * 1e6, percentiles[98] * 1e6,
+                  (processor_seconds(cluster) - before) / len(seconds) * 1e6)
 
 
 # A round has a fixed number of requests, so that both stores grow alike and write the same snapshots.
@@ -81,7 +108,14 @@ REGISTER_SHAPES = {
     "redis-set": functools.partial(redis_load, "set", 8_000),
     "redis-get": functools.partial(redis_load, "get", 15_000),
 }
-SHAPES = STORE_SHAPES | REGISTER_SHAPES
+FURTHER_SHAPES = {
+    "zookeeper-write": functools.partial(store_load, "zookeeper", store_loads.tree_writes, 5_000),
+    "zookeeper-read": functools.partial(store_load, "zookeeper", store_loads.tree_reads, 30_000),
+    "zeo-commit": functools.partial(store_load, "zeo", store_loads.zodb_commits, 320),
+    "s3-put": functools.partial(store_load, "s3", store_loads.s3_puts, 160),
+    "s3-get": functools.partial(store_load, "s3", store_loads.s3_gets, 800),
+}
+SHAPES = STORE_SHAPES | REGISTER_SHAPES | FURTHER_SHAPES
 
 
 def describe_ratio(before, after):
@@ -127,14 +161,17 @@ def main():
     arguments = parser.parse_args()
     if arguments.rounds < ROUNDS_MIN:
         parser.error(f"--rounds must be at least {ROUNDS_MIN}, so that each node and each order has its turn")
-    has_registers = any(shape in REGISTER_SHAPES for shape in arguments.shapes)
-    if has_registers:
+    apis = [api for api in APIS if any(shape.startswith(f"{api}-") for shape in arguments.shapes)]
+    if "redis" in apis:
         harness.need("redis-benchmark", "redis-tools")
 
     def cluster_of(program, port_base, data):
-        if has_registers:
-            return registers.SynodCluster(port_base, data, program)
-        return faults.Cluster("synod", port_base, data, [program, "serve"])
+        cluster = faults.Cluster("synod", port_base, data, [program, "serve"])
+        for node in cluster.nodes:
+            harness.need_ports(port_of(api, node) for api in apis)
+            node.program = node.program + [
+                f"--listen-{api}-urls={APIS[api].scheme}://127.0.0.1:{port_of(api, node)}" for api in apis]
+        return cluster
 
     with harness.data_folder(arguments.data) as before, harness.data_folder(arguments.data) as after:
         clusters = [cluster_of(arguments.before, arguments.port_base, before),
@@ -143,6 +180,9 @@ def main():
             for cluster in clusters:
                 cluster.start()
                 etcd_load("get --clients 64 --fill", 1_000, arguments.synod, cluster, 0)
+                for api in apis:
+                    if APIS[api].fill:
+                        s3_stores.until_done(functools.partial(APIS[api].fill, port_of(api, cluster.nodes[0])))
             print("| shape | before, requests/s | after | after / before: rate | p50 | p99 | server CPU |")
             print("|---|---:|---:|---:|---:|---:|---:|", flush=True)
             for shape in arguments.shapes:
