@@ -89,6 +89,37 @@ public sealed class InstanceTests
             await HasFullStrengthAsync(tools);
         });
 
+    [Fact]
+    public void The_status_allows_no_failure_until_an_instance_that_gave_way_to_another_zone_is_back() =>
+        Run(1, [.. NodeWorld.OtherStores], discovers: true, script: static async (world, tools) =>
+        {
+            var (added, source) = (tools.FreeMachine, tools.Members[0].Settings.Discovery!);
+            var inOtherZone = source with { Autopilot = source.Autopilot with { Zone = "other" } };
+            added.Settings = new CommandLine("added", []) { Flags = [.. world.Stores], Discovery = inOtherZone };
+            tools.Members.Add(added);
+            added.Start();
+            await tools.UntilAsync(static () => "no voter gives way", () => tools.Members.Exists(WasRemoved));
+            var removed = tools.Members.Find(WasRemoved)!;
+            removed.Stop();
+            tools.Members.Remove(removed);
+            await HasFullStrengthAsync(tools);
+
+            await tools.Members[0].TerminateAsync();
+            tools.Members.RemoveAt(0);
+
+            Assert.All(tools.Members, static each => Assert.Equal(0, each.Process!.State.FailuresTolerated));
+            tools.Members.Add(removed);
+            removed.Start();
+            await tools.ReadyAsync(removed);
+            tools.Members[0].Stop();
+            tools.Members[0].Wipe();
+            await tools.ProgressAsync();
+            await tools.AuditAsync(removed);
+
+            static bool WasRemoved(NodeMachine machine) =>
+                machine.LastStop?.Contains("has removed this member", StringComparison.Ordinal) == true;
+        });
+
     private static Task HasFullStrengthAsync(OperatorTools tools) => tools.UntilAsync(
         static () => "no full strength",
         () => tools.Members.TrueForAll(static each => each.IsReady && each.Process!.State.FailuresTolerated == 1));

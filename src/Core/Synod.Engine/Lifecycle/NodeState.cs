@@ -70,7 +70,7 @@ public sealed record NodeState(
     /// </summary>
     private static int FailuresBeforeChange(MemberList list, MemberBoard log) =>
         log.RecentView?.List.Voters is { } led && !led.Voters.SequenceEqual(list.Voters.Voters)
-            ? BeyondMajority(led, [.. log.ReadyVoters.Union(log.BeforeChange ?? [])])
+            ? BeyondMajority(led, [.. PresentIn(log)])
             : int.MaxValue;
 
     /// <summary>
@@ -79,7 +79,7 @@ public sealed record NodeState(
     private static int FailuresOf(MemberList list, MemberBoard board, NodeId self, NodePhase phase)
     {
         var catalogue = board.Catalogue;
-        var running = board.ReadyVoters.Union(board.BeforeChange ?? []).Where(voter => voter == self
+        var running = PresentIn(board).Where(voter => voter == self
             ? phase is NodePhase.Ready or NodePhase.Joining
             : catalogue.IsRunningOn(voter)).ToList();
         var ready = running.FindAll(voter => voter == self ? phase == NodePhase.Ready : catalogue.IsReadyOn(voter));
@@ -94,6 +94,10 @@ public sealed record NodeState(
                 ? []
                 : list.Voters.Voters.Where(voter => !before.IsVoter(voter) && catalogue.IsRunningOn(voter));
     }
+
+    /// <summary>A voter that has asked to stop with its vote is still connected, but can end at any moment.</summary>
+    private static IEnumerable<NodeId> PresentIn(MemberBoard log) =>
+        log.ReadyVoters.Union(log.BeforeChange ?? []).Except((log.Followed ?? log).Pausing);
 
     private static int BeyondMajority(Configuration voters, List<NodeId> members) =>
         Math.Max(0, members.Count(voters.IsVoter) - (voters.Voters.Count / 2) - 1);
