@@ -72,7 +72,16 @@ internal sealed class Platform(NodeWorld world, Chance chance)
             await _tools.ReadyAsync(Add());
             await StopAsync(old);
         }
+        // An instance that has lost its vote to another zone starts again. Until it is back, no learner can take the
+        // vote of the last old instance, and the status allows no failure.
+        foreach (var machine in Running)
+        {
+            await _tools.UntilAsync(() => $"{machine} does not return", () => IsReadyMember(machine));
+        }
     }
+
+    private bool IsReadyMember(NodeMachine machine) =>
+        machine.IsReady && _tools.List?.Find(machine.Process!.Record.Node) is { Role: not MemberRole.Leaving };
 
     private async Task StopThenAddAsync()
     {
