@@ -82,7 +82,7 @@ internal sealed class CoreActor
     }
 
     /// <summary>Why the node must stop, or null.</summary>
-    public string? Fault => _host.Fault ?? _membership.Own.Fault ?? _divergence.Fault;
+    public string? Fault => _host.Fault ?? _membership.Fault ?? _divergence.Fault;
 
     /// <summary>
     /// Whether the node belongs to the cluster and has applied its own admission. Before that, clients must not see

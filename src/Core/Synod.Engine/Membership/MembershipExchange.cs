@@ -22,6 +22,7 @@ internal sealed class MembershipExchange
     private readonly OperatorChanges _changes;
     private readonly ChangeProgress _progress;
     private readonly ChangeWatch _watch;
+    private readonly ReleaseGuard _releases = new();
 
     /// <summary>Null in groups other than 0.</summary>
     private readonly StoreExchange? _stores;
@@ -29,6 +30,7 @@ internal sealed class MembershipExchange
     private readonly Slot _durableAtStart;
     private Instant _decideAt;
     private Instant _viewExpiresAt;
+    private string? _refusal;
 
     public MembershipExchange(NodeContext node, LogHost host, DataDirectory directory)
     {
@@ -49,6 +51,9 @@ internal sealed class MembershipExchange
 
     public OwnMembership Own { get; }
 
+    /// <summary>Why the node must stop, or null.</summary>
+    public string? Fault => Own.Fault ?? _refusal;
+
     /// <summary>The list of the replica's configuration; null while the log catches up with a newer list.</summary>
     private MemberList? Current => _board.List is { } list && list.Number == _host.Configuration.Number ? list : null;
 
@@ -61,6 +66,7 @@ internal sealed class MembershipExchange
         Own.LinkUp(e);
         if (e.Lane == PeerLane.Control)
         {
+            _releases.LinkUp(e.From, e.FeatureLevel);
             _progress.LinkUp();
             _stores?.LinkUp(e.From);
             _presence?.LinkUp(e.From);
@@ -77,6 +83,7 @@ internal sealed class MembershipExchange
     public void LinkDown(NodeId peer)
     {
         _peers.LinkDown(peer);
+        _releases.LinkDown(peer);
         _watch.LinkDown(peer);
         _stores?.LinkDown(peer);
         _presence?.LinkDown(peer);
@@ -170,8 +177,18 @@ internal sealed class MembershipExchange
         _changes.Stop();
     }
 
+    /// <summary>Until this process has its session, the announcements of the others can be outdated.</summary>
+    private void CheckReleases()
+    {
+        if (_node.Options.Group == 0 && _node.Sessions.Session != 0 && _releases.HasPredecessor)
+        {
+            _refusal ??= _releases.RefusalOf(_node.Sessions.MembersOf(_board.List));
+        }
+    }
+
     private void Decide(Instant now)
     {
+        CheckReleases();
         _watch.Notice(_host.Configuration.Number);
         var view = _board.View = Current is { } list && _host.WayToLeader != NodeId.None ? ViewOf(now, list) : null;
         if (view is not null || now >= _viewExpiresAt)
