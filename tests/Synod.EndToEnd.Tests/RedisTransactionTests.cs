@@ -9,6 +9,9 @@ using Xunit.Abstractions;
 namespace Synod.EndToEnd.Tests;
 
 /// <summary>Commands on several keys through real processes. Node n serves Redis clients on 127.0.0.n.</summary>
+/// <remarks>The longest commands need both processors to end before their deadline, so these tests run alone.</remarks>
+[CollectionDefinition(nameof(RedisTransactionTests), DisableParallelization = true)]
+[Collection(nameof(RedisTransactionTests))]
 public sealed class RedisTransactionTests(ITestOutputHelper output)
 {
     private const int TransfersPerStep = 30;

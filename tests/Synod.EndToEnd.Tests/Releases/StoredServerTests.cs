@@ -65,8 +65,15 @@ public sealed class StoredServerTests(ITestOutputHelper output)
         await TestCluster.WaitAsync(
             "three copies are turned on", () => Task.FromResult(cluster.Nodes.All(static each => each.Format == 6)));
         await RunAsync("backup", Path.Combine(cluster.TemporaryDirectory, "new.backup"), "--endpoints", node.ClientUrl);
+        // With its key, this command is too long for 0.1.0. Its outcome is unknown if the leader changes meanwhile.
+        var large = TestCluster.Put("large", new string('x', 8 << 20));
         using var client = cluster.PatientClient(node);
-        await client.PutAsync(LargeRequestTests.LargePut("large"), CancellationToken.None);
+        await TestCluster.WaitAsync("a long value is stored", async () =>
+        {
+            var failure = await Record.ExceptionAsync(() => client.PutAsync(large, CancellationToken.None));
+            output.WriteLine(failure?.Message ?? "stored");
+            return failure is null;
+        });
     }
 
     [Theory]
