@@ -81,8 +81,8 @@ test_the_system() {
   build_beside Synod.slnx check_sources || return
   publish_executable 5 &
   executable=$!
-  read -rd '' -a projects < <(projects_with System | without "$end_to_end" "$console")
-  run_lanes 2 'Category=System&Category!=Long' "${projects[@]+"${projects[@]}"}"
+  read -rd '' -a projects < <(sort -u <(projects_with System) <(projects_with Slow) | without "$end_to_end" "$console")
+  run_lanes 2 '(Category=System|Category=Slow)&Category!=Long' "${projects[@]+"${projects[@]}"}"
   wait "$executable" || return
   use_published_executable
   # The package tests use the projects' build directories, so they must not run beside eng/publish.sh.

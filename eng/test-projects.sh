@@ -14,7 +14,7 @@ console=Synod.Api.Console.Tests
 basics='FullyQualifiedName~.Basics.'
 
 # CONTRIBUTING.md explains the categories.
-needs_only_the_sdk='Category!=Long&Category!=System&Category!=Root'
+without_category='Category!=Slow&Category!=Long&Category!=System&Category!=Root'
 
 # These projects only compute and have no clock. They get the processor time that the others leave unused.
 simulation=Synod.Simulation.Tests
@@ -127,7 +127,7 @@ run_lanes() {
 # Real processes of the build for the runtime, with clients from NuGet.
 run_basics() {
   local -x TESTED_SYNOD=${TESTED_SYNOD:-$PWD/src/Synod.Server/bin/Release/net10.0/$(sdk_platform)/synod}
-  run_test_project "$end_to_end" 0 "$end_to_end" "$basics&$needs_only_the_sdk"
+  run_test_project "$end_to_end" 0 "$end_to_end" "$basics&$without_category"
 }
 
 # Runs the tests that need only the SDK. Tests with real clocks have the normal priority, and the others run beside them.
@@ -142,11 +142,11 @@ run_with_the_sdk() {
   local launcher=(env "PATH=$PWD/$results/path" "DOTNET_ROOT=${DOTNET_ROOT:-$(runtime_root)}")
   for name in "${computing_projects[@]}"; do
     if [[ " $* " = *" $name "* ]]; then
-      run_test_project "$name" 19 "$name" "$needs_only_the_sdk" &
+      run_test_project "$name" 19 "$name" "$without_category" &
     fi
   done
   read -rd '' -a timed < <(printf '%s\n' "$@" | without "${computing_projects[@]}" "$end_to_end")
-  run_lanes "$lane_count" "$needs_only_the_sdk" "${timed[@]+"${timed[@]}"}"
+  run_lanes "$lane_count" "$without_category" "${timed[@]+"${timed[@]}"}"
   if [[ " $* " = *" $end_to_end "* ]]; then
     run_basics &
   fi

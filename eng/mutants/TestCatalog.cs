@@ -7,8 +7,8 @@ using Xunit.Sdk;
 namespace Synod.Mutants;
 
 /// <summary>
-/// The tests that <c>./test.sh</c> runs of some projects. A group is a test method or a simulated world, and its cases
-/// are the rows of a theory or the seeds of the batch.
+/// The tests that <c>./test.sh</c> runs of some projects, and their slow ones. A group is a test method or a simulated
+/// world, and its cases are the rows of a theory or the seeds of the batch.
 /// </summary>
 internal sealed class TestCatalog
 {
@@ -22,9 +22,9 @@ internal sealed class TestCatalog
             var assembly = Assembly.LoadFrom(Path.Combine(folder, project + ".dll"));
             var runBatch = assembly.GetType(project + ".TestSeeds")?.GetMethod("RunBatch");
             var tests = from type in assembly.GetExportedTypes()
-                        where (!type.IsAbstract || type.IsSealed) && !HasCategory(type)
+                        where (!type.IsAbstract || type.IsSealed) && !IsLeftOut(type)
                         from method in type.GetMethods(Members)
-                        where method.IsDefined(typeof(FactAttribute)) && !HasCategory(method)
+                        where method.IsDefined(typeof(FactAttribute)) && !IsLeftOut(method)
                         where runBatch is null || !Calls(method, runBatch)
                         select (type, method);
             foreach (var (type, method) in tests)
@@ -41,8 +41,9 @@ internal sealed class TestCatalog
 
     public Dictionary<string, Lazy<List<Action>>> Groups { get; } = [];
 
-    private static bool HasCategory(MemberInfo member) => member.CustomAttributes.Any(attribute =>
-        attribute.AttributeType == typeof(TraitAttribute) && attribute.ConstructorArguments[0].Value is "Category");
+    private static bool IsLeftOut(MemberInfo member) => member.CustomAttributes.Any(attribute =>
+        attribute.AttributeType == typeof(TraitAttribute) && attribute.ConstructorArguments[0].Value is "Category"
+        && attribute.ConstructorArguments[1].Value is not "Slow");
 
     private static bool Calls(MethodInfo caller, MethodInfo called) =>
         caller.GetMethodBody()!.GetILAsByteArray().AsSpan().IndexOf(BitConverter.GetBytes(called.MetadataToken)) >= 0;

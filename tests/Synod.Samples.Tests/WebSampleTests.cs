@@ -64,6 +64,7 @@ public sealed class WebSampleTests
 
     /// <summary>The example of the readme and of docs/embedding.md.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Three_instances_of_the_example_share_keys_and_locks()
     {
         var port = NodeSampleTests.FreePorts();

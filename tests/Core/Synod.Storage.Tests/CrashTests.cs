@@ -167,6 +167,7 @@ public class CrashTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(true)]
     [InlineData(false)]
     public void After_a_crash_at_any_write_of_recovery_itself_nothing_is_lost(bool readsPastCache)
@@ -237,6 +238,7 @@ public class CrashTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void After_a_crash_of_recovery_on_a_full_disk_nothing_is_lost()
     {
         (TornWrite Manner, int Sector)[] tears =

@@ -29,6 +29,7 @@ public class RotTests
 
     [Checklist("11")]
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(0x01)]
     [InlineData(0x80)]
     [InlineData(0xFF)]

@@ -18,6 +18,7 @@ public sealed class StoredApplicationTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]

@@ -8,6 +8,7 @@ public sealed class TableBalanceTests(ITestOutputHelper output)
     private const int Partitions = 256;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Every_table_of_a_random_history_keeps_the_rules_and_the_quotas()
     {
         for (var seed = 0; seed < 60; seed++)

@@ -4,6 +4,7 @@ namespace Synod.KeyValue.Tests;
 public class ReferenceStoreTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(8, 60, 400)]
     [InlineData(40, 40, 500)]
     [InlineData(300, 8, 700)]

@@ -79,6 +79,7 @@ public class PaxosWorldTests
         All_properties_hold_in_every_state_of(world, states, depth);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_naive_search_without_hashes_finds_the_same_number_of_states()
     {
         var result = Exploration.Explore(new PaxosWorld(Duel), new ExplorationLimits());

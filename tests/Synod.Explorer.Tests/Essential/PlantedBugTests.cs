@@ -114,6 +114,7 @@ public class PlantedBugTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Worlds))]
     public void The_real_roles_have_no_violation_in_the_world(string name)
     {
@@ -127,6 +128,7 @@ public class PlantedBugTests
 
     [Scenario("R10")]
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("P1 without any check", 13)]
     [InlineData("P2 without any check", 11)]
     [InlineData("ignores accepted values", 14)]

@@ -62,6 +62,7 @@ public class LeadershipWorldTests
         All_properties_hold_in_every_state_of(world, states, depth);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_naive_search_without_hashes_finds_the_same_number_of_states()
     {
         var result = Exploration.Explore(new LeadershipWorld(Functional), new ExplorationLimits());

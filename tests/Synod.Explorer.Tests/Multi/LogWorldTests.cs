@@ -60,6 +60,7 @@ public class LogWorldTests
     /// world is too large for a complete search, so the test explores all states up to a depth.
     /// </summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(false, 10, 47_286)]
     [InlineData(true, 12, 90_315)]
     public void All_properties_hold_up_to_a_depth_with_three_nodes_and_a_crash(bool late, int depth, int states)
@@ -74,6 +75,7 @@ public class LogWorldTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_same_world_twice_gives_the_same_states_in_the_same_order()
     {
         var options = Canonical["two nodes, rival leaders"];

@@ -20,6 +20,7 @@ public class PuzzleTests
         });
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("tombstone")]
     [InlineData("members")]
     [InlineData("split")]

@@ -55,6 +55,7 @@ public class PlantedBugTests
 
     [Scenario("R10")]
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("phase-1 quorum minus one", 10)]
     [InlineData("P3 reply before the write is durable", 13)]
     [InlineData("P3 never written", 11)]

@@ -13,6 +13,7 @@ public sealed class HorizonWorldTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(nameof(HorizonBug.ProposerIgnoresHorizon))]
     [InlineData(nameof(HorizonBug.HolderAddsItsHorizon))]
     [InlineData(nameof(HorizonBug.PassAsksForNoPromise))]

@@ -39,6 +39,7 @@ public class TransactionWorldTests
 
     [Checklist("25")]
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("abc", 1, false, 48_516, 20)]
     [InlineData("ab", 2, false, 5_736, 14)]
     [InlineData("ab", 2, true, 151_556, 25)]

@@ -110,6 +110,7 @@ public sealed class LeaderTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void A_quiet_cluster_keeps_its_leader_for_a_minute(ulong seed)
     {

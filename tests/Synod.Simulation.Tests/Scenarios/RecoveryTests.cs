@@ -84,6 +84,7 @@ public sealed class RecoveryTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void Twenty_kills_of_every_role_within_a_minute_under_load(ulong seed)
     {

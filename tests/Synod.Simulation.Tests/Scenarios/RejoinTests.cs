@@ -58,6 +58,7 @@ public sealed class RejoinTests
 
     /// <summary>Each world ends the start after one more change of files, until a start is complete first.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_removed_instance_that_is_killed_while_it_deletes_its_files_finds_no_damage_and_keeps_none()
     {
         var changes = 1;

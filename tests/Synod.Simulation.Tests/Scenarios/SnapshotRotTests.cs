@@ -18,6 +18,7 @@ public sealed class SnapshotRotTests
     public static TheoryData<ulong> Seeds => [1, 2, 3, 16]; // With 16 the node refuses.
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void A_leader_that_was_cut_off_and_whose_newest_snapshot_is_damaged_does_not_diverge(ulong seed)
     {

@@ -112,6 +112,7 @@ public sealed class SnapshotTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(SeedsOfCrashes))]
     public void A_crash_at_any_request_of_snapshots_and_trimming_costs_nothing(ulong seed)
     {
@@ -135,6 +136,7 @@ public sealed class SnapshotTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(SeedsOfCrashes))]
     public void A_receiver_that_crashes_at_any_request_catches_up_in_the_end(ulong seed)
     {

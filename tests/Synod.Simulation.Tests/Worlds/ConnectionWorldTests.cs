@@ -15,6 +15,7 @@ public sealed class ConnectionWorldTests(ITestOutputHelper output)
     public void Locks_and_elections_show_nothing_wrong() => TestSeeds.RunBatch(ApiWorlds.Locks, output);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("redis", 2)]
     [InlineData("redis", 3)]
     [InlineData("locks", 1)]

@@ -21,6 +21,7 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
         Nodes_with_files_of_values_show_nothing_wrong(21);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(16)]
     [InlineData(26)]
     public void Nodes_with_files_of_values_show_nothing_wrong(ulong seed)
@@ -48,6 +49,7 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_seed_gives_the_same_run_twice() =>
         Assert.Equal(new NodeWorld(4).Run().Scheduler.TraceHash, new NodeWorld(4).Run().Scheduler.TraceHash);
 }

@@ -257,6 +257,7 @@ public sealed class StreamSplitterTests : IAsyncLifetime, IDisposable, IConnecti
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Damaged_input_never_throws_and_leaves_no_call_or_memory_behind()
     {
         var (valid, starts) = Conversation();

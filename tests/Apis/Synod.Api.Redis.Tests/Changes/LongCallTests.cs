@@ -60,6 +60,7 @@ public sealed class LongCallTests : IClassFixture<RedisUnderTest>
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Each_script_of_a_transaction_has_the_limit_of_a_script()
     {
         using var client = new RespClient(_server.Port);
@@ -82,6 +83,7 @@ public sealed class LongCallTests : IClassFixture<RedisUnderTest>
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_node_can_allow_its_scripts_more_work()
     {
         var server = new RedisUnderTest { Options = new() { ScriptStepsMax = 15_000_000 } };

@@ -26,6 +26,7 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
     private readonly Edit _twin = new();
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(true)]
     [InlineData(false)]
     public void A_pipeline_with_slow_patterns_runs_in_pieces(bool isOrdered)
@@ -37,6 +38,7 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(true)]
     [InlineData(false)]
     public void A_pipeline_on_large_collections_runs_in_pieces(bool isOrdered)

@@ -65,6 +65,7 @@ public sealed class RespParserTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Random_bytes_never_break_the_parser()
     {
         var random = new Random(1);

@@ -5,6 +5,7 @@ namespace Synod.Engine.Tests;
 public sealed class FoundingWorldTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(2, 2, 1_618)]
     [InlineData(3, 1, 95_680)]
     public void No_lost_disk_gives_a_founder_a_second_vote(int founders, int losses, int states)

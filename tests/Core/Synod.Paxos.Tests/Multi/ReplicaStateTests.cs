@@ -8,6 +8,7 @@ public sealed class ReplicaStateTests
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 5)];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void A_run_continues_the_same_with_replicas_that_were_read_from_their_bytes(int seed)
     {

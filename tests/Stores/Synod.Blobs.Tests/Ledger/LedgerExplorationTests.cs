@@ -8,6 +8,7 @@ public sealed class LedgerExplorationTests
         Assert.Null(FindViolation(LedgerWorld.Settled(LedgerBug.None, faults: 1) with { HasMove = false }));
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_status_is_true_during_a_move_with_three_crashes_or_lost_disks() =>
         Assert.Null(FindViolation(LedgerWorld.Settled(LedgerBug.None, faults: 3).WithStoredChunk()));
 

@@ -12,6 +12,7 @@ public class CrashTests
 
     [Checklist("42")]
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public void After_a_crash_at_any_write_every_durable_state_is_there(int seed)
