@@ -73,7 +73,7 @@ internal sealed class ChangeForwarding(
     public bool YieldsToRival(KeyProposer key, in RegisterState state)
     {
         var rival = Ballot.Max(state.Promised, key.Proposer.HighestRefusal).Node;
-        return key.Lane == Contracts.PeerLane.Data && state.AcceptedBallot <= key.Proposer.Ballot
+        return !key.IsRepair && state.AcceptedBallot <= key.Proposer.Ballot
             && context.Peers.IsUp(rival) && context.Peers.IsPreferredToSelf(rival, key.Hash)
             && MayMoveLongValue(key, rival, out _) && !IsQuickerWithout(key, rival);
     }

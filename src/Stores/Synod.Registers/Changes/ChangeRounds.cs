@@ -15,7 +15,7 @@ internal sealed class ChangeRounds
     private readonly RegisterContext _context;
     private readonly RoundTable _table;
     private readonly ChangeForwarding _forwarding;
-    private readonly RoundSender _sender;
+    private readonly RoundKinds _kinds;
     private readonly RoundPhases _phases;
     private readonly RoundTimeouts _timeouts;
     private readonly Action<KeyProposer> _continue;
@@ -26,17 +26,17 @@ internal sealed class ChangeRounds
         _context = context;
         _table = new RoundTable(context);
         _forwarding = new ChangeForwarding(context, application, endings);
-        _sender = new RoundSender(context, application);
-        _phases = new RoundPhases(context, _table, application, _forwarding, endings, _sender);
-        _timeouts = new RoundTimeouts(context, _table, _phases, _forwarding, endings, _sender);
+        _kinds = new RoundKinds(context, application);
+        _phases = new RoundPhases(context, _table, application, _forwarding, endings, _kinds);
+        _timeouts = new RoundTimeouts(context, _table, _phases, _forwarding, endings, _kinds);
         _continue = _timeouts.Continue;
     }
 
     /// <summary>The number of registers with a change in progress.</summary>
     public int Count => _table.Attempts.Count;
 
-    /// <inheritdoc cref="RoundSender.RepairBytes"/>
-    public double RepairBytes => _sender.RepairBytes;
+    /// <inheritdoc cref="RepairRound.AverageBytes"/>
+    public double RepairBytes => _kinds.Repair.AverageBytes;
 
     /// <summary>When the next turn is due.</summary>
     public Instant Next => _table.Attempts.NextDue;

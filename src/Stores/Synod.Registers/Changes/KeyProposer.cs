@@ -61,9 +61,8 @@ internal sealed class KeyProposer(
     /// <summary>When the last Prepare or Accept was sent to each voter.</summary>
     public Repetitions Repetitions { get; } = new(configuration);
 
-    /// <summary>The bulk lane if only repairs wait; otherwise the data lane.</summary>
-    public PeerLane Lane =>
-        _pending.TrueForAll(static change => change.Lane == PeerLane.Bulk) ? PeerLane.Bulk : PeerLane.Data;
+    /// <summary>Whether only repairs wait.</summary>
+    public bool IsRepair => _pending.TrueForAll(static change => change.IsRepair);
 
     /// <summary>In a repair: the peers that have got the first Prepare.</summary>
     public MemberSet Asked { get; set; }
@@ -87,7 +86,7 @@ internal sealed class KeyProposer(
     /// <summary>The Accept of the current round, to send it again.</summary>
     public Accept Accept { get; private set; }
 
-    /// <summary>See <see cref="RoundSender.KnownBallotOf"/>.</summary>
+    /// <summary>See <see cref="RoundKind.KnownBallotOf"/>.</summary>
     public Ballot KnownBallot { get; private set; }
 
     /// <summary>The basis of that Accept until a peer confirms its condition. Otherwise null.</summary>

@@ -32,7 +32,7 @@ internal static class LongTransfers
         foreach (ref var change in key.Pending)
         {
             var more = context.Now + timeout - change.Deadline;
-            if (change is { IsChange: true, IsStep: false, Lane: PeerLane.Data }
+            if (change is { IsChange: true, IsStep: false, IsRepair: false }
                 && more > TimeSpan.Zero && change.ProlongedBy + more <= timeout * TimeoutsMax)
             {
                 change.Deadline += more;

@@ -97,8 +97,11 @@ internal struct PendingChange
     /// <summary>The outcome in the current round.</summary>
     public ReadOnlyMemory<byte> Outcome;
 
-    /// <inheritdoc cref="RegisterRequest.Lane"/>
-    public readonly PeerLane Lane => Request?.Lane ?? PeerLane.Data;
+    /// <inheritdoc cref="RegisterRequest.IsRepair"/>
+    public readonly bool IsRepair => Request is { IsRepair: true };
+
+    /// <summary>The lane whose delays count for its deadline.</summary>
+    public readonly PeerLane Lane => IsRepair ? RepairRound.OwnLane : PeerLane.Data;
 
     /// <summary>Whether this is a change, and not a read or an expiry.</summary>
     public readonly bool IsChange => Id.Sequence != 0;

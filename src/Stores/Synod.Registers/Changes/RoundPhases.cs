@@ -12,7 +12,7 @@ namespace Synod.Registers.Changes;
 /// </summary>
 internal sealed class RoundPhases(
     RegisterContext context, RoundTable table, ChangeApplication application, ChangeForwarding forwarding,
-    ChangeEndings endings, RoundSender sender)
+    ChangeEndings endings, RoundKinds kinds)
 {
     private readonly record struct OwnReply(ulong After, ulong Ticket, Reply Reply);
 
@@ -136,8 +136,9 @@ internal sealed class RoundPhases(
             EndRound(key);
             return;
         }
-        var known = sender.KnownBallotOf(key, next);
-        var following = RoundSender.ExpectsChange(key) ? context.Ballots.Next() : Ballot.None;
+        var kind = kinds.Of(key);
+        var known = kind.KnownBallotOf(key, next);
+        var following = kind.ExpectsChange(key) ? context.Ballots.Next() : Ballot.None;
         key.BeginProposing(key.Proposer.Propose(next, following), basis: null, known);
         SendAccept(key);
         AcceptOwn(key);
@@ -174,17 +175,14 @@ internal sealed class RoundPhases(
         {
             RemoveCondition(key); // The peer's promise may have been lost.
         }
-        else if (reply.Kind == ReplyKind.Promise && key.Lane == PeerLane.Bulk)
+        else if (reply.Kind == ReplyKind.Promise)
         {
-            key.Note(reply);
+            kinds.Of(key).Promised(key, reply);
         }
         switch (proposer.Step(reply))
         {
             case Progress.Prepared:
-                if (key.Lane == PeerLane.Bulk)
-                {
-                    context.Peers.Prefer(key.Promisers);
-                }
+                kinds.Of(key).Prepared(key);
                 ProposeOrAwaitAges(key);
                 break;
             case Progress.Chosen:
@@ -226,7 +224,7 @@ internal sealed class RoundPhases(
         key.Proposer.Abandon();
         (key.Stage, key.WaitsSince) = (Stage.BackingOff, context.Now);
         var draw = context.Draws.Next();
-        table.Wait(key, key.Backoff.Next(draw) + sender.YieldOf(key, draw));
+        table.Wait(key, key.Backoff.Next(draw) + kinds.Of(key).YieldOf(key, draw));
     }
 
     /// <summary>Answers the requests of a completed round, and begins the next round.</summary>
@@ -248,12 +246,12 @@ internal sealed class RoundPhases(
     private void SendPrepare(KeyProposer key)
     {
         table.Wait(key, context.Options.ResendAfter);
-        sender.Prepare(key, isRepeated: false);
+        kinds.Of(key).Prepare(key, isRepeated: false);
     }
 
     private void SendAccept(KeyProposer key)
     {
         table.Wait(key, context.Options.ResendAfter);
-        sender.Accept(key, isRepeated: false);
+        kinds.Of(key).Accept(key, isRepeated: false);
     }
 }

@@ -6,7 +6,7 @@ namespace Synod.Registers.Changes;
 /// <summary>Decides what a round does when its timer runs out: it repeats, waits, begins again or gives up.</summary>
 internal sealed class RoundTimeouts(
     RegisterContext context, RoundTable table, RoundPhases phases, ChangeForwarding forwarding, ChangeEndings endings,
-    RoundSender sender)
+    RoundKinds kinds)
 {
     /// <summary>Continues an attempt that got no answer in time, or whose waiting time is over.</summary>
     public void Continue(KeyProposer key)
@@ -28,17 +28,17 @@ internal sealed class RoundTimeouts(
             case Stage.Proposing when key.Basis is not null && !context.Peers.AllowConditionalAccepts:
                 phases.BackOff(key);
                 break;
-            case Stage.BackingOff when sender.IsOvertaken(key):
+            case Stage.BackingOff when kinds.Of(key).IsOvertaken(key):
                 GiveUp(key, RegisterFailure.NoQuorum);
                 break;
             case Stage.Preparing:
-                sender.Prepare(key, isRepeated: true);
+                kinds.Of(key).Prepare(key, isRepeated: true);
                 break;
             case Stage.AwaitingAges:
                 phases.Propose(key);
                 break;
             case Stage.Proposing:
-                sender.Accept(key, isRepeated: true);
+                kinds.Of(key).Accept(key, isRepeated: true);
                 break;
             case Stage.Forwarding when !key.AwaitsOutcomes:
                 table.Queue(key); // The forwarded changes have timed out.

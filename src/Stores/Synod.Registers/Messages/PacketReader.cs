@@ -285,7 +285,7 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         {
             return false;
         }
-        if (_lane == PeerLane.Bulk)
+        if (_lane == RepairRound.OwnLane)
         {
             rescan.TakePeerPosition(from, key);
         }
@@ -306,7 +306,7 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
             MessageWriter.ConditionHolds(context.Outbox, ticket, ballot);
             context.Outbox.Send(from, Math.Max(context.Ballots.Record, recordOfFormerValue));
         }
-        if (_lane != PeerLane.Bulk) // A repair is no reason to forward the next change.
+        if (_lane != RepairRound.OwnLane) // A repair is no reason to forward the next change.
         {
             context.PeerChanges.Add(context.Now, hash);
         }

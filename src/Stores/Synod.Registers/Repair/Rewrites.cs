@@ -33,7 +33,7 @@ internal sealed class Rewrites(RegisterContext context, ChangeRounds rounds, Act
     public void Begin(in ScanEntry entry)
     {
         var isHeld = context.Acceptor.AcceptedOf(entry.Key.Span) >= entry.Accepted;
-        var bytes = entry.Length / (isHeld ? RoundSender.UnmovedPerMoved : 1);
+        var bytes = entry.Length / (isHeld ? RepairRound.UnmovedPerMoved : 1);
         (Count, _listedBytes) = (Count + 1, _listedBytes + bytes);
         rounds.Add(entry.Key, KeyHash.Of(entry.Key.Span), new PendingChange
         {
@@ -52,7 +52,7 @@ internal sealed class Rewrites(RegisterContext context, ChangeRounds rounds, Act
     {
         internal override bool IsOfClient => false;
 
-        internal override PeerLane Lane => PeerLane.Bulk;
+        internal override bool IsRepair => true;
 
         public override void Done(in RegisterView state) =>
             owner.End(entry with { HasPayload = state.Payload is not null }, bytes);

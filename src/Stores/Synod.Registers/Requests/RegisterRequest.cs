@@ -17,8 +17,8 @@ public abstract class RegisterRequest
     /// <summary>Whether the request is a part of a transaction or of its recovery.</summary>
     internal virtual bool IsOfTransaction => false;
 
-    /// <summary>The lane of its messages. A repair uses the bulk lane, so that clients do not wait behind it.</summary>
-    internal virtual PeerLane Lane => PeerLane.Data;
+    /// <summary>Whether it only writes a register again, for a catch-up or a rescan.</summary>
+    internal virtual bool IsRepair => false;
 
     /// <summary>Whether the request continues under the next configuration.</summary>
     internal bool IsParked => IsOfClient || IsOfTransaction;
