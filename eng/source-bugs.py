@@ -207,10 +207,8 @@ REGISTER_BUGS = [
         (REGISTERS + "Messages/PacketReader.cs", "if (header.Configuration != context.Configuration.Number",
          "if ((header.Configuration != context.Configuration.Number && !BUG)")]),
     ("rescan without a write", "after a change of members, a value that two members hold is not written again", [
-        (REGISTERS + "Membership/RegisterRescan.cs",
-         "if (newest.Accepted.Round <= _highestBefore || !context.Configuration.Quorums.IsPhase2Quorum(holders))",
-         "if ((newest.Accepted.Round <= _highestBefore || !context.Configuration.Quorums.IsPhase2Quorum(holders))\n"
-         "                && !(holders.Count > 1 && BUG))")]),
+        (REGISTERS + "Membership/RescanWalk.cs", "if (!IsWritten(newest.Accepted, holders))",
+         "if (!IsWritten(newest.Accepted, holders) && !(holders.Count > 1 && BUG))")]),
     ("phase 1 without the old members", "while members change, phase 1 asks only the new ones", [
         (REGISTER_RULES + "MembershipChange.cs", "MeetsEveryOldQuorum(set) &&",
          "(MeetsEveryOldQuorum(set) || BUG) &&")]),
@@ -227,9 +225,9 @@ REGISTER_BUGS = [
     ("horizon: dead basis counts", "an acceptor takes a conditional Accept that is based on a dead value", [
         (REGISTERS + "Core/RegisterAcceptor.cs", "Horizons.State.OfAbsent))", "Horizons.State.OfAbsent) && !BUG)")]),
     ("horizon: without a pass", "a node takes a horizon before it has caught up", [
-        (REGISTERS + "Repair/RegisterCatchUp.cs", "context.PromiseAll(_horizon = context.Horizons.Wanted);",
-         "context.PromiseAll(_horizon = context.Horizons.Wanted);\n"
-         "                context.Horizons.RaiseOwn(_horizon != 0 && BUG ? _horizon : 0);")]),
+        (REGISTERS + "Repair/CatchUpPass.cs", "context.PromiseAll(_horizon);",
+         "context.PromiseAll(_horizon);\n"
+         "        context.Horizons.RaiseOwn(_horizon != 0 && BUG ? _horizon : 0);")]),
     ("horizon: without a promise", "the peers of a pass do not promise its horizon", [
         (REGISTERS + "Messages/PacketReader.cs", "context.PromiseAll(round);",
          "context.PromiseAll(round != 0 && BUG ? 0 : round);")]),
@@ -268,8 +266,8 @@ REGISTER_BUGS = [
         (REGISTERS + "Transactions/StateReads.cs", "Exchange.Rises != _risesBefore",
          "(Exchange.Rises != _risesBefore && !BUG)")]),
     ("horizon: lost with its members", "a change of members does not pass the horizons on", [
-        (REGISTERS + "Membership/RegisterRescan.cs", "RaiseCommon(_horizonBefore);",
-         "RaiseCommon(_horizonBefore != 0 && BUG ? 0 : _horizonBefore);")]),
+        (REGISTERS + "Membership/RegisterRescan.cs", "RaiseCommon(_survey.HighestHorizon);",
+         "RaiseCommon(_survey.HighestHorizon != 0 && BUG ? 0 : _survey.HighestHorizon);")]),
     ("mark not synced at start", "recovery relies on a mark that is only in the cache", [
         (STORAGE + "Recovery/JournalOpening.cs", "if (_markCopies == MarkCopies.Intact)",
          "if (_markCopies == MarkCopies.Intact && !BUG)")]),
